@@ -331,6 +331,13 @@ export class PicoBoard {
     let count = 0;
     try {
       do {
+        if (machine.thumb !== undefined) {
+          const start = core.cycles;
+          const done = machine.thumb(Math.min(limitNanos, clock.dueNanos), machine.nanosPerCycle);
+          count += done;
+          this.#cycles += core.cycles - start;
+          if (done > 0 && (clock.nanos >= limitNanos || clock.nanos >= clock.dueNanos)) break;
+        }
         const before = core.cycles;
         const from = core.PC;
         count += 1;

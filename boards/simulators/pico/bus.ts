@@ -14,7 +14,7 @@ import { hex, type Violations } from "./violation.ts";
 
 export const RAM_START = 0x2000_0000;
 export const RAM_BYTES = 264 * 1024;
-const FLASH_START = 0x1000_0000;
+export const FLASH_START = 0x1000_0000;
 const FLASH_WINDOW = 0x0400_0000;
 const ALIAS_MASK = 0x00ff_ffff;
 const SIO_START = 0xd000_0000;

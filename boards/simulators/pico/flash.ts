@@ -42,8 +42,8 @@ interface Running {
 }
 
 export class NorFlash {
-  readonly bytes = new Uint8Array(FLASH_BYTES).fill(0xff);
-  readonly view = new DataView(this.bytes.buffer);
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly view: DataView;
   /** The number that the chip was made with. */
   readonly chipId: bigint;
   readonly #seed: number;
@@ -53,11 +53,19 @@ export class NorFlash {
 
   constructor(
     image: Uint8Array,
-    options: { readonly seed: number; readonly harsh?: boolean; readonly chipId?: bigint },
+    options: {
+      readonly seed: number;
+      readonly harsh?: boolean;
+      readonly chipId?: bigint;
+      /** Of the array; default: the whole chip. */
+      readonly sizeBytes?: number;
+    },
   ) {
-    const { seed, harsh = false } = options;
+    const { seed, harsh = false, sizeBytes = FLASH_BYTES } = options;
     this.#harsh = harsh;
-    this.bytes.set(image.subarray(0, FLASH_BYTES));
+    this.bytes = new Uint8Array(sizeBytes).fill(0xff);
+    this.view = new DataView(this.bytes.buffer);
+    this.bytes.set(image.subarray(0, sizeBytes));
     this.#seed = seed;
     const random = noise(seed);
     this.chipId = options.chipId ?? (BigInt(random()) << 32n) | BigInt(random());
@@ -89,7 +97,9 @@ export class NorFlash {
     const { operation, data } = running;
     const at = operation.offset;
     if (data === undefined) this.bytes.fill(0xff, at, at + operation.length);
-    else for (const [index, byte] of data.entries()) this.bytes[at + index] = this.#and(at + index, byte);
+    else
+      for (let index = 0; index < data.length; index += 1)
+        this.bytes[at + index] = this.#and(at + index, data[index] as number);
   }
 
   /** The running operation never began. */

@@ -15,6 +15,7 @@ import { FlashRom } from "./flash-rom.ts";
 import { Pwm } from "./pwm.ts";
 import { RegisterBlock } from "./registers.ts";
 import { chipReset, Resets } from "./resets.ts";
+import { createThumb, type Thumb } from "./thumb.ts";
 import { Ticks, TimerBlock, Watchdog, type WatchdogState } from "./ticks.ts";
 import { Uart } from "./uart.ts";
 import type { Violations } from "./violation.ts";
@@ -84,6 +85,8 @@ export class Machine {
   readonly uarts: readonly [Uart, Uart];
   readonly flashRom: FlashRom;
   nanosPerCycle: number;
+  /** Common instructions in a row; undefined where they are executed one by one. */
+  thumb: Thumb | undefined;
   readonly #options: MachineOptions;
   readonly #violations: Violations;
   readonly #pwm: Pwm;
@@ -228,6 +231,9 @@ export class Machine {
       systemControl: control,
     });
     violations.pc = installCore(chip, violations);
+    // On a harsh board every access to flash has its price.
+    const { flash, harsh } = this.#options;
+    if (!harsh) this.thumb = createThumb({ chip, flash: flash.bytes, xip: this.#xip, clock: this.clock });
     chip.core.VTOR = 0;
     chip.core.reset();
     chip.updateClocks();
