@@ -5,13 +5,15 @@
  */
 import { randomUUID } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, rename, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { COMPILER_INPUTS, cached, cacheFolder, digestOf } from "./cache.ts";
+import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { join, relative, resolve } from "node:path";
+import { COMPILER_INPUTS, cached, cacheFolder, digestOf, ENTRIES_MAX } from "./cache.ts";
 
 export interface Cacheable<Result> {
   /** Whatever decides beside the files. */
   readonly key: readonly string[];
+  /** Paths are kept relative to it: a project that is moved, or checked out anew, stays known. */
+  readonly root: string;
   /** Text of a file as the compiler gets it, null where there is none. */
   readonly read: (path: string) => string | null;
   readonly make: (read: (path: string) => string | null) => Promise<Result>;
@@ -26,7 +28,10 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
   const key = digestOf(options.key);
   const index = join(cacheFolder(), COMPILER_INPUTS, `${key}.json`);
   const contents = (paths: readonly string[]): string =>
-    digestOf([key, ...paths.flatMap((path) => [path, options.read(path) ?? "\0absent"])]);
+    digestOf([
+      key,
+      ...paths.flatMap((path) => [path, options.read(resolve(options.root, path)) ?? "\0absent"]),
+    ]);
   const known = pathsIn(index);
   if (known !== undefined && existsSync(join(cacheFolder(), contents(known))))
     return options.decode(
@@ -34,7 +39,7 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
     );
   const asked = new Set<string>();
   const result = await options.make((path) => {
-    asked.add(path);
+    asked.add(relative(options.root, path));
     return options.read(path);
   });
   if (!options.isKept(result)) return result;
@@ -42,11 +47,30 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
   await cached(contents(paths), [], async (folder) => {
     for (const [name, content] of options.encode(result)) await writeFile(join(folder, name), content);
   });
-  await mkdir(join(cacheFolder(), COMPILER_INPUTS), { recursive: true });
+  const folder = join(cacheFolder(), COMPILER_INPUTS);
+  await mkdir(folder, { recursive: true });
   const draft = `${index}.${randomUUID()}`;
   await writeFile(draft, JSON.stringify(paths));
   await rename(draft, index);
+  await forgetOldest(folder);
   return result;
+}
+
+/** A list has an entry or more, so that there need be no more lists than entries. */
+async function forgetOldest(folder: string): Promise<void> {
+  const names = await readdir(folder);
+  if (names.length <= ENTRIES_MAX) return;
+  const aged = await Promise.all(
+    names.map(async (name) => ({
+      path: join(folder, name),
+      writtenMs: await stat(join(folder, name)).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      ),
+    })),
+  );
+  aged.sort((a, b) => a.writtenMs - b.writtenMs);
+  for (const { path } of aged.slice(0, names.length - ENTRIES_MAX)) await rm(path, { force: true });
 }
 
 function pathsIn(index: string): string[] | undefined {

@@ -110,7 +110,15 @@ export function compile(options: CompileOptions): Promise<Compiled> {
   const { entry, root, virtual, flags = DEVICE_FLAGS, isWatched = false } = options;
   const { version } = createRequire(import.meta.url)("assemblyscript/package.json") as { version: string };
   return fromCache<Compiled>({
-    key: [version, relative(root, entry), root, ...flags, ...(isWatched ? ["watched"] : [])],
+    // Apps share the path of an entry that is on no disk; its text names the app.
+    key: [
+      version,
+      relative(root, entry),
+      virtual?.get(entry) ?? "",
+      ...flags,
+      ...(isWatched ? ["watched"] : []),
+    ],
+    root,
     read: (path) => {
       const inPackage = PACKAGE_PATH.exec(path)?.[1];
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;

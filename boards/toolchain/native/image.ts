@@ -11,15 +11,8 @@ import type { NativeDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, digestOf } from "../cache.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
-import {
-  type AbiEntry,
-  abiEntries,
-  portFolder,
-  retainedBaseOf,
-  sources,
-  toolchainSources,
-  translated,
-} from "./module.ts";
+import { type AbiEntry, abiEntries, portFolder, retainedBaseOf, sources, translated } from "./module.ts";
+import { toolchainDigest } from "./own-digest.ts";
 import { type SymbolSize, sizesOf } from "./stats.ts";
 import { armTools, type CrossTools, run } from "./tools.ts";
 
@@ -127,7 +120,7 @@ async function buildBase(
     tools.version,
     JSON.stringify([CFLAGS, BASE_FLAGS, LDFLAGS, defines, symbols]),
     system.wasm,
-    ...toolchainSources(),
+    toolchainDigest(),
     ...sources(["common", "cortex-m0plus", "wasm", board.port]),
   ]);
   const files = ["image.bin", "image.elf", "nm.txt"];
@@ -179,7 +172,7 @@ async function buildAppImage(
     tools.version,
     JSON.stringify([CFLAGS, LDFLAGS, defines, place.symbols]),
     app.wasm,
-    ...toolchainSources(),
+    toolchainDigest(),
     ...sources(["common", "cortex-m0plus", "wasm", board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {

@@ -5,7 +5,8 @@ import type { HostedDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, cacheFolder, digestOf } from "../cache.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
-import { abiEntries, portFolder, retainedBaseOf, sources, toolchainSources, translated } from "./module.ts";
+import { abiEntries, portFolder, retainedBaseOf, sources, translated } from "./module.ts";
+import { toolchainDigest } from "./own-digest.ts";
 import { type CrossTools, hostTools, run } from "./tools.ts";
 
 const CFLAGS = [...MEANING_FLAGS, "-O2", "-pthread"];
@@ -85,7 +86,7 @@ async function buildBase(
     tools.version,
     JSON.stringify([CFLAGS, defines]),
     system.wasm,
-    ...toolchainSources(),
+    toolchainDigest(),
     ...sources(["common", "wasm", "posix"]),
   ]);
   const [object] = await cached(key, [BASE], async (folder) => {

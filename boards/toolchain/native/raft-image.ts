@@ -8,7 +8,8 @@ import type { NativeDefinition } from "../../definitions/definition.ts";
 import { cached, digestOf } from "../cache.ts";
 import { buildRaftModule, type RaftModule } from "../raft-module.ts";
 import { ARITHMETIC, CFLAGS, LDFLAGS, link, type NativeImage, ramBytes, START, sealBoot2 } from "./image.ts";
-import { portFolder, sources, toolchainSources, translated } from "./module.ts";
+import { portFolder, sources, translated } from "./module.ts";
+import { toolchainDigest } from "./own-digest.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools } from "./tools.ts";
 
@@ -56,7 +57,7 @@ export async function buildRaft(board: NativeDefinition, app: string): Promise<R
     tools.version,
     JSON.stringify([CFLAGS, LDFLAGS, defines, symbols]),
     module.wasm,
-    ...toolchainSources(),
+    toolchainDigest(),
     ...sources(["common", "cortex-m0plus", "wasm", board.port]),
   ]);
   const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {

@@ -43,9 +43,15 @@ export async function hostTools(): Promise<CrossTools> {
   return { prefix: "", version };
 }
 
+/** By PATH and name: each build asks, and a process that has compiled much takes long to begin another. */
+const versions = new Map<string, string>();
+
 async function versionOf(gcc: string): Promise<string | undefined> {
+  const key = `${process.env.PATH} ${gcc}`;
   try {
-    return (await run(gcc, ["--version"], ".")).stdout.split("\n", 1)[0];
+    const version = versions.get(key) ?? (await run(gcc, ["--version"], ".")).stdout.split("\n", 1)[0];
+    if (version !== undefined) versions.set(key, version);
+    return version;
   } catch {
     return undefined;
   }
@@ -84,5 +90,7 @@ export function run(command: string, args: readonly string[], cwd: string): Prom
 /** wabt's wasm2c, pinned by the lockfile. Writes NAME.c and NAME.h beside the module. */
 export async function wasm2c(wasmFile: string, module: string, cwd: string): Promise<void> {
   const script = createRequire(import.meta.url).resolve("wabt/bin/wasm2c");
-  await run(process.execPath, [script, wasmFile, "-n", module, "-o", `${module}.c`], cwd);
+  // Its optimizing compiler would take longer than the translation.
+  const args = ["--liftoff-only", script, wasmFile, "-n", module, "-o", `${module}.c`];
+  await run(process.execPath, args, cwd);
 }

@@ -2,7 +2,7 @@
  * From an app's source to images of a Pico: sizes, same input same bytes, and what a user is told when
  * something is wrong.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import {
   parseDefinition,
 } from "../../../boards/definitions/definition.ts";
 import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache.ts";
+import { compile } from "../../../boards/toolchain/compile.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
 import { wasm2c } from "../../../boards/toolchain/native/tools.ts";
 import { translate } from "../../../boards/toolchain/native/translate.ts";
@@ -192,6 +193,24 @@ describe("cache", () => {
     await expect(failing).rejects.toThrow("broken");
     await cached(digestOf(["c"]), ["out"], make);
     expect(made).toBe(ENTRIES_MAX + 8);
+  });
+
+  test("two apps in turns, and a project that has moved, are compiled once", async () => {
+    process.env.TARDIGRADE_CACHE = temporary();
+    const compiled = async (app: string): Promise<Uint8Array> => {
+      const root = temporary();
+      const entry = join(root, "entry.ts");
+      writeFileSync(join(root, `${app}.ts`), `export function ${app}(): i32 { return 1; }`);
+      const virtual = new Map([[entry, `export { ${app} } from "./${app}";`]]);
+      return (await compile({ entry, root, virtual, flags: ["--runtime", "stub"] })).wasm;
+    };
+    const first = [await compiled("fan"), await compiled("pump")];
+    // What comes from here now is what the cache holds.
+    const marked = Uint8Array.of(1, 2, 3);
+    for (const path of globSync("*/out.wasm", { cwd: process.env.TARDIGRADE_CACHE }))
+      writeFileSync(join(process.env.TARDIGRADE_CACHE, path), marked);
+    expect(first.every((wasm) => wasm.length > marked.length)).toBe(true);
+    expect([await compiled("fan"), await compiled("pump")]).toEqual([marked, marked]);
   });
 });
 
