@@ -9,7 +9,7 @@ import { Ring, type Seat } from "../support/raft-ring/ring.ts";
 import { storm } from "../support/raft-ring/storm.ts";
 
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
-const STORMS = DEEP ? 3000 : 25;
+const STORMS = DEEP ? 3000 : 40;
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 
@@ -105,7 +105,7 @@ test("without a majority nothing is agreed; all without power keep what was", ()
 
 test("the power goes at each erase and program", () => {
   // A first start has some 30 of them; sectors are moved at about 250, 450 and on.
-  const every = DEEP ? 1 : 23;
+  const every = DEEP ? 1 : 17;
   for (const how of ["cut-before", "cut-during", "cut-after"] as const) {
     for (let at = 1; at < 520; at += every) {
       const ring = new Ring(boards, at);

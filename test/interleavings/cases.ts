@@ -15,7 +15,8 @@ import {
 } from "../../host/world/linearizability/models.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import type { Value } from "./arithmetic.ts";
-import type { Call, Outcome, Program, Search, Step } from "./explore.ts";
+import type { Call, Outcome, Search } from "./explore.ts";
+import type { Program, Step } from "./thread.ts";
 
 export interface Case {
   readonly name: string;

@@ -8,19 +8,11 @@
  * anew when it meets one that it had not taken for shared; likewise with plain loads that race.
  */
 import type { Value } from "./arithmetic.ts";
+import { performAlone } from "./cells.ts";
 import { type DecodedModule, decode } from "./decode.ts";
 import { type Access, Machine } from "./machine.ts";
-import { type Layout, Memory } from "./memory.ts";
-
-export type Step =
-  | { readonly call: string; readonly args: readonly Value[] }
-  /**
-   * As Atomics.wait: sleeps while the word is the one expected, until somebody notifies; what it gives means
-   * nothing.
-   */
-  | { readonly wait: number; readonly expected: number };
-/** A thread's steps, or what the next one is after the results so far. */
-export type Program = readonly Step[] | ((results: readonly Value[]) => Step | undefined);
+import { type Layout, Memories, Memory, type Way } from "./memory.ts";
+import { type Program, type Step, type Thread, Threads } from "./thread.ts";
 
 /** A call that was made; times count accesses, so they have gaps and no ties. */
 export interface Call {
@@ -57,10 +49,19 @@ export interface Search {
   readonly history?: boolean;
   /** A thread that stops for ever before its access number `at` (from 0). */
   readonly park?: { readonly thread: number; readonly at: number };
+  /** What a search of the same threads found, so that accesses are counted alike. Default: found out. */
+  readonly sharing?: Sharing;
   readonly isSequential?: boolean;
   readonly memoryBytes?: number;
   /** More is an error. Default 2,000,000. */
   readonly statesMax?: number;
+}
+
+export interface Sharing {
+  /** Cells (address / 4) that two threads touch and one of them writes. */
+  readonly cells: readonly number[];
+  /** Whether plain loads race with stores. */
+  readonly hasRaces: boolean;
 }
 
 export interface Found {
@@ -69,37 +70,37 @@ export interface Found {
   readonly ends: number;
   /** The first that was found, with its accesses one a line. */
   readonly violation: { readonly message: string; readonly trace: readonly string[] } | undefined;
-  /** Most accesses that a thread made, for each. */
+  /** Most accesses to shared memory that a thread made, for each. */
   readonly accesses: readonly number[];
+  readonly sharing: Sharing;
 }
 
 const STATES_MAX = 2_000_000;
 const MEMORY_BYTES = 8192;
 
+/** Searches of one module follow each other. */
+const modules = new WeakMap<Uint8Array, DecodedModule>();
+
 export function explore(search: Search): Found {
-  const module = decode(search.wasm);
+  const module = modules.get(search.wasm) ?? decode(search.wasm);
+  modules.set(search.wasm, module);
   const initial = setUp(module, search);
-  const shared = new Set<number>();
-  let hasRaces = false;
+  let sharing = search.sharing ?? { cells: [], hasRaces: false };
   while (true) {
-    const explorer: Explorer = new Explorer(module, search, initial, { cells: [...shared], hasRaces });
+    const explorer: Explorer = new Explorer(module, search, initial, sharing);
     const found = explorer.run();
-    const isNew = explorer.discovered.size > 0 || (explorer.hasRaced && !hasRaces);
-    if (!isNew) return found;
-    for (const cell of explorer.discovered) shared.add(cell);
-    hasRaces ||= explorer.hasRaced;
+    if (!explorer.isVain) return found;
+    sharing = {
+      cells: [...sharing.cells, ...explorer.discovered],
+      hasRaces: sharing.hasRaces || explorer.hasRaced,
+    };
   }
 }
 
 function setUp(module: DecodedModule, { setup, memoryBytes = MEMORY_BYTES }: Search): Int32Array {
-  let words = new Int32Array(memoryBytes >>> 2);
+  const words = new Int32Array(memoryBytes >>> 2);
   setup?.(
-    (name, ...args) => {
-      const alone = new Alone(module, words);
-      const result = alone.call(name, args);
-      words = alone.memory.words() as Int32Array<ArrayBuffer>;
-      return result;
-    },
+    (name, ...args) => callAlone(module, words, name, args),
     (address, word) => {
       words[address >>> 2] = word;
     },
@@ -107,62 +108,38 @@ function setUp(module: DecodedModule, { setup, memoryBytes = MEMORY_BYTES }: Sea
   return words;
 }
 
-/** One thread on memory of its own. */
-class Alone {
-  readonly #module: DecodedModule;
-  readonly memory: Memory;
-  constructor(module: DecodedModule, words: Int32Array) {
-    this.#module = module;
-    this.memory = new Memory({ initial: words, shared: new Map(), isSequential: true, hasRaces: false }, 1);
+/** A call by one thread on memory of its own. */
+function callAlone(
+  module: DecodedModule,
+  words: Int32Array,
+  name: string,
+  args: readonly Value[],
+): Value | undefined {
+  const cells = {
+    get: (cell: number) => words[cell] ?? 0,
+    set: (cell: number, word: number) => {
+      words[cell] = word;
+    },
+  };
+  const machine = new Machine(module);
+  machine.start(name, args);
+  for (let access = machine.next(); access !== undefined; access = machine.next()) {
+    const isMemory = access.kind !== "notify" && access.kind !== "wait" && access.kind !== "yield";
+    machine.resume(access, isMemory ? performAlone(cells, access) : 0);
   }
-  call(name: string, args: readonly Value[]): Value | undefined {
-    const machine = new Machine(this.#module);
-    machine.start(name, args);
-    for (let access = machine.next(); access !== undefined; access = machine.next()) {
-      const isMemory = access.kind !== "notify" && access.kind !== "wait" && access.kind !== "yield";
-      machine.resume(access, isMemory ? this.memory.perform(0, access) : 0);
-    }
-    return machine.result;
-  }
-}
-
-interface Thread {
-  readonly machine: Machine;
-  readonly results: readonly Value[];
-  readonly step: Step | undefined;
-  /** The access that it stands before. */
-  readonly access: Access | undefined;
-  /** Address that it sleeps on. */
-  readonly sleepsOn: number | undefined;
-  /** Until another thread writes. */
-  readonly hasYielded: boolean;
-  /**
-   * Whether another thread has written since this one's last access that was no yield: then a yield does not
-   * stop it.
-   */
-  readonly isBehind: boolean;
-  readonly accesses: number;
-  readonly isParked: boolean;
-  /** Whether the step under way has made an access. */
-  readonly hasBegun: boolean;
-  /** For each step begun, how many steps of each thread were over by then. */
-  readonly before: readonly string[];
+  return machine.result;
 }
 
 interface State {
   readonly threads: readonly Thread[];
   readonly memory: Memory;
+  /** Equal for states that look the same. */
+  readonly key: string;
+  /** How many each thread has made on the way here. */
+  readonly accesses: readonly number[];
   readonly from: State | undefined;
   /** What led here. */
-  readonly did:
-    | {
-        readonly thread: number;
-        readonly step: Step | undefined;
-        readonly where: string;
-        readonly access: Access;
-        readonly value: Value;
-      }
-    | undefined;
+  readonly did: { readonly thread: number; readonly value: Value } | undefined;
 }
 
 class Explorer {
@@ -171,8 +148,10 @@ class Explorer {
   hasRaced = false;
   readonly #module: DecodedModule;
   readonly #search: Search;
+  readonly #sharing: Sharing;
   readonly #layout: Layout;
-  readonly #programs: readonly ((results: readonly Value[]) => Step | undefined)[];
+  readonly #threads: Threads;
+  readonly #memories = new Memories();
   readonly #seen = new Set<string>();
   readonly #accesses: number[];
   readonly #hasYields: boolean;
@@ -182,204 +161,116 @@ class Explorer {
   #ends = 0;
   #violation: Found["violation"];
 
-  constructor(
-    module: DecodedModule,
-    search: Search,
-    initial: Int32Array,
-    { cells, hasRaces }: { readonly cells: readonly number[]; readonly hasRaces: boolean },
-  ) {
+  constructor(module: DecodedModule, search: Search, initial: Int32Array, sharing: Sharing) {
     this.#module = module;
     this.#search = search;
+    this.#sharing = sharing;
     this.#layout = {
       initial,
-      shared: new Map(cells.map((cell, index) => [cell, index])),
-      hasRaces,
+      shared: new Map(sharing.cells.map((cell, index) => [cell, index])),
+      hasRaces: sharing.hasRaces,
       isSequential: search.isSequential ?? false,
     };
-    this.#programs = search.threads.map((program) =>
-      typeof program === "function" ? program : (results: readonly Value[]) => program[results.length],
-    );
+    this.#threads = new Threads({
+      module,
+      programs: search.threads,
+      layout: this.#layout,
+      park: search.park,
+      isOwn: (thread, access) => this.#isOwn(thread, access),
+      onUnshared: (cell) => this.discovered.add(cell),
+    });
     this.#hasYields = module.imports.some(({ name }) => name.endsWith(".yield"));
     this.#accesses = search.threads.map(() => 0);
   }
 
+  /** More is shared than was known: what is found so is wrong. */
+  get isVain(): boolean {
+    return this.discovered.size > 0 || (this.hasRaced && !this.#sharing.hasRaces);
+  }
+
   run(): Found {
-    const memory = new Memory(this.#layout, this.#programs.length);
-    const threads = this.#programs.map((_, index) =>
-      this.#advance(index, memory, {
-        machine: new Machine(this.#module),
-        results: [],
-        before: [],
-        accesses: 0,
-      }),
-    );
-    const stack: State[] = [{ threads, memory, from: undefined, did: undefined }];
+    const threads = this.#threads.start();
+    const memory = new Memory(this.#layout, threads.length);
+    const accesses = threads.map(() => 0);
+    const stack = [this.#state(threads, memory, { accesses, from: undefined, did: undefined })];
     const max = this.#search.statesMax ?? STATES_MAX;
     for (let state = stack.pop(); state !== undefined && this.#violation === undefined; state = stack.pop()) {
-      const running = runningOf(state);
-      state.memory.collect(running);
-      const key = this.#key(state, running);
-      if (this.#seen.has(key)) continue;
-      this.#seen.add(key);
+      if (this.isVain) break;
+      if (this.#seen.has(state.key)) continue;
+      this.#seen.add(state.key);
       if (this.#seen.size > max)
         throw new Error(`more than ${max} states; make the case smaller, or statesMax larger`);
-      const able = running.filter((thread) => isAble(state.threads[thread] as Thread));
-      if (able.length === 0) this.#end(state);
-      for (const thread of able) {
-        const { access } = state.threads[thread] as Thread;
-        const ways = state.memory.alternatives(thread, access as Access);
-        for (let way = 0; way < ways; way += 1) stack.push(this.#take(state, thread, way));
+      let isOver = true;
+      for (const thread of state.threads) {
+        if (!isAble(thread)) continue;
+        isOver = false;
+        for (const way of state.memory.ways(thread.access)) {
+          const next = this.#take(state, thread, way);
+          if (!this.#seen.has(next.key)) stack.push(next);
+        }
       }
-      // What is found with cells that were wrongly taken for one thread's own is found again.
-      if (
-        (this.discovered.size > 0 || (this.hasRaced && !this.#layout.hasRaces)) &&
-        this.#seen.size % 1024 === 0
-      )
-        break;
+      if (isOver) this.#end(state);
     }
     return {
       states: this.#seen.size,
       ends: this.#ends,
       violation: this.#violation,
       accesses: this.#accesses,
+      sharing: this.#sharing,
     };
   }
 
-  #key({ threads, memory }: State, running: readonly number[]): string {
-    const own = threads.map(
-      ({ machine, results, accesses, sleepsOn, hasYielded, isBehind, before, isParked, hasBegun }, index) =>
-        [
-          machine.key(),
-          results.join(),
-          sleepsOn ?? "",
-          hasYielded ? 1 : isBehind ? 2 : 0,
-          isParked ? 1 : 0,
-          hasBegun ? 1 : 0,
-          before.join("."),
-          // On these hangs where it will be parked.
-          this.#search.park?.thread === index ? accesses : "",
-        ].join("!"),
+  #state(threads: readonly Thread[], memory: Memory, way: Pick<State, "accesses" | "from" | "did">): State {
+    const running = threads.flatMap(({ access, isParked, index }) =>
+      access === undefined || isParked ? [] : [index],
     );
-    return `${own.join("#")}#${memory.key(running)}`;
+    const { memory: same, id } = this.#memories.of(memory, running);
+    let key = `${id}`;
+    for (const thread of threads) key += `,${thread.id}`;
+    return { threads, memory: same, key, ...way };
   }
 
-  /** Runs what is the thread's own until it stands before an access that others may see. */
-  #advance(
-    index: number,
-    memory: Memory,
-    { machine, results, before, accesses }: Pick<Thread, "machine" | "results" | "before" | "accesses">,
-    hasBegun = false,
-    current?: Step,
-  ): Thread {
-    const done: Value[] = [...results];
-    let step = current;
-    let begun = hasBegun;
-    const begins: readonly string[] = before;
-    const thread = (access: Access | undefined): Thread => {
-      const isParked =
-        access !== undefined && this.#search.park?.thread === index && this.#search.park.at === accesses;
-      return {
-        machine,
-        results: done,
-        step,
-        access,
-        sleepsOn: undefined,
-        hasYielded: false,
-        isBehind: false,
-        accesses,
-        isParked,
-        hasBegun: begun,
-        before: begins,
-      };
-    };
-    while (true) {
-      if (step === undefined) {
-        step = this.#programs[index]?.(done);
-        begun = false;
-        if (step === undefined) return thread(undefined);
-        if ("wait" in step) {
-          return thread({
-            kind: "wait",
-            address: step.wait,
-            size: 4,
-            isAtomic: true,
-            isWide: false,
-            isSigned: false,
-            value: 0,
-            expected: step.expected,
-            change: 0,
-          });
-        }
-        machine.start(step.call, step.args);
-      }
-      const access = machine.next();
-      if (access === undefined) {
-        done.push(machine.result ?? 0);
-        step = undefined;
-        continue;
-      }
-      if (memory.isShared(access)) return thread(access);
-      this.#note(index, access);
-      machine.resume(access, memory.perform(index, access));
-    }
-  }
-
-  #note(thread: number, { address, size, kind }: Access): void {
+  #isOwn(thread: number, { address, size, kind }: Access): boolean {
     for (let cell = address >>> 2; cell <= (address + size - 1) >>> 2; cell += 1) {
-      if (this.#layout.shared.has(cell)) continue;
       const touched = (this.#touched.get(cell) ?? 0) | (1 << thread);
       this.#touched.set(cell, touched);
       if (kind !== "load") this.#writers.set(cell, (this.#writers.get(cell) ?? 0) | (1 << thread));
       if ((touched & (touched - 1)) !== 0 && this.#writers.get(cell) !== undefined) this.discovered.add(cell);
     }
+    return this.discovered.size === 0;
   }
 
   /** The state after a thread's access. */
-  #take(state: State, index: number, way: number): State {
-    const thread = state.threads[index] as Thread;
-    const access = thread.access as Access;
-    const memory = state.memory.clone();
+  #take(state: State, thread: Able, { value: loaded, memory }: Way): State {
+    const { access, index } = thread;
     const threads = state.threads.slice();
-    const accesses = thread.accesses + 1;
-    this.#accesses[index] = Math.max(this.#accesses[index] ?? 0, accesses);
-    let value: Value = 0;
-    let sleepsOn: number | undefined;
-    if (access.kind === "notify") value = wake(threads, access);
-    else if (access.kind === "wait") {
-      const word = memory.perform(index, { ...access, kind: "load" });
-      if (word === (access.expected as number)) sleepsOn = access.address;
-      else value = 1;
-    } else if (access.kind !== "yield") value = memory.perform(index, access, way);
-    if (access.kind !== "notify" && access.kind !== "wait" && access.kind !== "yield")
-      this.#note(index, access);
+    const accesses = state.accesses.slice();
+    accesses[index] = (accesses[index] ?? 0) + 1;
+    this.#accesses[index] = Math.max(this.#accesses[index] ?? 0, accesses[index]);
     this.hasRaced ||= memory.hasRaced;
-    const before =
-      this.#search.history === true && !thread.hasBegun
-        ? [...thread.before, threads.map(({ results }) => results.length).join("-")]
-        : thread.before;
-    const did = { thread: index, step: thread.step, where: thread.machine.where, access, value };
+    const over =
+      this.#search.history === true ? threads.map(({ results }) => results.length).join("-") : undefined;
+    const isAsleep = access.kind === "wait" && loaded === access.expected;
+    const value =
+      access.kind === "notify" ? this.#wake(threads, access) : access.kind === "wait" ? 1 : loaded;
     if (this.#hasYields && isWrite(access, value)) {
-      threads.forEach((other, at) => {
-        if (at !== index) threads[at] = { ...other, hasYielded: false, isBehind: true };
-      });
+      for (const other of state.threads)
+        if (other !== thread) threads[other.index] = this.#threads.fallBehind(other);
     }
-    const machine = thread.machine.clone();
-    if (sleepsOn !== undefined) {
-      threads[index] = { ...thread, accesses, before, hasBegun: true, sleepsOn };
-      return { threads, memory, from: state, did };
-    }
-    const isStepWait = thread.step !== undefined && "wait" in thread.step;
-    const results = isStepWait ? [...thread.results, value] : thread.results;
-    if (!isStepWait) machine.resume(access, value);
-    const next = this.#advance(
-      index,
-      memory,
-      { machine, results, before, accesses },
-      true,
-      isStepWait ? undefined : thread.step,
-    );
-    threads[index] = access.kind === "yield" ? { ...next, hasYielded: !thread.isBehind } : next;
-    return { threads, memory, from: state, did };
+    threads[index] = isAsleep ? this.#threads.sleep(thread, over) : this.#threads.resume(thread, value, over);
+    return this.#state(threads, memory, { accesses, from: state, did: { thread: index, value } });
+  }
+
+  /** Wakes sleepers in the order of their numbers. How many. */
+  #wake(threads: Thread[], { address, value }: Access): number {
+    const most = (value as number) >>> 0;
+    let count = 0;
+    threads.forEach((thread, index) => {
+      if (thread.sleepsOn !== address || count >= most) return;
+      count += 1;
+      threads[index] = this.#threads.wake(thread);
+    });
+    return count;
   }
 
   #end(state: State): void {
@@ -393,27 +284,34 @@ class Explorer {
       this.#violate(`${kind}: ${stuck.join(", ")}`, state);
       return;
     }
-    const words = state.memory.words();
-    let after = words;
+    let words: Int32Array | undefined;
+    const after = (): Int32Array => {
+      words ??= this.#words(state);
+      return words;
+    };
     const message = this.#search.check({
       results: state.threads.map(({ results }) => results),
       calls: this.#search.history === true ? callsOf(state) : [],
-      word: (address) => after[address >>> 2] ?? 0,
-      call: (name, ...args) => {
-        const alone = new Alone(this.#module, after);
-        const result = alone.call(name, args);
-        after = alone.memory.words();
-        return result;
-      },
+      word: (address) => after()[address >>> 2] ?? 0,
+      call: (name, ...args) => callAlone(this.#module, after(), name, args),
     });
     if (message !== undefined) this.#violate(message, state);
+  }
+
+  /** All words, as one thread would see them afterwards. */
+  #words({ threads, memory }: State): Int32Array {
+    const words = this.#layout.initial.slice();
+    for (const { own } of threads) for (const [cell, word] of own) words[cell] = word;
+    memory.write(words);
+    return words;
   }
 
   #violate(message: string, state: State): void {
     const trace: string[] = [];
     for (let one: State | undefined = state; one?.did !== undefined; one = one.from) {
-      const { thread, where, access, value, step } = one.did;
-      const name = where === "" ? "wait" : where;
+      const { thread, value } = one.did;
+      const { machine, access, step } = (one.from as State).threads[thread] as Able;
+      const name = machine.where === "" ? "wait" : machine.where;
       const args = step !== undefined && "call" in step ? `(${step.args.join(", ")})` : "";
       trace.unshift(`thread ${thread} ${name}${args}: ${shown(access, value)}`);
     }
@@ -425,32 +323,11 @@ function isWrite({ kind, expected }: Access, old: Value): boolean {
   return kind === "store" || kind === "rmw" || (kind === "compare-exchange" && old === expected);
 }
 
-function isAble({ access, sleepsOn, hasYielded, isParked }: Thread): boolean {
+type Able = Thread & { readonly access: NonNullable<Thread["access"]> };
+
+function isAble(thread: Thread): thread is Able {
+  const { access, sleepsOn, hasYielded, isParked } = thread;
   return access !== undefined && sleepsOn === undefined && !hasYielded && !isParked;
-}
-
-/** Threads that may still read memory. */
-function runningOf({ threads }: State): readonly number[] {
-  return threads.flatMap(({ access, isParked }, index) => (access === undefined || isParked ? [] : [index]));
-}
-
-/** Wakes sleepers in the order of their numbers. How many. */
-function wake(threads: Thread[], { address, value }: Access): number {
-  const most = (value as number) >>> 0;
-  let count = 0;
-  threads.forEach((thread, index) => {
-    if (thread.sleepsOn !== address || count >= most) return;
-    count += 1;
-    // Back before the program's next step: the wait gave 0.
-    const isStep = thread.step !== undefined && "wait" in thread.step;
-    if (!isStep) throw new Error("a wait inside a function is not known here");
-    threads[index] = {
-      ...thread,
-      sleepsOn: undefined,
-      access: { ...(thread.access as Access), expected: Number.NaN },
-    };
-  });
-  return count;
 }
 
 function shown({ kind, address, size, isAtomic, value: stored, expected }: Access, value: Value): string {
@@ -469,9 +346,9 @@ function callsOf(state: State): readonly Call[] {
   const open = new Map<number, (typeof calls)[number]>();
   path.forEach((one, at) => {
     if (one.did === undefined) return;
-    const { thread, step } = one.did;
-    const earlier = path[at - 1] as State;
-    const index = (earlier.threads[thread] as Thread).results.length;
+    const { thread } = one.did;
+    const { results, step } = (path[at - 1] as State).threads[thread] as Thread;
+    const index = results.length;
     let call = open.get(thread);
     if (call === undefined || call.index !== index) {
       call = { thread, step: step as Step, index, calledAt: 2 * at, returnedAt: Number.POSITIVE_INFINITY };

@@ -6,7 +6,8 @@ import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../host/world/random.ts";
 import { compileAssembly } from "../../scripts/build-wasm.ts";
 import { compileShared } from "./compile.ts";
-import { explore, type Found, type Outcome, type Program, type Search } from "./explore.ts";
+import { explore, type Found, type Outcome, type Search } from "./explore.ts";
+import type { Program } from "./thread.ts";
 
 const X = 64;
 const Y = 128;

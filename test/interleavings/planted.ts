@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { CASES } from "./cases.ts";
 import { compileShared } from "./compile.ts";
 import { explore, type Found } from "./explore.ts";
-import { HARNESS } from "./harness.ts";
+import { harnessOf } from "./harness.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -175,7 +175,7 @@ export interface Hunt {
 
 /** Searches the structure's cases until one finds it. */
 export async function hunt(bug: PlantedBug): Promise<Hunt> {
-  const wasm = await compileShared(HARNESS, plantedSource(bug));
+  const wasm = await compileShared(harnessOf(bug.structure), plantedSource(bug));
   let states = 0;
   for (const { name, structure, search } of CASES) {
     if (structure !== bug.structure) continue;

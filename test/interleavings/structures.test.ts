@@ -6,7 +6,7 @@
 import { describe, expect, test } from "vitest";
 import { CASES, type Case } from "./cases.ts";
 import { compileShared } from "./compile.ts";
-import { explore } from "./explore.ts";
+import { explore, type Found } from "./explore.ts";
 import { HARNESS } from "./harness.ts";
 import { hunt, PLANTED } from "./planted.ts";
 
@@ -15,16 +15,16 @@ const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const wasm = await compileShared(HARNESS);
 const named = (one: Case) => `${one.structure}: ${one.name}`;
 
-/** Accesses of each thread, from the search without a parked one. */
-const accessesOf = new Map<string, readonly number[]>();
+/** The searches without a parked thread. */
+const whole = new Map<string, Found>();
 
 describe("every interleaving", () => {
   test.each(CASES.map((one) => [named(one), one] as const))("%s", (name, { search }) => {
-    const { violation, states, ends, accesses } = explore({ ...search, wasm });
-    accessesOf.set(name, accesses);
-    expect(violation).toBeUndefined();
-    expect(states).toBeGreaterThan(50);
-    expect(ends).toBeGreaterThan(1);
+    const found = explore({ ...search, wasm });
+    whole.set(name, found);
+    expect(found.violation).toBeUndefined();
+    expect(found.states).toBeGreaterThan(50);
+    expect(found.ends).toBeGreaterThan(1);
   });
 });
 
@@ -34,14 +34,14 @@ describe("a thread parked for ever before any of its accesses: the others end, a
   test.each(others.map((one) => [named(one), one] as const))(
     "%s",
     (name, { search, whenParked }) => {
-      const accesses = accessesOf.get(name) ?? explore({ ...search, wasm }).accesses;
+      const { accesses, sharing } = whole.get(name) ?? explore({ ...search, wasm });
       const check = whenParked ?? (search.history ? search.check : () => undefined);
       const violations: string[] = [];
       accesses.forEach((count, thread) => {
-        // The long ones of growth: two places each, unless there is time.
-        const stride = count > 40 && !DEEP ? Math.ceil(count / 2) : 1;
+        // The long ones of growth: four places each, unless there is time.
+        const stride = count > 40 && !DEEP ? Math.ceil(count / 4) : 1;
         for (let at = 0; at < count; at += stride) {
-          const { violation } = explore({ ...search, wasm, check, park: { thread, at } });
+          const { violation } = explore({ ...search, wasm, check, sharing, park: { thread, at } });
           if (violation !== undefined) violations.push(`thread ${thread} at ${at}: ${violation.message}`);
         }
       });

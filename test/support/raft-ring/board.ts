@@ -11,6 +11,8 @@ export interface RingBoard {
   receive(link: 0 | 1, bytes: Uint8Array): void;
   press(isPressed: boolean): void;
   lamp(): number;
+  /** Another number whenever the module has run since, so that its memory may have changed. */
+  readonly turns: number;
   /** The module's memory, while nothing of it is being changed. */
   memory(): DataView | undefined;
   /** The journal's area of flash, as it is. */

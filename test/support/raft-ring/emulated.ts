@@ -25,6 +25,9 @@ export async function emulatedBoards(app: string): Promise<RingBoards> {
         get isOn() {
           return pico.isPowered;
         },
+        get turns() {
+          return pico.instructions;
+        },
         powerOn: () => {
           isUp = false;
           pico.powerOn();

@@ -26,6 +26,52 @@ const AREA_BYTES = JOURNAL_SECTORS * SECTOR_BYTES;
 
 class PowerCut extends Error {}
 
+/** Bytes in the order in which they came, each with the time from which it can be taken. */
+class Fifo {
+  #bytes: number[] = [];
+  #atUs: number[] = [];
+  #first = 0;
+
+  get length(): number {
+    return this.#bytes.length - this.#first;
+  }
+  get lastUs(): number {
+    return this.#atUs.at(-1) ?? 0;
+  }
+  push(byte: number, atUs = 0): void {
+    this.#bytes.push(byte);
+    this.#atUs.push(atUs);
+  }
+  /** How many can be taken at `nowUs`. */
+  ready(nowUs: number): number {
+    let at = this.#first;
+    while (at < this.#atUs.length && (this.#atUs[at] as number) <= nowUs) at += 1;
+    return at - this.#first;
+  }
+  take(count: number): Uint8Array {
+    const taken = new Uint8Array(Math.min(count, this.length));
+    for (let at = 0; at < taken.length; at += 1) taken[at] = this.#bytes[this.#first + at] as number;
+    this.#first += taken.length;
+    if (this.length === 0) this.clear();
+    return taken;
+  }
+  clear(): void {
+    this.#bytes.length = 0;
+    this.#atUs.length = 0;
+    this.#first = 0;
+  }
+}
+
+class Link {
+  /** On the line to the board. */
+  readonly line = new Fifo();
+  /** In the board's ring. */
+  readonly received = new Fifo();
+  /** Wait to leave; when the next one has left. */
+  readonly sending = new Fifo();
+  leaveUs = 0;
+}
+
 interface Exports {
   readonly memory: WebAssembly.Memory;
   start(): void;
@@ -54,18 +100,14 @@ class HostedBoard implements RingBoard {
   #bootUs = 0;
   #wakeUs = 0;
   #selected = 0;
-  /** Bytes on the line to the board, by when they are there, and in its ring. */
-  #lines: { at: number; byte: number }[][] = [[], []];
-  #received: number[][] = [[], []];
-  /** Bytes that wait to leave, and when the next one has left. */
-  #sending: number[][] = [[], []];
-  #leaveUs = [0, 0];
+  readonly #links = [new Link(), new Link()] as const;
+  turns = 0;
 
   constructor(module: WebAssembly.Module, built: RaftModule, options: RingBoardOptions) {
     this.#module = module;
     this.#built = built;
     this.#options = options;
-    this.#flash = new NorFlash(new Uint8Array(0), { seed: options.seed });
+    this.#flash = new NorFlash(new Uint8Array(0), { seed: options.seed, sizeBytes: AREA_BYTES });
     this.#random = seededRandom(options.seed);
     STRAPS.forEach((pin, bit) => {
       this.#pins.set(pin, ((options.id - 1) >> bit) & 1);
@@ -89,9 +131,11 @@ class HostedBoard implements RingBoard {
   }
   powerCut(): void {
     this.#exports = undefined;
-    this.#lines = [[], []];
-    this.#received = [[], []];
-    this.#sending = [[], []];
+    for (const { line, received, sending } of this.#links) {
+      line.clear();
+      received.clear();
+      sending.clear();
+    }
     this.#pins.set(LAMP, 0);
   }
 
@@ -101,7 +145,7 @@ class HostedBoard implements RingBoard {
       const next = Math.min(this.#targetUs, this.#nowUs + 250);
       if (this.isOn) this.#carry(next, false);
       this.#nowUs = next;
-      const hasInput = this.#received.some(({ length }) => length > 0);
+      const hasInput = this.#links[0].received.length > 0 || this.#links[1].received.length > 0;
       if (!this.isOn || (!hasInput && this.#nowUs < this.#wakeUs)) continue;
       this.#run(({ poll, loop }) => {
         const deadline = BigInt.asUintN(64, poll());
@@ -114,11 +158,11 @@ class HostedBoard implements RingBoard {
 
   receive(link: 0 | 1, bytes: Uint8Array): void {
     if (!this.isOn) return;
-    const line = this.#lines[link] as { at: number; byte: number }[];
-    let at = Math.max(line.at(-1)?.at ?? 0, this.#targetUs);
+    const { line } = this.#links[link];
+    let at = Math.max(line.lastUs, this.#targetUs);
     for (const byte of bytes) {
       at += BYTE_US;
-      line.push({ at, byte });
+      line.push(byte, at);
     }
   }
   press(isPressed: boolean): void {
@@ -138,6 +182,7 @@ class HostedBoard implements RingBoard {
   }
 
   #run(what: (exports: Exports) => void): void {
+    this.turns += 1;
     try {
       what(this.#exports as Exports);
     } catch (error) {
@@ -149,23 +194,22 @@ class HostedBoard implements RingBoard {
   /** Moves bytes on both lines up to a time. Masked: only what the FIFOs hold. */
   #carry(untilUs: number, isMasked: boolean): void {
     for (const link of [0, 1] as const) {
-      const line = this.#lines[link] as { at: number; byte: number }[];
-      const received = this.#received[link] as number[];
-      let taken = 0;
-      while (line.length > 0 && (line[0] as { at: number }).at <= untilUs) {
-        const { byte } = line.shift() as { byte: number };
-        taken += 1;
-        if (received.length < RING_BYTES && !(isMasked && taken > FIFO_BYTES)) received.push(byte);
+      const one = this.#links[link];
+      const { line, received, sending } = one;
+      const ready = line.ready(untilUs);
+      if (ready > 0) {
+        const arrived = line.take(ready);
+        const kept = isMasked ? Math.min(arrived.length, FIFO_BYTES) : arrived.length;
+        for (let at = 0; at < kept && received.length < RING_BYTES; at += 1)
+          received.push(arrived[at] as number);
       }
-      const sending = this.#sending[link] as number[];
-      const sent: number[] = [];
-      while (sending.length > 0 && (this.#leaveUs[link] as number) <= untilUs) {
-        if (isMasked && sent.length === FIFO_BYTES) break;
-        sent.push(sending.shift() as number);
-        this.#leaveUs[link] = (this.#leaveUs[link] as number) + BYTE_US;
+      let count = 0;
+      while (count < sending.length && one.leaveUs <= untilUs && !(isMasked && count === FIFO_BYTES)) {
+        count += 1;
+        one.leaveUs += BYTE_US;
       }
-      if (isMasked) this.#leaveUs[link] = Math.max(this.#leaveUs[link] as number, untilUs);
-      if (sent.length > 0) this.#options.onBytes(link, Uint8Array.from(sent));
+      if (isMasked) one.leaveUs = Math.max(one.leaveUs, untilUs);
+      if (count > 0) this.#options.onBytes(link, sending.take(count));
     }
   }
 
@@ -186,6 +230,9 @@ class HostedBoard implements RingBoard {
     if (cut !== undefined) throw new PowerCut();
   }
 
+  #link(index: number): Link {
+    return this.#links[index as 0 | 1];
+  }
   #bytes(at: number, length: number): Uint8Array {
     return new Uint8Array((this.#exports as Exports).memory.buffer, at, length);
   }
@@ -198,17 +245,17 @@ class HostedBoard implements RingBoard {
         this.#selected = link;
         return undefined;
       },
-      hal_link_room: () => RING_BYTES - (this.#sending[this.#selected] as number[]).length,
+      hal_link_room: () => RING_BYTES - this.#link(this.#selected).sending.length,
       hal_link_send: (from = 0, length = 0) => {
-        const sending = this.#sending[this.#selected] as number[];
-        if (sending.length === 0)
-          this.#leaveUs[this.#selected] =
-            Math.max(this.#leaveUs[this.#selected] as number, this.#nowUs) + BYTE_US;
-        sending.push(...this.#bytes(from, length));
+        const link = this.#link(this.#selected);
+        if (link.sending.length === 0) link.leaveUs = Math.max(link.leaveUs, this.#nowUs) + BYTE_US;
+        for (const byte of this.#bytes(from, length)) link.sending.push(byte);
         return 0;
       },
       hal_link_read: (link = 0, to = 0, capacity = 0) => {
-        const taken = (this.#received[link] as number[]).splice(0, capacity);
+        const { received } = this.#link(link);
+        if (received.length === 0) return 0;
+        const taken = received.take(capacity);
         this.#bytes(to, taken.length).set(taken);
         return taken.length;
       },

@@ -44,6 +44,18 @@ export function readJournal(area: Uint8Array): Durable | undefined {
   return counts === undefined ? undefined : readSector(area, view, counts);
 }
 
+export type JournalReader = (area: Uint8Array) => Durable | undefined;
+
+/** Reads a journal that is asked for much more often than it changes. */
+export function journalReader(): JournalReader {
+  let known: { readonly area: Uint8Array; readonly durable: Durable | undefined } | undefined;
+  return (area) => {
+    if (known === undefined || Buffer.compare(known.area, area) !== 0)
+      known = { area: area.slice(), durable: readJournal(area) };
+    return known.durable;
+  };
+}
+
 function readSector(
   area: Uint8Array,
   view: DataView,

@@ -17,11 +17,12 @@ import type { RingBoard, RingBoards } from "./board.ts";
 import { createDeframer, type Deframer } from "./deframer.ts";
 import {
   type Durable,
+  type JournalReader,
+  journalReader,
   LEADING,
   MachineModel,
   type NodeState,
   readEntry,
-  readJournal,
   readMachine,
   readNode,
 } from "./layouts.ts";
@@ -35,6 +36,7 @@ const [PRE, REFUSED] = [1, 2];
 export interface Seat {
   readonly id: number;
   readonly board: RingBoard;
+  readonly readJournal: JournalReader;
   readonly deframe: readonly [Deframer<Durable | undefined>, Deframer<Durable | undefined>];
   /** When the power is to come back, in steps. */
   onAt: number;
@@ -57,6 +59,8 @@ export interface Seat {
   erases: number;
   cut: { readonly operations?: number; readonly erases?: number; readonly how: FlashCut } | undefined;
   state: NodeState | undefined;
+  /** The board's turns, and how many entries were committed, when its memory was last looked at. */
+  looked: { readonly turns: number; readonly committed: number } | undefined;
 }
 
 export class Ring {
@@ -91,12 +95,14 @@ export class Ring {
       onBytes: (link, bytes) => this.#sent(seat, link, bytes),
       onFlashOperation: (operation) => this.#operation(seat, operation),
     });
+    const readJournal = journalReader();
     const begin = () => readJournal(board.journal());
     const deframe = [createDeframer(begin), createDeframer(begin)] as const;
     const seat: Seat = {
       ...{
         id,
         board,
+        readJournal,
         deframe,
         onAt: 0,
         pressedUntil: 0,
@@ -107,7 +113,7 @@ export class Ring {
         operations: 0,
         erases: 0,
       },
-      ...{ cut: undefined, state: undefined, pending: new Map<number, string>() },
+      ...{ cut: undefined, state: undefined, looked: undefined, pending: new Map<number, string>() },
     };
     return seat;
   }
@@ -216,6 +222,7 @@ export class Ring {
   #lost(seat: Seat, offMs: number): void {
     seat.onAt = this.#steps + Math.ceil((offMs * 1000) / STEP_US);
     seat.state = undefined;
+    seat.looked = undefined;
     seat.board.press(false);
     seat.pressedUntil = this.#steps;
     seat.deframe[0](Uint8Array.of(0));
@@ -274,8 +281,12 @@ export class Ring {
   }
 
   #look(seat: Seat): void {
+    const { turns } = seat.board;
+    // Most of the time boards sleep.
+    if (seat.looked?.turns === turns && seat.looked.committed === this.committed) return;
     const view = seat.board.memory();
     if (view === undefined) return;
+    seat.looked = { turns, committed: this.committed };
     const { node, machine, condition } = this.#boards.module;
     if (seat.isOut) return;
     if (view.getUint32(condition, true) !== 0)
@@ -322,7 +333,7 @@ export class Ring {
 
   /** Committed entries from `index` on are in the flash of a majority. */
   #checkKept(from: number): void {
-    const journals = this.seats.map(({ board }) => readJournal(board.journal()));
+    const journals = this.seats.map(({ board, readJournal }) => readJournal(board.journal()));
     for (let index = from; index <= this.committed; index += 1) {
       const holders = journals.filter(
         (durable): durable is Durable =>
