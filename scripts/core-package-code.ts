@@ -58,23 +58,28 @@ const lean: Plugin = {
   },
 };
 
+/**
+ * A row is its code; in a digit each the places of its severity, category and recovery; and its number, where
+ * that is not the next one.
+ */
 function shortTable(): string {
-  const rows = Object.entries(ERRORS).map(([code, { number, severity, category, recovery }]) =>
-    [
-      code,
-      number,
-      SEVERITIES.indexOf(severity),
-      CATEGORIES.indexOf(category),
-      RECOVERIES.indexOf(recovery),
-    ].join(" "),
-  );
+  let last = 0;
+  const rows = Object.entries(ERRORS).map(([code, { number, severity, category, recovery }]) => {
+    const isNext = number === last + 1;
+    last = number;
+    const places = [SEVERITIES.indexOf(severity), CATEGORIES.indexOf(category), RECOVERIES.indexOf(recovery)];
+    if (places.some((place) => place > 9)) throw new Error(`A place of ${code} has two digits.`);
+    return `${code} ${places.join("")}${isNext ? "" : ` ${number}`}`;
+  });
   return `export const SEVERITIES = ${JSON.stringify(SEVERITIES)};
 export const RECOVERIES = ${JSON.stringify(RECOVERIES)};
 const CATEGORIES = ${JSON.stringify(CATEGORIES)};
+let last = 0;
 export const ERRORS = /* @__PURE__ */ Object.fromEntries("${rows.join()}".split(",").map((row) => {
-  const [code, number, severity, category, recovery] = row.split(" ");
+  const [code, places, number = last + 1] = row.split(" ");
+  last = Number(number);
   return [code, {
-    number: Number(number), severity: SEVERITIES[severity], category: CATEGORIES[category], recovery: RECOVERIES[recovery],
+    number: last, severity: SEVERITIES[places[0]], category: CATEGORIES[places[1]], recovery: RECOVERIES[places[2]],
   }];
 }));`;
 }
@@ -91,7 +96,12 @@ async function small(name: string, code: string): Promise<string> {
     mangle: { toplevel: true, keepNames },
   });
   if (errors.length > 0) throw new Error(`${name} could not be made small: ${errors[0]?.message}`);
-  return inLines(short, (await parse(name, short)).program);
+  return inASCII(inLines(short, (await parse(name, short)).program));
+}
+
+/** Node keeps a text in half the memory, and reads it faster, where no character is above U+00FF. */
+function inASCII(code: string): string {
+  return code.replaceAll(/[^\n -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 /** Broken before statements and members of classes, where a line is long enough. */

@@ -156,7 +156,7 @@ function declare(folder: string, files: readonly string[]): void {
   const table = join(folder, "protocols/table.d.ts");
   const codes = Object.keys(ERRORS).map((code) => JSON.stringify(code));
   // Named one by one, they need no table.
-  const named = readFileSync(table, "utf8").replace("keyof typeof ERRORS", codes.join(" | "));
+  const named = readFileSync(table, "utf8").replace("keyof typeof ERRORS", codes.join("|"));
   writeFileSync(table, named);
   shakeDeclarations(
     folder,
