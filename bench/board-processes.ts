@@ -3,10 +3,9 @@ import { join } from "node:path";
 import { buildApp } from "../boards/toolchain/build.ts";
 import type { BoardsFigures } from "../host/cli/boards-run.ts";
 import { writeImage } from "../host/cli/build-command.ts";
-import { Child, ROOT } from "./child.ts";
+import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { SITE } from "./gateway-process.ts";
 
-const SOURCE_CLI = join(ROOT, "host/cli/main.ts");
 const REPORTS_MAX = 180;
 
 export async function buildImage(app: string, folder: string): Promise<string> {

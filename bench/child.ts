@@ -13,6 +13,8 @@ const LINES_MAX = 1000;
 export type Line = Readonly<Record<string, unknown>>;
 
 export const ROOT = join(import.meta.dirname, "..");
+/** The command line from its source. */
+export const SOURCE_CLI = join(ROOT, "host/cli/main.ts");
 
 export class Child {
   readonly #process: ChildProcess;

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { openClient } from "../host/cluster/client/open-client.ts";
-import { Child, ROOT } from "./child.ts";
+import { Child, SOURCE_CLI } from "./child.ts";
 import { type Cluster, freePorts, leaderOf } from "./etcd.ts";
 
 const NODES = 3;
@@ -12,6 +12,8 @@ const STATUS_MS = 2000;
 
 export interface ClusterProcessOptions {
   readonly folder: string;
+  /** The command line program: from source by default. */
+  readonly cli?: string;
   /** For node, such as --cpu-prof. */
   readonly nodeArgs?: readonly string[];
   readonly electionMs?: number;
@@ -19,7 +21,7 @@ export interface ClusterProcessOptions {
 }
 
 export async function startCluster(options: ClusterProcessOptions): Promise<Cluster> {
-  const { folder, nodeArgs = [], electionMs = 1000, heartbeatMs = 100 } = options;
+  const { folder, cli = SOURCE_CLI, nodeArgs = [], electionMs = 1000, heartbeatMs = 100 } = options;
   const ports = await freePorts(2 * NODES);
   const clients = ports.slice(NODES);
   const nodes = clients.flatMap((port, at) => [
@@ -29,7 +31,7 @@ export async function startCluster(options: ClusterProcessOptions): Promise<Clus
   const node = (at: number): Child =>
     Child.node(`node ${at + 1}`, [
       ...nodeArgs,
-      join(ROOT, "host/cli/main.ts"),
+      cli,
       ...["cluster", "run", "--id", `${at + 1}`, "--data", join(folder, `node-${at + 1}`)],
       ...nodes,
       ...["--election-ms", `${electionMs}`, "--heartbeat-ms", `${heartbeatMs}`],

@@ -55,7 +55,11 @@ export async function coreSuite(options: SuiteOptions): Promise<BenchRow[]> {
       }),
     );
     rows.push(
-      await allocation(claim, decide, { checksum, batches: scaled(ALLOCATION_WARM_UPS, options.scale, 1) }),
+      await allocation(claim, decide, {
+        checksum,
+        warmUps: scaled(ALLOCATION_WARM_UPS, options.scale),
+        rounds: scaled(ALLOCATION_ROUNDS, options.scale),
+      }),
     );
   }
   rows.push(...(await libraryRows(options)));
@@ -106,13 +110,13 @@ async function timed(side: Side, calls: number): Promise<{ nanoseconds: number; 
 async function allocation(
   claim: string,
   decide: (index: number) => number,
-  { checksum, batches }: { readonly checksum: string; readonly batches: number },
+  { checksum, ...work }: AllocationWork & { readonly checksum: string },
 ): Promise<BenchRow> {
   const empty = await bytesLeft(
     direct((index) => index & 1),
-    batches,
+    work,
   );
-  const decided = await bytesLeft(direct(decide), batches);
+  const decided = await bytesLeft(direct(decide), work);
   const bytes = Math.max(0, Math.round((10 * (median(decided) - median(empty))) / ALLOCATION_CALLS) / 10);
   return benchRow({
     claim: `${claim}, bytes allocated a decision`,
@@ -121,19 +125,28 @@ async function allocation(
     ours: bytes,
     peer: { name: "none", version: "", value: 0 },
     checksum,
-    note: `heap after ${short(ALLOCATION_CALLS)} decisions less before, no collection between; median of ${ALLOCATION_ROUNDS} after ${batches} to warm up`,
+    note: `heap after ${short(ALLOCATION_CALLS)} decisions less before, no collection between; median of ${work.rounds} after ${work.warmUps} to warm up`,
   });
 }
 
+interface AllocationWork {
+  /** Batches before the first that counts. */
+  readonly warmUps: number;
+  readonly rounds: number;
+}
+
 /** Bytes of the heap, after each of some batches: so much more than before it. */
-async function bytesLeft(loop: (calls: number) => number, warmUps: number): Promise<readonly number[]> {
+async function bytesLeft(
+  loop: (calls: number) => number,
+  { warmUps, rounds }: AllocationWork,
+): Promise<readonly number[]> {
   for (let batch = 0; batch < warmUps; batch += 1) {
     loop(ALLOCATION_CALLS);
     // The compiler works beside this thread, and hands over what it made between two turns at the latest.
     await turn();
   }
   const left: number[] = [];
-  for (let round = 0; round < ALLOCATION_ROUNDS; round += 1) {
+  for (let round = 0; round < rounds; round += 1) {
     await turn();
     // The first decision of a turn reads the clock, which leaves a timer behind.
     loop(1);

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { etcdArguments } from "../host/cli/start/etcd-processes.ts";
 import { systemClock } from "../host/io/clock.ts";
 import { installDebianPackages } from "../scripts/debian.ts";
 import { Child } from "./child.ts";
@@ -51,16 +51,10 @@ export async function startEtcd(folder: string, binary: string): Promise<Cluster
   const ports = await freePorts(2 * NODES);
   const peers = ports.slice(0, NODES);
   const clients = ports.slice(NODES);
-  const url = (port: number | undefined): string => `http://127.0.0.1:${port}`;
-  const all = peers.map((port, at) => `n${at}=${url(port)}`).join(",");
+  const url = (port: number): string => `http://127.0.0.1:${port}`;
+  const urls = { peers: peers.map(url), endpoints: clients.map(url) };
   const member = (at: number): Child =>
-    new Child(`etcd ${at}`, binary, [
-      ...["--name", `n${at}`, "--data-dir", join(folder, `etcd-${at}`)],
-      ...["--listen-peer-urls", url(peers[at]), "--initial-advertise-peer-urls", url(peers[at])],
-      ...["--listen-client-urls", url(clients[at]), "--advertise-client-urls", url(clients[at])],
-      ...["--initial-cluster", all, "--initial-cluster-state", "new"],
-      ...["--logger", "zap", "--log-level", "error"],
-    ]);
+    new Child(`etcd ${at}`, binary, [...etcdArguments(folder, { ...urls, at })]);
   const children = clients.map((_, at) => member(at));
   return {
     ...{ children, ports: clients, leader: () => leaderOf(clients, leads) },

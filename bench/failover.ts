@@ -6,6 +6,7 @@
 import { crc32 } from "node:zlib";
 import { openClient } from "../host/cluster/client/open-client.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { SOURCE_CLI } from "./child.ts";
 import { startCluster } from "./cluster-process.ts";
 import { type Cluster, etcdBinary, etcdVersion, startEtcd } from "./etcd.ts";
 import { EtcdClient } from "./etcd-client.ts";
@@ -39,7 +40,7 @@ const clock = systemClock();
 const pause = (ms: number): Promise<void> => new Promise((resolve) => clock.alarm(ms, resolve));
 
 export async function failoverSuite(options: FailoverSuiteOptions): Promise<BenchRow[]> {
-  const { scale, folder, say } = options;
+  const { scale, folder, cli = SOURCE_CLI, say } = options;
   const binary = options.etcd === false ? undefined : etcdBinary();
   const kills = scaled(KILLS, scale, 2);
   const clusters = new Map<
@@ -49,15 +50,16 @@ export async function failoverSuite(options: FailoverSuiteOptions): Promise<Benc
   const gaps = new Map<string, number[]>();
   try {
     clusters.set("quick", {
-      cluster: await startCluster({ folder: `${folder}/quick`, ...QUICK }),
+      cluster: await startCluster({ folder: `${folder}/quick`, cli, ...QUICK }),
       writer: ourWriter,
     });
-    clusters.set("usual", {
-      cluster: await startCluster({ folder: `${folder}/usual`, ...USUAL }),
-      writer: ourWriter,
-    });
-    if (binary !== undefined)
+    if (binary !== undefined) {
+      clusters.set("usual", {
+        cluster: await startCluster({ folder: `${folder}/usual`, cli, ...USUAL }),
+        writer: ourWriter,
+      });
       clusters.set("etcd", { cluster: await startEtcd(folder, binary), writer: etcdWriter });
+    }
     for (let kill = 1; kill <= kills; kill += 1) {
       for (const [name, { cluster, writer }] of clusters) {
         const ms = await gapOf(cluster, writer(cluster.ports));

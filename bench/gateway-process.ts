@@ -4,12 +4,12 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { GatewayInfo } from "../host/gateway/service.ts";
 import { systemClock } from "../host/io/clock.ts";
-import { Child, ROOT } from "./child.ts";
+import { Child, SOURCE_CLI } from "./child.ts";
 import { freePort } from "./free-port.ts";
 
 export const SITE = "bench";
-const SOURCE_CLI = join(ROOT, "host/cli/main.ts");
 const POLL_MS = 20;
 const SETTLE_MS = 120_000;
 
@@ -19,6 +19,10 @@ export interface GatewayProcess {
   readonly data: string;
   /** Readings applied to state and history since the start. */
   applied(): Promise<number>;
+  /** What it says of itself. */
+  info(): Promise<GatewayInfo>;
+  /** Devices by id, with the gateway that serves each where it is another. */
+  devices(): Promise<readonly { readonly id: string; readonly servedBy?: string }[]>;
   /** Resolves with the wall clock's time at which so many were applied. */
   settled(readings: number): Promise<number>;
 }
@@ -32,15 +36,25 @@ export interface GatewayProcessOptions {
   readonly nodeArgs?: readonly string[];
   /** Broker that gets everything. */
   readonly forward?: string;
+  /** Port of the devices' broker; by default the gateway's own serves them. */
+  readonly brokerPort?: number;
+  /** More lines of tardigrade.yaml. */
+  readonly config?: readonly string[];
+}
+
+interface DeviceList {
+  readonly devices: readonly { readonly id: string; readonly servedBy?: string }[];
 }
 
 export async function startGateway(options: GatewayProcessOptions): Promise<GatewayProcess> {
   const { folder, cli = SOURCE_CLI, nodeArgs = [] } = options;
-  const port = await freePort();
+  const port = options.brokerPort ?? (await freePort());
   const data = join(folder, "gateway");
   const config = join(folder, "tardigrade.yaml");
-  const lines = [`site: ${SITE}`, `data: ${JSON.stringify(data)}`, "mqtt:", `  port: ${port}`];
-  lines.push("http:", "  port: 0", "log:", "  level: error");
+  const lines = [`site: ${SITE}`, `data: ${JSON.stringify(data)}`, "mqtt:"];
+  if (options.brokerPort === undefined) lines.push(`  port: ${port}`);
+  else lines.push("  mode: external", `  url: mqtt://127.0.0.1:${port}`);
+  lines.push("http:", "  port: 0", "log:", "  level: error", ...(options.config ?? []));
   if (options.forward !== undefined) lines.push("forward:", `  url: ${options.forward}`);
   writeFileSync(config, `${lines.join("\n")}\n`);
   const child = Child.node("gateway", [...nodeArgs, cli, "gateway", "run", "--config", config, "--announce"]);
@@ -49,15 +63,16 @@ export async function startGateway(options: GatewayProcessOptions): Promise<Gate
     throw error;
   });
   const clock = systemClock();
-  const applied = async (): Promise<number> => {
-    const answer = await fetch(`http://127.0.0.1:${httpPort}/metrics`);
-    return Number(/^tardigrade_readings_total (\d+)/m.exec(await answer.text())?.[1] ?? 0);
-  };
+  const get = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${httpPort}${path}`);
+  const applied = async (): Promise<number> =>
+    Number(/^tardigrade_readings_total (\d+)/m.exec(await (await get("/metrics")).text())?.[1] ?? 0);
   return {
     child,
     port,
     data,
     applied,
+    info: async () => (await (await get("/api/info")).json()) as GatewayInfo,
+    devices: async () => ((await (await get("/api/devices")).json()) as DeviceList).devices,
     settled: async (readings) => {
       const endMs = clock.monotonicMs() + SETTLE_MS;
       while (clock.monotonicMs() < endMs) {

@@ -16,7 +16,7 @@ import { crc32 } from "node:zlib";
 import { encodeMessage } from "../protocols/message.ts";
 import { LIMITS } from "../protocols/table.ts";
 import { deviceTopic } from "../protocols/topic.ts";
-import { Child, ROOT } from "./child.ts";
+import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { type GatewayProcess, SITE, startGateway } from "./gateway-process.ts";
 import { type IngestRound, ingestRows } from "./ingest-rows.ts";
 import type { LoadJob, LoadResult } from "./load-generator.ts";
@@ -107,7 +107,7 @@ async function openSides(
     readonly stops: (() => Promise<void>)[];
   },
 ): Promise<{ readonly sides: Readonly<Record<string, Side>>; readonly gateway: GatewayProcess }> {
-  const { folder, binary, load, messages, children, stops, nodeArgs } = options;
+  const { folder, cli = SOURCE_CLI, binary, load, messages, children, stops, nodeArgs } = options;
   const sides: Record<string, Side> = {};
   const add = (name: string, child: Child, side: Side): void => {
     children.push(child);
@@ -116,7 +116,7 @@ async function openSides(
   };
   const own = join(folder, "ours");
   mkdirSync(own);
-  const gateway = await startGateway({ folder: own, ...(nodeArgs === undefined ? {} : { nodeArgs }) });
+  const gateway = await startGateway({ folder: own, cli, ...(nodeArgs === undefined ? {} : { nodeArgs }) });
   add("ours", gateway.child, gatewaySide(gateway, load));
   for (const [name, qos] of [
     ["broker", 1],

@@ -7,42 +7,38 @@
  * counts it when the broker's PUBACK came, which says no more than that the broker has it in memory.
  */
 import { connect, type Socket } from "node:net";
-import { crc32 } from "node:zlib";
 import mqttPacket, { type Packet } from "mqtt-packet";
+import { systemClock } from "../host/io/clock.ts";
+import type { Dispose } from "../host/io/seams.ts";
 import { decodeMessage, encodeMessage } from "../protocols/message.ts";
 import type { Message } from "../protocols/messages.generated.ts";
-import { PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../protocols/table.ts";
 import { deviceTopic } from "../protocols/topic.ts";
+import { helloOf, type LoadContent, PacketTape } from "./load-messages.ts";
 
 export type Counting = "durable" | "puback";
 
-export interface LoadDeviceOptions {
+export interface LoadDeviceOptions extends LoadContent {
   readonly port: number;
   readonly site: string;
   readonly id: string;
-  readonly messages: number;
   readonly window: number;
   readonly counting: Counting;
-  /** Above that of the run before, since sequence numbers begin anew. */
-  readonly boot: number;
   readonly onDone: () => void;
   readonly onFailed: (error: Error) => void;
 }
 
 const MESSAGE_IDS = 65_535;
 const HELLO_ID = MESSAGE_IDS;
-const US_PER_S = 1_000_000;
+/** In a site of several gateways nobody may serve the device yet. */
+const HELLO_MS = 500;
 
 export class LoadDevice {
   readonly #options: LoadDeviceOptions;
   readonly #socket: Socket;
   readonly #parser = mqttPacket.parser({ protocolVersion: 4 });
   readonly #up: string;
-  /** All packets one after another; packet n lies from offsets[n] to offsets[n + 1]. */
-  readonly #bytes: Buffer;
-  readonly #offsets: Uint32Array;
-  /** Sum of the payloads' CRC-32. */
-  readonly checksum: number;
+  readonly #tape: PacketTape;
+  #stopHello: Dispose = () => undefined;
   #sent = 0;
   #counted = 0;
   #running = false;
@@ -53,29 +49,27 @@ export class LoadDevice {
   constructor(options: LoadDeviceOptions) {
     this.#options = options;
     this.#up = deviceTopic(options.site, options.id, "up");
-    const packets: Buffer[] = [];
-    let checksum = 0;
-    this.#offsets = new Uint32Array(options.messages + 1);
-    for (let index = 0; index < options.messages; index += 1) {
-      const payload = encodeMessage(readingOf(options.boot, index + 1));
-      checksum = (checksum + crc32(payload)) >>> 0;
-      const packet = this.#publish(payload, (index % (MESSAGE_IDS - 1)) + 1);
-      this.#offsets[index + 1] = (this.#offsets[index] as number) + packet.length;
-      packets.push(packet);
-    }
-    this.#bytes = Buffer.concat(packets);
-    this.checksum = checksum;
+    this.#tape = new PacketTape(options, (payload, index) =>
+      this.#publish(payload, (index % (MESSAGE_IDS - 1)) + 1),
+    );
     this.#socket = connect({ port: options.port, host: "127.0.0.1", noDelay: true });
     this.#socket.on("error", options.onFailed);
     this.#parser.on("packet", (packet) => this.#packet(packet));
     this.#parser.on("error", options.onFailed);
   }
 
+  get checksum(): number {
+    return this.#tape.checksum;
+  }
+
   /** Resolves when the session is open: by welcome, or by the PUBACK of the same hello. */
   open(): Promise<void> {
-    const { id, site, boot } = this.#options;
+    const { id, site } = this.#options;
     const opened = new Promise<void>((resolve) => {
-      this.#ready = resolve;
+      this.#ready = () => {
+        this.#stopHello();
+        resolve();
+      };
     });
     this.#socket.on("data", (bytes) => {
       this.#parser.parse(bytes);
@@ -94,8 +88,13 @@ export class LoadDevice {
       messageId: HELLO_ID,
       subscriptions: [{ topic: deviceTopic(site, id, "down"), qos: 0 }],
     } as unknown as Packet);
-    this.#socket.write(this.#publish(encodeMessage(helloOf(boot)), HELLO_ID));
+    this.#hello();
     return opened;
+  }
+
+  #hello(): void {
+    this.#socket.write(this.#publish(encodeMessage(helloOf(this.#options.boot)), HELLO_ID));
+    this.#stopHello = systemClock().alarm(HELLO_MS, () => this.#hello());
   }
 
   start(): void {
@@ -104,6 +103,7 @@ export class LoadDevice {
   }
 
   close(): void {
+    this.#stopHello();
     this.#socket.destroy();
   }
 
@@ -111,7 +111,7 @@ export class LoadDevice {
     const { messages, window } = this.#options;
     const until = Math.min(messages, this.#counted + window);
     if (until <= this.#sent) return;
-    this.#socket.write(this.#bytes.subarray(this.#offsets[this.#sent], this.#offsets[until]));
+    this.#socket.write(this.#tape.slice(this.#sent, until));
     this.#sent = until;
   }
 
@@ -167,36 +167,4 @@ export class LoadDevice {
   #send(packet: Packet): void {
     this.#socket.write(mqttPacket.generate(packet));
   }
-}
-
-function helloOf(boot: number): Message {
-  return {
-    kind: "hello",
-    major: PROTOCOL_MAJOR,
-    minor: PROTOCOL_MINOR,
-    boot,
-    session: boot,
-    uptimeUs: 0,
-    oldestBoot: boot,
-    oldestSeq: 1,
-    board: "virtual",
-    app: "load",
-    version: "1.0.0",
-    reason: 0,
-    capabilities: 1,
-    metrics: [{ name: "temperature", unit: "Cel" }],
-    commands: [],
-  };
-}
-
-/** One reading, a second after the one before. */
-function readingOf(boot: number, seq: number): Message {
-  const value = Math.fround(20 + 5 * Math.sin(seq / 100));
-  return {
-    kind: "telemetry",
-    boot,
-    seq,
-    uptimeUs: seq * US_PER_S,
-    readings: [{ metric: 0, offsetUs: 0, value }],
-  };
 }

@@ -5,14 +5,18 @@
 import { createInterface } from "node:readline";
 import { systemClock } from "../host/io/clock.ts";
 import { type Counting, LoadDevice } from "./load-device.ts";
+import { NatsDevice } from "./site/nats-device.ts";
 
 export interface LoadJob {
   readonly port: number;
   readonly site: string;
   readonly devices: number;
   readonly messagesPerDevice: number;
+  /** In a message; 1 by default. */
+  readonly readings?: number;
   readonly window: number;
-  readonly counting: Counting;
+  /** "stored": when JetStream says so; the port is a NATS server's. */
+  readonly counting: Counting | "stored";
   readonly boot: number;
 }
 
@@ -36,20 +40,20 @@ async function run(job: LoadJob): Promise<LoadResult> {
   const { devices: count, messagesPerDevice: messages } = job;
   const done = Promise.withResolvers<void>();
   let open = count;
-  const devices = Array.from(
-    { length: count },
-    (_, index) =>
-      new LoadDevice({
-        ...job,
-        id: `load-${index}`,
-        messages,
-        onDone: () => {
-          open -= 1;
-          if (open === 0) done.resolve();
-        },
-        onFailed: done.reject,
-      }),
-  );
+  const { counting, ...rest } = job;
+  const devices = Array.from({ length: count }, (_, index) => {
+    const options = {
+      ...rest,
+      id: `load-${index}`,
+      messages,
+      onDone: () => {
+        open -= 1;
+        if (open === 0) done.resolve();
+      },
+      onFailed: done.reject,
+    };
+    return counting === "stored" ? new NatsDevice(options) : new LoadDevice({ ...options, counting });
+  });
   for (let at = 0; at < count; at += CONNECT_BATCH) {
     const batch = devices.slice(at, at + CONNECT_BATCH).map((device) => device.open());
     await Promise.race([Promise.all(batch), done.promise]);
@@ -62,7 +66,7 @@ async function run(job: LoadJob): Promise<LoadResult> {
   const elapsedMs = clock.monotonicMs() - startedMs;
   const { user, system } = process.cpuUsage(cpu);
   for (const device of devices) device.close();
-  const sum = (of: (device: LoadDevice) => number): number =>
+  const sum = (of: (device: LoadDevice | NatsDevice) => number): number =>
     devices.reduce((total, device) => total + of(device), 0);
   return {
     type: "result",

@@ -13,6 +13,8 @@ export interface SuiteOptions {
   readonly scale: number;
   /** A folder on the disk to measure; it is emptied afterwards. */
   readonly folder: string;
+  /** Program of the command line; its source where none is named. */
+  readonly cli?: string;
   /** Progress, for people. */
   readonly say: (text: string) => void;
 }

@@ -7,7 +7,7 @@
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { Child, ROOT } from "./child.ts";
+import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { startCluster } from "./cluster-process.ts";
 import { type CoatyResult, coatyRound, installCoaty } from "./coaty.ts";
 import { type Cluster, etcdBinary, etcdVersion, startEtcd } from "./etcd.ts";
@@ -39,13 +39,13 @@ export interface RaftRound extends KvResult {
 }
 
 export async function raftSuite(options: RaftSuiteOptions): Promise<BenchRow[]> {
-  const { rounds, scale, folder, say, nodeArgs = [] } = options;
+  const { rounds, scale, folder, cli = SOURCE_CLI, say, nodeArgs = [] } = options;
   const binary = options.etcd === false ? undefined : etcdBinary();
   const children: Child[] = [];
   try {
     mkdirSync(folder, { recursive: true });
     const clusters: Partial<Record<KvJob["store"], Cluster>> = {};
-    clusters.ours = await startCluster({ folder, nodeArgs });
+    clusters.ours = await startCluster({ folder, cli, nodeArgs });
     children.push(...clusters.ours.children);
     if (binary !== undefined) {
       clusters.etcd = await startEtcd(folder, binary);

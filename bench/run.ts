@@ -60,6 +60,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./failover.ts")).failoverSuite,
   },
+  site: {
+    about:
+      "three gateways that copy each other's logs: ingest beside NATS JetStream (nats-server), takeover, catch-up",
+    rounds: 5,
+    load: async () => (await import("./site/site.ts")).siteSuite,
+  },
   world: {
     about: "node-seconds with faults that a simulated cluster lives through in a minute",
     rounds: 3,

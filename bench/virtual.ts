@@ -7,7 +7,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { systemClock } from "../host/io/clock.ts";
 import { buildImage, startBoards } from "./board-processes.ts";
-import { Child, ROOT } from "./child.ts";
+import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { type GatewayProcess, startGateway } from "./gateway-process.ts";
 import { readLog } from "./log-content.ts";
 import { median, type SuiteOptions, sameChecksum, scaled } from "./measure.ts";
@@ -18,6 +18,8 @@ const BOARDS = 2000;
 const FOOTPRINT_BOARDS = 10;
 const WINDOW_S = 60;
 const PERIOD_MS = 1000;
+/** Idle threads whose memory is compared. */
+const WORKERS = 16;
 const SAMPLE_MS = 500;
 /** After the connections, until caches and compilers are quiet. */
 const QUIET_S = 10;
@@ -27,12 +29,8 @@ const CPU_PERCENT_MAX = 5;
 const MB = 1e6;
 const DIST_CLI = join(ROOT, "dist/cli.js");
 
-export interface VirtualSuiteOptions extends SuiteOptions {
-  /** The program whose footprint is taken: dist/cli.js, which `npm run build` makes. */
-  readonly cli?: string;
-}
-
-export async function virtualSuite(options: VirtualSuiteOptions): Promise<BenchRow[]> {
+/** The footprint is that of dist/cli.js, which `npm run build` makes, where no other program is named. */
+export async function virtualSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const { cli = DIST_CLI } = options;
   if (!existsSync(cli)) {
     throw new Error(
@@ -42,15 +40,15 @@ export async function virtualSuite(options: VirtualSuiteOptions): Promise<BenchR
   return [...(await fleetRows(options)), ...(await footprintRows({ ...options, cli }))];
 }
 
-export async function fleetRows({ scale, folder, say }: SuiteOptions): Promise<BenchRow[]> {
+export async function fleetRows({ scale, folder, cli = SOURCE_CLI, say }: SuiteOptions): Promise<BenchRow[]> {
   const count = scaled(BOARDS, scale, 3);
   const windowS = scaled(WINDOW_S, scale, 2);
   const own = join(folder, "fleet");
   mkdirSync(own);
   const image = await buildImage("bench/apps/heartbeat/app.ts", join(own, "image"));
-  const gateway = await startGateway({ folder: own });
+  const gateway = await startGateway({ folder: own, cli });
   say(`${count} boards connect`);
-  const boards = startBoards({ port: gateway.port, count, image });
+  const boards = startBoards({ port: gateway.port, count, image, cli });
   try {
     await boards.until(({ connected }) => connected === count);
     say("all have a session");
@@ -75,7 +73,10 @@ export async function fleetRows({ scale, folder, say }: SuiteOptions): Promise<B
     });
     const expected = figures.produced - figures.dropped;
     const checksum = sameChecksum({ "produced by the boards": expected, "in the log": stored });
-    const worker = Child.node("workers", [join(ROOT, "bench/worker-cost.ts")]);
+    const worker = Child.node("workers", [
+      join(ROOT, "bench/worker-cost.ts"),
+      `${scaled(WORKERS, scale, 2)}`,
+    ]);
     const { bytes } = await worker.next("cost");
     await worker.stop();
     const delay = `delay above a board's least: median ${Math.round(late.lateMsMedian)} ms, p99 ${Math.round(late.lateMsP99)} ms, most ${Math.round(late.lateMsMax)} ms`;

@@ -3,14 +3,14 @@
  */
 import { Worker } from "node:worker_threads";
 
-const WORKERS = 16;
+const workerCount = Number(process.argv[2]);
 
 const before = process.memoryUsage().rss;
 const workers = Array.from(
-  { length: WORKERS },
+  { length: workerCount },
   () => new Worker("setInterval(() => {}, 1000)", { eval: true }),
 );
 await Promise.all(workers.map((worker) => new Promise((resolve) => worker.once("online", resolve))));
-const bytes = (process.memoryUsage().rss - before) / WORKERS;
+const bytes = (process.memoryUsage().rss - before) / workerCount;
 process.stdout.write(`${JSON.stringify({ type: "cost", bytes })}\n`);
 await Promise.all(workers.map((worker) => worker.terminate()));

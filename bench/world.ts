@@ -15,11 +15,13 @@ import { type BenchRow, benchRow } from "./rows.ts";
 
 const SEEDS = 20;
 const FOR_MS = 30_000;
+/** A share of the usual work still has faults and commits. */
+const FOR_MS_MIN = 5000;
 const GOAL_A_MINUTE = 1_000_000;
 const MINUTE_MS = 60_000;
 
 export async function worldSuite({ rounds, scale, say }: SuiteOptions): Promise<BenchRow[]> {
-  const job: ClusterJob = { kind: "cluster", options: { forMs: FOR_MS } };
+  const job: ClusterJob = { kind: "cluster", options: { forMs: scaled(FOR_MS, scale, FOR_MS_MIN) } };
   const width = availableParallelism();
   const runners = { "one thread": inThreads(job, 1), [`${width} threads`]: inThreads(job, width) };
   const seeds = scaled(SEEDS, scale);

@@ -463,6 +463,12 @@ export const ERRORS = {
     "degrade",
     "Part of the log is damaged and skipped; all the rest is kept. Check the disk.",
   ),
+  ONE_COPY: store(
+    411,
+    "warning",
+    "degrade",
+    "No other gateway of the site keeps copies: what devices say is on one disk. Look after the other boxes.",
+  ),
   KV_COMPACTED: store(
     440,
     "warning",
@@ -663,6 +669,12 @@ export const ERRORS = {
     "escalate",
     "The audit has reached its size, and nobody has exported its older part; it is kept. Export it, or raise audit.maxMb.",
   ),
+  CONFIG_TAKEN_BACK: host(
+    564,
+    "error",
+    "escalate",
+    "The gateway did not run well with a change of its settings and went back to the version before; the message has the cause. Correct it, or confirm the old ones with `tardi config rollback`.",
+  ),
 
   BUILD_FAILED: build(600, "The compiler refused the app; its messages say where."),
   BUILD_CLOSURE: build(
@@ -764,12 +776,23 @@ export const ERRORS = {
   PEER_LOOPBACK: peer(
     915,
     "escalate",
-    "Nodes listen on loopback only until they prove each other by mutual TLS; give 127.0.0.1 or ::1.",
+    "Nodes that do not prove who they are listen on loopback only; give 127.0.0.1 or ::1, or join the boxes by `tardi cluster invite`.",
   ),
   NODE_REPLACED: peer(
     916,
     "escalate",
     "The node has lost the disk with its votes and its log; remove it from the cluster, and add it again under a new id with an empty folder.",
+  ),
+
+  INVITATION_INVALID: peer(
+    917,
+    "escalate",
+    "The invitation was used, is over a day old, or is of another site: run `tardi cluster invite` again on a box that is there.",
+  ),
+  MEMBER_INVALID: peer(
+    918,
+    "escalate",
+    "The file that makes this gateway a box of its site is damaged: restore it from a backup, or remove its folder and join anew.",
   ),
 
   MEMBER_TAKEN: cluster(

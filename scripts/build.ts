@@ -3,59 +3,33 @@
  * ours and leaves the dependencies alone; tsc writes the declarations of the public entry points.
  */
 import { spawnSync } from "node:child_process";
-import { chmodSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, globSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { build } from "esbuild";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
+import { bundle, PROGRAMS } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
 import { finishDeclarations } from "./declarations.ts";
-import { embedCore } from "./embed-core.ts";
 import { COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 
 const DIST = join(ROOT, "dist");
-/**
- * TypeBox is the one that is bundled: of its 3 MB of modules we use a tenth, and loading them all costs a
- * gateway 12 MB.
- */
-const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
-  readFileSync(join(ROOT, "package.json"), "utf8"),
-);
-
 rmSync(DIST, { recursive: true, force: true });
 await buildWasm();
 const pageInputs = await buildUi(join(DIST, "ui"));
 rmSync(join(DIST, "ui/.hash"), { force: true });
-const { metafile } = await build({
-  absWorkingDir: ROOT,
-  entryPoints: {
-    cli: "host/cli/entry.ts",
-    "uno-worker": "host/cli/uno-worker.ts",
+const { inputs } = await bundle(
+  {
+    ...PROGRAMS,
     cluster: "host/exports/cluster.ts",
     protocol: "host/exports/protocol.ts",
     virtual: "host/exports/virtual.ts",
     gateway: "host/exports/gateway.ts",
     sim: "host/exports/sim.ts",
-    // Threads and processes start from files of their own.
-    "world-thread": "host/cli/world-thread.ts",
-    "state-check": "host/cli/state-check.ts",
-    "plugin-thread": "host/io/plugin-thread.ts",
-    "plugin-transpile-process": "host/io/plugin-transpile-process.ts",
   },
-  outdir: DIST,
-  bundle: true,
-  // Commands are loaded when called, and parts they share are not bundled twice.
-  splitting: true,
-  chunkNames: "chunks/[name]-[hash]",
-  format: "esm",
-  platform: "node",
-  target: "node22",
-  external: Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
-  metafile: true,
-  plugins: [embedCore()],
-});
-const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(metafile.inputs), COMPILED_IN]);
+  DIST,
+);
+const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(inputs), COMPILED_IN]);
 writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), notices);
 await buildCorePackage(join(DIST, CORE_PACKAGE));
 chmodSync(join(DIST, "cli.js"), 0o755);

@@ -28,6 +28,7 @@ const NEEDS_DEBIAN = [
   "test/host/gateway/late-messages.test.ts",
   "test/host/gateway/tls.test.ts",
   "test/page/page.test.ts",
+  "test/page/settings.test.ts",
   "test/host/gateway/forwarder-exactly-once.test.ts",
   "test/host/observe/promtool.test.ts",
 ];

@@ -158,6 +158,8 @@ export const RECORD_OVERSIZE: i32 = 408;
 export const BACKUP_INVALID: i32 = 409;
 /** Part of the log is damaged and skipped; all the rest is kept. Check the disk. */
 export const LOG_DAMAGED: i32 = 410;
+/** No other gateway of the site keeps copies: what devices say is on one disk. Look after the other boxes. */
+export const ONE_COPY: i32 = 411;
 /** The changes from that revision on are no longer kept; read the keys, and watch from the revision of that read. */
 export const KV_COMPACTED: i32 = 440;
 /** A watcher did not take its events in time and was ended; watch again from the revision that it says. */
@@ -246,6 +248,8 @@ export const CERTIFICATE_EXPIRING: i32 = 561;
 export const CERTIFICATE_EXPIRED: i32 = 562;
 /** The audit has reached its size, and nobody has exported its older part; it is kept. Export it, or raise audit.maxMb. */
 export const AUDIT_FULL: i32 = 563;
+/** The gateway did not run well with a change of its settings and went back to the version before; the message has the cause. Correct it, or confirm the old ones with `tardi config rollback`. */
+export const CONFIG_TAKEN_BACK: i32 = 564;
 /** The compiler refused the app; its messages say where. */
 export const BUILD_FAILED: i32 = 600;
 /** A function uses a variable of the function around it; make that variable a top-level `let`. */
@@ -330,10 +334,14 @@ export const PEER_VERSION: i32 = 912;
 export const PEER_HELLO: i32 = 913;
 /** As many nodes are connected as this one takes; connect again later. */
 export const PEER_LIMIT: i32 = 914;
-/** Nodes listen on loopback only until they prove each other by mutual TLS; give 127.0.0.1 or ::1. */
+/** Nodes that do not prove who they are listen on loopback only; give 127.0.0.1 or ::1, or join the boxes by `tardi cluster invite`. */
 export const PEER_LOOPBACK: i32 = 915;
 /** The node has lost the disk with its votes and its log; remove it from the cluster, and add it again under a new id with an empty folder. */
 export const NODE_REPLACED: i32 = 916;
+/** The invitation was used, is over a day old, or is of another site: run `tardi cluster invite` again on a box that is there. */
+export const INVITATION_INVALID: i32 = 917;
+/** The file that makes this gateway a box of its site is damaged: restore it from a backup, or remove its folder and join anew. */
+export const MEMBER_INVALID: i32 = 918;
 /** A gateway with this id lives already, or its lease has not ended yet; give each an id of its own. */
 export const MEMBER_TAKEN: i32 = 920;
 
@@ -362,7 +370,7 @@ export const RECOVERY_DEGRADE: u32 = 4;
 export const RECOVERY_ESCALATE: u32 = 5;
 export const RECOVERY_IGNORE: u32 = 6;
 
-export const CODE_COUNT: i32 = 167;
+export const CODE_COUNT: i32 = 171;
 
 /**
  * Numbers rise: number << 6 | severity << 3 | recovery. Inside a function, so that the table is in no image
@@ -379,17 +387,18 @@ export function codeRows(): usize {
     0x4d08, 0x4d48, 0x4d8e, 0x4dce, 0x4e08, 0x4e4e, 0x4e8e, 0x4ece,
     0x4f13, 0x4f48, 0x4f8e, 0x4fce, 0x500d, 0x504d, 0x508e, 0x50c6,
     0x5106, 0x514e, 0x518e, 0x6425, 0x644e, 0x64a5, 0x64dc, 0x6522,
-    0x6558, 0x65a5, 0x65d1, 0x6616, 0x6655, 0x6694, 0x6e09, 0x6e48,
-    0x6e88, 0x6ed0, 0x6f16, 0x6f56, 0x6f95, 0x7d25, 0x7d65, 0x7da5,
-    0x7dd0, 0x7e0e, 0x7e4e, 0x7e95, 0x7ed5, 0x7f15, 0x7f5a, 0x7f90,
-    0x7fce, 0x8025, 0x8055, 0x8208, 0x8495, 0x84d5, 0x8516, 0x8708,
-    0x8748, 0x8788, 0x87d5, 0x8815, 0x8848, 0x8895, 0x88ce, 0x8995,
-    0x89ca, 0x8a0a, 0x8a4a, 0x8a8e, 0x8ace, 0x8b1b, 0x8c15, 0x8c4d,
-    0x8c95, 0x8ccd, 0x9615, 0x9655, 0x9695, 0x96d5, 0x9715, 0x9755,
-    0x9795, 0x97d5, 0x9815, 0xaf09, 0xaf49, 0xaf89, 0xafc9, 0xb009,
-    0xb049, 0xb089, 0xb0c9, 0xb109, 0xb149, 0xb189, 0xb1c9, 0xc808,
-    0xc848, 0xc888, 0xc8c8, 0xc908, 0xc948, 0xe108, 0xe148, 0xe188,
-    0xe1c8, 0xe208, 0xe248, 0xe288, 0xe2c8, 0xe315, 0xe352, 0xe395,
-    0xe3d5, 0xe415, 0xe456, 0xe490, 0xe4d5, 0xe515, 0xe608,
+    0x6558, 0x65a5, 0x65d1, 0x6616, 0x6655, 0x6694, 0x66cc, 0x6e09,
+    0x6e48, 0x6e88, 0x6ed0, 0x6f16, 0x6f56, 0x6f95, 0x7d25, 0x7d65,
+    0x7da5, 0x7dd0, 0x7e0e, 0x7e4e, 0x7e95, 0x7ed5, 0x7f15, 0x7f5a,
+    0x7f90, 0x7fce, 0x8025, 0x8055, 0x8208, 0x8495, 0x84d5, 0x8516,
+    0x8708, 0x8748, 0x8788, 0x87d5, 0x8815, 0x8848, 0x8895, 0x88ce,
+    0x8995, 0x89ca, 0x8a0a, 0x8a4a, 0x8a8e, 0x8ace, 0x8b1b, 0x8c15,
+    0x8c4d, 0x8c95, 0x8ccd, 0x8d15, 0x9615, 0x9655, 0x9695, 0x96d5,
+    0x9715, 0x9755, 0x9795, 0x97d5, 0x9815, 0xaf09, 0xaf49, 0xaf89,
+    0xafc9, 0xb009, 0xb049, 0xb089, 0xb0c9, 0xb109, 0xb149, 0xb189,
+    0xb1c9, 0xc808, 0xc848, 0xc888, 0xc8c8, 0xc908, 0xc948, 0xe108,
+    0xe148, 0xe188, 0xe1c8, 0xe208, 0xe248, 0xe288, 0xe2c8, 0xe315,
+    0xe352, 0xe395, 0xe3d5, 0xe415, 0xe456, 0xe490, 0xe4d5, 0xe515,
+    0xe555, 0xe595, 0xe608,
   ]);
 }

@@ -10,6 +10,9 @@ import type { Identity } from "./identity.ts";
 
 const LOGIN = "/api/session";
 
+/** How a request ended, where its status does not say it. */
+export const endings = new WeakMap<FastifyRequest, () => string>();
+
 export function addAudit(
   app: FastifyInstance,
   options: {
@@ -24,7 +27,10 @@ export function addAudit(
   const begun = new WeakMap<FastifyRequest, ReturnType<typeof audited>>();
   const entryOf = (request: FastifyRequest) => {
     const { url = "" } = request.routeOptions;
-    const { id = "" } = (request.params ?? {}) as { id?: string };
+    const { tag, id = tag === undefined ? "" : `tag:${tag}` } = Object(request.params) as {
+      readonly id?: string;
+      readonly tag?: string;
+    };
     const who = identity.of(request);
     const args = argsOf(request, url);
     return {
@@ -49,7 +55,7 @@ export function addAudit(
     if (request.routeOptions.url === undefined) return;
     if (request.method === "GET" && !isRefused(request, code)) return;
     const ended = {
-      outcome: statusCode < 400 ? "ok" : String(statusCode),
+      outcome: statusCode < 400 ? (endings.get(request)?.() ?? "ok") : String(statusCode),
       ...(code === undefined ? {} : { code }),
     };
     const end = begun.get(request);

@@ -25,6 +25,9 @@ const BY_CODE: Partial<Record<ErrorCode, number>> = {
   RECORD_OVERSIZE: 413,
   // As the draft of the header Idempotency-Key has it (draft-ietf-httpapi-idempotency-key-header, 2.7).
   IDEMPOTENCY_KEY_REUSED: 422,
+  // Settings that a gateway would not start with.
+  CONFIG_INVALID: 422,
+  AUTH_REQUIRED: 422,
   // The request was understood and the device said no.
   COMMAND_REJECTED: 422,
   COMMAND_UNKNOWN: 422,

@@ -3,17 +3,24 @@ import type { FastifyInstance } from "fastify";
 import type { TSchema } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
+import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { DeviceSummary, GatewayService } from "../gateway/service.ts";
+import { tagOf } from "../gateway/tags.ts";
 import type { Clock } from "../io/seams.ts";
 import type { EventStreams } from "./event-stream.ts";
 import type { Identity } from "./identity.ts";
+import * as requests from "./request-schemas.ts";
 import * as schemas from "./schemas.ts";
+import { seldom } from "./seldom.ts";
 import { timeMsOf } from "./time.ts";
 
 const HOUR_MS = 3_600_000;
+/** However many pages are open, the boxes of the site are asked no more often. */
+const BOXES_EVERY_MS = 2_000;
 
 export interface RouteOptions {
   readonly service: GatewayService;
+  readonly siteBoxes?: () => Promise<SiteBoxes>;
   readonly clock: Clock;
   readonly streams: EventStreams;
   readonly identity: Identity;
@@ -28,47 +35,47 @@ export function addRoutes(app: FastifyInstance, options: RouteOptions): void {
 }
 
 function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions): void {
-  app.get<{ Querystring: schemas.DevicesQuery }>(
+  app.get<{ Querystring: requests.DevicesQuery }>(
     "/api/devices",
     {
-      schema: { ...doc("listDevices", "Devices by id", schemas.Devices), querystring: schemas.DevicesQuery },
+      schema: { ...doc("listDevices", "Devices by id", schemas.Devices), querystring: requests.DevicesQuery },
     },
     ({ query }) => pageOf(service.devices(), query),
   );
-  app.get<{ Params: schemas.DeviceParams }>(
+  app.get<{ Params: requests.DeviceParams }>(
     "/api/devices/:id",
     {
       schema: {
         ...doc("getDevice", "One device", schemas.Device),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
       },
     },
     ({ params }) => known(service, params.id),
   );
-  app.patch<{ Params: schemas.DeviceParams; Body: schemas.DevicePatch }>(
+  app.patch<{ Params: requests.DeviceParams; Body: requests.DevicePatch }>(
     "/api/devices/:id",
     {
       schema: {
         ...doc(
           "renameDevice",
-          "Gives the device another label; answers when that is durable",
+          "Gives the device another label, tags or place; answers when that is durable",
           schemas.Device,
         ),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
-        body: schemas.DevicePatch,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
+        body: requests.DevicePatch,
       },
     },
-    ({ params, body }) => service.rename(params.id, body.label),
+    ({ params, body }) => service.note(params.id, body),
   );
-  app.delete<{ Params: schemas.DeviceParams }>(
+  app.delete<{ Params: requests.DeviceParams }>(
     "/api/devices/:id",
     {
       schema: {
         ...doc("removeDevice", "Takes a device from every list, until it speaks again", schemas.Nothing),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
       },
     },
     async ({ params }) => {
@@ -76,13 +83,13 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
       return {};
     },
   );
-  app.get<{ Params: schemas.DeviceParams; Querystring: schemas.TelemetryQuery }>(
+  app.get<{ Params: requests.DeviceParams; Querystring: requests.TelemetryQuery }>(
     "/api/devices/:id/telemetry",
     {
       schema: {
         ...doc("getTelemetry", "Readings or roll-ups of a metric, oldest first", schemas.Telemetry),
-        params: schemas.DeviceParams,
-        querystring: schemas.TelemetryQuery,
+        params: requests.DeviceParams,
+        querystring: requests.TelemetryQuery,
       },
     },
     ({ params, query }) => {
@@ -98,13 +105,13 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
 }
 
 function addHistogramRoutes(app: FastifyInstance, { service }: RouteOptions): void {
-  app.get<{ Params: schemas.DeviceParams }>(
+  app.get<{ Params: requests.DeviceParams }>(
     "/api/devices/:id/histograms",
     {
       schema: {
         ...doc("getHistograms", "What a device measured itself, as quantiles", schemas.DeviceHistograms),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
       },
     },
     ({ params }) => {
@@ -117,7 +124,7 @@ function addHistogramRoutes(app: FastifyInstance, { service }: RouteOptions): vo
     {
       schema: {
         ...doc("listHistograms", "The same over all devices, by firmware and metric", schemas.Histograms),
-        querystring: schemas.NoQuery,
+        querystring: requests.NoQuery,
       },
     },
     () => ({ histograms: service.histograms() }),
@@ -125,13 +132,13 @@ function addHistogramRoutes(app: FastifyInstance, { service }: RouteOptions): vo
 }
 
 function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptions): void {
-  app.get<{ Params: schemas.DeviceParams }>(
+  app.get<{ Params: requests.DeviceParams }>(
     "/api/devices/:id/shadow",
     {
       schema: {
         ...doc("getShadow", "Desired and reported state; ETag is the version", schemas.Shadow),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
       },
     },
     ({ params }, reply) => {
@@ -141,15 +148,15 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
       return shadow;
     },
   );
-  app.patch<{ Params: schemas.DeviceParams; Body: schemas.ShadowPatch; Headers: schemas.ShadowHeaders }>(
+  app.patch<{ Params: requests.DeviceParams; Body: requests.ShadowPatch; Headers: requests.ShadowHeaders }>(
     "/api/devices/:id/shadow",
     {
       schema: {
         ...doc("patchShadow", "Changes desired state; answers when that is durable", schemas.Shadow),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
-        headers: schemas.ShadowHeaders,
-        body: schemas.ShadowPatch,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
+        headers: requests.ShadowHeaders,
+        body: requests.ShadowPatch,
       },
     },
     async ({ params, body, headers }, reply) => {
@@ -161,15 +168,15 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
       return shadow;
     },
   );
-  app.post<{ Params: schemas.DeviceParams; Body: schemas.CommandBody; Headers: schemas.CommandHeaders }>(
+  app.post<{ Params: requests.DeviceParams; Body: requests.CommandBody; Headers: requests.CommandHeaders }>(
     "/api/devices/:id/commands",
     {
       schema: {
         ...doc("sendCommand", "Sends a command; answers when the device has", schemas.Command),
-        params: schemas.DeviceParams,
-        querystring: schemas.NoQuery,
-        headers: schemas.CommandHeaders,
-        body: schemas.CommandBody,
+        params: requests.DeviceParams,
+        querystring: requests.NoQuery,
+        headers: requests.CommandHeaders,
+        body: requests.CommandBody,
       },
     },
     ({ params, body, headers: { "idempotency-key": idempotencyKey } }) =>
@@ -177,9 +184,11 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
   );
 }
 
-function addStateRoutes(app: FastifyInstance, { service }: RouteOptions): void {
+function addStateRoutes(app: FastifyInstance, { service, siteBoxes, clock }: RouteOptions): void {
+  const alone = async (): Promise<SiteBoxes> => ({ site: service.info().site, leader: null, boxes: [] });
+  const boxes = siteBoxes === undefined ? alone : seldom(siteBoxes, { clock, everyMs: BOXES_EVERY_MS });
   const get = (path: string, operationId: string, summary: string, shape: TSchema, answer: () => unknown) =>
-    app.get(path, { schema: { ...doc(operationId, summary, shape), querystring: schemas.NoQuery } }, answer);
+    app.get(path, { schema: { ...doc(operationId, summary, shape), querystring: requests.NoQuery } }, answer);
   get("/api/errors", "getErrors", "Errors by code and component", schemas.Errors, () => ({
     errors: service.errors().map((error) => ({ ...error, help: helpOf(error.code) })),
   }));
@@ -187,18 +196,19 @@ function addStateRoutes(app: FastifyInstance, { service }: RouteOptions): void {
     alerts: service.alerts(),
   }));
   get("/api/info", "getInfo", "The gateway, its log and its totals", schemas.Info, () => service.info());
+  get("/api/site/boxes", "listBoxes", "Boxes of the site; none for one alone", schemas.SiteBoxes, boxes);
   get("/api/health", "getHealth", "Checks one by one", schemas.Health, () => service.health());
 }
 
 function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions): void {
-  app.get<{ Querystring: schemas.EventsQuery; Headers: schemas.EventsHeaders }>(
+  app.get<{ Querystring: requests.EventsQuery; Headers: requests.EventsHeaders }>(
     "/api/events",
     {
       schema: {
         operationId: "followEvents",
         summary: "What happens, as server-sent events; an event's id is its log offset",
-        querystring: schemas.EventsQuery,
-        headers: schemas.EventsHeaders,
+        querystring: requests.EventsQuery,
+        headers: requests.EventsHeaders,
         response: {
           200: { description: "Stream", content: { "text/event-stream": { schema: { type: "string" } } } },
           ...failures,
@@ -255,10 +265,12 @@ function known(service: GatewayService, id: string): DeviceSummary {
 
 function pageOf(
   devices: readonly DeviceSummary[],
-  { limit, after }: schemas.DevicesQuery,
+  { limit, after, tag }: requests.DevicesQuery,
 ): { devices: DeviceSummary[]; next?: string } {
+  const wanted = tag === undefined ? undefined : tagOf(tag);
   const sorted = devices
-    .filter((device) => after === undefined || device.id > after)
+    .filter(({ id }) => after === undefined || id > after)
+    .filter(({ tags }) => wanted === undefined || tags?.includes(wanted))
     .sort((a, b) => (a.id < b.id ? -1 : 1));
   const page = sorted.slice(0, limit);
   const last = page.at(-1);

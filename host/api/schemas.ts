@@ -1,168 +1,10 @@
-/** Schemas of the API. Inputs are checked against theirs; OpenAPI describes outputs by them. */
-import { type Static, type TSchema, Type } from "typebox";
-import { CATEGORIES, LIMITS, RECOVERIES, SEVERITIES } from "../../protocols/table.ts";
+/** Schemas of the API's answers. Those with a title have a type of that name in generated clients. */
+import { type Static, Type } from "typebox";
+import { CATEGORIES, RECOVERIES } from "../../protocols/table.ts";
 import { ROLES } from "../gateway/access/access-file.ts";
-import { TIME_PATTERN } from "./time.ts";
-
-export const HISTORY_POINTS_MAX = 10_000;
-export const DEVICES_PAGE_MAX = 1000;
-export const COMMAND_TIMEOUT_MS_MAX = 60_000;
-
-const closed = { additionalProperties: false } as const;
-const TimeMs = (description: string) => Type.Number({ description: `${description}, ms since 1970` });
-const list = <T extends TSchema>(name: string, of: T, options: { readonly title: string }) =>
-  Type.Object({ [name]: Type.Array(of) }, options);
-const oneOf = <const T extends readonly string[]>(values: T) =>
-  Type.Unsafe<T[number]>({ type: "string", enum: [...values] });
-
-// Inputs.
-
-export const DeviceId = Type.String({
-  pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
-  maxLength: LIMITS.DEVICE_ID_BYTES_MAX,
-  description: "Device id",
-});
-const Name = Type.String({ minLength: 1, maxLength: LIMITS.NAME_BYTES_MAX });
-export const ShadowValue = Type.Union([
-  Type.Boolean(),
-  Type.Number(),
-  Type.String({ maxLength: LIMITS.TEXT_VALUE_BYTES_MAX }),
-]);
-const NAME_KEY = `^[^\\u0000]{1,${LIMITS.NAME_BYTES_MAX}}$`;
-const namedValues = <T extends TSchema>(value: T, countMax: number) =>
-  Type.Unsafe<Record<string, Static<T>>>({
-    type: "object",
-    patternProperties: { [NAME_KEY]: value },
-    additionalProperties: false,
-    maxProperties: countMax,
-  });
-
-export const DeviceParams = Type.Object({ id: DeviceId }, closed);
-
-export const NoQuery = Type.Object({}, closed);
-
-export const DevicesQuery = Type.Object(
-  {
-    limit: Type.Integer({
-      minimum: 1,
-      maximum: DEVICES_PAGE_MAX,
-      default: DEVICES_PAGE_MAX,
-      description: "Devices of a page",
-    }),
-    after: Type.Optional(
-      Type.String({
-        pattern: "^[a-z0-9-]{1,31}$",
-        description: "Devices whose id comes after this one; `next` of the page before.",
-      }),
-    ),
-  },
-  closed,
-);
-
-export const TelemetryQuery = Type.Object(
-  {
-    metric: Type.String({
-      minLength: 1,
-      maxLength: LIMITS.METRIC_NAME_BYTES_MAX,
-      description: "Metric name",
-    }),
-    from: Type.Optional(
-      Type.String({ pattern: TIME_PATTERN, description: "ISO 8601 or ms; an hour before `to` by default" }),
-    ),
-    to: Type.Optional(Type.String({ pattern: TIME_PATTERN, description: "ISO 8601 or ms; now by default" })),
-    resolution: Type.Unsafe<"raw" | "minute" | "hour">({
-      type: "string",
-      enum: ["raw", "minute", "hour"],
-      default: "raw",
-      description: "Single readings, or roll-ups",
-    }),
-    limit: Type.Integer({
-      minimum: 1,
-      maximum: HISTORY_POINTS_MAX,
-      default: 1000,
-      description: "Newest points kept",
-    }),
-  },
-  closed,
-);
-
-export const ShadowHeaders = Type.Object({
-  "if-match": Type.Optional(
-    Type.String({
-      pattern: '^(\\*|[0-9]{1,10}|"[0-9]{1,10}")$',
-      description: "Version of desired that the change was made for",
-    }),
-  ),
-});
-
-export const ShadowPatch = Type.Object(
-  { desired: namedValues(Type.Union([ShadowValue, Type.Null()]), LIMITS.SHADOW_ENTRIES_MAX) },
-  { ...closed, description: "Entries of desired to set; null removes one." },
-);
-
-export const DevicePatch = Type.Object(
-  {
-    label: Type.String({
-      maxLength: LIMITS.LABEL_BYTES_MAX,
-      description: "What people call it; empty: what it calls itself",
-    }),
-  },
-  closed,
-);
-
-export const CommandBody = Type.Object(
-  {
-    name: Name,
-    args: Type.Optional(namedValues(ShadowValue, LIMITS.COMMAND_ARGS_MAX)),
-    timeoutMs: Type.Optional(Type.Integer({ minimum: 100, maximum: COMMAND_TIMEOUT_MS_MAX })),
-  },
-  closed,
-);
-
-export const CommandHeaders = Type.Object({
-  "idempotency-key": Type.Optional(
-    Type.String({
-      pattern: "^[ -~]{1,128}$",
-      description: "A repeated request with the same key gets one command, and its answer",
-    }),
-  ),
-});
-
-const OFFSET_PATTERN = "^[0-9]{1,15}$";
-export const EventsQuery = Type.Object(
-  {
-    from: Type.Optional(
-      Type.String({ pattern: OFFSET_PATTERN, description: "Log offset to begin at; without it, now" }),
-    ),
-  },
-  closed,
-);
-export const EventsHeaders = Type.Object({
-  "last-event-id": Type.Optional(
-    Type.String({
-      pattern: `^(|${OFFSET_PATTERN.slice(1, -1)})$`,
-      description: "Goes on after this event; wins over `from`",
-    }),
-  ),
-});
-
-export type DeviceParams = Static<typeof DeviceParams>;
-export type DevicesQuery = Static<typeof DevicesQuery>;
-export type TelemetryQuery = Static<typeof TelemetryQuery>;
-export type ShadowHeaders = Static<typeof ShadowHeaders>;
-export type DevicePatch = Static<typeof DevicePatch>;
-export type ShadowPatch = Static<typeof ShadowPatch>;
-export type CommandBody = Static<typeof CommandBody>;
-export type CommandHeaders = Static<typeof CommandHeaders>;
-export type EventsQuery = Static<typeof EventsQuery>;
-export type EventsHeaders = Static<typeof EventsHeaders>;
-
-// Outputs. Those with a title have a type of that name in generated clients.
+import { Count, closed, list, oneOf, Severity, ShadowValue, TimeMs } from "./schema-parts.ts";
 
 export const Nothing = Type.Object({}, { ...closed, description: "It is done." });
-
-const Count = Type.Integer({ minimum: 0 });
-const Severity = oneOf(SEVERITIES);
 
 const Metric = Type.Object({
   name: Type.String(),
@@ -177,6 +19,9 @@ export const Device = Type.Object(
     state: oneOf(["online", "offline", "unknown"]),
     servedBy: Type.Optional(
       Type.String({ description: "The gateway that serves it, where it is another; the rest is of before" }),
+    ),
+    hangsAt: Type.Optional(
+      Type.String({ description: "The gateway at whose port it hangs: no other of the site can serve it" }),
     ),
     board: Type.String(),
     app: Type.String(),
@@ -194,6 +39,8 @@ export const Device = Type.Object(
     ),
     stopped: Type.Optional(Type.String({ description: "Code why the app is left stopped" })),
     label: Type.Optional(Type.String({ description: "What people call it, where its id says less" })),
+    tags: Type.Optional(Type.Array(Type.String(), { description: "Groups that people put it in" })),
+    place: Type.Optional(Type.String({ description: "Where they say that it is" })),
     chipId: Type.Optional(
       Type.String({ description: "Number that the board's chip was made with, in hexadecimal" }),
     ),
@@ -306,6 +153,23 @@ export const Command = Type.Object(
   { title: "Command" },
 );
 
+export const GroupReport = Type.Object(
+  {
+    tag: Type.String(),
+    devices: Type.Integer({ minimum: 1, description: "That have the tag" }),
+    outcomes: Type.Array(
+      Type.Object({
+        device: Type.String(),
+        outcome: Type.String({ description: "`ok`, or the code of what went wrong" }),
+        message: Type.Optional(Type.String({ description: "What went wrong, for people" })),
+        result: Type.Optional(ShadowValue),
+      }),
+      { description: "One for each device, in the order in which they came" },
+    ),
+  },
+  { title: "GroupReport" },
+);
+
 export const Errors = list(
   "errors",
   Type.Object({
@@ -346,6 +210,15 @@ export const Alerts = list(
   { title: "Alerts" },
 );
 
+const Copies = Type.Array(
+  Type.Object({
+    gateway: Type.String(),
+    isHeard: Type.Boolean(),
+    behindBytes: Type.Integer({ minimum: 0, description: "Of this gateway's log that it lacks" }),
+  }),
+  { description: "The others that copy this one's log, where they do" },
+);
+
 export const Info = Type.Object(
   {
     site: Type.String(),
@@ -367,6 +240,8 @@ export const Info = Type.Object(
           gateway: Type.String({ description: "This one" }),
           gateways: Type.Array(Type.String()),
           isSettled: Type.Boolean({ description: "False during a handover" }),
+          serves: Type.Integer({ minimum: 0, description: "Devices, now" }),
+          copies: Type.Optional(Copies),
         },
         { description: "Where several gateways share the site's devices" },
       ),
@@ -394,6 +269,46 @@ export const Health = Type.Object(
     checks: Type.Array(Type.Object({ name: Type.String(), ok: Type.Boolean(), detail: Type.String() })),
   },
   { title: "Health" },
+);
+
+const BoxStatus = Type.Object({
+  node: Type.Object(
+    {
+      id: Count,
+      role: Type.String(),
+      leader: Type.Integer({ description: "Node that leads; 0: none is known" }),
+    },
+    { description: "Its node of the replicated store" },
+  ),
+  gateway: Type.Optional(
+    Type.Object(
+      {
+        serves: Type.Integer({ minimum: 0, description: "Devices" }),
+        forwards: Type.Boolean(),
+        copies: Copies,
+        oneCopySinceMs: Type.Optional(TimeMs("What it takes is on its own disk alone since then")),
+      },
+      { description: "Absent while that starts" },
+    ),
+  ),
+});
+export const SiteBoxes = Type.Object(
+  {
+    site: Type.String(),
+    leader: Type.Union([Type.String(), Type.Null()], { description: "Null without a majority" }),
+    boxes: Type.Array(
+      Type.Object({
+        gateway: Type.String(),
+        node: Count,
+        address: Type.String(),
+        fingerprint: Type.String({ description: "Of its certificate" }),
+        isWitness: Type.Optional(Type.Boolean({ description: "It votes, and has no gateway" })),
+        status: Type.Optional(BoxStatus),
+      }),
+      { description: "Without `status`: it does not answer" },
+    ),
+  },
+  { title: "SiteBoxes" },
 );
 
 export const Session = Type.Object({

@@ -11,6 +11,7 @@ import swagger from "@fastify/swagger";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { type TSchema, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
+import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import type { Audit } from "../gateway/access/audit.ts";
 import type { KeyedLimiter } from "../gateway/access/keyed-limiter.ts";
@@ -21,15 +22,18 @@ import { type ServerTls, tlsOptions } from "../io/tls.ts";
 import { checkHost, isLoopback, requireSafeListen } from "./access.ts";
 import { addAudit } from "./audit-hook.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
+import { addConfigRoutes } from "./config-routes.ts";
+import type { ConfigService } from "./config-service.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { type EventStreams, eventStreams } from "./event-stream.ts";
+import { addGroupRoutes } from "./group-routes.ts";
 import { Identity } from "./identity.ts";
 import { openApiOptions } from "./openapi.ts";
 import { baseOf, hostOf, pathWithin } from "./origin.ts";
 import { addPage, readPage } from "./page.ts";
 import { takeRenewalsOf } from "./renewals.ts";
+import { NoQuery } from "./request-schemas.ts";
 import { addRoutes, describedAs, doc, failures } from "./routes.ts";
-import { NoQuery } from "./schemas.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 import { type HttpPart, validatorOf } from "./validation.ts";
 
@@ -75,6 +79,10 @@ export interface ApiOptions {
   /** Origins whose pages may ask with a token; none by default. */
   readonly corsOrigins?: readonly string[];
   readonly service: GatewayService;
+  /** Asks the boxes of the site how they are; absent where the gateway is none. */
+  readonly siteBoxes?: () => Promise<SiteBoxes>;
+  /** Absent where a program configures the gateway. */
+  readonly config?: ConfigService;
   readonly meter: Meter;
   /** Text of /metrics. */
   readonly metrics: () => Promise<string>;
@@ -162,10 +170,12 @@ export async function buildApp(
   addAudit(app, { ...options, identity });
   await app.register(swagger, openApiOptions({ ...options, identity }));
   await app.register(async (scope) => {
-    addRoutes(scope, { service: options.service, clock: options.clock, streams, identity });
+    addRoutes(scope, { ...options, streams, identity });
+    addGroupRoutes(scope, options);
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addSessionRoutes(scope, { ...options, identity });
     addAuditRoutes(scope, options);
+    addConfigRoutes(scope, { ...options, identity });
     addServerRoutes(scope, options);
   });
   await app.ready();

@@ -6,8 +6,9 @@ import type { AccessControl } from "../gateway/access/access-control.ts";
 import { nameOf, type Principal, roleOf } from "../gateway/access/principal.ts";
 import type { Identity } from "./identity.ts";
 import { cookieScope } from "./origin.ts";
+import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { NoQuery, Session } from "./schemas.ts";
+import { Session } from "./schemas.ts";
 import { cookiesOf, SESSION_MS, setCookie } from "./sessions.ts";
 
 const closed = { additionalProperties: false } as const;

@@ -25,10 +25,10 @@ import { systemClock } from "../io/clock.ts";
 import { systemSecrets } from "../io/secrets.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "./access-setup.ts";
 import { auditCommand } from "./audit-entry.ts";
+import { firstLine } from "./first-line.ts";
 import { age, note, print, printJson, table } from "./output.ts";
 
 const DAY_MS = 86_400_000;
-const LINE_CHARS_MAX = 65_536;
 
 export interface AccessOptions {
   /** Data folder of the gateway. */
@@ -247,14 +247,4 @@ function read(options: AccessOptions): AccessFile {
   const path = accessPath(options.data);
   const text = readText(path);
   return text === undefined ? EMPTY_ACCESS : parseAccess(text, path);
-}
-
-async function firstLine(): Promise<string> {
-  let text = "";
-  process.stdin.setEncoding("utf8");
-  for await (const chunk of process.stdin) {
-    text += String(chunk);
-    if (text.includes("\n") || text.length > LINE_CHARS_MAX) break;
-  }
-  return text.replace(/^\uFEFF/, "").split(/\r?\n/, 1)[0] ?? "";
 }

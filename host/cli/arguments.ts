@@ -1,6 +1,8 @@
 /** Values of options, read and bounded. */
 import { InvalidArgumentError } from "commander";
 
+export const MQTT_PORT = 1883;
+
 export function integer(low: number, high: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -23,4 +25,16 @@ export function duration(text: string): number {
   if (!(value > 0 && value <= 2_592_000))
     throw new InvalidArgumentError("must be a time such as 30, 30s, 10m or 1h.");
   return value;
+}
+
+export function seconds(text: string): number {
+  const value = Number(text);
+  return value > 0 && value <= 31_536_000 ? value : duration(text);
+}
+
+export function withPassword<T extends { readonly username?: string }>(
+  options: T,
+): T & { readonly password?: string } {
+  const password = process.env.TARDIGRADE_MQTT_PASSWORD;
+  return password === undefined ? options : { ...options, password };
 }

@@ -5,17 +5,22 @@ import { appendAudit } from "../io/audit-log.ts";
 import { systemClock } from "../io/clock.ts";
 
 export function auditCommand(data: string, action: string, target: string, outcome = "ok"): Promise<void> {
-  const { SUDO_USER, SSH_CONNECTION } = process.env;
-  const account = accountName();
+  const { SSH_CONNECTION } = process.env;
   return appendAudit(resolve(data), {
     timeMs: systemClock().wallMs(),
-    who: SUDO_USER === undefined ? account : `${SUDO_USER} as ${account}`,
+    who: whoIsHere(),
     from: SSH_CONNECTION?.split(" ", 1)[0] ?? "this machine",
     via: "cli",
     action,
     target,
     outcome,
   });
+}
+
+export function whoIsHere(): string {
+  const { SUDO_USER } = process.env;
+  const account = accountName();
+  return SUDO_USER === undefined ? account : `${SUDO_USER} as ${account}`;
 }
 
 /** Containers run as numbers that have no name. */

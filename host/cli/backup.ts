@@ -14,6 +14,7 @@ import { nodeDisk } from "../io/disk.ts";
 import { KERNEL_LOCK } from "../io/lock-file.ts";
 import { print, printJson, progress } from "./output.ts";
 import { keepPrivate } from "./private-files.ts";
+import { MEMBER_FOLDER } from "./site/membership-file.ts";
 
 /** Present in every data folder; what is no backup of ours lacks it. */
 const LOG_FOLDER = "log";
@@ -34,7 +35,8 @@ export async function backupCommand(data: string, file: string, json: boolean): 
   const partial = `${resolve(file)}.partial`;
   let files = 0;
   try {
-    const names = (await readdir(data)).sort();
+    // A box that came back with its old node would vote as if it had forgotten nothing.
+    const names = (await readdir(data)).filter((name) => name !== MEMBER_FOLDER).sort();
     await create(
       { gzip: true, file: partial, cwd: data, portable: true, filter: (path) => !isLock(path) },
       names,

@@ -25,7 +25,15 @@ const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 interface Pending {
   resolve(data: unknown): void;
   reject(error: Error): void;
-  readonly cancelTimeout: Dispose;
+  /** How far it is, where the answer takes long. */
+  progressed(data: unknown): void;
+  cancelTimeout: Dispose;
+}
+
+export interface RequestOptions {
+  /** Without an answer, and without hearing how far it is. */
+  readonly timeoutMs?: number;
+  readonly onProgress?: (data: unknown) => void;
 }
 
 export class BridgeClient {
@@ -73,21 +81,30 @@ export class BridgeClient {
   request(
     verb: string,
     body: Readonly<Record<string, unknown>> = {},
-    timeoutMs: number = ANSWER_MS,
+    { timeoutMs = ANSWER_MS, onProgress }: RequestOptions = {},
   ): Promise<unknown> {
     this.#transactions += 1;
     const transaction = `${process.pid}-${this.#transactions}`;
     return new Promise((resolve, reject) => {
-      const cancelTimeout = this.#clock.alarm(timeoutMs, () => {
-        this.#pending.delete(transaction);
-        reject(
-          new TardigradeError(
-            "GATEWAY_UNREACHABLE",
-            `No gateway of site "${this.site}" answered "${verb}" within ${timeoutMs / 1000} s. Is the site's name right (--site), and may this user ask for it?`,
-          ),
-        );
-      });
-      this.#pending.set(transaction, { resolve, reject, cancelTimeout });
+      const timeOut = (): Dispose =>
+        this.#clock.alarm(timeoutMs, () => {
+          this.#pending.delete(transaction);
+          reject(
+            new TardigradeError(
+              "GATEWAY_UNREACHABLE",
+              `No gateway of site "${this.site}" answered "${verb}" within ${timeoutMs / 1000} s. Is the site's name right (--site), and may this user ask for it?`,
+            ),
+          );
+        });
+      const pending: Pending = {
+        ...{ resolve, reject, cancelTimeout: timeOut() },
+        progressed: (data) => {
+          pending.cancelTimeout();
+          pending.cancelTimeout = timeOut();
+          onProgress?.(data);
+        },
+      };
+      this.#pending.set(transaction, pending);
       this.client.publish(
         bridgeTopic(this.site, `request/${verb}`),
         JSON.stringify({ ...body, transaction }),
@@ -101,6 +118,7 @@ export class BridgeClient {
     const answer = parse(payload.toString());
     const pending = this.#pending.get(String(answer?.transaction));
     if (answer === undefined || pending === undefined) return;
+    if (answer.status === "progress") return pending.progressed(answer.data);
     this.#pending.delete(String(answer.transaction));
     pending.cancelTimeout();
     if (answer.status === "ok") return pending.resolve(answer.data);

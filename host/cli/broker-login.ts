@@ -1,5 +1,6 @@
 /** Logs in at a broker, once: for `tardi doctor` and for every command that asks a gateway. */
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
+import { sendAtOnce } from "../io/mqtt-no-delay.ts";
 import { type BrokerLogin, type LoginProblem, loginProblem } from "../io/mqtt-problem.ts";
 import { systemRandom } from "../io/random.ts";
 
@@ -19,6 +20,7 @@ export function logIn(
       ...(username === undefined ? {} : { username }),
       ...(password === undefined ? {} : { password }),
     });
+    sendAtOnce(client);
     const fail = (error: Error): void => {
       client.end(true);
       reject(error);

@@ -5,24 +5,48 @@ import type { KvClient } from "../cluster/client/kv-client.ts";
 import { openClient } from "../cluster/client/open-client.ts";
 import type { KvNodeStatus, NodeRole } from "../cluster/kv-node.ts";
 import { systemClock } from "../io/clock.ts";
+import { dataOf } from "./config-file.ts";
 import { bold, dim, green, print, printJson, progress, red, table } from "./output.ts";
+import { askMembers } from "./site/ask-boxes.ts";
+import { boxesCommand } from "./site/boxes-command.ts";
+import { changed } from "./site/changed.ts";
+import { openMemberClient } from "./site/member-client.ts";
+import { type Membership, readMembership } from "./site/membership-file.ts";
+import { mustLeaveMajority, removeBox } from "./site/remove-box.ts";
 
 export interface ClusterOptions {
-  /** Where nodes serve clients. */
-  readonly endpoint: readonly string[];
+  /** Where nodes serve clients. Without it: the site whose box this folder's gateway is, else NODES. */
+  readonly endpoint?: readonly string[];
   readonly json?: boolean;
 }
 
+/** As `tardi cluster run` begins them. */
+const NODES = [1, 2, 3].map((id) => `127.0.0.1:${7200 + id}`);
+
 const STATUS_MS = 1_500;
+const CLIENT_MS = 10_000;
 /** A node that is this close to the leader's commit index votes without slowing the others. */
 const CAUGHT_UP_ENTRIES = 1_000;
 const CATCH_UP_LOOK_MS = 250;
+
+export async function openStore(endpoint: readonly string[] | undefined): Promise<KvClient> {
+  const box = endpoint === undefined ? boxHere() : undefined;
+  return box === undefined
+    ? openClient(endpoint ?? NODES)
+    : openMemberClient(box.data, box.membership, CLIENT_MS);
+}
+
+function boxHere(): { readonly data: string; readonly membership: Membership } | undefined {
+  const data = dataOf({});
+  const membership = readMembership(data);
+  return membership && { data, membership };
+}
 
 async function withClient<T>(
   { endpoint }: ClusterOptions,
   work: (client: KvClient) => Promise<T>,
 ): Promise<T> {
-  const client = openClient(endpoint);
+  const client = await openStore(endpoint);
   try {
     return await work(client);
   } finally {
@@ -48,7 +72,9 @@ async function statusOf(endpoint: string): Promise<NodeRow> {
 
 /** Exit code 1 when no leader is known to a majority of those asked. */
 export async function statusCommand(options: ClusterOptions): Promise<number> {
-  const rows = await Promise.all(options.endpoint.map(statusOf));
+  const box = options.endpoint === undefined ? boxHere() : undefined;
+  if (box !== undefined) return boxesCommand(box.data, box.membership, options);
+  const rows = await Promise.all((options.endpoint ?? NODES).map(statusOf));
   const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const leads = known.find(({ role }) => role === "leader");
   if (options.json) printJson({ leader: leads?.id ?? null, nodes: rows });
@@ -97,24 +123,10 @@ export async function addCommand(
     await client.addNode(id, role === "voter" ? "learner" : role, { peer, client: clientAddress });
     if (role === "voter") {
       await caughtUp(clientAddress, client, (detail) => line.update(detail));
-      await untilDone(() => client.addNode(id, "voter"));
+      await changed(() => client.addNode(id, "voter"));
     }
     line.done(role);
   });
-}
-
-/** A change waits for the one before. */
-async function untilDone(change: () => Promise<void>): Promise<void> {
-  for (let tries = 0; ; tries += 1) {
-    try {
-      await change();
-      return;
-    } catch (error) {
-      const isPending = error instanceof TardigradeError && error.code === "RAFT_CHANGE_PENDING";
-      if (!isPending || tries === 40) throw error;
-      await pause();
-    }
-  }
 }
 
 /** Ends when Ctrl-C does: a large state takes its time. */
@@ -132,7 +144,21 @@ function pause(): Promise<void> {
   return new Promise((resolve) => systemClock().alarm(CATCH_UP_LOOK_MS, resolve));
 }
 
-export async function removeCommand(id: number, options: ClusterOptions): Promise<void> {
+/** `node`: its id, or of a box its gateway's name. */
+export async function removeCommand(node: string, options: ClusterOptions): Promise<void> {
+  const box = options.endpoint === undefined ? boxHere() : undefined;
+  const found = box?.membership.members.find(({ gateway }) => gateway === node);
+  if (box !== undefined && found !== undefined) {
+    mustLeaveMajority((await askMembers(box.data, box.membership)).boxes, node);
+    await withClient(options, (client) => removeBox(client, { site: box.membership.site, member: found }));
+    print(
+      `${node} is no box of the site any more. To join again it needs an invitation and an empty folder.`,
+    );
+    return;
+  }
+  const id = Number(node);
+  if (!Number.isInteger(id) || id < 1)
+    throw new TardigradeError("ARGUMENT", `"${node}" is no node's id, and no box of this gateway's site.`);
   await withClient(options, (client) => client.removeNode(id));
   print(`Node ${id} is no member any more; stop it, and do not start it again with its data.`);
 }

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { integer } from "./arguments.ts";
+import { becomeSmall } from "./small-process.ts";
 
 /** `1=127.0.0.1:7101/127.0.0.1:7201`: id, address for nodes, address for clients. */
 function clusterNode(text: string, before: ClusterNodes = new Map()): ClusterNodes {
@@ -29,10 +30,6 @@ export function addCluster(program: Command): void {
         (text: string, before?: string[]) => [...(before ?? []), text],
       )
       .option("--json", "JSON on standard output");
-  const reached = <T extends { readonly endpoint?: readonly string[] }>(options: T) => ({
-    ...options,
-    endpoint: options.endpoint ?? [...CLUSTER_NODES.values()].map(({ client }) => client),
-  });
   const id = integer(1, 0xffff_ffff);
   cluster
     .command("run")
@@ -65,43 +62,80 @@ export function addCluster(program: Command): void {
         join: options.join === true,
       });
     });
+  const box = (command: Command) =>
+    command
+      .option("--config <file>", "tardigrade.yaml")
+      .option("--data <folder>", "data folder; the configuration's without")
+      .option("--name <name>", "of this gateway in the site; the machine's without")
+      .option("--host <name>", "name or address by which the other boxes reach this one")
+      .option("--port <n>", "on which the boxes reach each other; 7300 without", integer(1, 65_535));
+  box(cluster.command("invite"))
+    .description("print the line by which another box joins this gateway's site")
+    .option("--json", "JSON on standard output")
+    .action(async (options) => (await import("./site/invite-command.ts")).inviteCommand(options));
+  box(cluster.command("join <invitation>"))
+    .description("join a site, and run the gateway until it is told to stop")
+    .option("--no-run", "only join")
+    .option("--announce", 'say {"type":"ready"} on standard output when it serves')
+    .action(async (invitation, options) => {
+      if (options.run) becomeSmall();
+      const { joinCommand } = await import("./site/join-command.ts");
+      process.exitCode = await joinCommand(invitation, options);
+    });
+  box(cluster.command("witness [invitation]"))
+    .description(
+      "join a site of two boxes as its third vote, without a gateway, and run; later without the line",
+    )
+    .option("--announce", 'say {"type":"ready"} on standard output when it votes')
+    .action(async (invitation, options) => {
+      becomeSmall();
+      const { witnessCommand } = await import("./site/witness-command.ts");
+      process.exitCode = await witnessCommand(invitation, options);
+    });
+  cluster
+    .command("alone")
+    .description("let the box that is left of two go on without the other, which is gone for good")
+    .option("--config <file>", "tardigrade.yaml")
+    .option("--data <folder>", "data folder; the configuration's without")
+    .action(async (options) => (await import("./site/alone-command.ts")).aloneCommand(options));
   reach(cluster.command("status").description("who leads, and how far each node is")).action(
     async (options) => {
-      process.exitCode = await (await commands()).statusCommand(reached(options));
+      process.exitCode = await (await commands()).statusCommand(options);
     },
   );
   reach(cluster.command("add <id>").description("add a node that was started with --join"))
     .requiredOption("--peer <address>", "its address for nodes")
     .requiredOption("--client <address>", "its address for clients")
     .addOption(new Option("--role <role>").choices(["voter", "learner"]).default("voter"))
-    .action(async (node, options) => (await commands()).addCommand(id(node), reached(options)));
-  reach(cluster.command("remove <id>").description("remove a node")).action(async (node, options) =>
-    (await commands()).removeCommand(id(node), reached(options)),
+    .action(async (node, options) => (await commands()).addCommand(id(node), options));
+  reach(cluster.command("remove <id>").description("remove a node, or a box by its name")).action(
+    async (node, options) => (await commands()).removeCommand(node, options),
   );
   reach(cluster.command("transfer <id>").description("hand leadership to a node")).action(
-    async (node, options) => (await commands()).transferCommand(id(node), reached(options)),
+    async (node, options) => (await commands()).transferCommand(id(node), options),
   );
   reach(cluster.command("snapshot <file>").description("write the store's state into a new file")).action(
-    async (file, options) => (await commands()).snapshotCommand(file, reached(options)),
+    async (file, options) => (await commands()).snapshotCommand(file, options),
   );
   reach(
     cluster.command("owners [device...]").description("the gateways that share devices, and whose each is"),
   )
-    .option("--site <name>", "site of gateways with a cluster section in tardigrade.yaml", "home")
+    .option("--site <name>", "site of the gateways; without it that of the configuration here")
     .option("--prefix <text>", "of programs of your own: before their keys in the store")
     .action(async (devices, options) => {
       const { ownersCommand } = await import("./owners-command.ts");
+      const { placeOf } = await import("./config-file.ts");
       process.exitCode = await ownersCommand(devices, {
-        ...reached(options),
-        prefix: options.prefix ?? `sites/${options.site}`,
+        ...options,
+        prefix: options.prefix ?? `sites/${options.site ?? placeOf({}).site}`,
       });
     });
   reach(cluster.command("get <key>").description("read a key; exit code 1 when there is none")).action(
     async (key, options) => {
-      process.exitCode = await (await commands()).getCommand(key, reached(options));
+      process.exitCode = await (await commands()).getCommand(key, options);
     },
   );
   reach(cluster.command("put <key> <value>").description("write a key")).action(async (key, value, options) =>
-    (await commands()).putCommand(key, value, reached(options)),
+    (await commands()).putCommand(key, value, options),
   );
 }

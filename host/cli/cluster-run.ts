@@ -40,8 +40,10 @@ export interface ClusterNodeOptions {
   /** Entries held in memory, a power of two. */
   readonly entries: number;
   readonly logger: Logger;
-  /** The machine's own without. */
+  /** Between nodes; the machine's own without. */
   readonly network?: Network;
+  /** For clients; the same without. */
+  readonly clientNetwork?: Network;
 }
 
 export interface ClusterNode {
@@ -90,7 +92,10 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
       raft: { electionMs, heartbeatMs, entries, payloadBytes: entries * PAYLOAD_BYTES_AN_ENTRY },
     });
     closers.push(() => node.stop());
-    const server = await openKvServer({ network, clock, logger, node, listen: parseAddress(own.client) });
+    const server = await openKvServer({
+      ...{ network: options.clientNetwork ?? network, clock, logger, node },
+      listen: parseAddress(own.client),
+    });
     closers.push(() => server.close());
     const failed = new Promise<Error>((resolve) => node.driver.onFatal(resolve));
     return { node, failed, close };

@@ -3,39 +3,80 @@ import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { knownIn } from "./access-setup.ts";
-import { type Config, loadConfig, loadPlace } from "./config.ts";
+import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./config.ts";
+import type { Overrides } from "./settings/overrides.ts";
+import { effective, latest } from "./settings/versions.ts";
+import { readVersions } from "./settings/versions-file.ts";
 
 const CONFIG_FILES = ["tardigrade.yaml", "tardigrade.yml"] as const;
 
+export interface ConfigPlace {
+  readonly config?: string;
+  readonly data?: string;
+}
+
 /**
- * `data` takes the place of the configuration's folder, as with every command that has --data. Throws
- * CONFIG_INVALID, AUTH_REQUIRED or FILE_UNREADABLE.
+ * What a gateway would start with: the file, and what `tardi config set` changed. `data` takes the place of
+ * the configuration's folder, as with every command that has --data. Throws CONFIG_INVALID, AUTH_REQUIRED or
+ * FILE_UNREADABLE.
  */
 export function configOf(
   path: string | undefined,
   data?: string,
 ): { readonly config: Config; readonly source: string } {
-  const { text, source } = read(path);
-  const config = loadConfig(text, source, process.env, (configured) => knownIn(data ?? configured));
-  return { config: data === undefined ? config : { ...config, data }, source };
+  const file = openConfig({ ...(path === undefined ? {} : { config: path }), ...(data && { data }) });
+  return { config: file.load(effective(latest(readVersions(file.data)))).config, source: file.source };
+}
+
+export interface ConfigFile {
+  readonly source: string;
+  /** Folder in which the settings are. */
+  readonly data: string;
+  /** With these over it. Throws CONFIG_INVALID, AUTH_REQUIRED. */
+  load(overrides: Overrides): Loaded;
+}
+
+/** Read once. Throws CONFIG_INVALID, FILE_UNREADABLE. */
+export function openConfig(place: ConfigPlace, environment: Environment = process.env): ConfigFile {
+  const { text, source } = read(place.config);
+  const load = (overrides: Overrides): Loaded => {
+    const loaded = loadLayers(text, source, {
+      environment,
+      knownIn: (configured) => knownIn(place.data ?? configured),
+      overrides,
+    });
+    const { data } = place;
+    return data === undefined ? loaded : { ...loaded, config: { ...loaded.config, data } };
+  };
+  return { source, load, data: place.data ?? dataIn(text, source, load) };
+}
+
+/** All that is wrong with the file is told at once, not the folder alone. */
+function dataIn(text: string, source: string, load: (overrides: Overrides) => Loaded): string {
+  try {
+    return loadPlace(text, source).data;
+  } catch {
+    return load({}).config.data;
+  }
 }
 
 /**
  * Site and data folder, whatever else the file says: commands that let the first user in, or save the data,
  * must work where a gateway would not start, and without the variables of its service.
  */
-export function placeOf(options: { readonly config?: string; readonly data?: string }): {
-  readonly site: string;
-  readonly data: string;
-} {
+export function placeOf(options: ConfigPlace): { readonly site: string; readonly data: string } {
   const { text, source } = read(options.config);
   const place = loadPlace(text, source);
-  return { ...place, data: options.data ?? place.data };
+  const data = options.data ?? place.data;
+  const { site } = effective(latest(readVersions(data)));
+  return { site: typeof site === "string" ? site : place.site, data };
 }
 
 /** The data folder; a named one needs no configuration. */
-export function dataOf(options: { readonly config?: string; readonly data?: string }): string {
-  return options.data ?? placeOf(options).data;
+export function dataOf(options: ConfigPlace): string {
+  if (options.data !== undefined) return options.data;
+  const { text, source } = read(options.config);
+  return loadPlace(text, source).data;
 }
 
 function read(path: string | undefined): { readonly text: string; readonly source: string } {

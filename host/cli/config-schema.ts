@@ -156,11 +156,27 @@ const Forward = Type.Object(
 
 const Cluster = Type.Object(
   {
-    endpoints: Type.Array(text("HOST:PORT", { pattern: "^[^\\s:]+:[0-9]{1,5}$" }), {
-      minItems: 1,
-      maxItems: 16,
-      description: "Where nodes of the replicated store serve clients (tardi cluster run); name all of them",
-    }),
+    endpoints: Type.Array(
+      text("HOST:PORT, or the URL of a member of etcd", {
+        pattern: "^(https?://[^\\s/]+/?|[^\\s:/]+:[0-9]{1,5})$",
+      }),
+      {
+        minItems: 1,
+        maxItems: 16,
+        description:
+          "Where nodes of the replicated store serve clients (tardi cluster run), or URLs of etcd 3.4 or later; name all of them",
+      },
+    ),
+    tls: Type.Optional(
+      Type.Object(
+        {
+          ca: Type.Optional(text("File with the authority that signed etcd's certificates, PEM")),
+          cert: Type.Optional(text("File with this gateway's certificate, where etcd asks for one, PEM")),
+          key: Type.Optional(text("File with its private key, PEM")),
+        },
+        { ...closed, description: "For https:// endpoints" },
+      ),
+    ),
     gateway: text("This gateway; no other of the site may have the name", {
       pattern: "^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$",
     }),
@@ -175,6 +191,15 @@ const Cluster = Type.Object(
       maximum: 600,
       default: 10,
     }),
+    copies: Type.Optional(
+      Type.Object(
+        {
+          host: text("Address that the site's other gateways reach", { default: "127.0.0.1" }),
+          port: whole("0 takes a free one", { minimum: 0, maximum: 65_535, default: 0 }),
+        },
+        { ...closed, description: "Keep copies of the other gateways' logs, and they of this one's" },
+      ),
+    ),
   },
   { ...closed, description: "Gateways that share the devices of one site; needs an external broker" },
 );

@@ -7,25 +7,29 @@
  * and each problem of the value is looked up in the tree. Hostile input is bounded: the size, the depth, and
  * how far aliases may multiply.
  */
-import { isIP } from "node:net";
 import type { TSchema } from "typebox";
 import { Settings } from "typebox/system";
 import { Value } from "typebox/value";
-import { type Document, LineCounter } from "yaml";
+import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
-import { componentProblems } from "../gateway/links/firmata/component.ts";
+import { type Known, ruleProblems } from "./config-rules.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./config-schema.ts";
+import { type Overrides, overridden, pathOfKey } from "./settings/overrides.ts";
 import {
-  keyPosition,
+  dotted,
+  NOWHERE,
   type Path,
+  type Places,
   type Problem,
   parseTree,
+  placesIn,
   plainValue,
   problem,
-  valuePosition,
+  shown,
 } from "./yaml-tree.ts";
 
+export type { Known } from "./config-rules.ts";
 export type { Config } from "./config-schema.ts";
 
 export const CONFIG_CHARS_MAX = 256 * 1024;
@@ -36,10 +40,22 @@ const SCHEMA_ERRORS_MAX = 200;
 /** Environment variables, for passwordEnv, tokenEnv and passphraseEnv. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Whether HTTP and MQTT ask who comes, by what the data folder says. */
-export interface Known {
-  readonly people: boolean;
-  readonly clients: boolean;
+/** Has every variable: for who asks about a service without being it. */
+export const ANY_ENVIRONMENT: Environment = new Proxy({}, { get: () => "x".repeat(TOKEN_CHARS_MIN) });
+
+export interface LoadOptions {
+  readonly environment?: Environment;
+  readonly knownIn?: (data: string) => Known;
+  /** What `tardi config set` changed; it stands over the text. */
+  readonly overrides?: Overrides;
+}
+
+export interface Loaded {
+  readonly config: Config;
+  /** The text's alone, without defaults. */
+  readonly given: unknown;
+  /** Defaults and overrides in it, and not what environment variables hold. */
+  readonly filled: Config;
 }
 
 /**
@@ -51,8 +67,20 @@ export function loadConfig(
   text: string,
   fileName: string,
   environment: Environment = {},
-  knownIn: (data: string) => Known = () => ({ people: false, clients: false }),
+  knownIn?: (data: string) => Known,
 ): Config {
+  const known = knownIn === undefined ? {} : { knownIn };
+  return loadLayers(text, fileName, { environment, ...known }).config;
+}
+
+const nobody = (): Known => ({ people: false, clients: false });
+
+/** The same with what it was made of. */
+export function loadLayers(
+  text: string,
+  fileName: string,
+  { environment = {}, knownIn = nobody, overrides = {} }: LoadOptions,
+): Loaded {
   const lines = new LineCounter();
   if (text.length > CONFIG_CHARS_MAX) {
     throw failure(fileName, lines, [
@@ -63,13 +91,17 @@ export function loadConfig(
   if (problems.length > 0) throw failure(fileName, lines, problems);
   const given = plainValue(document, problems);
   if (problems.length > 0) throw failure(fileName, lines, problems);
-  const filled = Value.Default(ConfigSchema, withoutEmptySections(given));
-  problems.push(...schemaProblems(document, filled));
+  const places = placesIn(document, Object.keys(overrides).map(pathOfKey));
+  const filled = Value.Default(
+    ConfigSchema,
+    withoutEmptySections(structuredClone(overridden(given, overrides))),
+  ) as Config;
+  problems.push(...schemaProblems(places, filled));
   if (problems.length > 0) throw failure(fileName, lines, problems);
-  const config = withSecrets(filled as Config, environment, document, problems);
-  problems.push(...ruleProblems(config, knownIn(config.data), document));
+  const config = withSecrets(filled, environment, places, problems);
+  problems.push(...ruleProblems(config, knownIn(config.data), places));
   if (problems.length > 0) throw failure(fileName, lines, problems);
-  return config;
+  return { config, given, filled };
 }
 
 /**
@@ -83,7 +115,7 @@ export function loadPlace(text: string, fileName: string): { readonly site: stri
   const { site, data } = Object(plainValue(document, problems)) as Partial<Config>;
   const given = { ...(site === undefined ? {} : { site }), ...(data === undefined ? {} : { data }) };
   const filled = Value.Default(ConfigSchema, given);
-  problems.push(...schemaProblems(document, filled));
+  problems.push(...schemaProblems(placesIn(document, []), filled));
   if (problems.length > 0) throw failure(fileName, lines, problems);
   const place = filled as Config;
   return { site: place.site, data: place.data };
@@ -98,7 +130,7 @@ function withoutEmptySections(value: unknown): unknown {
   return Object.fromEntries(kept);
 }
 
-function schemaProblems(document: Document, value: unknown): Problem[] {
+function schemaProblems(places: Places, value: unknown): Problem[] {
   const problems: Problem[] = [];
   for (const error of allErrors(value)) {
     const path = pathOf(error.instancePath);
@@ -108,15 +140,15 @@ function schemaProblems(document: Document, value: unknown): Problem[] {
     if (error.keyword === "boolean") continue;
     if (error.keyword === "additionalProperties") {
       for (const name of params.additionalProperties ?? []) {
-        problems.push(problem(keyPosition(document, [...path, name]), unknownKey(path, name, schema)));
+        problems.push(problem(places.key([...path, name]), unknownKey(path, name, schema)));
       }
     } else if (error.keyword === "required") {
       for (const name of params.requiredProperties ?? []) {
-        problems.push(problem(keyPosition(document, path), `${dotted([...path, name])} is missing`));
+        problems.push(problem(places.key(path), `${dotted([...path, name])} is missing`));
       }
     } else {
       const found = valueAt(value, path);
-      problems.push(problem(valuePosition(document, path), wrongValue(path, found, schema)));
+      problems.push(problem(places.value(path), wrongValue(path, found, schema)));
     }
   }
   return unique(problems);
@@ -176,17 +208,12 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
 }
 
 /** Takes passwordEnv, tokenEnv and passphraseEnv from the environment. */
-function withSecrets(
-  config: Config,
-  environment: Environment,
-  document: Document,
-  problems: Problem[],
-): Config {
+function withSecrets(config: Config, environment: Environment, places: Places, problems: Problem[]): Config {
   const take = (path: Path, name: "password" | "token" | "passphrase"): string | undefined => {
     const keys = (valueAt(config, path) ?? {}) as Record<string, unknown>;
     const variable = keys[`${name}Env`];
     if (typeof variable !== "string") return undefined;
-    const at = valuePosition(document, [...path, `${name}Env`]);
+    const at = places.value([...path, `${name}Env`]);
     const section = dotted(path);
     if (keys[name] !== undefined)
       problems.push(problem(at, `${section} has ${name} and ${name}Env; keep one`));
@@ -204,14 +231,12 @@ function withSecrets(
     return tls === undefined || passphrase === undefined ? {} : { tls: { ...tls, passphrase } };
   };
   if (token !== undefined && !/^\S+$/.test(token)) {
-    problems.push(
-      problem(valuePosition(document, ["http", "tokenEnv"]), "http.tokenEnv: a token has no spaces in it"),
-    );
+    problems.push(problem(places.value(["http", "tokenEnv"]), "http.tokenEnv: a token has no spaces in it"));
   }
   if (token !== undefined && token.length < TOKEN_CHARS_MIN) {
     problems.push(
       problem(
-        valuePosition(document, ["http", "tokenEnv"]),
+        places.value(["http", "tokenEnv"]),
         `http.tokenEnv: the token must have at least ${TOKEN_CHARS_MIN} characters`,
       ),
     );
@@ -231,140 +256,6 @@ function withSecrets(
   };
 }
 
-/** What one key means for another. */
-function ruleProblems(
-  { mqtt, http, store, serial, firmata, forward, cluster, alerts }: Config,
-  known: Known,
-  document: Document,
-): Problem[] {
-  const problems: Problem[] = [];
-  const add = (path: Path, message: string, code: Problem["code"] = "CONFIG_INVALID"): void => {
-    problems.push({ code, position: valuePosition(document, path), message });
-  };
-  if (mqtt.mode === "external" && mqtt.url === undefined) {
-    add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
-  }
-  if (mqtt.mode === "embedded" && mqtt.url !== undefined) {
-    add(["mqtt", "url"], "mqtt.url is for mqtt.mode external; the embedded broker takes host and port");
-  }
-  if (cluster !== undefined && mqtt.mode !== "external") {
-    add(
-      ["cluster"],
-      "cluster needs mqtt.mode external: gateways can share only devices that all of them reach, at one broker",
-    );
-  }
-  const mqttPassword = mqtt.password ?? mqtt.passwordEnv;
-  if ((mqtt.username === undefined) !== (mqttPassword === undefined)) {
-    add(["mqtt"], "mqtt needs username and password, or neither");
-  }
-  for (const [name, { tls }] of [
-    ["mqtt", mqtt],
-    ["http", http],
-  ] as const) {
-    if (tls?.clientCertificates === "required" && tls.ca === undefined) {
-      add(
-        [name, "tls"],
-        `${name}.tls.clientCertificates required needs ${name}.tls.ca, the authority that signs them`,
-      );
-    }
-    if (tls?.passphraseFile !== undefined && (tls.passphrase ?? tls.passphraseEnv) !== undefined) {
-      add([name, "tls", "passphraseFile"], `${name}.tls has more than one passphrase; keep one`);
-    }
-  }
-  if (mqtt.tls !== undefined && mqtt.mode === "external") {
-    add(
-      ["mqtt", "tls"],
-      "mqtt.tls is for the embedded broker; an external one is reached with mqtts:// in mqtt.url",
-    );
-  }
-  const mqttIsOpen = mqttPassword === undefined && !known.clients;
-  if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
-    add(
-      ["mqtt", "host"],
-      `mqtt.host ${mqtt.host} is beyond this machine: add devices with \`tardi device add\`, or set mqtt.username and mqtt.password`,
-      "AUTH_REQUIRED",
-    );
-  }
-  const tokens = [http.token ?? http.tokenEnv, http.tokenFile].filter((it) => it !== undefined);
-  if (tokens.length > 1) add(["http", "tokenFile"], "http has more than one token; keep one");
-  problems.push(...proxyProblems(http, document));
-  const beyond = [
-    { key: "host", value: http.host, isBeyond: !isLoopbackName(http.host) },
-    {
-      key: "publicUrl",
-      value: http.publicUrl,
-      isBeyond: !isLoopbackName(hostOf(http.publicUrl) ?? "localhost"),
-    },
-  ].find(({ isBeyond }) => isBeyond);
-  if (beyond !== undefined && tokens.length === 0 && !known.people) {
-    add(
-      ["http", beyond.key],
-      `http.${beyond.key} ${beyond.value} is beyond this machine: add users with \`tardi user add\`, or set http.token, http.tokenFile or http.tokenEnv`,
-      "AUTH_REQUIRED",
-    );
-  }
-  const bothListen = mqtt.mode === "embedded" && mqtt.port === http.port && mqtt.port !== 0;
-  if (bothListen) add(["http", "port"], `http.port ${http.port} is mqtt.port too; choose another`);
-  if (store.retentionMb < 2 * store.segmentMb) {
-    add(["store", "retentionMb"], "store.retentionMb must hold two segments of store.segmentMb at least");
-  }
-  const forwardPassword = forward?.password ?? forward?.passwordEnv;
-  if (forward !== undefined && (forward.username === undefined) !== (forwardPassword === undefined)) {
-    add(["forward"], "forward needs username and password, or neither");
-  }
-  const links = [
-    ...serial.map((link, index) => ({ link, path: ["serial", index] as const })),
-    ...firmata.map((link, index) => ({ link, path: ["firmata", index] as const })),
-  ];
-  for (const [index, { link, path }] of links.entries()) {
-    for (const key of ["port", "device"] as const) {
-      const other = links.slice(0, index).find((it) => it.link[key] === link[key]);
-      if (other === undefined) continue;
-      add(
-        [...path, key],
-        `${dotted([...path, key])} ${shown(link[key])} is that of ${dotted(other.path)} too`,
-      );
-    }
-  }
-  for (const [index, { components }] of firmata.entries()) {
-    for (const { at, message } of componentProblems(components)) {
-      const path = ["firmata", index, "components", at];
-      add(path, `${dotted(path)}: ${message}`);
-    }
-  }
-  for (const [index, threshold] of alerts.thresholds.entries()) {
-    if (threshold.code !== undefined || threshold.severity !== undefined) continue;
-    add(["alerts", "thresholds", index], `alerts.thresholds[${index}] needs a code, a severity or both`);
-  }
-  return problems;
-}
-
-/** What a pattern cannot tell of addresses. */
-function proxyProblems({ publicUrl, trustedProxies = [] }: Config["http"], document: Document): Problem[] {
-  const problems: Problem[] = [];
-  if (publicUrl !== undefined && !URL.canParse(publicUrl)) {
-    const message = `http.publicUrl must be a URL such as https://iot.example.com/tardi/, not "${shown(publicUrl)}"`;
-    problems.push(problem(valuePosition(document, ["http", "publicUrl"]), message));
-  }
-  for (const [index, network] of trustedProxies.entries()) {
-    const [address = "", bits] = network.split("/");
-    const version = isIP(address);
-    if (version !== 0 && Number(bits ?? 0) <= (version === 4 ? 32 : 128)) continue;
-    const path = ["http", "trustedProxies", index] as const;
-    const message = `${dotted(path)} must be an address or a network, such as 10.0.0.5 or 10.0.0.0/8, not "${shown(network)}"`;
-    problems.push(problem(valuePosition(document, path), message));
-  }
-  return problems;
-}
-
-function hostOf(url: string | undefined): string | undefined {
-  return url !== undefined && URL.canParse(url) ? new URL(url).hostname : undefined;
-}
-
-function isLoopbackName(host: string): boolean {
-  return /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[?::1\]?)$/i.test(host);
-}
-
 // The schema and the value along a path.
 
 interface SchemaNode {
@@ -380,6 +271,30 @@ interface SchemaNode {
   readonly maxItems?: number;
   readonly pattern?: string;
   readonly description?: string;
+}
+
+/** A key that the file may have. Throws CONFIG_INVALID. */
+export function requireKey(path: Path): void {
+  for (const [at, part] of path.entries()) {
+    const parent = path.slice(0, at);
+    const schema = schemaAt(parent);
+    const isKnown = typeof part === "number" ? schema.items : schema.properties?.[part];
+    if (isKnown === undefined)
+      throw new TardigradeError("CONFIG_INVALID", unknownKey(parent, String(part), schema));
+  }
+}
+
+/** Sections with their keys as the reference lists them. */
+export function inOrder(value: unknown, path: Path = []): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  const found = value as Readonly<Record<string, unknown>>;
+  const names = Object.keys(schemaAt(path).properties ?? {}).filter((name) => found[name] !== undefined);
+  return Object.fromEntries(names.map((name) => [name, inOrder(found[name], [...path, name])]));
+}
+
+/** Whether the key holds a text, whatever it looks like. */
+export function isText(path: Path): boolean {
+  return schemaAt(path).type === "string";
 }
 
 function schemaAt(path: Path): SchemaNode {
@@ -405,15 +320,6 @@ function pathOf(pointer: string): (string | number)[] {
 
 // Words.
 
-function dotted(path: Path): string {
-  let text = "";
-  for (const part of path) {
-    if (typeof part === "number") text += `[${part}]`;
-    else text += text === "" ? shown(part) : `.${shown(part)}`;
-  }
-  return text;
-}
-
 function quoted(path: Path, found: unknown): string {
   if (found === null || found === undefined) return "empty";
   if (Array.isArray(found)) return "a list";
@@ -424,10 +330,6 @@ function quoted(path: Path, found: unknown): string {
   return JSON.stringify(shown(String(found)));
 }
 
-function shown(text: string): string {
-  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
-}
-
 function unique(problems: readonly Problem[]): Problem[] {
   return [...new Map(problems.map((it) => [`${it.position} ${it.message}`, it])).values()];
 }
@@ -435,18 +337,18 @@ function unique(problems: readonly Problem[]): Problem[] {
 function failure(fileName: string, lines: LineCounter, problems: readonly Problem[]): TardigradeError {
   const sorted = [...problems].sort((a, b) => a.position - b.position);
   const told = sorted.slice(0, PROBLEMS_MAX).map(({ position, message }) => {
+    if (position === NOWHERE) return `settings: ${message}`;
     const { line, col } = lines.linePos(position);
     return `${fileName}:${Math.max(line, 1)}:${Math.max(col, 1)}: ${message}`;
   });
   if (sorted.length > PROBLEMS_MAX) told.push(`and ${sorted.length - PROBLEMS_MAX} more`);
-  const first = lines.linePos(sorted[0]?.position ?? 0);
+  const [first] = sorted;
   const code = sorted.every((it) => it.code === "AUTH_REQUIRED") ? "AUTH_REQUIRED" : "CONFIG_INVALID";
+  const at = first === undefined || first.position === NOWHERE ? undefined : lines.linePos(first.position);
   return new TardigradeError(code, told.join("\n"), {
     context: {
       component: "config",
-      file: fileName,
-      line: Math.max(first.line, 1),
-      column: Math.max(first.col, 1),
+      ...(at && { file: fileName, line: Math.max(at.line, 1), column: Math.max(at.col, 1) }),
       problems: sorted.length,
     },
   });

@@ -1,10 +1,14 @@
 #!/usr/bin/env node
 /** What `tardi` starts: looks at Node before it reads what an old one cannot. Loads nothing itself. */
 import { nodeProblem } from "./node-version.ts";
+import { becomeSmall } from "./small-process.ts";
 
 const problem = nodeProblem(process.versions.node);
-if (problem === "") import("./main.ts").then((main) => main.run());
-else {
+if (problem === "") {
+  // A process that begins again loads nothing twice.
+  if (process.argv[2] === "gateway" && process.argv[3] === "run") becomeSmall();
+  import("./main.ts").then((main) => main.run());
+} else {
   process.stderr.write(`tardigrade does not run on Node ${process.versions.node}. ${problem}\n`);
   process.exitCode = 1;
 }

@@ -1,5 +1,4 @@
 /** Commands that ask a running gateway: devices, monitor, command, shadow. */
-
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
@@ -13,7 +12,10 @@ export interface FleetOptions extends BridgeOptions {
   readonly json?: boolean;
 }
 
-async function withBridge<T>(options: FleetOptions, work: (bridge: BridgeClient) => Promise<T>): Promise<T> {
+export async function withBridge<T>(
+  options: FleetOptions,
+  work: (bridge: BridgeClient) => Promise<T>,
+): Promise<T> {
   const bridge = await BridgeClient.open(options);
   try {
     return await work(bridge);
@@ -33,7 +35,7 @@ export async function devicesCommand(options: FleetOptions): Promise<void> {
     );
   }
   const nowMs = systemClock().wallMs();
-  const hasChips = devices.some(({ chipId }) => chipId !== undefined);
+  const more = COLUMNS.filter(({ textOf }) => devices.some((device) => textOf(device) !== undefined));
   const rows = devices.map((device) => [
     device.label === undefined ? device.id : `${device.id} (${device.label})`,
     device.state === "online" ? green("online") : red(device.state),
@@ -43,11 +45,21 @@ export async function devicesCommand(options: FleetOptions): Promise<void> {
     device.counts.readings,
     device.counts.dropped,
     device.counts.errors,
-    ...(hasChips ? [device.chipId ?? "–"] : []),
+    ...more.map(({ textOf }) => textOf(device) ?? "–"),
   ]);
   const heads = ["device", "state", "board", "app", "seen", "readings", "dropped", "errors"];
-  print(table(hasChips ? [...heads, "chip"] : heads, rows));
+  print(table([...heads, ...more.map(({ head }) => head)], rows));
 }
+
+/** Shown where a device has something to say there. */
+const COLUMNS: readonly {
+  readonly head: string;
+  readonly textOf: (device: DeviceSummary) => string | undefined;
+}[] = [
+  { head: "chip", textOf: ({ chipId }) => chipId },
+  { head: "place", textOf: ({ place }) => place },
+  { head: "tags", textOf: ({ tags }) => tags?.join(" ") },
+];
 
 /** Until Ctrl-C, or for `seconds`. */
 export async function monitorCommand(options: FleetOptions & { readonly for?: number }): Promise<void> {
@@ -96,11 +108,17 @@ function parseValue(text: string, nullable: boolean): Value | null {
   return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
 }
 
+export interface CommandOptions extends FleetOptions {
+  /** Seconds. */
+  readonly timeout?: number;
+  readonly key?: string;
+}
+
 export async function commandCommand(
   device: string,
   name: string,
   pairs: readonly string[],
-  options: FleetOptions & { readonly timeout?: number; readonly key?: string },
+  options: CommandOptions,
 ): Promise<void> {
   checkDeviceId(device);
   const timeoutMs = (options.timeout ?? 10) * 1000;
@@ -108,31 +126,11 @@ export async function commandCommand(
   const idempotencyKey = options.key ?? crypto.randomUUID();
   const request = { device, name, args: parsePairs(pairs, false), timeoutMs, idempotencyKey };
   const view = (await withBridge(options, (bridge) =>
-    bridge.request("command", request, timeoutMs + 5_000),
+    bridge.request("command", request, { timeoutMs: timeoutMs + 5_000 }),
   )) as CommandView;
   if (options.json) return printJson(view);
   const took = view.endedMs === undefined ? "" : dim(` after ${Math.round(view.endedMs - view.sentMs)} ms`);
   print(`${device} answered ${name}${view.result === undefined ? "" : `: ${view.result}`}${took}`);
-}
-
-export async function deviceRenameCommand(
-  device: string,
-  label: string,
-  options: FleetOptions,
-): Promise<void> {
-  checkDeviceId(device);
-  const renamed = (await withBridge(options, (bridge) =>
-    bridge.request("device/rename", { device, label }),
-  )) as DeviceSummary;
-  if (options.json) return printJson(renamed);
-  print(`${device} is called ${renamed.label ?? device}.`);
-}
-
-export async function deviceRemoveCommand(device: string, options: FleetOptions): Promise<void> {
-  checkDeviceId(device);
-  await withBridge(options, (bridge) => bridge.request("device/remove", { device }));
-  if (options.json) return printJson({ removed: device });
-  print(`${device} is removed. Its history stays until its time is over, and it comes back when it speaks.`);
 }
 
 export async function shadowGetCommand(device: string, options: FleetOptions): Promise<void> {

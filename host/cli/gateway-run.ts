@@ -3,78 +3,95 @@
  * network, serves until it is told to stop, and ends in order. The process ends with 1 when the log says that
  * it cannot be trusted any more.
  */
-import { readFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
-import { join, resolve } from "node:path";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
-import { bridgeTopic } from "../../protocols/topic.ts";
-import { bearerCheck, isLoopback } from "../api/access.ts";
+import { resolve } from "node:path";
+import type { ConfigService } from "../api/config-service.ts";
 import { startApi } from "../api/server.ts";
-import { openEmbeddedBroker } from "../broker/embedded-broker.ts";
-import type { Core } from "../core/core.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { createHybridClock } from "../core/hybrid-clock.ts";
-import { type Backoff, type BackoffOptions, createBackoff } from "../core/policy/backoff.ts";
-import type { AccessControl } from "../gateway/access/access-control.ts";
-import { topicRules } from "../gateway/access/acl.ts";
-import type { Audit } from "../gateway/access/audit.ts";
-import { auditCommands, auditedLogin } from "../gateway/access/broker-audit.ts";
-import { brokerLogin, isStillConnected } from "../gateway/access/broker-login.ts";
 import { DEFAULT_THRESHOLDS } from "../gateway/features/alerts/error-monitor.ts";
-import type { OpenShare } from "../gateway/features/ownership-gate.ts";
 import { openGateway } from "../gateway/gateway.ts";
-import type { RuleSet } from "../gateway/links/plain/rule.ts";
-import type { ProxySource } from "../gateway/links/proxy-port.ts";
-import { REOPEN } from "../gateway/links/serial-link.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
+import { leaveLocks } from "../io/lock-file.ts";
 import { systemProbe } from "../io/process-probe.ts";
 import { systemRandom } from "../io/random.ts";
-import type { Broker, Clock, Logger, Meter, SerialPorts } from "../io/seams.ts";
-import type { ServerTls } from "../io/tls.ts";
+import type { Clock } from "../io/seams.ts";
 import { createLogger } from "../observe/logger.ts";
 import { createMetrics } from "../observe/metrics.ts";
 import { observeService } from "../observe/service-metrics.ts";
 import { memoryState } from "../store/memory-state.ts";
 import { openAccess } from "./access-setup.ts";
+import { type BrokerParts, forwarderOptions, openBroker } from "./broker-setup.ts";
 import { openCertificates } from "./certificates.ts";
 import type { Config } from "./config.ts";
-import { configOf } from "./config-file.ts";
+import type { ConfigPlace } from "./config-file.ts";
+import { serialOptions, sourcesOf } from "./devices-setup.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
-import { listenForHangups } from "./hangup.ts";
+import { type Hangups, listenForHangups } from "./hangup.ts";
 import { openHttpToken } from "./http-token.ts";
 import { observeMachine } from "./machine-metrics.ts";
 import { note, progress } from "./output.ts";
+import { packageVersion } from "./package-version.ts";
 import { keepPrivate } from "./private-files.ts";
-import type { shareOf } from "./share-setup.ts";
+import { SettingsKeeper } from "./settings/keeper.ts";
+import { configService } from "./settings/service.ts";
+import { boxStatus } from "./site/box-status.ts";
+import { isMember } from "./site/membership-file.ts";
+import { siteAccess, siteOptions } from "./site/site-options.ts";
+import { becomeCommand } from "./small-process.ts";
 import { type OpenedState, openState } from "./state-setup.ts";
 
 export type { RunningGateway } from "../gateway/options.ts";
 
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;
-/** A revoked device or user is gone from the broker after so long at the latest. */
-const REVOKED_LOOK_MS = 2000;
+const SITE_LOOK_MS = 500;
 
-export function packageVersion(): string {
-  return JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8")).version;
+interface GatewayRunOptions extends ConfigPlace {
+  readonly announce?: boolean;
 }
 
-export async function gatewayCommand(options: {
-  readonly config?: string;
-  readonly data?: string;
-  readonly announce?: boolean;
-}): Promise<number> {
-  const { config, source } = configOf(options.config, options.data);
+export async function gatewayCommand(options: GatewayRunOptions): Promise<number> {
   const hangups = listenForHangups();
+  const settings = new SettingsKeeper(options);
+  const signal = signalled();
+  for (;;) {
+    const ended = await serve(options, { hangups, settings, signal });
+    if (ended !== "again") return ended;
+  }
+}
+
+interface Process {
+  readonly hangups: Hangups;
+  readonly settings: SettingsKeeper;
+  readonly signal: Signal;
+}
+
+/** Until the process ends with that code, or the gateway begins anew. */
+async function serve(
+  options: GatewayRunOptions,
+  { hangups, settings, signal }: Process,
+): Promise<number | "again"> {
+  const { config, source } = await settings.begin();
   // Whoever wants the announcement says in its own words that it waits.
   const line = options.announce ? undefined : progress(`Gateway of site ${config.site} (${source})`);
-  const running = await runGateway(config).catch((error: unknown) => {
+  const wasAlone = !isMember(config.data);
+  // Told to end, a trial is repeated at the next start instead of being held against the version.
+  if (settings.isTrying) signal.listen();
+  settings.guard(() => becomeAnew(options));
+  let running: GatewayProcess;
+  try {
+    running = await runGateway(config, configService(options));
+  } catch (error) {
+    if (await settings.failed(error)) return "again";
     endWithin(0, 1);
     throw error;
-  });
+  }
+  // Before anybody hears that it serves: a signal that comes sooner would end it without order.
+  const signalled = signal.listen();
   const mqtt =
     config.mqtt.mode === "embedded"
       ? `mqtt${secure(config.mqtt)}://${config.mqtt.host}:${config.mqtt.port}`
@@ -83,11 +100,34 @@ export async function gatewayCommand(options: {
   if (options.announce)
     process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
   hangups.reload = running.reload;
-  const how = await Promise.race([running.failed, signalled(), hangups.terminalClosed]);
+  const changed = whenSiteChanged(config.data, wasAlone);
+  const followed = settings.follow(running);
+  const how = await Promise.race([
+    running.failed,
+    signalled,
+    hangups.terminalClosed,
+    changed.promise,
+    followed.promise,
+  ]);
+  changed.stop();
+  followed.stop();
+  hangups.reload = () => undefined;
+  if (how === "changed" || how === "settings") {
+    note(
+      `The gateway begins anew, ${how === "settings" ? "with other settings" : wasAlone ? "as the first box of its site" : "alone"}.`,
+    );
+    await closeOrLeave(running, options);
+    return "again";
+  }
   if (how === "signal") {
     endWithin(STOP_MS, 0);
+    await settings.interrupted();
     await running.close();
     return 0;
+  }
+  if (await settings.failed(how)) {
+    await closeOrLeave(running, options);
+    return "again";
   }
   note(`The gateway ends: ${how.message}`);
   endWithin(FAILED_MS, 1);
@@ -95,16 +135,62 @@ export async function gatewayCommand(options: {
   return 1;
 }
 
-const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
-
-function signalled(): Promise<"signal"> {
-  return new Promise((resolveSignal) => {
-    process.once("SIGTERM", () => resolveSignal("signal"));
-    process.once("SIGINT", () => resolveSignal("signal"));
-  });
+/** What does not close in time goes with the process, which then begins again in its place. */
+async function closeOrLeave(running: GatewayProcess, options: GatewayRunOptions): Promise<void> {
+  const late = setTimeout(becomeAnew, STOP_MS, options);
+  await running.close().catch((error: Error) => note(`The gateway did not end in order: ${error.message}`));
+  clearTimeout(late);
 }
 
-export async function runGateway(config: Config): Promise<RunningGateway> {
+/** It may have begun as `tardi cluster join`, which is done once. */
+function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
+  const place = [...(config ? ["--config", config] : []), ...(data ? ["--data", data] : [])];
+  leaveLocks();
+  becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
+}
+
+/**
+ * Resolves when `tardi cluster invite` has made a gateway that was alone a box of its site, or `tardi cluster
+ * alone` a box a gateway that is alone.
+ */
+function whenSiteChanged(
+  data: string,
+  wasAlone: boolean,
+): { readonly promise: Promise<"changed">; stop(): void } {
+  const { promise, resolve: begin } = Promise.withResolvers<"changed">();
+  const timer = setInterval(() => {
+    if (isMember(data) === wasAlone) begin("changed");
+  }, SITE_LOOK_MS);
+  return { promise, stop: () => clearInterval(timer) };
+}
+
+const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
+
+interface Signal {
+  /** From the first call on a signal no longer ends the process by itself. */
+  listen(): Promise<"signal">;
+}
+
+function signalled(): Signal {
+  const { promise, resolve: told } = Promise.withResolvers<"signal">();
+  let isHeard = false;
+  return {
+    listen: () => {
+      if (isHeard) return promise;
+      isHeard = true;
+      process.once("SIGTERM", () => told("signal"));
+      process.once("SIGINT", () => told("signal"));
+      return promise;
+    },
+  };
+}
+
+/** It takes up some settings while it runs. */
+export interface GatewayProcess extends RunningGateway {
+  apply(config: Config): void;
+}
+
+export async function runGateway(config: Config, service?: ConfigService): Promise<GatewayProcess> {
   const clock = systemClock();
   const logger = createLogger({ level: config.log.level, clock });
   const probe = systemProbe();
@@ -128,20 +214,27 @@ export async function runGateway(config: Config): Promise<RunningGateway> {
     closers.unshift(() => parts.close());
     const { mqtt: tls } = certificates;
     const onFatal = failed.resolve;
-    const broker = await openBroker(config, { meter, logger, clock, core, ...parts, tls, onFatal });
+    const shared = await siteAccess(config, { core, clock, logger, onFatal }, closers);
+    const broker = await openBroker(config, {
+      ...{ meter, logger, clock, core, ...parts, shared, tls, onFatal },
+    });
     closers.unshift(() => broker.close());
     const state: OpenedState =
       config.store.state === "memory"
         ? { store: memoryState(), setAside: undefined, close: async () => undefined }
         : await openState(resolve(config.data), { clock, logger });
     closers.unshift(() => state.close());
+    const options = await gatewayOptions(config, { clock, logger, core, shared });
     const gateway = await openGateway({
-      ...(await gatewayOptions(config, { clock, logger, core })),
+      ...options,
       audit: parts.audit,
       sources: await sourcesOf(config, { core, clock, meter, closers }),
-      ...(config.cluster === undefined
-        ? {}
-        : { share: await shareFor(config.site, config.cluster, { core, clock, logger, meter }) }),
+      ...(await siteOptions(
+        config,
+        shared,
+        { data: config.data, core, clock, logger, meter },
+        { ...options, closers },
+      )),
       broker,
       state: state.store,
       meter,
@@ -149,6 +242,7 @@ export async function runGateway(config: Config): Promise<RunningGateway> {
       onFatal: failed.resolve,
     });
     broker.begin();
+    shared?.show?.(() => boxStatus(gateway));
     closers.unshift(() => gateway.close());
     certificates.notify(gateway.errorMonitor);
     parts.notify(gateway.errorMonitor);
@@ -183,6 +277,8 @@ export async function runGateway(config: Config): Promise<RunningGateway> {
       ...parts,
       ...(certificates.http === undefined ? {} : { tls: certificates.http }),
       service: gateway,
+      ...(shared?.boxes === undefined ? {} : { siteBoxes: shared.boxes }),
+      ...(service === undefined ? {} : { config: service }),
       meter,
       metrics: text,
       clock,
@@ -191,6 +287,10 @@ export async function runGateway(config: Config): Promise<RunningGateway> {
     closers.unshift(() => api.close());
     return {
       gateway,
+      apply: ({ log, alerts }) => {
+        logger.setLevel(log.level);
+        gateway.errorMonitor.setThresholds([...alerts.thresholds, ...DEFAULT_THRESHOLDS]);
+      },
       httpPort: api.port,
       failed: failed.promise,
       reload: () => {
@@ -235,10 +335,8 @@ async function closeAll(closers: readonly (() => unknown)[]): Promise<void> {
 }
 
 /** The MQTT client is loaded where one is used: by an external broker or a forwarder. */
-async function gatewayOptions(
-  config: Config,
-  { clock, logger, core }: { readonly clock: Clock; readonly logger: Logger; readonly core: Core },
-) {
+async function gatewayOptions(config: Config, parts: BrokerParts & { readonly clock: Clock }) {
+  const { clock, core } = parts;
   const { store, forward, site } = config;
   return {
     site,
@@ -256,158 +354,7 @@ async function gatewayOptions(
     log: { segmentBytes: store.segmentMb * MB, pendingBytesMax: config.limits.pendingMb * MB },
     limits: { devicesMax: config.limits.devices, logBytesMax: store.retentionMb * MB },
     thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
-    ...(forward === undefined
-      ? {}
-      : { forwarder: await forwarderOptions(config, forward, { logger, core }) }),
+    ...(forward === undefined ? {} : { forwarder: await forwarderOptions(forward, parts) }),
     ...(config.serial.length === 0 ? {} : { serial: await serialOptions(config.serial, core) }),
   };
-}
-
-async function shareFor(...how: Parameters<typeof shareOf>): Promise<OpenShare> {
-  const setup = await import("./share-setup.ts");
-  return setup.shareOf(...how);
-}
-
-/** What brings in devices that do not speak our protocol. */
-async function sourcesOf(
-  { plain, firmata }: Config,
-  parts: {
-    readonly core: Core;
-    readonly clock: Clock;
-    readonly meter: Meter;
-    readonly closers: (() => unknown)[];
-  },
-): Promise<ProxySource[]> {
-  const sources: ProxySource[] = [];
-  if (firmata.length > 0) sources.push(await firmataSource(firmata, parts.core));
-  const { families, rules, controls, plugins } = plain;
-  if (families.length + rules.length + plugins.length === 0) return sources;
-  const { decoderOf } = await import("../gateway/links/plain/families.ts");
-  const { PlainSource } = await import("../gateway/links/plain/plain-source.ts");
-  const { ruleDecoder } = await import("../gateway/links/plain/rule.ts");
-  const own = rules.length === 0 ? [] : [ruleDecoder({ rules, controls } as RuleSet)];
-  const known = families.map(decoderOf);
-  const opened =
-    plugins.length === 0 ? undefined : await (await import("./plugin-setup.ts")).openPlugins(plugins, parts);
-  if (opened !== undefined) parts.closers.unshift(opened.close);
-  return [...sources, new PlainSource([...own, ...known, ...(opened?.decoders ?? [])])];
-}
-
-/** Missing packages end the start, as for serial ports. */
-async function firmataSource(boards: Config["firmata"], core: Core): Promise<ProxySource> {
-  const { FirmataSource } = await import("../gateway/links/firmata/firmata-source.ts");
-  const { johnnyFive, loadFirmata } = await import("../io/firmata.ts");
-  const ports = await openPorts(boards);
-  await loadFirmata();
-  const bindings = boards.map(({ baud, ...board }) => ({ ...board, baudRate: baud }));
-  return new FirmataSource(bindings, { ports, driver: johnnyFive(), backoff: backoffOf(core, REOPEN) });
-}
-
-/** A missing package ends the start: a link that can never open would only fill the log. */
-async function openPorts(links: readonly { readonly port: string }[]): Promise<SerialPorts> {
-  const { loadSerial, systemSerial, tcpAddress } = await import("../io/serial.ts");
-  if (links.some(({ port }) => tcpAddress(port) === undefined)) await loadSerial();
-  return systemSerial();
-}
-
-/** Waits between connections to a broker. */
-const RECONNECT: BackoffOptions = { baseMs: 1000, capMs: 15_000, jitter: "equal" };
-
-function backoffOf(core: Core, options: BackoffOptions): Backoff {
-  return createBackoff({ core, random: systemRandom() }, options);
-}
-
-async function serialOptions(serial: Config["serial"], core: Core) {
-  const links = serial.map(({ port, baud, device }) => ({ port, baudRate: baud, device }));
-  return { ports: await openPorts(serial), links, backoff: backoffOf(core, REOPEN) };
-}
-
-async function forwarderOptions(
-  config: Config,
-  forward: NonNullable<Config["forward"]>,
-  { logger, core }: { readonly logger: Logger; readonly core: Core },
-) {
-  const { DEFAULT_CLIENT_ID, forwardLink } = await import("../io/mqtt-forward.ts");
-  const { url, clientId, username, password, topicPrefix } = forward;
-  const suffix = suffixOf(config);
-  const link = forwardLink({
-    url,
-    ...(clientId === undefined ? {} : { clientId: `${clientId}${suffix}` }),
-    formerClientId: `${DEFAULT_CLIENT_ID}${suffix}`,
-    ...(username === undefined ? {} : { username }),
-    ...(password === undefined ? {} : { password }),
-    backoff: backoffOf(core, RECONNECT),
-    logger,
-  });
-  return { target: url, link, ...(topicPrefix === undefined ? {} : { topicPrefix }) };
-}
-
-/** Gateways of one site are clients of one broker, which ends the connection of who has another's name. */
-function suffixOf({ cluster }: Config): string {
-  // No site has a dot in its name.
-  return cluster === undefined ? "" : `.${cluster.gateway}`;
-}
-
-async function openBroker(
-  config: Config,
-  parts: {
-    readonly meter: Meter;
-    readonly logger: Logger;
-    readonly clock: Clock;
-    readonly core: Core;
-    readonly access: AccessControl;
-    readonly audit: Audit;
-    readonly tls: ServerTls | undefined;
-    readonly onFatal: (error: Error) => void;
-  },
-): Promise<Broker & { begin(): void; readonly isDamaged?: boolean }> {
-  const { mqtt, site } = config;
-  const { username, password } = mqtt;
-  const { meter, logger, clock, access, audit } = parts;
-  if (mqtt.mode === "external") {
-    const { openExternalBroker } = await import("../io/mqtt-external.ts");
-    return openExternalBroker({
-      url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
-      clientId: `tardigrade-gateway-${site}${suffixOf(config)}`,
-      will: { topic: bridgeTopic(site, "state"), payload: "offline" },
-      marker: bridgeTopic(site, `marker${suffixOf(config).replace(".", "/")}`),
-      isHeld: true,
-      ...(username === undefined ? {} : { username }),
-      ...(password === undefined ? {} : { password }),
-      backoff: backoffOf(parts.core, RECONNECT),
-      meter,
-      logger,
-    });
-  }
-  const isPassword = password === undefined ? () => false : bearerCheck(password);
-  const asked = {
-    access,
-    required: !isLoopback(mqtt.host),
-    ...(username === undefined ? {} : { shared: { username, isPassword } }),
-  };
-  if (asked.required || asked.shared !== undefined) access.require("mqtt");
-  const broker = await openEmbeddedBroker({
-    host: mqtt.host,
-    port: mqtt.port,
-    rules: topicRules(site),
-    authenticate: auditedLogin(brokerLogin(asked), parts),
-    onRouted: auditCommands(audit),
-    ...(parts.tls === undefined ? {} : { tls: parts.tls }),
-    isHeld: true,
-    limits: { clientsMax: config.limits.mqttClients, packetBytesMax: config.limits.mqttPacketBytes },
-    storage: { disk: nodeDisk(resolve(config.data)), folder: "broker", onFatal: parts.onFatal },
-    version: packageVersion(),
-    clock,
-    meter,
-    logger,
-  });
-  // A connection outlives the credential it was opened with; so it is looked at again.
-  const look = (): void => {
-    // Notes that it asks, also while no device comes.
-    access.asks("mqtt");
-    broker.endWhere((principal) => !isStillConnected(principal, asked));
-    clock.alarm(REVOKED_LOOK_MS, look, { background: true });
-  };
-  look();
-  return broker;
 }

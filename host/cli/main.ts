@@ -6,24 +6,20 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { brokerUrl, duration, integer } from "./arguments.ts";
+import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./check/check-options.ts";
 import { addCluster } from "./cluster-options.ts";
+import { addConfig } from "./config-options.ts";
+import { addFleet } from "./fleet-options.ts";
 import { printError } from "./output.ts";
 import { becomeSmall } from "./small-process.ts";
 import { hintUsage } from "./usage-hint.ts";
 import { addWorld } from "./world-options.ts";
 
-const MQTT_PORT = 1883;
 const HTTP_PORT = 8080;
 
 function ports(text: string, list: readonly number[] = []): readonly number[] {
   return [...list, integer(1, 65535)(text)];
-}
-
-function seconds(text: string): number {
-  const value = Number(text);
-  return value > 0 && value <= 31_536_000 ? value : duration(text);
 }
 
 /** `temp_max:-40:85`: column, value at zero, value at full scale. */
@@ -63,21 +59,6 @@ function version(): string {
   return JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8")).version;
 }
 
-function fleet(command: Command): Command {
-  return command
-    .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
-    .option("--site <name>", "site", "home")
-    .option("--username <name>", "for the broker; the password comes from TARDIGRADE_MQTT_PASSWORD")
-    .option("--json", "JSON on standard output");
-}
-
-function withPassword<T extends { readonly username?: string }>(
-  options: T,
-): T & { readonly password?: string } {
-  const password = process.env.TARDIGRADE_MQTT_PASSWORD;
-  return password === undefined ? options : { ...options, password };
-}
-
 function addStart(program: Command): void {
   program
     .command("start")
@@ -89,7 +70,21 @@ function addStart(program: Command): void {
     .option("--virtual <n>", "virtual boards", integer(1, 5000), 10)
     .option("--pico <n>", "emulated Picos, where the ARM toolchain is installed", integer(0, 16), 1)
     .option("--no-uno", "without the emulated Arduino Uno")
-    .option("--kill-gateway <seconds>", "kill -9 the gateway on that beat and start it again", seconds)
+    .option(
+      "--gateways <n>",
+      "gateways that share the devices and copy each other's logs; of those that are killed every second loses its disk",
+      integer(1, 5),
+      1,
+    )
+    .addOption(
+      new Option(
+        "--coordination <what>",
+        "what says which gateway serves which device: our replicated store, or etcd, which must be installed",
+      )
+        .choices(["store", "etcd"])
+        .default("store"),
+    )
+    .option("--kill-gateway <seconds>", "kill -9 a gateway on that beat and start it again", seconds)
     .option("--app <file>", "firmware", "firmware/apps/greenhouse/app.ts")
     .option("--csv <file>", "series to replay, with a header line")
     .option(
@@ -217,48 +212,6 @@ function addGateway(program: Command): void {
       const data = (await import("./config-file.ts")).dataOf(options);
       await (await import("./backup.ts")).restoreCommand(file, data, options.json === true);
     });
-}
-
-function addFleet(program: Command): void {
-  const commands = () => import("./fleet-commands.ts");
-  fleet(program.command("devices").description("devices of a gateway")).action(async (options) =>
-    (await commands()).devicesCommand(withPassword(options)),
-  );
-  fleet(program.command("monitor").description("live table of the fleet, over any MQTT broker"))
-    .option("--for <seconds>", "end after so long", seconds)
-    .action(async (options) => (await commands()).monitorCommand(withPassword(options)));
-  fleet(
-    program
-      .command("command <device> <name> [args...]")
-      .description("ask a device to do something: command greenhouse-01 water seconds=5"),
-  )
-    .option("--timeout <seconds>", "wait so long for the answer", seconds)
-    .option("--key <text>", "called again with the same key, it acts once")
-    .action(async (device, name, args, options) =>
-      (await commands()).commandCommand(device, name, args, withPassword(options)),
-    );
-  const device = program.command("device").description("a device's name and its credentials");
-  fleet(
-    device
-      .command("rename <id> [label]")
-      .description("what people call it, beside its id; without a label what it calls itself"),
-  ).action(async (id, label, options) =>
-    (await commands()).deviceRenameCommand(id, label ?? "", withPassword(options)),
-  );
-  fleet(
-    device.command("remove <id>").description("take it from every list; it comes back when it speaks again"),
-  ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));
-  const shadow = program.command("shadow").description("a device's shadow: desired and reported");
-  fleet(shadow.command("get <device>").description("show it")).action(async (device, options) =>
-    (await commands()).shadowGetCommand(device, withPassword(options)),
-  );
-  fleet(
-    shadow
-      .command("set <device> <values...>")
-      .description("change what is desired: shadow set greenhouse-01 fanOnC=27 (null removes)"),
-  ).action(async (device, values, options) =>
-    (await commands()).shadowSetCommand(device, values, withPassword(options)),
-  );
 }
 
 /** With the data folder, in which whatever the command writes is its owner's alone. */
@@ -401,6 +354,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addBuild(program);
   addPorts(program);
   addGateway(program);
+  addConfig(program);
   addFleet(program);
   addAccess(program);
   addAudit(program);

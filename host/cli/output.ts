@@ -18,7 +18,12 @@ export const dim = colour(2);
 export const bold = colour(1);
 
 /** A line on standard error that says what takes time; `done` closes it. */
-export function progress(text: string): { update(detail: string): void; done(detail?: string): void } {
+export function progress(text: string): {
+  update(detail: string): void;
+  done(detail?: string): void;
+  /** Instead of done(), where what follows says it all. */
+  clear(): void;
+} {
   const tty = process.stderr.isTTY;
   const draw = (detail: string) =>
     process.stderr.write(`\r${ESC}2K${text}${detail ? ` ${dim(detail)}` : ""}`);
@@ -31,6 +36,9 @@ export function progress(text: string): { update(detail: string): void; done(det
     done(detail = "") {
       if (tty) process.stderr.write(`\r${ESC}2K${green("✓")} ${text}${detail ? ` ${dim(detail)}` : ""}\n`);
       else if (detail) process.stderr.write(`${text}: ${detail}\n`);
+    },
+    clear() {
+      if (tty) process.stderr.write(`\r${ESC}2K`);
     },
   };
 }

@@ -1,6 +1,5 @@
 /** `tardi cluster owners [device...]`: the gateways that share devices, and whose each device is. */
 import { TardigradeError } from "../../protocols/error.ts";
-import { openClient } from "../cluster/client/open-client.ts";
 import {
   isAdopted,
   type MembershipView as RosterView,
@@ -10,7 +9,7 @@ import {
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { createPlacement } from "../core/placement.ts";
-import type { ClusterOptions } from "./cluster-commands.ts";
+import { type ClusterOptions, openStore } from "./cluster-commands.ts";
 import { dim, green, print, printJson, table, yellow } from "./output.ts";
 
 export interface OwnersOptions extends ClusterOptions {
@@ -69,7 +68,7 @@ export async function ownersCommand(devices: readonly string[], options: OwnersO
 }
 
 async function readView({ endpoint, prefix }: OwnersOptions): Promise<RosterView> {
-  const client = openClient(endpoint);
+  const client = await openStore(endpoint);
   try {
     const range = await client.range(rosterRange(prefix));
     if (range.more) throw new TardigradeError("KV_REFUSED", `There are too many keys under ${prefix}/.`);

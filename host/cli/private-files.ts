@@ -9,7 +9,7 @@ import { unreadable } from "../io/access-store.ts";
 const OTHERS = 0o077;
 const OWNER_ONLY = 0o600;
 /** What a data folder consists of; the folder may be the user's own, with other things in it. */
-const FOLDERS = ["log", "state", "stamps", "forwarder", "raft"];
+const FOLDERS = ["log", "state", "stamps", "forwarder", "raft", "member"];
 
 /** For all that this process writes from now on. */
 export function writePrivately(): void {

@@ -3,19 +3,23 @@
  * roster gives it.
  */
 
-import type { KvClient } from "../cluster/client/kv-client.ts";
-import { openClient } from "../cluster/client/open-client.ts";
-import { DeviceOwnership } from "../cluster/ownership/device-ownership.ts";
+import { statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isTardigradeError } from "../../protocols/error.ts";
+import type { SharedStore } from "../cluster/client/shared-store.ts";
+import { DeviceOwnership, type DeviceOwnershipOptions } from "../cluster/ownership/device-ownership.ts";
 import {
   readMembership as readRoster,
   membershipRange as rosterRange,
 } from "../cluster/ownership/membership.ts";
 import type { Core } from "../core/core.ts";
 import type { DeviceShare, OpenShare } from "../gateway/features/ownership-gate.ts";
+import { readText } from "../io/access-store.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock, Logger, Meter } from "../io/seams.ts";
-import type { Config } from "./config.ts";
+import type { SiteAccess } from "./site/site-access.ts";
 
+const LEASE_FILE = "lease";
 /** For the store's word on who is left, when the gateway closes. */
 const LOOK_MS = 1_000;
 
@@ -25,6 +29,8 @@ export function prefixOf(site: string): string {
 }
 
 export interface ShareParts {
+  /** The gateway's data folder, which nobody else has open. */
+  readonly data: string;
   readonly core: Core;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -33,17 +39,17 @@ export interface ShareParts {
 
 export function shareOf(
   site: string,
-  cluster: NonNullable<Config["cluster"]>,
-  { core, clock, logger, meter }: ShareParts,
+  { gateway, weight, leaseSeconds, openKv }: SiteAccess,
+  { data, core, clock, logger, meter }: ShareParts,
 ): OpenShare {
   return ({ devices, local, release }): DeviceShare => {
-    const { endpoints, gateway, weight, leaseSeconds } = cluster;
-    const kv = openClient(endpoints);
+    const kv = openKv();
     const ownership = new DeviceOwnership(
       { core, clock, random: systemRandom() },
       {
         ...{ kv, id: gateway, weight, prefix: prefixOf(site), leaseMs: leaseSeconds * 1000 },
         ...{ devices, local, release, meter, name: "device-ownership" },
+        ...keptLease(data),
       },
     );
     ownership.on("settled", ({ members, epoch }) =>
@@ -53,12 +59,22 @@ export function shareOf(
       logger.info("devices went to others", { devices: gone.length }),
     );
     ownership.on("lost", () => logger.warn("the lease is over; no device is served until there is another"));
-    ownership.on("problem", ({ error }) =>
-      logger.warn("the cluster does not do what sharing devices needs", { error: error.message }),
-    );
+    let told = "";
+    ownership.on("settled", () => {
+      told = "";
+    });
+    ownership.on("problem", ({ error }) => {
+      // It is tried again and again: said once.
+      if (error.message === told) return;
+      told = error.message;
+      const isExpected = isTardigradeError(error) && error.code === "MEMBER_TAKEN";
+      if (isExpected) logger.info("devices are not served here yet", { reason: error.message });
+      else logger.warn("the cluster does not do what sharing devices needs", { error: error.message });
+    });
     return {
       serves: (device) => ownership.owns(device),
       owner: (device) => ownership.owner(device),
+      holder: (device) => ownership.holder(device),
       state: () => {
         const { members, isSettled } = ownership.state;
         return { gateway, gateways: members.map(({ id }) => id), isSettled };
@@ -77,8 +93,28 @@ export function shareOf(
   };
 }
 
+/**
+ * A gateway that was killed takes its devices up again at once, instead of when its lease has ended: whoever
+ * has the data folder open is its only run. A copy of the folder has another number, and waits.
+ */
+function keptLease(data: string): Pick<DeviceOwnershipOptions, "formerLease" | "onLease"> {
+  const path = join(data, LEASE_FILE);
+  const folder = String(statSync(data).ino);
+  const [lease, writtenIn] = readText(path)?.split(" ") ?? [];
+  return {
+    ...(writtenIn === folder ? { formerLease: Number(lease) } : {}),
+    onLease: (given) => {
+      try {
+        writeFileSync(path, `${given} ${folder}`);
+      } catch {
+        // The next run waits a little longer.
+      }
+    },
+  };
+}
+
 /** No gateway of the site lives. */
-async function isEmpty(kv: KvClient, site: string): Promise<boolean> {
+async function isEmpty(kv: SharedStore, site: string): Promise<boolean> {
   const prefix = prefixOf(site);
   try {
     return readRoster(prefix, await kv.range(rosterRange(prefix))).live.length === 0;

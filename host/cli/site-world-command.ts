@@ -11,13 +11,14 @@ export interface SiteWorldCommandOptions extends PlayOptions {
   readonly gateways: number;
   /** Dealt out among the gateways. */
   readonly boards: number;
+  readonly copies?: boolean;
   /** Source of the app. */
   readonly app: string;
   readonly faults: "all" | "none" | readonly string[];
 }
 
 export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
-  const { gateways, boards, app } = options;
+  const { gateways, boards, app, copies = false } = options;
   const faults = faultsOf(options.faults);
   const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
   const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
@@ -33,7 +34,7 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
   };
   line?.done(`${image.name} ${image.version}`);
   const forMs = options.for * SECOND_MS;
-  const job: SiteJob = { kind: "site", options: { forMs, gateways, boards, faults, system, image } };
+  const job: SiteJob = { kind: "site", options: { forMs, gateways, boards, copies, faults, system, image } };
   return playWorlds(options, {
     job,
     rows: (sum) => [
@@ -44,7 +45,7 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
     ],
     again: () => {
       const kinds = typeof options.faults === "string" ? options.faults : options.faults.join(",");
-      return `--gateways ${gateways} --boards ${boards} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
+      return `--gateways ${gateways}${copies ? " --copies" : ""} --boards ${boards} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
     },
   });
 }

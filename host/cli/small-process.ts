@@ -1,12 +1,14 @@
-/** Restarts the process in place with a small nursery; called before anything large is loaded. */
+/** Restarts the process in place: with a small nursery, or to be rid of what does not end. */
 
 /**
  * Node's default nursery (three spaces of 16 MB) makes a gateway half as large again for nothing, since its
- * garbage is young and small; and V8's four helper threads cost memory that one need not. Both are fixed when
- * the process begins, so the process begins again, in place, with the flags.
+ * garbage is young and small; one of 1 MB is too small, and what outlives it fills the old space. And V8's
+ * four helper threads cost memory that one need not. Both are fixed when the process begins, so the process
+ * begins again, in place, with the flags.
  */
-const FLAGS = ["--max-semi-space-size=1", "--v8-pool-size=1"];
+const FLAGS = ["--max-semi-space-size=2", "--v8-pool-size=1"];
 
+/** Called before anything large is loaded. */
 export function becomeSmall(): void {
   const isSet =
     process.execArgv.some((argument) => argument.startsWith("--max-semi-space-size")) ||
@@ -17,4 +19,11 @@ export function becomeSmall(): void {
     [process.execPath, ...FLAGS, ...process.execArgv, ...process.argv.slice(1)],
     process.env,
   );
+}
+
+/** Another command of ours in this process's place; where the system cannot do that, a supervisor must. */
+export function becomeCommand(command: readonly string[]): void {
+  const again = [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...command];
+  if (process.platform !== "win32") process.execve?.(process.execPath, again, process.env);
+  process.exit(1);
 }

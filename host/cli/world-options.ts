@@ -25,6 +25,7 @@ export function addWorld(program: Command): void {
         .argParser(integer(1, 20))
         .conflicts(["nodes", "clients"]),
     )
+    .option("--copies", "the site's gateways share the boards, and copy each other's logs")
     .option("--boards <n>", "boards of the site, dealt out among its gateways", integer(1, 1_000), 20)
     .addOption(
       new Option("--app <file>", "what those boards run").default(

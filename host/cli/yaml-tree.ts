@@ -112,8 +112,31 @@ export function plainValue(document: Document.Parsed, problems: Problem[]): unkn
   }
 }
 
+/** Position of what stands in no text, since `tardi config set` changed it. */
+export const NOWHERE = -1;
+
+/** Where keys and values stand. */
+export interface Places {
+  key(path: Path): number;
+  value(path: Path): number;
+}
+
+/** `set` are the paths that the text does not decide. */
+export function placesIn(document: Document, set: readonly Path[]): Places {
+  const begins = (path: Path, start: Path): boolean => start.every((part, at) => part === path[at]);
+  const unlessSet =
+    (position: (document: Document, path: Path) => number) =>
+    (path: Path): number => {
+      const isSet =
+        set.some((one) => begins(path, one)) ||
+        (nodeAt(document, path) === undefined && set.some((one) => begins(one, path)));
+      return isSet ? NOWHERE : position(document, path);
+    };
+  return { key: unlessSet(keyPosition), value: unlessSet(valuePosition) };
+}
+
 /** Where a key stands. */
-export function keyPosition(document: Document, path: Path): number {
+function keyPosition(document: Document, path: Path): number {
   const name = path.at(-1);
   const parent = nodeAt(document, path.slice(0, -1));
   if (isMap(parent)) {
@@ -125,7 +148,7 @@ export function keyPosition(document: Document, path: Path): number {
 }
 
 /** Where the value stands; where it comes of a default, the nearest section around it. */
-export function valuePosition(document: Document, path: Path): number {
+function valuePosition(document: Document, path: Path): number {
   for (let length = path.length; length > 0; length -= 1) {
     const node = nodeAt(document, path.slice(0, length));
     if (node?.range != null) return node.range[0];
@@ -148,4 +171,17 @@ function nodeAt(document: Document, path: Path): Node | undefined {
 
 export function problem(position: number, message: string): Problem {
   return { code: "CONFIG_INVALID", position, message };
+}
+
+export function dotted(path: Path): string {
+  let text = "";
+  for (const part of path) {
+    if (typeof part === "number") text += `[${part}]`;
+    else text += text === "" ? shown(part) : `.${shown(part)}`;
+  }
+  return text;
+}
+
+export function shown(text: string): string {
+  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
 }

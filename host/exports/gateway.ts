@@ -12,10 +12,13 @@ export { type Gateway, type GatewayOptions, openGateway } from "../gateway/gatew
 export type {
   AlertView,
   CommandView,
+  DeviceNotes,
   DeviceSummary,
   ErrorView,
   GatewayEvent,
   GatewayService,
+  GroupOutcome,
+  GroupRun,
   HealthView,
   HistoryPoint,
   ShadowView,

@@ -8,6 +8,7 @@ export const VERBS = [
   "info",
   "devices",
   "device",
+  "device/note",
   "device/rename",
   "device/remove",
   "history",

@@ -15,15 +15,17 @@ import { deviceEvents } from "./features/device-events.ts";
 import { deviceTopics } from "./features/device-topics.ts";
 import type { Feature, GatewayHost } from "./features/feature.ts";
 import { forwarding } from "./features/forwarding/forwarding.ts";
+import { groups } from "./features/groups/groups.ts";
 import { maintenance } from "./features/maintenance.ts";
 import { shadows } from "./features/shadows.ts";
 import { type Layers, layersOf } from "./layers.ts";
 import { checkBindings } from "./links/device-links.ts";
-import { Inbox } from "./links/inbox.ts";
 import { openStorage } from "./open-storage.ts";
 import type { Gateway, GatewayOptions } from "./options.ts";
+import { reportError } from "./ports.ts";
 import { Queries } from "./queries.ts";
 import { sessionOf } from "./state/device-row.ts";
+import { subscribe } from "./subscribe.ts";
 
 export type { Gateway, GatewayLimits, GatewayOptions } from "./options.ts";
 
@@ -37,6 +39,7 @@ function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Lay
     alerts,
     shadows,
     commands({ isShared: share !== undefined }),
+    groups,
     deviceEvents,
     bridge({ audit }),
     alertTopic,
@@ -75,16 +78,31 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
 async function start(options: GatewayOptions, layers: Layers, disposers: Dispose[]): Promise<Queries> {
   const { site, clock, logger, share } = options;
   const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
-  const { ownership, links, proxies, features } = layers;
+  const { ownership, links, proxies, features, copies } = layers;
   await projection.restore();
+  // That may have taken a while, in which a machine without a battery has learnt the time.
+  await layers.stamps.renew();
+  copies?.begin(projection.applied);
   appender.append({ type: "clock" }, { device: "" });
-  for (const row of projection.rows.values()) ingest.sessions.set(row.id, sessionOf(row));
+  /** As the state knows the devices that are not served here. */
+  const takeSessions = (): void => {
+    for (const row of projection.rows.values())
+      if (ingest.sessions.get(row.id)?.open !== true) ingest.sessions.set(row.id, sessionOf(row));
+  };
+  takeSessions();
+  /** What the site's other gateways know is known here, too. */
+  const level = async (): Promise<void> => {
+    await copies?.level();
+    await projection.idle();
+    takeSessions();
+  };
   monitor.restore(projection.alerts);
   const queries = new Queries({ ...layers, site, clock, state: options.state, version: options.version });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
     ...{ clock, ingest, presence, proxies },
     onGained: () => features.ownershipGained(),
+    ...(copies === undefined ? {} : { level: () => level() }),
     onHandedOver: (device, error) => features.handedOver(device, error),
   });
   const host: GatewayHost = {
@@ -103,52 +121,21 @@ async function start(options: GatewayOptions, layers: Layers, disposers: Dispose
   storageAlerts.full("log", log.state === "full");
   storageAlerts.damage(log);
   await subscribe(options, layers, { queries, disposers });
-  links.open();
-  await proxies.open(options.sources ?? []);
+  const openLinks = async (): Promise<void> => {
+    if (layers.life.isOver) return;
+    links.open();
+    await proxies.open(options.sources ?? []);
+  };
+  if (copies === undefined) await openLinks();
+  else {
+    // Devices at this machine go on where they were, also where its disk is a new one.
+    copies.joined
+      .then(level)
+      .then(openLinks)
+      .catch((error: unknown) => reportError(monitor, "links", error));
+  }
   logger.info("gateway is up", { site, devices: projection.rows.size, logEnd: log.end });
   return queries;
-}
-
-async function subscribe(
-  { site, clock, broker, audit }: GatewayOptions,
-  { monitor, ingest, presence, ownership, features, isProxied }: Layers,
-  { queries, disposers }: { readonly queries: Queries; readonly disposers: Dispose[] },
-): Promise<void> {
-  const inbox = new Inbox({
-    ...{ site, clock, monitor, audit, isProxied },
-    receive: (device, payload) => ingest.receive(device, payload),
-    serves: (device) => ownership.serves(device),
-    availability: (device, word) => presence.hint(device, word),
-    patch: (device, patch) => queries.answers.setDesired(device, patch),
-    get: (device) => features.stateWanted(device),
-    request: (delivery) => features.request(delivery),
-    refused: () => {
-      ingest.totals.refused += 1;
-    },
-  });
-  disposers.push(...(await inbox.subscribe(broker)));
-  /**
-   * An embedded broker is up at once; an external one whenever its connection is, and then it may have missed
-   * anything.
-   */
-  const changed = (isUp: boolean): void => {
-    if (!isUp) {
-      const message = "The MQTT broker cannot be reached; devices keep their readings until it is back.";
-      return monitor.raise("broker", { code: "BROKER_UNREACHABLE", message });
-    }
-    monitor.clear("broker");
-    features.brokerUp();
-    ingest.askHellos((device) => ownership.serves(device));
-  };
-  let isKnown = false;
-  disposers.push(
-    broker.onState((isUp) => {
-      isKnown = true;
-      changed(isUp);
-    }),
-  );
-  // A broker that tells of changes only is up.
-  if (!isKnown) changed(true);
 }
 
 async function close(
@@ -167,6 +154,7 @@ async function close(
   presence.close();
   ingest.close();
   await layers.features.close();
+  layers.copies?.close();
   await log.close();
   await stamps.close();
   await projection.close();
@@ -187,6 +175,7 @@ async function abandon(layers: Layers, disposers: readonly Dispose[]): Promise<v
   layers.presence.close();
   layers.monitor.close();
   await layers.features.close();
+  layers.copies?.close();
   await layers.stamps.close().catch(() => undefined);
   await layers.log.close().catch(() => undefined);
   layers.appender.close();

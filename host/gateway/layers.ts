@@ -7,12 +7,14 @@ import { encodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
 import { History, RETENTION_MS } from "../store/history/history.ts";
+import { Copies } from "./copies/copies.ts";
 import { DEFAULT_THRESHOLDS, ErrorMonitor } from "./features/alerts/error-monitor.ts";
 import { StorageAlerts } from "./features/alerts/storage-alerts.ts";
 import { OpenFeatures } from "./features/open-features.ts";
 import { OwnershipGate } from "./features/ownership-gate.ts";
 import { PresenceBoard } from "./features/presence.ts";
 import { Ingest } from "./ingest/ingest.ts";
+import type { CopiedDevice } from "./ingest/ingest-options.ts";
 import { LogAppender } from "./ingest/log-appender.ts";
 import type { Session } from "./ingest/session.ts";
 import type { DeviceLinks } from "./links/device-links.ts";
@@ -22,10 +24,11 @@ import type { Storage } from "./open-storage.ts";
 import { DEFAULT_LIMITS, type GatewayLimits, type GatewayOptions } from "./options.ts";
 import { codeOf, reportError } from "./ports.ts";
 import type { Applied } from "./state/apply-message.ts";
-import type { DeviceRow } from "./state/device-row.ts";
+import { type DeviceRow, sessionOf } from "./state/device-row.ts";
 import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
 import { Projection } from "./state/projection.ts";
+import { storedThrough } from "./state/stored-numbers.ts";
 
 export type Layers = ReturnType<typeof layersOf>;
 
@@ -72,6 +75,16 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
       ingest.clockSet(stepMs);
     },
   });
+  const copiedDevice = (device: string): CopiedDevice | undefined => {
+    const known = copies === undefined ? undefined : row(device);
+    if (known === undefined) return undefined;
+    return {
+      session: sessionOf(known),
+      storedThrough: (before) => storedThrough(known.numbers, before),
+      silentMs: clock.monotonicMs() - projection.touchedMs(known),
+      origins: known.boots.map(({ boot, originMs }) => ({ boot, originMs })),
+    };
+  };
   const ingest: Ingest = new Ingest({
     ...{ appender, clock, monitor, meter, send, isProxied },
     devicesMax: limits.devicesMax,
@@ -80,6 +93,8 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     opened: (device) => features.greeted(device),
     commandResult: (device, result) => features.commandResult(device, result),
     reported: (device) => row(device)?.reported,
+    copied: copiedDevice,
+    whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });
   const projection: Projection = new Projection({
     ...{ log, state, history, clock, meter, logger },
@@ -88,6 +103,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
       for (const { type, row } of applied) if (type === "edited" && row.isRemoved) presence.leave(row.id);
       features.applied(applied);
     },
+    onCopied: (applied) => features.copied(applied),
     onBehind: (behind) => {
       appender.hold = behind;
     },
@@ -95,6 +111,12 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     duplicatesOf: (device) => ingest.duplicatesOf(device),
   });
   appender.onDurable((entries) => projection.push(entries));
+  const copies =
+    options.copies === undefined
+      ? undefined
+      : new Copies(options.copies, {
+          ...{ clock, random: options.random, log, appender, runs: projection.runs, monitor },
+        });
   const presence: PresenceBoard = new PresenceBoard({
     clock,
     silenceMs: limits.silenceMs,
@@ -103,7 +125,12 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
       features.presence(device, deviceState);
     },
   });
-  const events = new EventHub({ log, row, onError: (error) => failed("events", error) });
+  const events = new EventHub({
+    log,
+    row,
+    runs: projection.runs,
+    onError: (error) => failed("events", error),
+  });
   const links: DeviceLinks = serialLinks(options.serial, {
     ...{ clock, meter, state, monitor, ingest, presence },
     accepts: () => appender.accepts,
@@ -117,6 +144,6 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
   return {
     ...{ log, stamps, limits, retentionMs, history, monitor, storageAlerts, ownership, life, features },
     ...{ row, session, isProxied, readOnly, send, ended },
-    ...{ appender, ingest, projection, presence, events, links, proxies },
+    ...{ appender, ingest, projection, copies, presence, events, links, proxies },
   };
 }

@@ -4,6 +4,7 @@ import type { Resolution } from "../store/history/history.ts";
 import type { SegmentLogOptions } from "../store/segment-log.ts";
 import type { StateStore } from "../store/state-store.ts";
 import type { Audit } from "./access/audit.ts";
+import type { CopiesOptions } from "./copies/copies.ts";
 import type { ErrorMonitor, Threshold } from "./features/alerts/error-monitor.ts";
 import type { ForwardingOptions } from "./features/forwarding/forwarding.ts";
 import type { OpenShare } from "./features/ownership-gate.ts";
@@ -52,6 +53,8 @@ export interface GatewayOptions {
   readonly sources?: readonly ProxySource[];
   /** Where several gateways share the broker's devices; without it this one serves all. */
   readonly share?: OpenShare;
+  /** Where the site's gateways copy each other's logs. */
+  readonly copies?: CopiesOptions;
   /** DeviceEvent of each command and change of a shadow that came over MQTT. */
   readonly audit?: Pick<Audit, "add">;
   readonly meter: Meter;

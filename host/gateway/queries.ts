@@ -8,8 +8,16 @@ import type { Clock } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
-import type { DeviceSummary, GatewayInfo, GatewayService, HealthView, HistoryPage } from "./service.ts";
+import type {
+  DeviceNotes,
+  DeviceSummary,
+  GatewayInfo,
+  GatewayService,
+  HealthView,
+  HistoryPage,
+} from "./service.ts";
 import { summaryOf } from "./state/summary.ts";
+import { changedTags } from "./tags.ts";
 
 export const HISTORY_POINTS_MAX = 10_000;
 
@@ -23,6 +31,8 @@ export interface QueriesParts extends Layers {
 export class Queries {
   readonly #parts: QueriesParts;
   readonly #startedMs: number;
+  /** Tags that are not in the state yet; a further change builds on them. */
+  readonly #newTags = new Map<string, readonly string[]>();
   /** Features add their answers when they open. */
   readonly answers: GatewayService;
 
@@ -38,7 +48,8 @@ export class Queries {
       historyPage: (query) => this.#historyPage(query),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
-      rename: (id, label) => this.#rename(id, label),
+      note: (id, notes) => this.#note(id, notes),
+      rename: (id, label) => this.#note(id, { label }),
       remove: (id) => this.#edit(id, { isRemoved: true }),
       events: (listener, options = {}) => parts.events.listen(listener, options.from),
     } satisfies Partial<GatewayService>;
@@ -47,6 +58,7 @@ export class Queries {
 
   #info(): GatewayInfo {
     const { site, version = "0.0.0", log, projection, ingest, presence, ownership, features } = this.#parts;
+    const { copies } = this.#parts;
     const share = ownership.state();
     const totals = { messages: 0, readings: 0, duplicates: 0, dropped: 0 };
     for (const row of projection.rows.values()) {
@@ -55,6 +67,8 @@ export class Queries {
       totals.dropped += row.counts.dropped;
       totals.duplicates += projection.duplicates(row);
     }
+    const here = [...projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
+    const serves = share && here.filter(({ id }) => ownership.serves(id)).length;
     const added = features.all.map((feature) => feature.info?.() ?? {});
     return Object.assign(
       {
@@ -67,13 +81,15 @@ export class Queries {
           segments: log.openReport.segments,
           tornBytes: log.openReport.tornBytes,
         },
-        ...(share === undefined ? {} : { shared: share }),
+        ...(share === undefined
+          ? {}
+          : { shared: { ...share, serves, ...(copies === undefined ? {} : { copies: copies.peers }) } }),
       },
       ...added,
       {
         totals: Object.assign(
           {
-            devices: [...projection.rows.values()].filter(({ isRemoved }) => !isRemoved).length,
+            devices: here.length,
             online: presence.onlineCount,
             ...totals,
             refused: ingest.totals.refused,
@@ -129,10 +145,12 @@ export class Queries {
     const { projection, presence } = this.#parts;
     const row = projection.rows.get(id);
     if (row === undefined || row.isRemoved) return undefined;
-    const servedBy = this.#parts.ownership.servedBy(id);
+    const { ownership } = this.#parts;
+    const [servedBy, hangsAt] = [ownership.servedBy(id), ownership.hangsAt(id)];
     return {
       ...summaryOf(row, { state: presence.state(id), duplicates: projection.duplicates(row) }),
       ...(servedBy === undefined ? {} : { servedBy }),
+      ...(hangsAt === undefined ? {} : { hangsAt }),
     };
   }
 
@@ -161,13 +179,20 @@ export class Queries {
     return { points: shown, ...(olderMs === undefined ? {} : { olderMs }) };
   }
 
-  async #rename(id: string, label: string): Promise<DeviceSummary> {
-    const bytes = new TextEncoder().encode(label).length;
-    if (!label.isWellFormed() || bytes > LIMITS.LABEL_BYTES_MAX) {
-      const message = `A label has at most ${LIMITS.LABEL_BYTES_MAX} bytes of UTF-8, this one ${bytes}.`;
-      throw new TardigradeError("REQUEST_INVALID", message);
+  async #note(id: string, notes: DeviceNotes): Promise<DeviceSummary> {
+    const { label, place } = notes;
+    const before = this.#newTags.get(id) ?? this.#parts.projection.rows.get(id)?.tags;
+    const tags = changedTags(before, notes);
+    if (tags !== undefined) this.#newTags.set(id, tags);
+    try {
+      await this.#edit(id, {
+        ...(label === undefined ? {} : { label: shortText("label", label) }),
+        ...(tags === undefined ? {} : { tags }),
+        ...(place === undefined ? {} : { place: shortText("place", place) }),
+      });
+    } finally {
+      if (this.#newTags.get(id) === tags) this.#newTags.delete(id);
     }
-    await this.#edit(id, { label: label.trim() });
     return this.#device(id) as DeviceSummary;
   }
 
@@ -178,4 +203,12 @@ export class Queries {
     await appender.durable(appender.append({ type: "edit", edit }, { device: id }));
     await projection.idle();
   }
+}
+
+/** Throws REQUEST_INVALID. */
+function shortText(what: string, text: string): string {
+  const bytes = new TextEncoder().encode(text).length;
+  if (text.isWellFormed() && bytes <= LIMITS.LABEL_BYTES_MAX) return text.trim();
+  const message = `A ${what} has at most ${LIMITS.LABEL_BYTES_MAX} bytes of UTF-8, this one ${bytes}.`;
+  throw new TardigradeError("REQUEST_INVALID", message);
 }

@@ -30,6 +30,8 @@ export interface DeviceSummary {
   readonly state: DeviceState;
   /** The gateway that serves it, where it is another: what stands here is of before. */
   readonly servedBy?: string;
+  /** The gateway at whose port it hangs, where several share the site: no other can serve it. */
+  readonly hangsAt?: string;
   readonly board: string;
   readonly app: string;
   readonly version: string;
@@ -47,6 +49,9 @@ export interface DeviceSummary {
   readonly chipId?: string;
   /** What people call it, where its id says less. */
   readonly label?: string;
+  /** Groups that people put it in, and where they say that it is. */
+  readonly tags?: readonly string[];
+  readonly place?: string;
   /** As it last told them; mode 0 off, 1 input, 2 output, 3 PWM, 4 analog. */
   readonly pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
   readonly counts: {
@@ -59,6 +64,18 @@ export interface DeviceSummary {
     readonly possibleGaps: number;
     readonly errors: number;
   };
+}
+
+/** What people say of a device. What is absent stays as it is. */
+export interface DeviceNotes {
+  /** What they call it; empty: what it calls itself. */
+  readonly label?: string;
+  /** All that it has from now on, as they type them. */
+  readonly tags?: readonly string[];
+  /** Beside those that it has. */
+  readonly addTags?: readonly string[];
+  readonly removeTags?: readonly string[];
+  readonly place?: string;
 }
 
 export interface ShadowView {
@@ -96,6 +113,32 @@ export interface CommandRequest {
    * answer.
    */
   readonly idempotencyKey?: string;
+}
+
+/** What became of a group's command, or change of desired, at one device. */
+export interface GroupOutcome {
+  readonly device: string;
+  /** Else why not. */
+  readonly outcome: "ok" | ErrorCode;
+  /** For people, where it is not ok. */
+  readonly message?: string;
+  /** What the device answered to the command. */
+  readonly result?: Value;
+}
+
+export interface GroupRun {
+  readonly tag: string;
+  /** All that have the tag. */
+  readonly devices: readonly string[];
+  /** One for each device, in the order in which they came. Never rejects. */
+  readonly outcomes: Promise<readonly GroupOutcome[]>;
+}
+
+/** The same when all have answered. */
+export interface GroupReport {
+  readonly tag: string;
+  readonly devices: number;
+  readonly outcomes: readonly GroupOutcome[];
 }
 
 export interface ErrorView {
@@ -238,6 +281,15 @@ export interface GatewayInfo {
     readonly gateways: readonly string[];
     /** False during a handover. */
     readonly isSettled: boolean;
+    /** Devices that this one serves now. */
+    readonly serves: number;
+    /** The others that copy this one's log, where they do. */
+    readonly copies?: readonly {
+      readonly gateway: string;
+      readonly isHeard: boolean;
+      /** Bytes of this gateway's log that it lacks. */
+      readonly behindBytes: number;
+    }[];
   };
   readonly totals: {
     readonly devices: number;
@@ -286,9 +338,11 @@ export interface GatewayService {
     options?: { readonly ifVersion?: number },
   ): Promise<ShadowView>;
   /**
-   * What people call the device, LABEL_BYTES_MAX at most; empty: what it calls itself. Resolves when durable.
-   * Rejects with DEVICE_UNKNOWN, REQUEST_INVALID.
+   * Label and place have LABEL_BYTES_MAX at most. Resolves when durable. Rejects with DEVICE_UNKNOWN,
+   * REQUEST_INVALID.
    */
+  note(id: string, notes: DeviceNotes): Promise<DeviceSummary>;
+  /** The same of the label alone. */
   rename(id: string, label: string): Promise<DeviceSummary>;
   /**
    * Takes the device from every list, until it speaks again; its history stays until its time is over.
@@ -300,6 +354,18 @@ export interface GatewayService {
    * COMMAND_OUTCOME_UNKNOWN, DEVICE_UNKNOWN, QUEUE_FULL, IDEMPOTENCY_KEY_REUSED.
    */
   command(id: string, command: CommandRequest): Promise<CommandView>;
+  /**
+   * The same for each device that has the tag, also where another gateway of the site serves it; `tell` hears
+   * each outcome as it comes, after the return. Throws DEVICE_UNKNOWN where none has it, REQUEST_INVALID,
+   * QUEUE_FULL.
+   */
+  commandGroup(tag: string, command: CommandRequest, tell?: (outcome: GroupOutcome) => void): GroupRun;
+  /** The same for setDesired(). */
+  setDesiredGroup(
+    tag: string,
+    patch: Readonly<Record<string, Value | null>>,
+    tell?: (outcome: GroupOutcome) => void,
+  ): GroupRun;
   errors(): readonly ErrorView[];
   alerts(): readonly AlertView[];
   /**

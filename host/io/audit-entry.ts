@@ -8,11 +8,11 @@ export interface AuditEntry {
   readonly via: "http" | "mqtt" | "cli";
   /** Such as `command`, `shadow`, `login`. */
   readonly action: string;
-  /** Device or name it was done to. */
+  /** Device, `tag:NAME` or name it was done to. */
   readonly target: string;
   /** What was asked for, secrets left out. */
   readonly args?: unknown;
-  /** `ok`, the code of the refusal, or HTTP's status. */
+  /** `ok`, the code of the refusal, HTTP's status, or how many devices of a group failed. */
   readonly outcome: string;
   /** Code of the error that it ended with. */
   readonly code?: string;
@@ -51,7 +51,8 @@ export function whoOf({ who }: AuditEntry): string {
 export function deedOf({ action, args }: AuditEntry): string {
   const known = DEEDS[action];
   if (known === undefined) return action;
-  const { name } = Object(args) as { readonly name?: unknown };
+  const { name, label } = Object(args) as { readonly name?: unknown; readonly label?: unknown };
+  if (known === "device/rename" && label === undefined) return "device/note";
   return known === "command" && typeof name === "string" ? `command ${name}` : known;
 }
 
@@ -60,6 +61,8 @@ const DEEDS: Readonly<Record<string, string>> = {
   "DELETE /api/session": "log out",
   "POST /api/devices/:id/commands": "command",
   "PATCH /api/devices/:id/shadow": "shadow/set",
+  "POST /api/tags/:tag/commands": "command",
+  "PATCH /api/tags/:tag/shadow": "shadow/set",
   "PATCH /api/devices/:id": "device/rename",
   "DELETE /api/devices/:id": "device/remove",
   connect: "log in",

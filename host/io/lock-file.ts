@@ -10,7 +10,7 @@
  * moment without a lock.
  */
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { link, readFile, rename, unlink, writeFile } from "node:fs/promises";
 import { TardigradeError } from "../../protocols/error.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
@@ -46,6 +46,28 @@ export async function takeLock(path: string): Promise<HeldLock> {
   }
 }
 
+/** Locks of this process, by their paths. */
+const held = new Map<string, string>();
+
+function kept(path: string, own: string): HeldLock {
+  held.set(path, own);
+  return {
+    release: () => {
+      if (held.get(path) === own) held.delete(path);
+      return release(path, own);
+    },
+  };
+}
+
+/**
+ * For a process that replaces itself at once (execve(2)): it keeps its number and its start, so that the next
+ * program would take the files for locks of a living process. The kernel gives its own locks back.
+ */
+export function leaveLocks(): void {
+  for (const path of held.keys()) rmSync(path, { force: true });
+  held.clear();
+}
+
 async function take(path: string, depth: number): Promise<HeldLock> {
   const started = startOf(process.pid) ?? "";
   const own = JSON.stringify({ pid: process.pid, started, nonce: randomBytes(8).toString("hex") });
@@ -58,13 +80,13 @@ async function take(path: string, depth: number): Promise<HeldLock> {
   }
   try {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-      if (await tryLink(draft, path)) return { release: () => release(path, own) };
+      if (await tryLink(draft, path)) return kept(path, own);
       const found = await readFile(path, "utf8").catch(() => undefined);
       if (found === undefined) continue;
       const holder = parseHolder(found);
       if ((holder !== undefined && isAlive(holder)) || depth >= TAKEOVER_DEPTH_MAX)
         throw locked(path, holder?.pid);
-      if (await takeOver({ path, draft, found }, depth)) return { release: () => release(path, own) };
+      if (await takeOver({ path, draft, found }, depth)) return kept(path, own);
     }
     throw locked(path, undefined);
   } finally {

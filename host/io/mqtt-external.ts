@@ -10,6 +10,7 @@
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
 import type { Backoff } from "../core/policy/backoff.ts";
 import { topicMatcher } from "./mqtt-match.ts";
+import { sendAtOnce, sendTogether } from "./mqtt-no-delay.ts";
 import { type LoginProblem, loginProblem } from "./mqtt-problem.ts";
 import { reconnectWithBackoff } from "./mqtt-reconnect.ts";
 import type { Broker, Delivery, Dispose, Logger, Meter } from "./seams.ts";
@@ -83,6 +84,8 @@ class ExternalBroker implements ExternalBrokerLink {
       connectTimeout: 10_000,
       keepalive: options.keepaliveSeconds ?? 30,
       queueQoSZero: false,
+      // Each packet would be put into words that nobody reads.
+      log: () => undefined,
       resubscribe: true,
       ...(options.username === undefined ? {} : { username: options.username }),
       ...(options.password === undefined ? {} : { password: options.password }),
@@ -91,6 +94,8 @@ class ExternalBroker implements ExternalBrokerLink {
         : { will: { ...options.will, payload: Buffer.from(options.will.payload), qos: 1, retain: true } }),
       ...options.tls,
     });
+    sendAtOnce(this.#client);
+    sendTogether(this.#client);
     if (options.backoff !== undefined) reconnectWithBackoff(this.#client, options.backoff);
     this.#client.on("connect", ({ sessionPresent }) => {
       this.#reportedProblem = "";
@@ -155,11 +160,15 @@ class ExternalBroker implements ExternalBrokerLink {
     });
   }
 
-  async subscribe(filter: string, handler: (delivery: Delivery) => void): Promise<Dispose> {
+  async subscribe(
+    filter: string,
+    handler: (delivery: Delivery) => void,
+    { isRepeated = false }: { readonly isRepeated?: boolean } = {},
+  ): Promise<Dispose> {
     const subscription = { matches: topicMatcher(filter), handler };
     this.#subscriptions.add(subscription);
     // The answer comes when the broker is reached, which may be much later than the gateway's start.
-    this.#client.subscribe(filter, { qos: 1 }, (error) => {
+    this.#client.subscribe(filter, { qos: isRepeated ? 0 : 1 }, (error) => {
       if (error)
         this.#options.logger.warn("the broker refused a subscription", { filter, error: error.message });
     });

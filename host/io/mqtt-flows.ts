@@ -98,6 +98,8 @@ export class OutgoingFlows {
         flow.wasReleased = state === "pubrel";
         this.#flows.set(messageId, flow);
       }
+      // The connection may have been quicker than the store.
+      if (this.#peer !== undefined) this.up(this.#peer, this.#write);
     });
   }
 

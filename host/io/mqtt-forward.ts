@@ -14,6 +14,7 @@ import type { Backoff } from "../core/policy/backoff.ts";
 import { systemClock } from "./clock.ts";
 import { type Ack, AckReader } from "./mqtt-acks.ts";
 import { OutgoingFlows, type Peer } from "./mqtt-flows.ts";
+import { sendAtOnce } from "./mqtt-no-delay.ts";
 import { REASON, reasonText } from "./mqtt-reasons.ts";
 import { VersionChoice } from "./mqtt-version.ts";
 import type { Clock, Dispose, ExactlyOnceLink, Logger, PacketStore } from "./seams.ts";
@@ -322,6 +323,7 @@ class Connection {
       messageIdProvider: SUBSCRIBE_ID,
       ...options,
     });
+    sendAtOnce(this.#client);
     this.#client.on("connect", (connack) => {
       this.#wasUp = true;
       this.onUp(this, this.#peerOf(connack));

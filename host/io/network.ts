@@ -15,16 +15,7 @@ function connect(address: { readonly host: string; readonly port: number }): Pro
     const socket = new Socket();
     const refuse = (cause: Error): void => {
       socket.destroy();
-      reject(
-        new TardigradeError(
-          "CONNECTION_FAILED",
-          `Nothing answers at ${address.host}:${address.port}; check that it runs and that the address is right.`,
-          {
-            cause,
-            context: { component: "network", operation: "connect", host: address.host, port: address.port },
-          },
-        ),
-      );
+      reject(connectionError(address, cause));
     };
     socket.once("error", refuse);
     socket.connect(address.port, address.host, () => {
@@ -32,6 +23,17 @@ function connect(address: { readonly host: string; readonly port: number }): Pro
       resolve(streamOf(socket));
     });
   });
+}
+
+export function connectionError(
+  { host, port }: { readonly host: string; readonly port: number },
+  cause: Error,
+): TardigradeError {
+  return new TardigradeError(
+    "CONNECTION_FAILED",
+    `Nothing answers at ${host}:${port}; check that it runs and that the address is right.`,
+    { cause, context: { component: "network", operation: "connect", host, port } },
+  );
 }
 
 function listen(
@@ -61,7 +63,7 @@ function closeServer(server: Server, open: Set<Socket>): Promise<void> {
   });
 }
 
-function listenError(
+export function listenError(
   address: { readonly host: string; readonly port: number },
   cause: Error,
 ): TardigradeError {
@@ -79,7 +81,7 @@ function listenError(
   });
 }
 
-function streamOf(socket: Socket): ByteStream {
+export function streamOf(socket: Socket): ByteStream {
   let failure: Error | undefined;
   let closed = false;
   socket.setNoDelay(true);

@@ -41,6 +41,8 @@ export interface ByteStream {
 }
 
 export interface Network {
+  /** Both sides of each connection prove who they are, and nobody listens in. */
+  readonly isProven?: boolean;
   connect(address: { readonly host: string; readonly port: number }): Promise<ByteStream>;
   /** Port 0 takes a free one. Rejects with PORT_IN_USE. */
   listen(
@@ -195,8 +197,15 @@ export interface Broker {
     payload: Uint8Array | string,
     options?: { readonly retain?: boolean; readonly qos?: 0 | 1 },
   ): void;
-  /** MQTT filter with + and #. The handler must not throw. */
-  subscribe(filter: string, handler: (delivery: Delivery) => void): Promise<Dispose>;
+  /**
+   * MQTT filter with + and #. The handler must not throw. With `isRepeated` the senders repeat what gets
+   * lost, so a broker elsewhere need neither keep it for us nor wait until we confirm it.
+   */
+  subscribe(
+    filter: string,
+    handler: (delivery: Delivery) => void,
+    options?: { readonly isRepeated?: boolean },
+  ): Promise<Dispose>;
   /** Connection to the broker lost (up=false) or back (up=true); the embedded one is always up. */
   onState(listener: (up: boolean) => void): Dispose;
   /**

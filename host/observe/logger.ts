@@ -20,7 +20,7 @@ export interface LineSink {
 
 export const REDACTED = "[redacted]";
 const SECRET =
-  /^(?:.*[-_])?(?:authorization|cookie|credentials?|pass(?:word|phrase|wd)?|pin_?code|private_?key|secret|api_?key|token)s?$/;
+  /^(?:.*[-_.])?(?:authorization|cookie|credentials?|pass(?:word|phrase|wd)?|pin_?code|private_?key|secret|api_?key|token)s?$/;
 /** Text that carries a secret in itself: user and password in an address, a bearer token. */
 const SECRET_IN_TEXT = /(?<=:\/\/)[^\s/@]+@|(?<=\bbearer\s+)[\w\-.~+/]+=*/gi;
 const DEPTH_MAX = 6;
@@ -36,7 +36,12 @@ export interface CreateLoggerOptions {
   readonly sink?: LineSink;
 }
 
-export function createLogger(options: CreateLoggerOptions): Logger {
+export interface LeveledLogger extends Logger {
+  /** From now on. */
+  setLevel(level: LoggerLevel): void;
+}
+
+export function createLogger(options: CreateLoggerOptions): LeveledLogger {
   const { clock } = options;
   const root = pino(
     {
@@ -57,7 +62,15 @@ export function createLogger(options: CreateLoggerOptions): Logger {
       else root[level](redact(fields), text);
     };
   };
-  return { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
+  return {
+    debug: at("debug"),
+    info: at("info"),
+    warn: at("warn"),
+    error: at("error"),
+    setLevel: (level) => {
+      root.level = level;
+    },
+  };
 }
 
 /** A logger that says nothing, for where one is required and nobody listens. */
@@ -127,12 +140,18 @@ function cleanError(error: Error, depth: number): Record<string, unknown> {
   };
 }
 
-function isSecret(name: string): boolean {
+/** Whether a field or key of that name holds a secret. */
+export function isSecret(name: string): boolean {
   // accessToken and ACCESS_TOKEN are access_token.
   return SECRET.test(name.replace(/([a-z0-9])([A-Z])/g, "$1_$2").toLowerCase());
 }
 
+/** Without the secrets that a text carries in itself. */
+export function maskSecrets(text: string): string {
+  return text.replace(SECRET_IN_TEXT, (match) => (match.endsWith("@") ? `${REDACTED}@` : REDACTED));
+}
+
 function clean(text: string): string {
-  const masked = text.replace(SECRET_IN_TEXT, (match) => (match.endsWith("@") ? `${REDACTED}@` : REDACTED));
+  const masked = maskSecrets(text);
   return masked.length <= TEXT_CHARS_MAX ? masked : `${masked.slice(0, TEXT_CHARS_MAX)}…`;
 }

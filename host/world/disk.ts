@@ -47,6 +47,8 @@ export class SimulatedDisk implements Disk {
   #usedBytes = 0;
   syncMs: number;
   capacityBytes: number;
+  /** Called when crashAfter() has done its work: whoever runs the process sees it end. */
+  onCrash: () => void = () => undefined;
 
   constructor(options: SimulatedDiskOptions) {
     this.#random = options.random;
@@ -164,12 +166,12 @@ export class SimulatedDisk implements Disk {
       },
       list: async (path) => {
         mustLive(mount);
-        return this.#folder(path)?.names() ?? [];
+        return this.#folder(partsOf(path))?.names() ?? [];
       },
       makeFolder: async (path) => this.#makeFolder(mount, path),
       syncFolder: async (path) => {
         mustLive(mount);
-        const folder = this.#folder(path);
+        const folder = this.#folder(partsOf(path));
         if (folder === undefined) throw notFound(path);
         const finish = folder.beginSync();
         await this.#sync(mount, path, finish, () => undefined);
@@ -312,6 +314,7 @@ export class SimulatedDisk implements Disk {
     this.#crashAt = undefined;
     if (crash.kind === "power") this.powerCut();
     else this.kill();
+    queueMicrotask(this.onCrash);
     mustLive(mount);
   }
 
@@ -321,9 +324,9 @@ export class SimulatedDisk implements Disk {
     this.#disk = this.#view(this.#mount);
   }
 
-  #folder(path: string): SimulatedFolder | undefined {
+  #folder(parts: readonly string[]): SimulatedFolder | undefined {
     let folder = this.#root;
-    for (const name of partsOf(path)) {
+    for (const name of parts) {
       const next = folder.get(name);
       if (next === undefined || isFile(next)) return undefined;
       folder = next;
@@ -334,7 +337,7 @@ export class SimulatedDisk implements Disk {
   #parent(path: string): { folder: SimulatedFolder; name: string } {
     const parts = partsOf(path);
     const name = parts.pop();
-    const folder = this.#folder(parts.join("/"));
+    const folder = this.#folder(parts);
     if (folder === undefined || name === undefined) throw notFound(path);
     return { folder, name };
   }

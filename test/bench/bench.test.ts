@@ -3,7 +3,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { ROOT } from "../../bench/child.ts";
 import { coreSuite } from "../../bench/core.ts";
 import { failoverSuite } from "../../bench/failover.ts";
 import { ingestSuite } from "../../bench/ingest.ts";
@@ -14,16 +13,19 @@ import { mosquittoBinary } from "../../bench/mosquitto.ts";
 import { ArrivalBook } from "../../bench/punctuality.ts";
 import { raftSuite } from "../../bench/raft.ts";
 import { benchRow, formatRows } from "../../bench/rows.ts";
+import { catchUpRows } from "../../bench/site/catch-up.ts";
+import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
 import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
+import { MAIN } from "../support/processes.ts";
 
 let folder = "";
 let options: SuiteOptions;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));
-  options = { rounds: 1, scale: 0.001, folder, say: () => {} };
+  options = { rounds: 1, scale: 0.001, folder, cli: MAIN, say: () => {} };
 });
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -37,7 +39,7 @@ describe("suites, small", () => {
   });
 
   test("virtual: a fleet and the footprint lose nothing", async () => {
-    const rows = await virtualSuite({ ...options, cli: join(ROOT, "host/cli/main.ts") });
+    const rows = await virtualSuite(options);
     expectRows(rows);
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
@@ -71,6 +73,16 @@ describe("suites, small", () => {
     expectRows(rows);
     expect(rows[0]?.note).toContain("in 2 kills");
   }, 60_000);
+
+  test("site: a device goes on when its gateway is killed", async () => {
+    const rows = await takeoverRows(options, [QUICK]);
+    expectRows(rows);
+    expect(rows[0]?.note).toContain("in 1 kills");
+  }, 90_000);
+
+  test("site: a gateway that was away or lost its disk has all again", async () => {
+    expectRows(await catchUpRows(options));
+  }, 90_000);
 
   test("world: a seed is the same world in each round", async () => {
     const rows = await worldSuite(options);

@@ -4,6 +4,7 @@
  * once in its file.
  */
 import { CLUSTER_MUTANTS } from "./cluster.ts";
+import { COPY_MUTANTS } from "./copies.ts";
 import { OUTPUT_MUTANTS } from "./outputs.ts";
 import { STORAGE_MUTANTS } from "./storage.ts";
 
@@ -28,6 +29,7 @@ const PLUGIN_WORKER = "test/host/io/plugin-worker.test.ts";
 export const MUTANTS: readonly Mutant[] = [
   ...STORAGE_MUTANTS,
   ...CLUSTER_MUTANTS,
+  ...COPY_MUTANTS,
   {
     name: "wrong CRC table",
     file: "protocols/crc.ts",

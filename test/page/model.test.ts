@@ -17,6 +17,7 @@ import {
   LOG_LINES_MAX,
   newModel,
   select,
+  tagsIn,
   tick,
   windowOf,
 } from "../../host/api/ui/model.ts";
@@ -118,12 +119,12 @@ describe("the model", () => {
     const model = newModel();
     const errors = (count: number) => ({ ...device("x").counts, errors: count });
     for (const one of [
-      device("b-2", { counts: errors(5) }),
+      device("b-2", { counts: errors(5), tags: ["valves"], place: "barn" }),
       device("a-1", { state: "offline", board: "pico" }),
       device("c-3", { app: "blink" }),
     ])
       model.devices.set(one.id, one);
-    const all: FleetQuery = { search: "", state: "all", group: "", sort: "id", descending: false };
+    const all: FleetQuery = { search: "", state: "all", group: "", tag: "", sort: "id", descending: false };
     const ids = (query: Partial<FleetQuery>) => select(model, { ...all, ...query }).map(({ id }) => id);
     expect(ids({})).toEqual(["a-1", "b-2", "c-3"]);
     expect(ids({ descending: true })).toEqual(["c-3", "b-2", "a-1"]);
@@ -132,6 +133,27 @@ describe("the model", () => {
     expect(ids({ state: "offline" })).toEqual(["a-1"]);
     expect(groupsOf(model)).toEqual(["blink on virtual", "greenhouse on pico", "greenhouse on virtual"]);
     expect(ids({ group: "greenhouse on virtual" })).toEqual(["b-2"]);
+    expect(tagsIn(model)).toEqual(["valves"]);
+    expect([ids({ tag: "valves" }), ids({ search: "BARN valves" })]).toEqual([["b-2"], ["b-2"]]);
+  });
+
+  test("a device that another gateway serves is not among those that are gone", () => {
+    const model = newModel();
+    for (const one of [
+      device("here", { state: "offline" }),
+      device("there", { state: "unknown", servedBy: "barn" }),
+    ])
+      model.devices.set(one.id, one);
+    const query: FleetQuery = {
+      search: "",
+      state: "offline",
+      group: "",
+      tag: "",
+      sort: "id",
+      descending: false,
+    };
+    expect(select(model, query).map(({ id }) => id)).toEqual(["here"]);
+    expect(select(model, { ...query, state: "all" })).toHaveLength(2);
   });
 
   test.each([0, 1, 39, 40, 39_999, 79_960, 1e9])(

@@ -3,54 +3,33 @@
  * see and do. Screenshots go to build/screenshots.
  */
 import type { ChildProcess } from "node:child_process";
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
-import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
+import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { DeviceSummary } from "../../host/gateway/service.ts";
+import { apiRig } from "../support/api-rig.ts";
+import { axe, launchBrowser } from "../support/browser.ts";
 import { type Nginx, startNginx } from "../support/nginx.ts";
 import { freePort, MAIN, ROOT, run, running } from "../support/processes.ts";
+import { siteBoxes } from "../support/site/some-boxes.ts";
 import { STANDARD_FIRMATA } from "../support/uno-stream.ts";
 import { until } from "../support/until.ts";
 
-const CHROMIUM = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
-const FLAGS = [
-  "--headless",
-  "--no-sandbox",
-  "--disable-gpu",
-  "--disable-quic",
-  "--no-first-run",
-  "--disable-background-networking",
-  "--disable-component-update",
-  "--disable-sync",
-  // Twenty tabs of one site need no twenty processes.
-  "--process-per-site",
-  // For the site behind nginx, whose certificate only this test knows.
-  "--ignore-certificate-errors",
-  "--host-resolver-rules=MAP iot.example.com 127.0.0.1",
-];
-const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 const WEATHER = createRequire(import.meta.url).resolve("@observablehq/sample-datasets/weather.csv");
 const SHOTS = join(ROOT, "build/screenshots");
 const DEVICES = 2000;
-/** And three greenhouses and an Uno. */
-const FLEET = DEVICES + 4;
+/** And three greenhouses, a shed and an Uno. */
+const FLEET = DEVICES + 5;
 const WAIT = { timeout: 30_000 };
 
 let folder = "";
 let mqttPort = 0;
 let httpPort = 0;
+let unoPort = 0;
 let gateway: ChildProcess;
 let boards: ChildProcess;
 let browser: Browser;
@@ -68,6 +47,14 @@ const ended = (child: ChildProcess, signal: NodeJS.Signals) =>
     child.once("exit", () => resolve());
     child.kill(signal);
   });
+
+const startBoards = (prefix: string, count: number, more: readonly string[] = []) => {
+  const url = `mqtt://127.0.0.1:${mqttPort}`;
+  const args = ["boards", "run", "--image", "image", "--url", url, "--site", "lab", "--prefix", prefix];
+  const series = ["--csv", WEATHER, "--column", "temp_max:-40:85", "--column", "precipitation:-20:60"];
+  const all = [...args, "--count", `${count}`, ...series, ...more];
+  return running(all, new RegExp(`"connected":${count}`), folder);
+};
 
 /** A browser of its own, logged in by token as a person would. */
 async function open(
@@ -91,7 +78,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "tardigrade-page-"));
   mqttPort = await freePort();
   httpPort = await freePort();
-  const unoPort = await freePort();
+  unoPort = await freePort();
   const nginxPort = await freePort();
   site = `https://iot.example.com:${nginxPort}/tardi/`;
   const config = [
@@ -113,18 +100,8 @@ beforeAll(async () => {
   await tardi("build", join(ROOT, "firmware/apps/greenhouse/app.ts"), "--out", join(folder, "image"));
   gateway = await startGateway();
   nginx = await startNginx({ port: nginxPort, gatewayPort: httpPort });
-  const url = `mqtt://127.0.0.1:${mqttPort}`;
-  const args = ["boards", "run", "--image", "image", "--url", url, "--site", "lab", "--count", "3"];
-  const series = ["--csv", WEATHER, "--column", "temp_max:-40:85", "--column", "precipitation:-20:60"];
-  const uno = ["--uno-hex", STANDARD_FIRMATA, "--uno-port", `${unoPort}`];
-  boards = await running([...args, ...series, ...uno, "--prefix", "greenhouse"], /"connected":3/, folder);
-  boards.stdout?.on("data", (chunk: Buffer) => {
-    unoLed = /.*"unoLed":([01])/s.exec(chunk.toString())?.[1] ?? unoLed;
-  });
-  const executablePath = CHROMIUM.find((path) => existsSync(path));
-  if (executablePath === undefined)
-    throw new Error("This test needs Chromium: install the Debian package `chromium`.");
-  browser = await chromium.launch({ executablePath, args: FLAGS });
+  boards = await startBoards("greenhouse", 3);
+  browser = await launchBrowser();
   mkdirSync(SHOTS, { recursive: true });
 });
 afterAll(async () => {
@@ -182,6 +159,20 @@ describe("an operator", () => {
       .waitFor(WAIT);
     await context.close();
   });
+});
+
+/** The emulated Uno takes a third of a core for as long as it runs. */
+describe("an operator with an Uno", () => {
+  let shed: ChildProcess | undefined;
+  beforeAll(async () => {
+    shed = await startBoards("shed", 1, ["--uno-hex", STANDARD_FIRMATA, "--uno-port", `${unoPort}`]);
+    shed.stdout?.on("data", (chunk: Buffer) => {
+      unoLed = /.*"unoLed":([01])/s.exec(chunk.toString())?.[1] ?? unoLed;
+    });
+  });
+  afterAll(async () => {
+    if (shed !== undefined) await ended(shed, "SIGTERM");
+  });
 
   test("sees the potentiometer of the emulated Uno move, and switches its LED", async () => {
     const { page, context } = await open(tokens.operator, "/device/uno-01");
@@ -223,15 +214,15 @@ describe("an operator", () => {
     expect(await page.evaluate(() => (globalThis as unknown as { kept: boolean }).kept)).toBe(true);
     await context.close();
   });
-});
 
-test("the gateway's view shows latencies and links", async () => {
-  const { page, context } = await open(tokens.viewer, "/gateway");
-  const sync = page.locator("tr", { hasText: "Sync of the log" });
-  await sync.locator("td").first().filter({ hasText: /ms$/ }).waitFor(WAIT);
-  await page.locator('[data-link="uno-01"]').filter({ hasText: "online" }).waitFor(WAIT);
-  await page.screenshot({ path: join(SHOTS, "gateway-links.png"), fullPage: true });
-  await context.close();
+  test("the gateway's view shows latencies and links", async () => {
+    const { page, context } = await open(tokens.viewer, "/gateway");
+    const sync = page.locator("tr", { hasText: "Sync of the log" });
+    await sync.locator("td").first().filter({ hasText: /ms$/ }).waitFor(WAIT);
+    await page.locator('[data-link="uno-01"]').filter({ hasText: "online" }).waitFor(WAIT);
+    await page.screenshot({ path: join(SHOTS, "gateway-links.png"), fullPage: true });
+    await context.close();
+  });
 });
 
 test("a viewer sees everything and can command nothing, on the page and behind it", async () => {
@@ -341,6 +332,7 @@ describe("the fleet", () => {
       device: "/device/greenhouse-01",
       gateway: "/gateway",
       errors: "/errors",
+      settings: "/settings",
       audit: "/audit",
     };
     for (const scheme of ["light", "dark"] as const) {
@@ -364,19 +356,51 @@ describe("the fleet", () => {
   });
 });
 
-/** Serious and critical faults; the script is evaluated, since the page's policy lets no other in. */
-async function axe(page: Page): Promise<string[]> {
-  await page.evaluate(readFileSync(AXE, "utf8"));
-  return page.evaluate(async () => {
-    const { axe: checker } = globalThis as unknown as {
-      axe: { run(): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }> };
-    };
-    const { violations } = await checker.run();
-    return violations
-      .filter(({ impact }) => impact === "serious" || impact === "critical")
-      .map(({ id, impact, nodes }) => `${impact} ${id}: ${nodes[0]?.html.slice(0, 160)}`);
+describe("a site of three boxes", () => {
+  const views = {
+    fleet: { hash: "/", says: "Only one copy since" },
+    gateway: { hash: "/gateway", says: "look after barn" },
+    device: { hash: "/device/gh-1", says: "It cannot move: it hangs at a serial port of attic." },
+  };
+
+  test("says in a sentence how it is, and shows each box, on phones and in the dark, too", async () => {
+    const more = { attic: { oneCopySinceMs: Date.now() - 60_000 } };
+    const boxes = siteBoxes({ silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more });
+    await using rig = await apiRig({ siteBoxes: async () => boxes });
+    const { info, device } = rig.service;
+    const shared = { gateway: "attic", gateways: ["attic", "cellar"], isSettled: true, serves: 2 };
+    rig.service.info = () => ({ ...info(), shared });
+    rig.service.devices = () => [{ ...(device("gh-1") as DeviceSummary), hangsAt: "attic" }];
+    const context = await browser.newContext();
+    const page = await context.newPage();
+    page.on("pageerror", (error) => failures.push(String(error.stack)));
+    for (const scheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme: scheme });
+      for (const [name, { hash, says }] of Object.entries(views)) {
+        await page.goto(`http://127.0.0.1:${rig.api.port}/#${hash}`);
+        await page.getByText(says).waitFor(WAIT);
+        for (const width of [360, 1440]) {
+          await page.setViewportSize({ width, height: 900 });
+          const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+          expect(overflow, `${name} at ${width} scrolls sideways`).toBeLessThanOrEqual(0);
+          await page.screenshot({ path: join(SHOTS, `site-${name}-${width}-${scheme}.png`) });
+        }
+        expect(await axe(page), `${name} in ${scheme}`).toEqual([]);
+      }
+    }
+    await page.goto(`http://127.0.0.1:${rig.api.port}/#/gateway`);
+    const rowOf = (box: string) => page.locator(`[data-box="${box}"] td`).allTextContents();
+    await page.locator("[data-box]").first().waitFor(WAIT);
+    expect(await rowOf("attic")).toEqual([
+      "leads, forwards",
+      expect.stringMatching(/^one copy since .*[0-9]{2}:[0-9]{2}$/),
+      "2",
+    ]);
+    expect(await rowOf("barn")).toEqual(["no answer", "not heard", "–"]);
+    expect(await rowOf("cellar")).toEqual(["follows", "3 MB behind", "2"]);
+    await context.close();
   });
-}
+});
 
 test("nothing failed inside the page, and its policy was broken by nothing", () => {
   expect(failures).toEqual([]);

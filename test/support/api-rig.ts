@@ -1,6 +1,8 @@
 /** A running API on an ephemeral port of 127.0.0.1 over the fake service, and the smallest client for it. */
 import { request as httpRequest } from "node:http";
+import type { ConfigService } from "../../host/api/config-service.ts";
 import { type Api, startApi } from "../../host/api/server.ts";
+import type { SiteBoxes } from "../../host/cluster/members/site-boxes.ts";
 import type { Logger } from "../../host/io/seams.ts";
 import { createMetrics, type Metrics } from "../../host/observe/metrics.ts";
 import { observeService } from "../../host/observe/service-metrics.ts";
@@ -43,6 +45,8 @@ export async function apiRig(
     readonly publicUrl?: string;
     readonly trustedProxies?: readonly string[];
     readonly corsOrigins?: readonly string[];
+    readonly config?: ConfigService;
+    readonly siteBoxes?: () => Promise<SiteBoxes>;
   } = {},
 ): Promise<ApiRig> {
   const { token: _token, host: _host, people: _people, ...proxy } = options;

@@ -86,6 +86,13 @@ export class DeviceModel {
   get held(): number {
     return this.#ring.length;
   }
+  /** Whether a reading waits for its acknowledgement. */
+  holds(value: number): boolean {
+    return this.#ring.some(
+      ({ message }) =>
+        message.kind === "telemetry" && message.readings.some((reading) => reading.value === value),
+    );
+  }
   get nextSeq(): number {
     return this.#nextSeq;
   }

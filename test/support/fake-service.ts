@@ -9,10 +9,13 @@ import type {
   DeviceSummary,
   GatewayEvent,
   GatewayService,
+  GroupOutcome,
+  GroupRun,
   HealthView,
   HistogramView,
   ShadowView,
 } from "../../host/gateway/service.ts";
+import { changedTags } from "../../host/gateway/tags.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 
@@ -94,6 +97,24 @@ export function fakeService(): FakeService {
     service.failure = undefined;
     if (failure !== undefined) throw failure;
   };
+  const group = (
+    tag: string,
+    work: (id: string) => Promise<void>,
+    tell?: (outcome: GroupOutcome) => void,
+  ): GroupRun => {
+    const ids = [...devices.values()].filter(({ tags }) => tags?.includes(tag)).map(({ id }) => id);
+    if (ids.length === 0) throw new TardigradeError("DEVICE_UNKNOWN", `No device has the tag "${tag}".`);
+    const one = async (device: string): Promise<GroupOutcome> => {
+      await Promise.resolve();
+      const outcome = await work(device).then(
+        (): GroupOutcome => ({ device, outcome: "ok" }),
+        ({ code, message }: TardigradeError) => ({ device, outcome: code, message }),
+      );
+      tell?.(outcome);
+      return outcome;
+    };
+    return { tag, devices: ids, outcomes: Promise.all(ids.map(one)) };
+  };
   const service: FakeService = {
     queries: [],
     commands: [],
@@ -130,12 +151,16 @@ export function fakeService(): FakeService {
       },
     }),
     health: () => service.health_,
-    rename: async (id, label) => {
+    note: async (id, { label, place, ...changes }) => {
       take();
-      const device = { ...(devices.get(id) as DeviceSummary), label };
+      const before = devices.get(id) as DeviceSummary;
+      const tags = changedTags(before.tags, changes);
+      const notes = Object.entries({ label, place, tags }).filter(([, value]) => value !== undefined);
+      const device = { ...before, ...Object.fromEntries(notes) };
       devices.set(id, device);
       return device;
     },
+    rename: (id, label) => service.note(id, { label }),
     remove: async (id) => {
       take();
       devices.delete(id);
@@ -170,6 +195,10 @@ export function fakeService(): FakeService {
       take();
       return { device: id, id: 7, name: command.name, state: "acked", sentMs: 1, endedMs: 2 };
     },
+    commandGroup: (tag, command, tell) =>
+      group(tag, async (id) => void (await service.command(id, command)), tell),
+    setDesiredGroup: (tag, patch, tell) =>
+      group(tag, async (id) => void (await service.setDesired(id, patch)), tell),
     errors: () => [
       {
         code: "FRAME_CRC",

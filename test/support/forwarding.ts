@@ -37,7 +37,11 @@ function rowOf(device: string): DeviceRow {
     metrics: [{ name: "temperature", unit: "Cel" }],
     commands: [],
   };
-  applyHelloRecord(row, { hello, boot: 1, seq: 0, replaced: false }, 1_000_000);
+  applyHelloRecord(
+    row,
+    { type: "hello", hello, boot: 1, seq: 0, replaced: false, gaps: [] },
+    { wallMs: 1_000_000 },
+  );
   return row;
 }
 

@@ -4,7 +4,11 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 
 export const ROOT = join(import.meta.dirname, "../..");
-export const MAIN = join(ROOT, "host/cli/main.ts");
+/** The command line as it is published; from its source where lines are counted (scripts/coverage.ts). */
+export const MAIN = join(
+  ROOT,
+  process.env.NODE_V8_COVERAGE === undefined ? "build/programs/cli.js" : "host/cli/main.ts",
+);
 
 export interface Ran {
   readonly code: number | null;

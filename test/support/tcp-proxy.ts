@@ -7,6 +7,9 @@ export interface TcpProxy {
   cut(): void;
   /** New connections get no further until release(). */
   hold(): void;
+  /** Nothing comes through, and nobody is told. */
+  silence(): void;
+  /** Ends both. */
   release(): void;
   /** Destroys every connection and takes no more. */
   end(): Promise<void>;
@@ -68,8 +71,13 @@ export async function openTcpProxy(
     hold: () => {
       isHeld = true;
     },
+    silence: () => {
+      isHeld = true;
+      for (const socket of sockets) socket.pause();
+    },
     release: () => {
       isHeld = false;
+      for (const socket of sockets) socket.resume();
       for (const go of held.splice(0)) go();
     },
     end: async () => {

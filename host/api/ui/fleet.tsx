@@ -3,8 +3,10 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { nowMs } from "./clock.ts";
 import { agoText, numberText, valueText } from "./format.ts";
-import { type FleetQuery, groupsOf, type SortKey, select, windowOf } from "./model.ts";
+import { Group } from "./group.tsx";
+import { type FleetQuery, groupsOf, type SortKey, select, tagsIn, windowOf } from "./model.ts";
 import { Empty, Figure, StateMark } from "./parts.tsx";
+import { SiteLine } from "./site.tsx";
 import { useStore } from "./store.ts";
 
 export const ROW_PX = 40;
@@ -35,15 +37,18 @@ export function Fleet() {
     search: "",
     state: "all",
     group: "",
+    tag: "",
     sort: "id",
     descending: false,
   });
   const devices = select(model, query);
   const set = (change: Partial<FleetQuery>): void => setQuery({ ...query, ...change });
   const groups = groupsOf(model);
+  const tags = tagsIn(model);
   return (
     <>
       <h1>Fleet</h1>
+      <SiteLine />
       <Summary />
       <search class="filters">
         <label>
@@ -51,7 +56,7 @@ export function Fleet() {
           <input
             type="search"
             value={query.search}
-            placeholder="id, board, firmware"
+            placeholder="id, name, board"
             onInput={(event) => set({ search: event.currentTarget.value })}
           />
         </label>
@@ -77,18 +82,38 @@ export function Fleet() {
             ))}
           </select>
         </label>
+        {tags.length === 0 && query.tag === "" ? null : (
+          <label>
+            Tag
+            <select value={query.tag} onChange={(event) => set({ tag: event.currentTarget.value })}>
+              <option value="">all</option>
+              {tags.map((tag) => (
+                <option key={tag} value={tag}>
+                  {tag}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
         <output class="count">
           {devices.length} of {model.devices.size}
         </output>
       </search>
+      {query.tag === "" ? null : (
+        <Group
+          key={query.tag}
+          tag={query.tag}
+          devices={[...model.devices.values()].filter(({ tags }) => tags?.includes(query.tag))}
+        />
+      )}
       {model.devices.size === 0 ? (
         <Empty title="No device yet">
           Point one at this gateway's MQTT broker, or try <code>tardi start</code>: it brings boards along.
         </Empty>
       ) : devices.length === 0 ? (
         <Empty title="Nothing matches">
-          No device has all of these words, this state and this group.{" "}
-          <button type="button" onClick={() => set({ search: "", state: "all", group: "" })}>
+          No device has all of these words, this state, group and tag.{" "}
+          <button type="button" onClick={() => set({ search: "", state: "all", group: "", tag: "" })}>
             Show all
           </button>
         </Empty>
@@ -102,12 +127,19 @@ export function Fleet() {
 function Summary() {
   const { model } = useStore();
   const { totals } = model.info ?? {};
-  const online = [...model.devices.values()].filter(({ state }) => state === "online").length;
+  // Of the others this gateway does not know whether they are there.
+  const here = [...model.devices.values()].filter(({ servedBy }) => servedBy === undefined);
+  const online = here.filter(({ state }) => state === "online").length;
+  const elsewhere = model.devices.size - here.length;
   const active = model.alerts.filter(({ clearedMs }) => clearedMs === undefined);
   const rate = [...model.rates.values()].reduce((sum, it) => sum + it, 0);
   return (
     <dl class="summary">
-      <Figure label="Online" value={`${online}`} note={`of ${model.devices.size}`} />
+      <Figure
+        label="Online"
+        value={`${online}`}
+        note={`of ${here.length}${elsewhere === 0 ? "" : `; ${elsewhere} at other boxes`}`}
+      />
       <Figure label="Alerts" value={`${active.length}`} note={active[0]?.code} />
       <Figure label="Readings" value={`${numberText(rate)}/s`} />
       <Figure label="Dropped by devices" value={numberText(totals?.dropped ?? 0)} />

@@ -47,6 +47,13 @@ export function agoText(ageMs: number): string {
   return age === "now" || age === "never" ? age : `${age} ago`;
 }
 
+/** `14:02`, and with the day where that is not today; in the reader's time zone. */
+export function timeText(ms: number, nowMs: number): string {
+  const [day, time = ""] = new Date(ms).toLocaleString("sv-SE").split(" ");
+  const today = new Date(nowMs).toLocaleDateString("sv-SE");
+  return day === today ? time.slice(0, 5) : `${day} ${time.slice(0, 5)}`;
+}
+
 export function bytesText(bytes: number): string {
   if (!(bytes >= 1000)) return `${Math.round(bytes)} B`;
   if (bytes < 1e6) return `${numberText(bytes / 1e3)} kB`;

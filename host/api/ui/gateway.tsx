@@ -4,12 +4,13 @@ import { every, nowMs } from "./clock.ts";
 import { ageText, agoText, bytesText, countText, numberText } from "./format.ts";
 import { byDevice, latencySeconds, parseMetrics, type Scrape } from "./metrics.ts";
 import { Empty, Figure, Severity } from "./parts.tsx";
+import { Boxes } from "./site.tsx";
 import { useStore } from "./store.ts";
 
 const METRICS_EVERY_MS = 5000;
 
 export function Gateway() {
-  const { model } = useStore();
+  const { model, session } = useStore();
   const { info, health } = model;
   const scrape = useMetrics();
   const memory = scrape?.get("tardigrade_process_resident_memory_bytes");
@@ -22,6 +23,12 @@ export function Gateway() {
       <h1>
         Gateway of {info.site} <span class={`health ${health.state}`}>{health.state}</span>
       </h1>
+      <Boxes />
+      {session?.role === "admin" ? (
+        <p>
+          <a href="#/settings">Settings and their history</a>
+        </p>
+      ) : null}
       <dl class="summary">
         <Figure
           label="Running for"

@@ -5,6 +5,7 @@ import { Audit } from "./audit.tsx";
 import { Device } from "./device.tsx";
 import { Fleet } from "./fleet.tsx";
 import { Errors, Gateway } from "./gateway.tsx";
+import { Settings } from "./settings.tsx";
 import { ApiError, ask, store, useStore } from "./store.ts";
 
 const THEME_KEY = "tardigrade-theme";
@@ -27,6 +28,7 @@ function View({ route }: { readonly route: string }) {
   if (device !== undefined) return <Device id={device} />;
   if (route === "/gateway") return <Gateway />;
   if (route === "/audit") return <Audit />;
+  if (route === "/settings") return <Settings />;
   return route === "/errors" ? <Errors /> : <Fleet />;
 }
 

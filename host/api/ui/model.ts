@@ -1,4 +1,5 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
+import type { SiteBoxes } from "../../cluster/members/site-boxes.ts";
 import type {
   AlertView,
   CommandView,
@@ -32,6 +33,8 @@ export interface Model {
   errors: readonly ErrorRow[];
   info: GatewayInfo | undefined;
   health: HealthView | undefined;
+  /** As its boxes said last; undefined until they are asked. */
+  site: SiteBoxes | undefined;
 }
 
 export const LOG_LINES_MAX = 100;
@@ -50,6 +53,7 @@ export function newModel(): Model {
     errors: [],
     info: undefined,
     health: undefined,
+    site: undefined,
   };
 }
 
@@ -137,6 +141,7 @@ export interface FleetQuery {
   readonly search: string;
   readonly state: "all" | "online" | "offline";
   readonly group: string;
+  readonly tag: string;
   readonly sort: SortKey;
   readonly descending: boolean;
 }
@@ -154,16 +159,20 @@ const KEYS: Readonly<Record<SortKey, (device: DeviceSummary, model: Model) => nu
   errors: ({ counts }) => counts.errors,
 };
 
-/** Every word of the search stands somewhere in the id, label, board, app or version. */
+/** Every word of the search stands somewhere in the id, label, place, tags, board, app or version. */
 export function select(model: Model, query: FleetQuery): DeviceSummary[] {
   const words = query.search.toLowerCase().split(/\s+/).filter(Boolean);
   const key = KEYS[query.sort];
   const sign = query.descending ? -1 : 1;
   return [...model.devices.values()]
-    .filter(({ id, label, state, app, board, version }) => {
+    .filter(({ id, label, place, tags = [], state, servedBy, app, board, version }) => {
       if (query.state !== "all" && (state === "online") !== (query.state === "online")) return false;
+      // Another gateway knows whether it is there.
+      if (query.state === "offline" && servedBy !== undefined) return false;
       if (query.group !== "" && query.group !== `${app} on ${board}`) return false;
-      const text = `${id} ${label ?? ""} ${app} ${board} ${version}`.toLowerCase();
+      if (query.tag !== "" && !tags.includes(query.tag)) return false;
+      const notes = `${label ?? ""} ${place ?? ""} ${tags.join(" ")}`;
+      const text = `${id} ${notes} ${app} ${board} ${version}`.toLowerCase();
       return words.every((word) => text.includes(word));
     })
     .map((device) => ({ device, value: key(device, model) }))
@@ -176,6 +185,10 @@ export function select(model: Model, query: FleetQuery): DeviceSummary[] {
 
 export function groupsOf(model: Model): string[] {
   return [...new Set([...model.devices.values()].map(({ app, board }) => `${app} on ${board}`))].sort();
+}
+
+export function tagsIn(model: Model): string[] {
+  return [...new Set([...model.devices.values()].flatMap(({ tags = [] }) => tags))].sort();
 }
 
 export interface Window {

@@ -32,9 +32,11 @@ export async function ask<T>(
     readonly method?: string;
     readonly body?: unknown;
     readonly headers?: Record<string, string>;
+    /** Hears the answer line by line, while it comes. */
+    readonly onLine?: (line: string) => void;
   } = {},
 ): Promise<T> {
-  const { method = "GET", body, headers = {} } = options;
+  const { method = "GET", body, headers = {}, onLine } = options;
   let response: Response;
   try {
     response = await fetch(path, {
@@ -46,13 +48,31 @@ export async function ask<T>(
     throw new ApiError("GATEWAY_UNREACHABLE", "The gateway does not answer; is it running?");
   }
   syncClock(response.headers.get("date"));
-  const json = (await response.json().catch(() => ({}))) as T & { error?: { code: string; message: string } };
+  const answer = onLine === undefined ? response.json() : byLines(response, onLine);
+  const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };
   if (response.ok) return json;
   if (response.status === 401) store.lostLogin();
   throw new ApiError(
     json.error?.code ?? "INTERNAL",
     json.error?.message ?? `The gateway answered ${response.status}.`,
   );
+}
+
+async function byLines(response: Response, onLine: (line: string) => void): Promise<unknown> {
+  const lines: string[] = [];
+  let last = "";
+  const decoder = new TextDecoder();
+  for (const reader = response.body?.getReader(); ; ) {
+    const { done = true, value } = (await reader?.read()) ?? {};
+    const [first = "", ...more] = decoder.decode(value, { stream: !done }).split("\n");
+    last += first;
+    for (const next of more) {
+      onLine(last);
+      lines.push(last);
+      last = next;
+    }
+    if (done) return JSON.parse([...lines, last].join("\n"));
+  }
 }
 
 class Store {
@@ -145,6 +165,13 @@ class Store {
       ask<{ alerts: typeof model.alerts }>("api/alerts"),
     ]);
     Object.assign(model, { info, health, errors, alerts });
+    this.changed();
+    // Boxes that do not answer take a while: nothing waits for them.
+    if (info?.shared !== undefined) this.#site().catch(() => undefined);
+  }
+
+  async #site(): Promise<void> {
+    this.model.site = await ask<typeof this.model.site>("api/site/boxes");
     this.changed();
   }
 

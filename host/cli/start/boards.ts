@@ -92,7 +92,7 @@ export function boardsArguments(options: StartOptions, boards: StartBoards, url:
 }
 
 /** Ports that nobody listens on now: the gateway must know them before the boards listen. */
-async function freePorts(count: number): Promise<readonly number[]> {
+export async function freePorts(count: number): Promise<readonly number[]> {
   const network = nodeNetwork();
   const servers = [];
   for (let port = 0; port < count; port += 1)

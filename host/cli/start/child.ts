@@ -37,7 +37,10 @@ export function startChild(args: readonly string[], onLine: (value: Record<strin
 const END_MS = 20_000;
 
 /** It was told to end; after a while it has to. */
-export async function endChild(child: Child | undefined, clock: Clock): Promise<void> {
+export async function endChild(
+  child: Pick<Child, "process" | "exited"> | undefined,
+  clock: Clock,
+): Promise<void> {
   if (child === undefined) return;
   const cancel = clock.alarm(END_MS, () => child.process.kill("SIGKILL"), { background: true });
   await child.exited;

@@ -3,7 +3,7 @@
  * reading as often as it comes. It stands for the customer's broker in the cloud.
  */
 import { connectAsync } from "mqtt";
-import { openEmbeddedBroker } from "../../broker/embedded-broker.ts";
+import { openPlainBroker } from "./plain-broker.ts";
 
 export interface Downstream {
   readonly url: string;
@@ -22,14 +22,8 @@ interface Forwarded {
   readonly readings?: readonly unknown[];
 }
 
-export async function openDownstream(site: string): Promise<Downstream> {
-  const broker = await openEmbeddedBroker({
-    port: 0,
-    rules: { publish: () => "route", subscribe: () => undefined, receive: () => true, name: () => "" },
-    authenticate: () => ({}),
-    meter: { count: ignore, gauge: ignore, duration: ignore },
-    logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
-  });
+export async function openDownstream(site: string, host?: string): Promise<Downstream> {
+  const broker = await openPlainBroker(0, host);
   const url = `mqtt://127.0.0.1:${broker.port}`;
   const subscriber = await connectAsync(url, { clientId: "downstream-counter" });
   await subscriber.subscribeAsync(`tardi/${site}/+/telemetry`, { qos: 2 });
@@ -64,5 +58,3 @@ export async function openDownstream(site: string): Promise<Downstream> {
     },
   };
 }
-
-function ignore(): void {}

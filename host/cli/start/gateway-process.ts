@@ -2,7 +2,7 @@
  * A gateway in a process of its own, which may be killed and started again; what it took and complained of is
  * added up over its lives.
  */
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock } from "../../io/seams.ts";
@@ -14,12 +14,14 @@ const READY_MS = 60_000;
 export interface GatewayProcessOptions {
   readonly clock: Clock;
   readonly site: string;
+  /** Port of the broker that it is asked at. */
   readonly port: number;
   readonly httpPort: number;
   /** Its data, its configuration beside it. */
   readonly folder: string;
-  readonly forwardTo: string;
-  /** More lines of tardigrade.yaml. */
+  /** "gateway" by default. */
+  readonly name?: string;
+  /** Lines of tardigrade.yaml besides site, data, http and log. */
   readonly config: readonly string[];
   /** It ended, and nobody had asked it to. */
   readonly onFailure: (error: unknown) => void;
@@ -44,11 +46,15 @@ export class GatewayProcess {
   constructor(options: GatewayProcessOptions) {
     this.#options = options;
     this.url = `mqtt://127.0.0.1:${options.port}`;
-    this.data = join(options.folder, "gateway");
+    this.data = join(options.folder, this.#name);
   }
 
+  get #name(): string {
+    return this.#options.name ?? "gateway";
+  }
   get #configPath(): string {
-    return join(this.#options.folder, "tardigrade.yaml");
+    const { name } = this.#options;
+    return join(this.#options.folder, name === undefined ? "tardigrade.yaml" : `${name}.yaml`);
   }
 
   get client(): BridgeClient {
@@ -57,13 +63,11 @@ export class GatewayProcess {
   }
 
   async open(): Promise<void> {
-    const { site, port, httpPort, forwardTo, config } = this.#options;
+    const { site, httpPort, config } = this.#options;
     const text = [
       `site: ${site}`,
       `data: ${JSON.stringify(this.data)}`,
-      ...["mqtt:", "  mode: embedded", `  port: ${port}`],
       ...["http:", `  port: ${httpPort}`],
-      ...["forward:", `  url: ${forwardTo}`, `  clientId: tardigrade-${site}`],
       ...["log:", "  level: warn"],
       ...config,
     ];
@@ -112,12 +116,13 @@ export class GatewayProcess {
     });
   }
 
-  /** As when its machine loses power, and comes back. */
-  async kill(): Promise<void> {
+  /** As when its machine loses power, and comes back; with `isDiskLost` it comes back with an empty disk. */
+  async kill({ isDiskLost = false }: { readonly isDiskLost?: boolean } = {}): Promise<void> {
     this.#measure();
     const child = this.#child;
     child?.process.kill("SIGKILL");
     await child?.exited;
+    if (isDiskLost) await rm(this.data, { recursive: true, force: true });
     this.restarts += 1;
     await this.#start();
   }
@@ -125,7 +130,7 @@ export class GatewayProcess {
   async sample(): Promise<void> {
     this.#measure();
     try {
-      const errors = await this.#bridge?.request("errors", {}, 1_000);
+      const errors = await this.#bridge?.request("errors", {}, { timeoutMs: 1_000 });
       const now = new Map<string, number>();
       for (const { code, count } of errors as readonly { code: string; count: number }[])
         now.set(code, (now.get(code) ?? 0) + count);

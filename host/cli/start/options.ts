@@ -12,6 +12,10 @@ export interface StartOptions {
   /** An emulated Arduino Uno with Firmata. */
   readonly uno: boolean;
   readonly killGateway?: number;
+  /** More than one: a site whose gateways copy each other's logs. */
+  readonly gateways: number;
+  /** What says who serves which device, where there are several. */
+  readonly coordination: "store" | "etcd";
   readonly csv: string;
   readonly columns: readonly { readonly column: string; readonly low: number; readonly high: number }[];
   readonly app: string;

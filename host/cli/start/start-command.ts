@@ -24,10 +24,12 @@ import {
   UNO,
 } from "./boards.ts";
 import { BoardsProcess } from "./boards-process.ts";
-import { countLog } from "./count-log.ts";
+import { countLog, type LogCount } from "./count-log.ts";
+import { countSite, type SiteCount } from "./count-site.ts";
 import { type Downstream, openDownstream } from "./downstream.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import type { StartOptions } from "./options.ts";
+import { SiteProcesses } from "./site-processes.ts";
 
 export interface StartReport {
   readonly boards: Readonly<Record<string, number>>;
@@ -41,6 +43,12 @@ export interface StartReport {
   };
   /** Readings of the emulated Uno, which keeps none itself: what was heard. */
   readonly firmata?: { readonly stored: number; readonly forwarded: number };
+  /** Where there are several gateways. */
+  readonly site?: {
+    readonly gateways: number;
+    /** Points of all histories together that are not the same on all gateways. */
+    readonly different: number;
+  };
   readonly commands: { readonly sent: number; readonly acked: number };
   readonly gateway: { readonly rssMb: number; readonly cpuPercent: number; readonly restarts: number };
   readonly errors: Readonly<Record<string, number>>;
@@ -52,13 +60,14 @@ const UNO_QUIET_MS = 1000;
 const COMMAND_EVERY_MS = 3_000;
 const LINE_EVERY_MS = 10_000;
 const SAMPLE_MS = 1_000;
+const APART: ReadonlySet<string> = new Set([UNO]);
 
 class StartRun {
   readonly #options: StartOptions;
   readonly #clock = systemClock();
   readonly #downstream: Downstream;
   readonly #prepared: StartBoards;
-  readonly #gateway: GatewayProcess;
+  readonly #gateway: GatewayProcess | SiteProcesses;
   #boards: BoardsProcess | undefined;
   readonly #commands = { sent: 0, acked: 0 };
   #failure: unknown;
@@ -67,12 +76,20 @@ class StartRun {
     this.#prepared = prepared;
     this.#options = options;
     this.#downstream = downstream;
-    const { site, port, httpPort } = options;
-    this.#gateway = new GatewayProcess({
-      ...{ clock: this.#clock, site, port, httpPort, folder, forwardTo: downstream.url },
-      config: boardsConfig(prepared),
-      onFailure: (error) => this.#failed(error),
-    });
+    const { site, port, httpPort, gateways, coordination } = options;
+    const parts = {
+      ...{ clock: this.#clock, site, port, httpPort, folder },
+      onFailure: (error: unknown) => this.#failed(error),
+    };
+    const forward = ["forward:", `  url: ${downstream.url}`, `  clientId: tardigrade-${site}`];
+    const ports = boardsConfig(prepared);
+    this.#gateway =
+      gateways === 1
+        ? new GatewayProcess({
+            ...parts,
+            config: ["mqtt:", "  mode: embedded", `  port: ${port}`, ...forward, ...ports],
+          })
+        : new SiteProcesses({ ...parts, gateways, coordination, portsConfig: ports, config: forward });
   }
 
   #failed(error: unknown): void {
@@ -192,12 +209,30 @@ class StartRun {
     );
     await this.#untilUnoIsQuiet();
     await this.#gateway.sample();
+    const site = this.#gateway instanceof SiteProcesses ? await this.#countSite(expected) : undefined;
     await this.close();
     draining.done();
+    return this.#reportOf(boards, site ?? (await this.#countLog()), site);
+  }
+
+  async #countLog(): Promise<LogCount> {
     const counting = progress("Counting the log");
-    const log = await countLog(this.#gateway.data, { apart: new Set([UNO]) });
+    const log = await countLog((this.#gateway as GatewayProcess).data, { apart: APART });
     counting.done(`${log.records} records`);
-    return this.#reportOf(boards, log);
+    return log;
+  }
+
+  /** A gateway that was killed last may still catch up. */
+  async #countSite(expected: number): Promise<SiteCount> {
+    const { gateways, httpPort } = this.#options;
+    const ports = Array.from({ length: gateways }, (_, index) => httpPort + index);
+    const endMs = this.#clock.monotonicMs() + DRAIN_MS;
+    for (;;) {
+      const count = await countSite(ports, { expected, apart: APART });
+      const isWhole = count.stored >= expected && count.different === 0;
+      if (isWhole || this.#clock.monotonicMs() > endMs) return count;
+      await this.#sleep(1_000);
+    }
   }
 
   /** The Uno counts nothing, so its last readings have come when no more do. */
@@ -213,7 +248,11 @@ class StartRun {
     }, DRAIN_MS);
   }
 
-  #reportOf({ figures }: BoardsProcess, log: Awaited<ReturnType<typeof countLog>>): StartReport {
+  #reportOf(
+    { figures }: BoardsProcess,
+    log: Omit<LogCount, "possibleGaps" | "records">,
+    site: SiteCount | undefined,
+  ): StartReport {
     const produced = figures?.produced ?? 0;
     // What the Uno says it counts nowhere: its readings are compared from the log on.
     const apart = this.#downstream.readingsOf(UNO);
@@ -237,6 +276,9 @@ class StartRun {
         forwarded,
       },
       ...(hasUno ? { firmata: { stored: log.apart, forwarded: apart } } : {}),
+      ...(site === undefined
+        ? {}
+        : { site: { gateways: this.#options.gateways, different: site.different } }),
       commands: this.#commands,
       gateway: this.#gateway.figures,
       errors: this.#gateway.errors,
@@ -279,7 +321,8 @@ export async function startCommand(options: StartOptions): Promise<number> {
     if (options.report !== undefined) await writeFile(options.report, `${JSON.stringify(report, null, 2)}\n`);
     if (options.json) printJson(report);
     else summarize(report);
-    return report.telemetry.lost === 0 && report.telemetry.duplicated === 0 ? 0 : 1;
+    const { telemetry, site } = report;
+    return telemetry.lost + telemetry.duplicated + (site?.different ?? 0) === 0 ? 0 : 1;
   } finally {
     await run.close();
     await downstream.close();
@@ -287,11 +330,17 @@ export async function startCommand(options: StartOptions): Promise<number> {
   }
 }
 
-function summarize({ telemetry, firmata, commands, gateway }: StartReport): void {
+function summarize({ telemetry, firmata, commands, gateway, site }: StartReport): void {
   note(
     `${telemetry.produced} readings produced, ${telemetry.stored} stored, ${telemetry.droppedByDevice} dropped by devices, ` +
       `${telemetry.lost} lost, ${telemetry.duplicated} duplicated, ${telemetry.forwarded} forwarded.`,
   );
+  if (site !== undefined)
+    note(
+      site.different === 0
+        ? `The histories of all ${site.gateways} gateways are the same.`
+        : `${site.different} points are not the same on all ${site.gateways} gateways.`,
+    );
   if (firmata !== undefined)
     note(`The Uno, which keeps nothing: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`);
   note(

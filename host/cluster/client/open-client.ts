@@ -3,8 +3,11 @@ import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { systemClock } from "../../io/clock.ts";
+import type { EtcdTls } from "../../io/etcd-http.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
+import type { Network } from "../../io/seams.ts";
+import { EtcdStore } from "./etcd-store.ts";
 import { KvClient } from "./kv-client.ts";
 import { streamChannels } from "./stream-channel.ts";
 
@@ -12,10 +15,24 @@ import { streamChannels } from "./stream-channel.ts";
 const RETRY = { baseMs: 10, capMs: 80 } as const;
 
 /** `endpoints`: where nodes serve clients, HOST:PORT; any of them will do. */
-export function openClient(endpoints: readonly string[], timeoutMs = 10_000): KvClient {
+export function openClient(
+  endpoints: readonly string[],
+  timeoutMs = 10_000,
+  network: Network = nodeNetwork(),
+): KvClient {
   const random = systemRandom();
   return new KvClient({
-    ...{ endpoints, timeoutMs, clock: systemClock(), open: streamChannels(nodeNetwork()) },
+    ...{ endpoints, timeoutMs, clock: systemClock(), open: streamChannels(network) },
+    backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
+  });
+}
+
+/** `endpoints`: URLs of etcd's members; any of them will do. */
+export function openEtcdStore(endpoints: readonly string[], tls?: EtcdTls): EtcdStore {
+  const random = systemRandom();
+  return new EtcdStore({
+    ...{ endpoints, clock: systemClock(), dice: (sides) => random.u32() % sides },
+    ...(tls === undefined ? {} : { tls }),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
   });
 }

@@ -20,12 +20,17 @@ import type { Membership } from "./membership.ts";
 /** Memberships that are adopted and do not hold yet. With more, nothing is served until one holds. */
 const PENDING_MAX = 8;
 
+/** Devices whose owner is remembered, since each message asks for it. */
+const KNOWN_MAX = 10_000;
+
 export class Assignment {
   readonly #core: Core;
   readonly #id: string;
   #settled: Placement | undefined;
   #epoch = 0;
   readonly #pending: Placement[] = [];
+  /** What #isMine() said since the placements changed. */
+  readonly #known = new Map<string, boolean>();
   /** The last one adopted. */
   #membership: Membership = { members: [], revision: 0 };
 
@@ -44,9 +49,18 @@ export class Assignment {
 
   /** Fencing token under which the device is served, 0 when it is not. Throws ARGUMENT above 1,024 bytes. */
   epoch(device: string): number {
-    if (this.#settled === undefined || this.#settled.owner(device) !== this.#id) return 0;
-    for (const placement of this.#pending) if (placement.owner(device) !== this.#id) return 0;
-    return this.#epoch;
+    let isMine = this.#known.get(device);
+    if (isMine === undefined) {
+      isMine = this.#isMine(device);
+      if (this.#known.size >= KNOWN_MAX) this.#known.clear();
+      this.#known.set(device, isMine);
+    }
+    return isMine ? this.#epoch : 0;
+  }
+
+  #isMine(device: string): boolean {
+    if (this.#settled === undefined) return false;
+    return [this.#settled, ...this.#pending].every((placement) => placement.owner(device) === this.#id);
   }
 
   /** Owner of the device by the last membership adopted, settled or not. */
@@ -56,6 +70,7 @@ export class Assignment {
 
   /** Serves only what this membership gives, too. It names one member at least. */
   adopt(membership: Membership): void {
+    this.#known.clear();
     const nodes = membership.members.map(({ id, weight }) => ({ id, weight }));
     this.#pending.push(createPlacement(this.#core, { kind: "rendezvous", nodes }));
     this.#membership = membership;
@@ -82,6 +97,7 @@ export class Assignment {
   }
 
   #drop(): void {
+    this.#known.clear();
     this.#settled?.[Symbol.dispose]();
     this.#settled = undefined;
     for (const placement of this.#pending.splice(0)) placement[Symbol.dispose]();

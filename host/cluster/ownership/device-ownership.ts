@@ -24,8 +24,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { type Observable, Reporter } from "../../core/policy/events.ts";
-import { argument, type CommonOptions, type PolicySeams, whole } from "../../core/policy/policy.ts";
-import type { KvClient } from "../client/kv-client.ts";
+import { argument, type PolicySeams, whole } from "../../core/policy/policy.ts";
 import { Assignment } from "./assignment.ts";
 import {
   encodeMember,
@@ -34,7 +33,6 @@ import {
   isMemberId,
   isWeight,
   LOCAL_MAX,
-  type Member,
   type MembershipView,
   memberKey,
   membershipKey,
@@ -43,54 +41,9 @@ import {
   readMembership,
   WEIGHT_MAX,
 } from "./membership.ts";
+import type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./ownership-options.ts";
 
-export type OwnershipStore = Pick<KvClient, "put" | "range" | "grantLease" | "keepAlive" | "revokeLease">;
-
-export interface DeviceOwnershipOptions extends CommonOptions {
-  readonly kv: OwnershipStore;
-  /** Before all keys; those who share devices have the same. 1 to 200 characters, "ownership" by default. */
-  readonly prefix?: string;
-  /** This gateway: 1 to 63 letters, digits, dots, underscores and dashes. No other that lives may have it. */
-  readonly id: string;
-  /** Its share beside the others'; above 0, 1,000,000 at most, 1 by default. */
-  readonly weight?: number;
-  /** After a gateway's death its devices wait for so long, 1,000 to 600,000; 10,000 by default. */
-  readonly leaseMs?: number;
-  /** Part of the lease's time that clocks may drift apart in, 0.001 to 0.5; 0.05 by default. */
-  readonly clockShare?: number;
-  /** Time between reads of the membership, 20 to 60,000; 500 by default. A fifth during a handover. */
-  readonly lookMs?: number;
-  /** Devices that are served at the moment; release() gets those that go. */
-  readonly devices?: () => Iterable<string>;
-  /**
-   * Devices that only this gateway can reach, such as those at its ports: no other owns them. 256 at most.
-   */
-  readonly local?: () => Iterable<string>;
-  /**
-   * Called with devices that are owned no more, as epoch() says already. Resolves when nothing is done for
-   * them any more; others wait for it. After a rejection it is called again.
-   */
-  readonly release?: (devices: readonly string[]) => Promise<void> | void;
-}
-
-export interface OwnershipState {
-  readonly status: "joining" | "member" | "closed";
-  /** Members by the last membership adopted. */
-  readonly members: readonly Member[];
-  /** False during a handover. */
-  readonly isSettled: boolean;
-}
-
-export interface OwnershipEvents {
-  /** A membership is settled: what it gives to this member may be served. */
-  readonly settled: { readonly epoch: number; readonly members: readonly Member[] };
-  /** Devices went to others. */
-  readonly released: { readonly devices: readonly string[] };
-  /** The lease is over, and nothing is owned; the member joins again. */
-  readonly lost: Record<never, never>;
-  /** A failure that is retried: the store's errors, MEMBER_TAKEN, FORMAT_VERSION, release()'s rejection. */
-  readonly problem: { readonly error: Error };
-}
+export type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./ownership-options.ts";
 
 interface Lease {
   readonly id: number;
@@ -123,6 +76,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   /** Id of a lease that may still stand in the store and does not count here. */
   #stale = 0;
   #renewal: (() => void) | undefined;
+  #former: number | undefined;
   /** Time since when the membership differs from the members that are alive. */
   #differsMs: number | undefined;
   /** What release() still has to be told. */
@@ -154,6 +108,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     this.#leaseMs = leaseMs;
     this.#beliefMs = leaseMs * (1 - clockShare);
     this.#lookMs = lookMs;
+    this.#former = options.formerLease;
     this.#assignment = new Assignment(seams.core, id);
     this.#backoff = createBackoff(seams, BACKOFF);
     this.#running = this.#run();
@@ -183,6 +138,10 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   /** Owner of the device by the last membership heard of, settled or not. Undefined while joining. */
   owner(device: string): string | undefined {
     return this.#isBelieved ? (this.#locals.get(device) ?? this.#assignment.owner(device)) : undefined;
+  }
+  /** The other member that alone can reach the device, as it says itself. */
+  holder(device: string): string | undefined {
+    return this.#isBelieved ? this.#locals.get(device) : undefined;
   }
 
   on<Name extends keyof OwnershipEvents>(
@@ -274,6 +233,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
       this.#stale = 0;
       if (!this.#isOpen) return;
     }
+    await this.#endFormer();
     const sentMs = this.#nowMs;
     const lease = await kv.grantLease(this.#leaseMs);
     this.#stale = lease;
@@ -290,8 +250,19 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     // Closed meanwhile: the lease is given back with the rest.
     if (!this.#isOpen) return;
     this.#stale = 0;
+    this.#options.onLease?.(lease);
     this.#lease = { id: lease, untilMs: sentMs + this.#beliefMs, revision: put.revision };
     this.#keepUp(this.#lease);
+  }
+
+  /** Another store may have given its number to somebody else: only what stands under the own name counts. */
+  async #endFormer(): Promise<void> {
+    const former = this.#former;
+    if (former === undefined) return;
+    const { live } = await this.#read();
+    this.#former = undefined;
+    const isStanding = live.some(({ id, lease }) => id === this.#options.id && lease === former);
+    if (isStanding) await this.#options.kv.revokeLease(former).catch(() => undefined);
   }
 
   async #read(): Promise<MembershipView> {

@@ -1,11 +1,12 @@
 /**
- * Serves clients of a node over streams of the Network seam. Loopback only, until clients prove who they are.
+ * Serves clients of a node over streams of the Network seam: beyond loopback only where clients prove who
+ * they are.
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { ByteStream, Clock, Dispose, Logger, Network } from "../../io/seams.ts";
 import type { KvNode } from "../kv-node.ts";
 import { FrameReader } from "../transport/frame.ts";
-import { mustBeLoopback } from "../transport/loopback.ts";
+import { mustBeSafe } from "../transport/loopback.ts";
 import type { PeerAddress } from "../transport/peer-transport.ts";
 import { SendQueue } from "../transport/send-queue.ts";
 import { KvClientSession } from "./kv-service.ts";
@@ -32,7 +33,7 @@ export async function openKvServer(options: {
   readonly logger?: Logger;
 }): Promise<KvServer> {
   const { network, listen, node, logger } = options;
-  mustBeLoopback(listen.host);
+  mustBeSafe(network, listen.host);
   const clients = new Set<Client>();
   const server = await network.listen(listen, (stream) => {
     if (clients.size >= CLIENTS_MAX) {

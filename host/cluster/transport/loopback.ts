@@ -1,14 +1,15 @@
-/** Nodes and their clients do not prove who they are yet: they are served on this machine alone. */
+/** Where nodes and their clients do not prove who they are, they are served on this machine alone. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import type { Network } from "../../io/seams.ts";
 
 const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|::1)$/;
 
 /** Throws PEER_LOOPBACK. */
-export function mustBeLoopback(host: string): void {
-  if (LOOPBACK.test(host)) return;
+export function mustBeSafe({ isProven = false }: Network, host: string): void {
+  if (isProven || LOOPBACK.test(host)) return;
   throw new TardigradeError(
     "PEER_LOOPBACK",
-    `Nodes cannot listen on ${host} yet: it needs mutual TLS, which comes later. Give 127.0.0.1 or ::1.`,
+    `Nodes that do not prove who they are cannot listen on ${host}: give 127.0.0.1 or ::1, or join the boxes by \`tardi cluster invite\`.`,
     { context: { component: "transport", operation: "listen", host } },
   );
 }

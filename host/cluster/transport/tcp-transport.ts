@@ -5,14 +5,15 @@
  * With one connection for both, a node whose packets do not arrive but that hears everything would look alive
  * to itself; with two, each direction fails and heals by itself, and Raft sees what is true.
  *
- * Nodes do not prove who they are yet, and nothing is encrypted: open() refuses to listen beyond loopback.
+ * Who a node is, and that nobody listens in, is the network's part: where it proves nothing, open() refuses
+ * to listen beyond loopback.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Backoff, BackoffOptions } from "../../core/policy/backoff.ts";
 import type { Clock, Dispose, Logger, Meter, Network } from "../../io/seams.ts";
 import { FRAME_HEADER_BYTES } from "./frame.ts";
 import { IncomingLinks } from "./incoming.ts";
-import { mustBeLoopback } from "./loopback.ts";
+import { mustBeSafe } from "./loopback.ts";
 import { checkMessage, OutgoingLink, type OutgoingOptions } from "./outgoing.ts";
 import type { Introduction, PeerAddress, PeerGate, PeerTransport } from "./peer-transport.ts";
 
@@ -185,9 +186,9 @@ function added<T>(listeners: Set<T>, own: T): Dispose {
 }
 
 function checkOptions(options: TcpTransportOptions): void {
-  const { listen, id, clusterId } = options;
+  const { network, listen, id, clusterId } = options;
   const { frameBytesMax, queueBytesMax } = { ...TRANSPORT_DEFAULTS, ...options };
-  mustBeLoopback(listen.host);
+  mustBeSafe(network, listen.host);
   if (id !== id >>> 0 || id === 0) throw argument(`node id ${id} is not from 1 to 2^32 - 1`);
   if (clusterId < 0n || clusterId >= U64_END) throw argument("the cluster's id is not below 2^64");
   if (queueBytesMax > QUEUE_BYTES_LIMIT || frameBytesMax + FRAME_HEADER_BYTES > queueBytesMax)

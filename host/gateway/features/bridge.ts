@@ -13,9 +13,17 @@ import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { READING_VERBS, VERBS } from "../bridge-verbs.ts";
 import { parseObject } from "../outside-values.ts";
 import { codeOf } from "../ports.ts";
-import type { GatewayService, HistoryPage } from "../service.ts";
+import type {
+  DeviceNotes,
+  GatewayService,
+  GroupOutcome,
+  GroupReport,
+  GroupRun,
+  HistoryPage,
+} from "../service.ts";
 import type { ErrorMonitor } from "./alerts/error-monitor.ts";
 import type { Feature } from "./feature.ts";
+import { endOf, reported } from "./groups/group-report.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
 import { StateTopics } from "./state-topics.ts";
 
@@ -117,7 +125,7 @@ export class Bridge {
       answer
         .then(
           (data) => {
-            ended("ok");
+            ended(endOf(data));
             this.#respond(verb, transaction, data);
           },
           (error: unknown) => {
@@ -219,27 +227,35 @@ export class Bridge {
       }
       case "device/rename":
         return queries.rename(text(request, "device"), request.label === "" ? "" : text(request, "label"));
+      case "device/note":
+        return queries.note(text(request, "device"), notesOf(request));
       case "device/remove":
         return queries.remove(text(request, "device")).then(() => ({}));
       case "shadow/get":
         return queries.shadow(text(request, "device"));
       case "shadow/set": {
-        const ifVersion = request.ifVersion;
+        const { tag, ifVersion } = request;
+        const desired = values(request, "desired") as Readonly<Record<string, Value | null>>;
+        if (tag !== undefined)
+          return this.#group(verb, request, (of, tell) => queries.setDesiredGroup(of, desired, tell));
         return queries.setDesired(
           text(request, "device"),
-          values(request, "desired") as Readonly<Record<string, Value | null>>,
+          desired,
           typeof ifVersion === "number" ? { ifVersion } : {},
         );
       }
       case "command": {
-        const { timeoutMs, idempotencyKey } = request;
+        const { tag, timeoutMs, idempotencyKey } = request;
         const args = request.args === undefined ? {} : { args: values(request, "args") };
-        return queries.command(text(request, "device"), {
+        const command = {
           name: text(request, "name"),
           ...(args as { readonly args?: Readonly<Record<string, Value>> }),
           ...(typeof timeoutMs === "number" ? { timeoutMs } : {}),
           ...(idempotencyKey === undefined ? {} : { idempotencyKey: text(request, "idempotencyKey") }),
-        });
+        };
+        if (tag !== undefined)
+          return this.#group(verb, request, (of, tell) => queries.commandGroup(of, command, tell));
+        return queries.command(text(request, "device"), command);
       }
       default:
         throw new TardigradeError(
@@ -249,9 +265,34 @@ export class Bridge {
     }
   }
 
+  /** Says how far it is until all have answered. */
+  async #group(
+    verb: string,
+    request: Request,
+    begin: (tag: string, tell: (outcome: GroupOutcome) => void) => GroupRun,
+  ): Promise<GroupReport> {
+    const { transaction, device, ifVersion } = request;
+    if (device !== undefined || ifVersion !== undefined)
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        '"device" and "ifVersion" are of one device, "tag" of many.',
+      );
+    const tag = text(request, "tag");
+    return reported(
+      this.#clock,
+      (tell) => begin(tag, tell),
+      (data) => this.#send(verb, { status: "progress", ...withTransaction(transaction), data }),
+    );
+  }
+
   /** Writes it down as soon as it is known how it ended. */
   #audited(verb: string, request: Request, delivery: Delivery): (outcome: string) => void {
-    const { transaction: _transaction, device = "", ...args } = request;
+    const {
+      transaction: _transaction,
+      tag,
+      device = tag === undefined ? "" : `tag:${tag}`,
+      ...args
+    } = request;
     const what = typeof args.name === "string" ? `${verb} ${args.name}` : verb;
     const end = audited(this.#audit, this.#clock, { ...auditOf(delivery, what, String(device)), args });
     return (outcome) => end({ outcome });
@@ -307,6 +348,18 @@ function text(request: Request, key: string): string {
   const value = request[key];
   if (typeof value === "string" && value.length > 0 && value.length <= 128) return value;
   throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a text of 1 to 128 characters.`);
+}
+
+function notesOf(request: Request): DeviceNotes {
+  const isText = (value: unknown): boolean => typeof value === "string";
+  const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
+  const { label, place, tags, addTags, removeTags } = request;
+  const given = Object.entries({ label, place, tags, addTags, removeTags }).filter(
+    ([, value]) => value !== undefined,
+  );
+  if (given.every(([key, value]) => (key === "label" || key === "place" ? isText : areTexts)(value)))
+    return Object.fromEntries(given) as DeviceNotes;
+  throw new TardigradeError("REQUEST_INVALID", '"label" and "place" must be texts, tags lists of them.');
 }
 
 function number(request: Request, key: string, otherwise: number): number {

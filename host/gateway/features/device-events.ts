@@ -1,5 +1,6 @@
 /** What devices do, as whoever listens to the gateway hears it. */
 import type { GatewayEvent } from "../service.ts";
+import type { Applied } from "../state/apply-message.ts";
 import { shownEvent } from "../state/events.ts";
 import type { GatewayHost, OpenFeature } from "./feature.ts";
 
@@ -9,38 +10,40 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
     const device = queries.device(id);
     if (device !== undefined) events.emit({ type: "device", offset, device });
   };
+  const tell = (applied: readonly Applied[]): void => {
+    if (!events.isWatched) return;
+    for (const one of applied) {
+      const { offset, row } = one;
+      switch (one.type) {
+        case "readings":
+          events.emit({
+            type: "readings",
+            offset,
+            device: row.id,
+            readings: one.readings,
+          } satisfies GatewayEvent);
+          break;
+        case "event":
+        case "log":
+        case "error":
+          events.emit(shownEvent(one));
+          break;
+        case "edited":
+          if (row.isRemoved) events.emit({ type: "removed", offset, device: row.id });
+          else emit(row.id, offset);
+          break;
+        case "hello":
+        case "pins":
+        case "drop":
+          emit(row.id, offset);
+      }
+    }
+  };
   return {
     name: "events",
     presence: (device) => emit(device, -1),
     handedOver: (device) => emit(device, -1),
-    applied: (applied) => {
-      if (!events.isWatched) return;
-      for (const one of applied) {
-        const { offset, row } = one;
-        switch (one.type) {
-          case "readings":
-            events.emit({
-              type: "readings",
-              offset,
-              device: row.id,
-              readings: one.readings,
-            } satisfies GatewayEvent);
-            break;
-          case "event":
-          case "log":
-          case "error":
-            events.emit(shownEvent(one));
-            break;
-          case "edited":
-            if (row.isRemoved) events.emit({ type: "removed", offset, device: row.id });
-            else emit(row.id, offset);
-            break;
-          case "hello":
-          case "pins":
-          case "drop":
-            emit(row.id, offset);
-        }
-      }
-    },
+    applied: tell,
+    copied: tell,
   };
 }

@@ -9,6 +9,7 @@ import type { Broker, Clock, Delivery, Disk, Logger, Meter, Random } from "../..
 import type { History } from "../../store/history/history.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
+import type { Copies } from "../copies/copies.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import type { Session } from "../ingest/session.ts";
 import type { DeviceState, GatewayInfo, GatewayService, HealthView } from "../service.ts";
@@ -34,6 +35,8 @@ export interface GatewayHost {
   readonly state: StateStore;
   readonly history: History;
   readonly projection: Projection;
+  /** Where the site's gateways copy each other's logs. */
+  readonly copies: Copies | undefined;
   readonly events: EventHub;
   readonly ownership: OwnershipGate;
   /** What every feature answers, this one included. */
@@ -59,6 +62,8 @@ export interface OpenFeature {
   readonly name: string;
   /** Records that are on the disk, and in the state. */
   applied?(applied: readonly Applied[]): void;
+  /** The same of what another gateway of the site has written: that one acts on it. */
+  copied?(applied: readonly Applied[]): void;
   /** A device came or went. */
   presence?(device: string, state: DeviceState): void;
   /** A device has greeted, and is served. */

@@ -25,6 +25,9 @@ export class OpenFeatures {
   applied(applied: readonly Applied[]): void {
     this.#each((feature) => feature.applied?.(applied));
   }
+  copied(applied: readonly Applied[]): void {
+    this.#each((feature) => feature.copied?.(applied));
+  }
   presence(device: string, state: DeviceState): void {
     this.#each((feature) => feature.presence?.(device, state));
   }

@@ -19,6 +19,8 @@ export interface DeviceShare {
   serves(device: string): boolean;
   /** The gateway that serves it or will; undefined where none is known. */
   owner(device: string): string | undefined;
+  /** The other gateway that alone can reach it; absent where none has such devices. */
+  holder?(device: string): string | undefined;
   state(): ShareState;
   /** Devices may have come. */
   onGained(listener: () => void): Dispose;
@@ -60,6 +62,8 @@ export interface OwnershipParts {
     release(device: string): void;
   };
   readonly onGained: () => void;
+  /** Resolves when this gateway knows what the others have stored; absent where they copy nothing. */
+  readonly level?: () => Promise<void>;
   /** Another gateway serves the device: what waits for it ends with the error. */
   readonly onHandedOver: (device: string, error: TardigradeError) => void;
 }
@@ -74,6 +78,9 @@ export class OwnershipGate {
   #share: DeviceShare | undefined;
   #parts: OwnershipParts | undefined;
   #isLast = true;
+  /** Knows what the others have stored; until then it goes on with those that it serves. */
+  #isLevel = true;
+  #gains = 0;
 
   /** At a port of this machine: nobody else can serve it. */
   keepLocal(device: string): void {
@@ -90,9 +97,19 @@ export class OwnershipGate {
     });
     this.#share = share;
     this.#isLast = false;
-    share.onGained(() => {
+    this.#isLevel = parts.level === undefined;
+    const gained = (): void => {
+      this.#isLevel = true;
       parts.ingest.askHellos((device) => this.serves(device));
       parts.onGained();
+    };
+    share.onGained(() => {
+      if (parts.level === undefined) return gained();
+      this.#isLevel = false;
+      this.#gains += 1;
+      const gain = this.#gains;
+      // It never rejects. A later one brings what this one does.
+      parts.level().then(() => (gain === this.#gains ? gained() : undefined));
     });
   }
 
@@ -109,7 +126,12 @@ export class OwnershipGate {
   }
 
   serves(device: string): boolean {
-    return this.#share === undefined || this.#local.has(device) || this.#share.serves(device);
+    if (this.#share === undefined || this.#local.has(device)) return true;
+    return this.#share.serves(device) && (this.#isLevel || device === SPOKESMAN || this.#isServed(device));
+  }
+
+  #isServed(device: string): boolean {
+    return this.#parts?.ingest.sessions.get(device)?.open === true;
   }
 
   /** Throws DEVICE_ELSEWHERE. */
@@ -120,6 +142,11 @@ export class OwnershipGate {
   /** The gateway that serves it, where it is another. */
   servedBy(device: string): string | undefined {
     return this.serves(device) ? undefined : this.#share?.owner(device);
+  }
+
+  /** The gateway at whose port it hangs, where several share the site. */
+  hangsAt(device: string): string | undefined {
+    return this.#local.has(device) ? this.#share?.state().gateway : this.#share?.holder?.(device);
   }
 
   state(): ShareState | undefined {

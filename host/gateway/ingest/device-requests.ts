@@ -2,8 +2,8 @@
  * What the gateway asks of devices, not too often: to greet, since without a session nothing of theirs is
  * taken; and to hold what they have while the log takes nothing.
  */
-import type { Message } from "../../../protocols/messages.generated.ts";
-import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import type { Hello, Message } from "../../../protocols/messages.generated.ts";
+import { ERRORS, type ErrorCode, LIMITS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
 import { HELLO_ASK_MS, mayAskHello, type Session } from "./session.ts";
 
@@ -52,4 +52,16 @@ export class DeviceRequests {
   met(device: string): void {
     this.#strangers.delete(device);
   }
+}
+
+/** What a hello is answered with: from where the device goes on, and what time it is. */
+export function welcomeTo(
+  { durableBoot: boot, durableSeq: seq }: Session,
+  { session }: Hello,
+  now: { readonly refused: ErrorCode | undefined; readonly wallMs: number; readonly hlc: bigint },
+): Message {
+  const { refused, wallMs, hlc } = now;
+  const code = refused === undefined ? 0 : ERRORS[refused].number;
+  const window = LIMITS.MESSAGE_WINDOW_MAX;
+  return { kind: "welcome", session, code, boot, seq, window, wallMs, minor: PROTOCOL_MINOR, hlc };
 }

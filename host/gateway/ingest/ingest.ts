@@ -7,14 +7,14 @@
  * broker.
  */
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../protocols/message.ts";
-import type { Drop, Hello, Message } from "../../../protocols/messages.generated.ts";
-import { ERRORS, type ErrorCode, LIMITS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
-import type { Clock } from "../../io/seams.ts";
+import type { Drop, Hello } from "../../../protocols/messages.generated.ts";
+import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import { driftReport, gapText, replacedReport } from "./device-reports.ts";
-import { DeviceRequests } from "./device-requests.ts";
-import type { Entry, LogAppender } from "./log-appender.ts";
+import { DeviceRequests, welcomeTo } from "./device-requests.ts";
+import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
+import type { Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import {
   advance,
@@ -25,34 +25,16 @@ import {
   type Numbered,
   newSession,
   type Session,
+  sharedOrigin,
+  syncedHello,
+  type Watermark,
 } from "./session.ts";
-import { takeUnsequenced, type UnsequencedParts } from "./unsequenced.ts";
+import { takeUnsequenced } from "./unsequenced.ts";
 
 /**
  * Accepted and not yet on disk, of one device: twice its window. Beyond it the device is asked to send again.
  */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
-export interface IngestOptions extends UnsequencedParts {
-  readonly appender: LogAppender;
-  readonly clock: Clock;
-  readonly devicesMax: number;
-  /** Other gateways serve devices of this site, too. */
-  readonly isShared: () => boolean;
-  /** To the device's `down` topic. */
-  readonly send: (device: string, message: Message) => void;
-  /** Any valid message came from it. */
-  readonly heard: (device: string) => void;
-  /** We speak for it: then what comes is no word of its own. */
-  readonly isProxied: (device: string) => boolean;
-  /** A session was opened. */
-  readonly opened: (device: string, hello: Hello) => void;
-}
-
-export interface IngestTotals {
-  accepted: number;
-  duplicates: number;
-  refused: number;
-}
 
 export class Ingest {
   readonly #options: IngestOptions;
@@ -76,7 +58,7 @@ export class Ingest {
         if (session.helloWanted) this.#askWanted(session);
       },
     });
-    options.appender.onDurable((entries) => this.#acknowledge(entries));
+    options.appender.onSafe((entries) => this.#acknowledge(entries));
   }
 
   /** In this gateway's life. */
@@ -310,7 +292,11 @@ export class Ingest {
   }
 
   #hello(device: string, hello: Hello, payload: Uint8Array): void {
+    this.#options.appender.noticeStep();
     let session = this.sessions.get(device);
+    // While another gateway served it, it went on there.
+    const copied = session?.open === true ? undefined : this.#options.copied(device);
+    session = copied?.session ?? session;
     if (session === undefined && this.#held() >= this.#options.devicesMax) {
       const message = `${device} is one too many: the gateway holds ${this.#options.devicesMax} devices.`;
       this.#refuse("DEVICE_LIMIT", device, message);
@@ -318,28 +304,50 @@ export class Ingest {
     }
     session ??= newSession(device);
     const wallMs = this.#options.clock.wallMs();
-    const verdict = judgeHello(session, hello, this.#options.isShared() ? { wallMs } : undefined);
+    const shared = { wallMs, ...copied };
+    const verdict = judgeHello(session, hello, this.#options.isShared() ? shared : undefined);
     if (verdict.kind === "refuse") {
       const message = `${device} speaks protocol ${hello.major}.${hello.minor}; update the older side.`;
       this.#refuse("PROTOCOL_VERSION", device, message);
       return this.#welcome(session, hello, "PROTOCOL_VERSION");
     }
     this.#heard(device);
-    if (verdict.kind === "repeat") return this.#welcome(session, hello, undefined);
+    if (verdict.kind === "repeat") {
+      if (session.greeting === undefined) this.#welcome(session, hello, undefined);
+      return;
+    }
     // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
     // watermark only.
     const target = verdict.replaced ? newSession(device) : session;
     const { boot, seq, replaced, gaps } = verdict;
-    if (!this.#append(target, { type: "hello", hello, boot, seq, replaced, gaps }, payload)) return;
+    const originMs = sharedOrigin(target, hello, wallMs);
+    const older = copied?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
+    const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
+    const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
+    if (!this.#append(target, body, payload)) return;
     if (replaced) this.#report(...replacedReport(session, hello));
     for (const gap of gaps)
       if (gap.reason !== "elsewhere") this.#report("POSSIBLE_GAP", device, gapText(device, gap));
     applyHello(target, hello, verdict, wallMs);
     target.uptime.begin(hello.uptimeUs, this.#options.clock.monotonicMs());
     this.sessions.set(device, target);
+    if (copied !== undefined) target.originMs = originMs;
     this.#requests.met(device);
-    this.#welcome(target, hello, undefined);
-    this.#options.opened(device, hello);
+    this.#greet(target, hello, verdict);
+  }
+
+  /** The device forgets what the welcome says is durable. */
+  #greet(session: Session, hello: Hello, watermark: Watermark): void {
+    const { device } = session;
+    session.greeting = hello.session;
+    this.#options.whenMirrored((isMirrored) => {
+      const isCurrent = session.open && this.sessions.get(device) === session;
+      if (!isCurrent || session.greeting !== hello.session) return;
+      session.greeting = undefined;
+      if (isMirrored) syncedHello(session, watermark);
+      this.#welcome(session, hello, undefined);
+      this.#options.opened(device, hello);
+    });
   }
 
   #heard(device: string): void {
@@ -349,17 +357,10 @@ export class Ingest {
   #welcome(session: Session, hello: Hello, refused: ErrorCode | undefined): void {
     const { clock, appender } = this.#options;
     session.wallToldMs = clock.monotonicMs();
-    this.#options.send(session.device, {
-      kind: "welcome",
-      session: hello.session,
-      code: refused === undefined ? 0 : ERRORS[refused].number,
-      boot: session.durableBoot,
-      seq: session.durableSeq,
-      window: LIMITS.MESSAGE_WINDOW_MAX,
-      wallMs: clock.wallMs(),
-      minor: PROTOCOL_MINOR,
-      hlc: appender.lastStamp,
-    });
+    this.#options.send(
+      session.device,
+      welcomeTo(session, hello, { refused, wallMs: clock.wallMs(), hlc: appender.lastStamp }),
+    );
   }
 
   #unsequenced(device: string, message: MessageOf<NewestKind>, payload: Uint8Array): void {

@@ -9,7 +9,7 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { Stamps } from "../ports.ts";
-import { encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
+import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { Session } from "./session.ts";
 import { WallSteps } from "./wall-steps.ts";
 
@@ -25,6 +25,16 @@ export interface Entry extends LogRecord {
 /** What a segment needs to know before a record of a device: state/introductions.ts. */
 export interface Introducer {
   recordFor(device: string, base: number, stamp: bigint): Uint8Array | undefined;
+}
+
+/** Other disks that keep what this log has. */
+export interface Cover {
+  /** Own records below this offset may be called durable as soon as they are on this disk. */
+  readonly end: number;
+  /** This gateway has written a record. */
+  appended(offset: number, record: Uint8Array): void;
+  /** These are on this disk, and nobody else has heard of it yet. */
+  synced(entries: readonly Entry[]): void;
 }
 
 export class LogAppender {
@@ -49,6 +59,10 @@ export class LogAppender {
   readonly #introductions: Introducer;
   /** The record that is being written. */
   #record: Uint8Array | undefined;
+  #cover: Cover | undefined;
+  /** On this disk, and not covered yet. */
+  #uncovered: Entry[] = [];
+  readonly #safeListeners: ((entries: readonly Entry[]) => void)[] = [];
 
   constructor(options: {
     readonly log: SegmentLog;
@@ -102,12 +116,17 @@ export class LogAppender {
    * knows of all that.
    */
   clockIsKnown(applied: number): boolean {
+    this.noticeStep();
+    return this.#stepMs === 0 && this.#stepOffset <= applied;
+  }
+
+  /** Before anything is told by the wall clock that was noted by it earlier. */
+  noticeStep(): void {
     try {
       this.#lookAtClock();
     } catch {
       // What the log refuses now is noted the next time; a log that has ended says so itself.
     }
-    return this.#stepMs === 0 && this.#stepOffset <= applied;
   }
 
   /** In the log before whatever was said after it. */
@@ -120,20 +139,35 @@ export class LogAppender {
     this.#stepMs = 0;
   }
 
+  /** Takes a record that another gateway has written, as copyOf() has it. Throws QUEUE_FULL, LOG_CORRUPT. */
+  appendCopy(bytes: Uint8Array): number {
+    this.#mustHaveRoom();
+    const record = decodeRecord(bytes);
+    this.#stamps.receive(record.stamp);
+    const offset = this.#write(bytes, record.device, true);
+    this.#tail.push({ ...record, offset, session: undefined });
+    return offset;
+  }
+
+  #mustHaveRoom(): void {
+    if (this.hold || this.#tail.length + this.#uncovered.length >= ENTRIES_MAX)
+      throw new TardigradeError("QUEUE_FULL", "The log's readers or its disk are behind; try again soon.");
+  }
+
   #append(
     body: RecordBody,
     options: { readonly device: string; readonly raw?: Uint8Array; readonly session?: Session },
   ): number {
-    if (this.hold || this.#tail.length >= ENTRIES_MAX) {
-      throw new TardigradeError("QUEUE_FULL", "The log's readers or its disk are behind; try again soon.");
-    }
+    this.#mustHaveRoom();
     const record: LogRecord = {
       device: options.device,
       stamp: this.#stamps.next(),
       wallMs: this.#clock.wallMs(),
       body,
     };
-    const offset = this.#write(encodeRecord(record, options.raw), record.device);
+    const bytes = encodeRecord(record, options.raw);
+    const offset = this.#write(bytes, record.device);
+    this.#cover?.appended(offset, bytes);
     this.#tail.push({
       device: record.device,
       // An introduction may have taken the first one.
@@ -154,9 +188,25 @@ export class LogAppender {
     this.#listeners.push(listener);
   }
 
-  /** Resolves when the record at the offset is on disk and every listener has had it. */
+  /** The same, when it may be called durable: it is covered, too. */
+  onSafe(listener: (entries: readonly Entry[]) => void): void {
+    this.#safeListeners.push(listener);
+  }
+
+  /** From now on, what is called durable is on another disk as well. */
+  coverWith(cover: Cover): void {
+    this.#cover = cover;
+  }
+
+  /** Whether records are on this disk and wait for their cover. */
+  get isUncovered(): boolean {
+    return this.#uncovered.length > 0;
+  }
+
+  /** Resolves when the record at the offset is durable and every listener has had it. */
   durable(offset: number): Promise<void> {
-    if (offset < this.log.syncedEnd) return Promise.resolve();
+    if (offset < Math.min(this.log.syncedEnd, this.#cover?.end ?? Number.POSITIVE_INFINITY))
+      return Promise.resolve();
     return new Promise((resolve, reject) => this.#waiting.push({ offset, resolve, reject }));
   }
 
@@ -165,6 +215,7 @@ export class LogAppender {
     for (const waiter of this.#waiting.splice(0)) waiter.reject(closing);
     this.#stop();
     this.#listeners.length = 0;
+    this.#safeListeners.length = 0;
   }
 
   /** What the log asks before it writes a record: it gets the record's stamp, and the record the next. */
@@ -174,8 +225,9 @@ export class LogAppender {
     return first;
   }
 
-  #write(payload: Uint8Array, device: string): number {
-    this.#record = payload;
+  /** A copy keeps its stamp. */
+  #write(payload: Uint8Array, device: string, isCopy = false): number {
+    this.#record = isCopy ? undefined : payload;
     try {
       return this.log.append(payload, device);
     } catch (error) {
@@ -192,9 +244,42 @@ export class LogAppender {
     if (count === 0) return;
     const entries = count === tail.length ? tail : tail.slice(0, count);
     this.#tail = count === tail.length ? [] : tail.slice(count);
+    // Devices and other gateways wait for this: they are told before the state is made of it.
+    let end = syncedOffset;
+    if (this.#cover === undefined) this.#safe(entries);
+    else end = this.#coverOf(this.#cover, entries);
     for (const listener of this.#listeners) listener(entries);
+    this.#resolve(end);
+  }
+
+  #coverOf(cover: Cover, entries: readonly Entry[]): number {
+    cover.synced(entries);
+    // Nobody waits for what others wrote.
+    for (const entry of entries) if (entry.origin === undefined) this.#uncovered.push(entry);
+    return this.#tellCovered();
+  }
+
+  /** To be called when the cover has grown. */
+  covered(): void {
+    this.#resolve(this.#tellCovered());
+  }
+
+  /** Returns the offset up to which all is covered. */
+  #tellCovered(): number {
+    const end = Math.min(this.#cover?.end ?? 0, this.log.syncedEnd);
+    const waiting = this.#uncovered;
+    let count = 0;
+    while (count < waiting.length && (waiting[count] as Entry).offset < end) count += 1;
+    if (count > 0) this.#safe(waiting.splice(0, count));
+    return end;
+  }
+
+  #safe(entries: readonly Entry[]): void {
+    for (const listener of this.#safeListeners) listener(entries);
+  }
+
+  #resolve(end: number): void {
     // In the order of their offsets, since appends are.
-    while ((this.#waiting[0]?.offset ?? Number.POSITIVE_INFINITY) < syncedOffset)
-      this.#waiting.shift()?.resolve();
+    while ((this.#waiting[0]?.offset ?? Number.POSITIVE_INFINITY) < end) this.#waiting.shift()?.resolve();
   }
 }

@@ -8,14 +8,19 @@
  *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
  *       | 1  |type |id bytes|  0  | stamp  | wallMs  | device id | body         |   little-endian
  *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
+ *   version 2 is a copy of what another gateway wrote: before the body stand run f64 and place f64
  *   message, desired, command, commandEnd   body = CBOR message of protocols/
  *   hello   body = boot u32, seq u32 (the watermark after it), flags u8, gaps u8, gaps x gap, CBOR
+ *           flags: 1 replaced; 2 before the CBOR stand origins: count u8, then boot u32 and f64 of each
  *   gap     body = boot, from, toBoot, to u32, reason u8
  *   alert   body = JSON
  *   clock   body = f64: milliseconds by which the wall clock was set, or nothing at a start
  *   device  body = JSON: what was known of the device when a segment of the log began (introductions.ts)
- *   edit    body = JSON: what people changed of the device: its label, or that it is none of theirs any more
+ *   edit    body = JSON: what people changed of the device: label, tags, place, or that it is none of theirs
  *   commandKey   body = JSON: a command asked under an idempotency key (kept-commands.ts)
+ *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
+ *   joined  this log has had all that the site's other gateways had
+ *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
  * ```
  */
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -28,26 +33,31 @@ import type {
   Shadow,
 } from "../../../protocols/messages.generated.ts";
 import type { AlertView } from "../service.ts";
+import {
+  type BootOrigin,
+  GAP_BYTES,
+  type Gap,
+  helloBytes,
+  readGap,
+  readHello,
+  writeGap,
+  writeHello,
+} from "./hello-bytes.ts";
+
+export { type BootOrigin, GAP_REASONS, type Gap, type GapReason } from "./hello-bytes.ts";
 
 export const RECORD_VERSION = 1;
+const COPY_VERSION = 2;
+const ORIGIN_BYTES = 16;
 
-export const GAP_REASONS = ["power-cut", "missing", "adopted", "drop-overlap", "elsewhere"] as const;
-export type GapReason = (typeof GAP_REASONS)[number];
-
-/**
- * Messages that this gateway never stored: from `from` of `boot` up to `to` of `toBoot`, all of the boots
- * between included.
- */
-export interface Gap {
-  readonly boot: number;
-  readonly from: number;
-  readonly toBoot: number;
-  readonly to: number;
-  readonly reason: GapReason;
+/** What is absent stays as it is. */
+export interface DeviceEdit {
+  /** Empty: the device's own again. */
+  readonly label?: string;
+  readonly tags?: readonly string[];
+  readonly place?: string;
+  readonly isRemoved?: true;
 }
-
-/** An empty label is the device's own again. */
-export type DeviceEdit = { readonly label: string } | { readonly isRemoved: true };
 
 /** What a record says beside whom and when. */
 export type RecordBody =
@@ -66,6 +76,11 @@ export type RecordBody =
        */
       readonly replaced: boolean;
       readonly gaps: readonly Gap[];
+      /**
+       * When boots began whose messages may follow, where several gateways keep the device's history: all
+       * must give its readings the same times. Absent: when the hello came, less its uptime.
+       */
+      readonly origins?: readonly BootOrigin[];
     }
   | { readonly type: "gap"; readonly gap: Gap }
   | { readonly type: "desired"; readonly shadow: Shadow }
@@ -75,7 +90,18 @@ export type RecordBody =
   | { readonly type: "edit"; readonly edit: DeviceEdit }
   | { readonly type: "alert"; readonly alert: AlertView }
   | { readonly type: "device"; readonly json: string }
-  | { readonly type: "clock"; readonly stepMs?: number };
+  | { readonly type: "clock"; readonly stepMs?: number }
+  | { readonly type: "forward"; readonly json: string }
+  | { readonly type: "run"; readonly run: number; readonly gateway: string }
+  | { readonly type: "joined" };
+
+/** Where a record was written first. */
+export interface Origin {
+  /** Drawn at each start of a gateway: what it wrote and lost in a crash is another run's. */
+  readonly run: number;
+  /** Offset in that gateway's log. */
+  readonly place: number;
+}
 
 export interface LogRecord {
   /** Empty for what concerns the gateway itself. */
@@ -85,6 +111,8 @@ export interface LogRecord {
   /** When it was received, by the gateway's wall clock. */
   readonly wallMs: number;
   readonly body: RecordBody;
+  /** Absent for what this gateway wrote itself. */
+  readonly origin?: Origin;
 }
 
 /**
@@ -120,11 +148,12 @@ const TYPES = [
   "clock",
   "commandKey",
   "edit",
+  "run",
+  "forward",
+  "joined",
 ] as const;
 const MESSAGE_TYPE = 1;
 const HEAD_BYTES = 20;
-const GAP_BYTES = 17;
-const HELLO_BYTES = 10;
 /** Gaps one hello can tell of: what a power cut took, and what is missing before the oldest message. */
 export const HELLO_GAPS_MAX = 2;
 
@@ -155,7 +184,33 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
 
 /** The message as it came, from a record of type message or later. */
 export function rawMessage(record: Uint8Array): Uint8Array {
-  return record.subarray(HEAD_BYTES + (record[2] ?? 0));
+  return record.subarray(bodyStart(record));
+}
+
+function bodyStart(record: Uint8Array): number {
+  return HEAD_BYTES + (record[2] ?? 0) + (record[0] === COPY_VERSION ? ORIGIN_BYTES : 0);
+}
+
+/** The record as another gateway keeps it. One that is a copy already stays as it is. */
+export function copyOf(record: Uint8Array, { run, place }: Origin): Uint8Array {
+  if (record[0] === COPY_VERSION) return record;
+  const at = bodyStart(record);
+  const copy = new Uint8Array(record.length + ORIGIN_BYTES);
+  copy.set(record.subarray(0, at));
+  copy.set(record.subarray(at), at + ORIGIN_BYTES);
+  copy[0] = COPY_VERSION;
+  const view = new DataView(copy.buffer);
+  view.setFloat64(at, run, true);
+  view.setFloat64(at + 8, place, true);
+  return copy;
+}
+
+/** Of a record that is a copy, without decoding the rest. */
+export function originOf(record: Uint8Array): Origin | undefined {
+  if (record[0] !== COPY_VERSION) return undefined;
+  const view = new DataView(record.buffer, record.byteOffset, record.byteLength);
+  const at = bodyStart(record) - ORIGIN_BYTES;
+  return { run: view.getFloat64(at, true), place: view.getFloat64(at + 8, true) };
 }
 
 /** Gives a record that is encoded already another stamp. */
@@ -164,7 +219,7 @@ export function restamp(record: Uint8Array, stamp: bigint): void {
 }
 
 function fixedBytes(body: RecordBody): number {
-  if (body.type === "hello") return HELLO_BYTES + body.gaps.length * GAP_BYTES;
+  if (body.type === "hello") return helloBytes(body);
   return body.type === "gap" ? GAP_BYTES : 0;
 }
 
@@ -175,6 +230,7 @@ function tailOf(body: RecordBody): Uint8Array {
     case "hello":
       return encodeMessage(body.hello);
     case "gap":
+    case "joined":
       return new Uint8Array(0);
     case "later":
       throw new TypeError("a message that is not understood is written as it came");
@@ -190,40 +246,19 @@ function tailOf(body: RecordBody): Uint8Array {
       return encoder.encode(JSON.stringify(body.edit));
     case "device":
     case "commandKey":
+    case "forward":
       return encoder.encode(body.json);
     case "clock":
-      return body.stepMs === undefined
-        ? new Uint8Array(0)
-        : new Uint8Array(new Float64Array([body.stepMs]).buffer);
+      return body.stepMs === undefined ? new Uint8Array(0) : numberBytes(body.stepMs);
+    case "run":
+      return new Uint8Array([...numberBytes(body.run), ...encoder.encode(body.gateway)]);
   }
 }
 
-function writeHello(view: DataView, at: number, body: Extract<RecordBody, { type: "hello" }>): void {
-  view.setUint32(at, body.boot, true);
-  view.setUint32(at + 4, body.seq, true);
-  view.setUint8(at + 8, body.replaced ? 1 : 0);
-  view.setUint8(at + 9, body.gaps.length);
-  body.gaps.forEach((gap, index) => {
-    writeGap(view, at + HELLO_BYTES + index * GAP_BYTES, gap);
-  });
-}
-
-function writeGap(view: DataView, at: number, gap: Gap): void {
-  view.setUint32(at, gap.boot, true);
-  view.setUint32(at + 4, gap.from, true);
-  view.setUint32(at + 8, gap.toBoot, true);
-  view.setUint32(at + 12, gap.to, true);
-  view.setUint8(at + 16, GAP_REASONS.indexOf(gap.reason));
-}
-
-function readGap(view: DataView, at: number): Gap {
-  return {
-    boot: view.getUint32(at, true),
-    from: view.getUint32(at + 4, true),
-    toBoot: view.getUint32(at + 8, true),
-    to: view.getUint32(at + 12, true),
-    reason: GAP_REASONS[view.getUint8(at + 16)] ?? "missing",
-  };
+function numberBytes(value: number): Uint8Array {
+  const bytes = new Uint8Array(8);
+  new DataView(bytes.buffer).setFloat64(0, value, true);
+  return bytes;
 }
 
 /**
@@ -231,21 +266,21 @@ function readGap(view: DataView, at: number): Gap {
  * content does not.
  */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
-  if (bytes[0] !== RECORD_VERSION) {
+  if (bytes[0] !== RECORD_VERSION && bytes[0] !== COPY_VERSION) {
     throw new TardigradeError(
       "FORMAT_VERSION",
-      `A log record has version ${bytes[0]}, this program reads ${RECORD_VERSION}; start the version that wrote it.`,
+      `A log record has version ${bytes[0]}, this program reads ${RECORD_VERSION} and ${COPY_VERSION}; start the version that wrote it.`,
     );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   try {
-    const idBytes = view.getUint8(2);
-    const at = HEAD_BYTES + idBytes;
+    const origin = originOf(bytes);
     return {
-      device: decoder.decode(bytes.subarray(HEAD_BYTES, at)),
+      device: decoder.decode(bytes.subarray(HEAD_BYTES, HEAD_BYTES + view.getUint8(2))),
       stamp: view.getBigUint64(4, true),
       wallMs: view.getFloat64(12, true),
-      body: readBody(bytes, view, at),
+      body: readBody(bytes, view, bodyStart(bytes)),
+      ...(origin === undefined ? {} : { origin }),
     };
   } catch (cause) {
     throw new TardigradeError(
@@ -267,18 +302,8 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
       return { type: "later", message: later };
     }
     case "hello": {
-      const count = view.getUint8(at + 9);
-      const gaps: Gap[] = [];
-      for (let index = 0; index < count; index += 1)
-        gaps.push(readGap(view, at + HELLO_BYTES + index * GAP_BYTES));
-      return {
-        type,
-        boot: view.getUint32(at, true),
-        seq: view.getUint32(at + 4, true),
-        replaced: view.getUint8(at + 8) === 1,
-        gaps,
-        hello: only(readMessage(bytes.subarray(at + HELLO_BYTES + count * GAP_BYTES)), "hello"),
-      };
+      const { bytes: fixed, ...told } = readHello(view, at);
+      return { type, ...told, hello: only(readMessage(bytes.subarray(at + fixed)), "hello") };
     }
     case "gap":
       return { type, gap: readGap(view, at) };
@@ -294,9 +319,14 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
       return { type, edit: JSON.parse(decoder.decode(bytes.subarray(at))) as DeviceEdit };
     case "device":
     case "commandKey":
+    case "forward":
       return { type, json: decoder.decode(bytes.subarray(at)) };
     case "clock":
       return at === bytes.length ? { type } : { type, stepMs: view.getFloat64(at, true) };
+    case "joined":
+      return { type };
+    case "run":
+      return { type, run: view.getFloat64(at, true), gateway: decoder.decode(bytes.subarray(at + 8)) };
     default:
       throw new RangeError(`Record type ${bytes[1]}.`);
   }

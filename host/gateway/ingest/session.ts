@@ -57,6 +57,8 @@ export interface Session {
   wallToldMs: number;
   /** A message of a newer boot came: a hello is asked for as soon as what precedes it is on disk. */
   helloWanted: boolean;
+  /** Session of a hello that is answered as soon as all that is known of the device is on two disks. */
+  greeting: number | undefined;
   /** Number of the boot that said the newest hello. */
   readonly uptime: DeviceUptime;
 }
@@ -83,6 +85,7 @@ export function newSession(device: string): Session {
     minor: 0,
     wallToldMs: Number.NEGATIVE_INFINITY,
     helloWanted: false,
+    greeting: undefined,
     uptime: new DeviceUptime(),
   };
 }
@@ -166,6 +169,11 @@ export function mayAskHello(session: Session, nowMs: number): boolean {
   return true;
 }
 
+export interface Watermark {
+  readonly boot: number;
+  readonly seq: number;
+}
+
 /** What a hello means, before anything is written. */
 export type HelloVerdict =
   | { readonly kind: "refuse" }
@@ -185,6 +193,10 @@ export type HelloVerdict =
  */
 export interface Sharing {
   readonly wallMs: number;
+  /** Last message up to which nothing is missing here behind another; where gateways copy their logs. */
+  readonly storedThrough?: (before: Watermark) => Watermark;
+  /** Since something of the device came here last, by a clock that nobody sets. */
+  readonly silentMs?: number;
 }
 
 export function judgeHello(session: Session, hello: Hello, shared?: Sharing): HelloVerdict {
@@ -210,9 +222,9 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
   const gaps: Gap[] = [];
   const lost = lostGap(session, hello);
   if (lost !== undefined) gaps.push(lost);
-  if (oldestBoot < session.boot || (oldestBoot === session.boot && before.seq <= session.seq)) {
-    return { kind: "accept", boot: session.boot, seq: session.seq, replaced, gaps };
-  }
+  const { boot, seq } = shared?.storedThrough?.(before) ?? session;
+  if (oldestBoot < boot || (oldestBoot === boot && before.seq <= seq))
+    return { kind: "accept", boot, seq, replaced, gaps };
   const from = oldestBoot === session.boot ? session.seq + 1 : 1;
   if (before.seq >= from) gaps.push(gapTo(before, from, shared === undefined ? "missing" : "elsewhere"));
   return { kind: "accept", ...before, replaced, gaps };
@@ -252,15 +264,29 @@ const ORIGIN_MS = 60_000;
 
 /**
  * A boot of the same number that began at another time: the journal was erased while another gateway served
- * the device.
+ * the device. Where gateways copy their logs, machines may disagree about the time by hours, and only that
+ * counts by which the device must be older now.
  */
 function isAnotherLife(session: Session, hello: Hello, shared: Sharing | undefined): boolean {
   if (shared === undefined || !session.known || session.originMs === 0) return false;
   if (hello.boot !== session.helloBoot) return false;
   if (session.recentSessions.includes(hello.session)) return false;
   const strayMs = hello.uptimeUs / 1000 / 1000;
+  if (shared.silentMs !== undefined)
+    return hello.uptimeUs / 1000 < session.uptimeUs / 1000 + shared.silentMs - ORIGIN_MS - strayMs;
   return Math.abs(originOf(hello, shared.wallMs) - session.originMs) > ORIGIN_MS + strayMs;
 }
+
+/**
+ * When the hello's boot began. Where gateways copy each other's readings, a little difference between their
+ * clocks is not taken for news: a reading that two of them took has one time.
+ */
+export function sharedOrigin(session: Session, hello: Hello, wallMs: number): number {
+  const originMs = originOf(hello, wallMs);
+  const isKnown = session.known && session.originMs !== 0 && hello.boot === session.helloBoot;
+  return isKnown && Math.abs(originMs - session.originMs) <= SAME_ORIGIN_MS ? session.originMs : originMs;
+}
+const SAME_ORIGIN_MS = 100;
 
 function originOf(hello: Hello, wallMs: number): number {
   return wallMs - hello.uptimeUs / 1000;

@@ -51,14 +51,18 @@ export class Inbox {
       own: boolean,
     ): Promise<void> => {
       disposers.push(
-        await broker.subscribe(`${this.#prefix}+/${name}`, (delivery) =>
-          this.#guard(delivery, () => {
-            const device = delivery.topic.slice(this.#prefix.length, -name.length - 1);
-            if (!isDeviceId(device)) return this.#refuse("DEVICE_ID_INVALID", delivery, device);
-            if (own && !isOwner(delivery, device)) return this.#refuse("TOPIC_FOREIGN", delivery, device);
-            if (!this.#options.serves(device)) return;
-            handle(device, delivery);
-          }),
+        await broker.subscribe(
+          `${this.#prefix}+/${name}`,
+          (delivery) =>
+            this.#guard(delivery, () => {
+              const device = delivery.topic.slice(this.#prefix.length, -name.length - 1);
+              if (!isDeviceId(device)) return this.#refuse("DEVICE_ID_INVALID", delivery, device);
+              if (own && !isOwner(delivery, device)) return this.#refuse("TOPIC_FOREIGN", delivery, device);
+              if (!this.#options.serves(device)) return;
+              handle(device, delivery);
+            }),
+          // A device repeats its messages until they are acknowledged as durable.
+          { isRepeated: name === "up" },
         ),
       );
     };

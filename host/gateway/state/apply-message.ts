@@ -5,11 +5,24 @@ import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
 import type { Reading } from "../../store/history/history.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
+import { timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
-import { applyReadings, applySequence, type DeviceRow, entriesOf, readingsOf, timeOf } from "./device-row.ts";
+import {
+  applyReadings,
+  applySequence,
+  type DeviceRow,
+  entriesOf,
+  isNewest,
+  readingsOf,
+} from "./device-row.ts";
 import type { Histograms } from "./histograms.ts";
 
-export type Positioned = LogRecord & { readonly offset: number };
+export type Positioned = LogRecord & {
+  readonly offset: number;
+  /** Who wrote it, and in which run, where several gateways of a site keep the history. */
+  readonly gateway?: string | undefined;
+  readonly source?: string | undefined;
+};
 
 /** What a record did, told after its transaction is committed. */
 export type Applied =
@@ -61,15 +74,15 @@ type Apply<Kind extends Message["kind"]> = (
 ) => void;
 
 const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
-  telemetry: (row, message, { offset, wallMs }, effects) => {
+  telemetry: (row, message, { offset, wallMs, source }, effects) => {
     if (!applySequence(row, message)) return;
-    const readings = readingsOf(row, message);
+    const readings = readingsOf(row, message, source);
     applyReadings(row, readings, wallMs);
     for (const { metric, timeMs, value } of readings) {
       effects.readings.push({ device: row.id, metric, timeMs, value });
     }
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings });
-    const problem = effects.histograms.apply(row, message, offset);
+    const problem = effects.histograms.apply(row, message, { offset, source });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },
   drop: (row, message, { offset }, effects) => {
@@ -80,11 +93,13 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   event: applyWords,
   log: applyWords,
   error: applyWords,
-  shadow: (row, { version, entries }, { offset }, effects) => {
+  shadow: (row, { version, entries }, { offset, source, stamp }, effects) => {
+    if (source !== undefined && !isNewest(row, "reported", stamp)) return;
     row.reported = { version, entries: entriesOf(entries) };
     effects.applied.push({ type: "reported", offset, row });
   },
-  pinStatus: (row, { pins }, { offset }, effects) => {
+  pinStatus: (row, { pins }, { offset, source, stamp }, effects) => {
+    if (source !== undefined && !isNewest(row, "pins", stamp)) return;
     row.pins = pins;
     effects.applied.push({ type: "pins", offset, row });
   },
@@ -100,12 +115,12 @@ export function applyMessage(row: DeviceRow, message: Message, record: Positione
 function applyWords(
   row: DeviceRow,
   message: MessageOf<"event" | "log" | "error">,
-  { offset, stamp }: Positioned,
+  { offset, stamp, source }: Positioned,
   effects: Effects,
 ): void {
   if (!applySequence(row, message)) return;
   if (message.kind === "error") row.counts.errors += 1;
-  const timeMs = timeOf(row, message.boot, message.uptimeUs);
+  const timeMs = timeOf(row, message, source);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   effects.applied.push({ offset, row, timeMs, ...eventOf(message, stamp), ...error });
 }

@@ -4,12 +4,12 @@
  * becomes state; they know no clock, so a rebuilt row equals the one that was lost.
  */
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
-import type { DeviceEdit, Gap } from "../ingest/record.ts";
+import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import type { DeclaredArgument } from "../service.ts";
+import { BOOTS_MAX, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
+import { expectNumbers, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
 
-/** Boots whose clock is remembered, for messages that a warm reset left in the ring. */
-export const BOOTS_MAX = 8;
 /** A device's clock may be ahead of the gateway's by so much. */
 export const AHEAD_MS_MAX = 60_000;
 
@@ -19,19 +19,6 @@ export function declaredArguments(hello: Hello): readonly DeclaredArgument[] {
     const owner = hello.commands[command]?.name;
     return owner === undefined || !(low <= high) ? [] : [{ command: owner, name, low, high }];
   });
-}
-
-/** How a boot's uptime maps to the wall clock, and which names its metric numbers had. */
-export interface BootClock {
-  readonly boot: number;
-  /** Wall clock at uptime 0. */
-  originMs: number;
-  /** When the wall clock said so; absent in rows of older versions. */
-  mappedMs?: number;
-  metrics: readonly { readonly name: string; readonly unit: string }[];
-  /** What ran in that boot; absent in rows of older versions. */
-  app?: string;
-  version?: string;
 }
 
 export interface Reported {
@@ -60,6 +47,9 @@ export interface DeviceRow {
   label?: string;
   /** What people call it here, instead. */
   givenLabel?: string;
+  /** Those that people gave it, and where they say that it is; absent until they do. */
+  tags?: readonly string[];
+  place?: string;
   /** Until it speaks again. */
   isRemoved?: boolean;
   /** As chipIdOf() has it; absent in rows of older versions. */
@@ -69,7 +59,14 @@ export interface DeviceRow {
   /** Watermark on disk. */
   boot: number;
   seq: number;
+  numbers: StoredNumbers;
+  /** Those that a site's forwarder has begun to send. */
+  forwarded?: StoredNumbers;
   lastSeenMs: number;
+  /** The site's other gateway that heard it last; absent where it was this one. */
+  heardBy?: string;
+  /** When what a site's gateways may tell in another order was said: stamps in hexadecimal. */
+  stamps?: Partial<Record<Stamped, string>>;
   /** Newest reading by metric. */
   values: Record<string, { readonly value: number; readonly timeMs: number; readonly unit: string }>;
   desired: Reported;
@@ -84,6 +81,16 @@ export interface DeviceRow {
     possibleGaps: number;
     errors: number;
   };
+}
+
+export type Stamped = "hello" | "desired" | "reported" | "pins" | "edit" | "tags" | "place";
+
+/** Notes the stamp. False when something newer of its kind was told before. */
+export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean {
+  const text = stamp.toString(16).padStart(16, "0");
+  if ((row.stamps?.[kind] ?? "") > text) return false;
+  row.stamps = { ...row.stamps, [kind]: text };
+  return true;
 }
 
 const EMPTY: Reported = { version: 0, entries: {} };
@@ -104,6 +111,7 @@ export function newRow(id: string): DeviceRow {
     recentSessions: [],
     boot: 0,
     seq: 0,
+    numbers: [],
     lastSeenMs: 0,
     values: {},
     desired: EMPTY,
@@ -119,7 +127,13 @@ export function encodeRow(row: DeviceRow): Uint8Array {
 }
 
 export function decodeRow(bytes: Uint8Array): DeviceRow {
-  return JSON.parse(new TextDecoder().decode(bytes)) as DeviceRow;
+  return parseRow(new TextDecoder().decode(bytes));
+}
+
+/** Rows of older versions know their last number alone. */
+export function parseRow(json: string): DeviceRow {
+  const { numbers, ...row } = JSON.parse(json) as DeviceRow;
+  return { ...row, numbers: numbers ?? (row.seq > 0 ? [{ boot: row.boot, to: row.seq }] : []) };
 }
 
 /** The session that a gateway begins with after a start: all of it durable, none of it open. */
@@ -138,10 +152,17 @@ export function sessionOf(row: DeviceRow): Session {
   return session;
 }
 
+/** How a record came to be known. */
+export interface Heard {
+  readonly wallMs: number;
+  /** The run of a site's gateway that wrote it. */
+  readonly source?: string | undefined;
+}
+
 export function applyHelloRecord(
   row: DeviceRow,
-  record: { readonly hello: Hello; readonly boot: number; readonly seq: number; readonly replaced: boolean },
-  wallMs: number,
+  record: Extract<RecordBody, { type: "hello" }>,
+  { wallMs, source }: Heard,
 ): void {
   const { hello } = record;
   row.board = hello.board;
@@ -160,14 +181,34 @@ export function applyHelloRecord(
   row.helloBoot = hello.boot;
   row.boot = record.boot;
   row.seq = record.seq;
-  if (record.replaced) row.boots = [];
+  if (record.replaced) {
+    row.boots = [];
+    row.numbers = [];
+  }
+  mapBoot(row, record, { wallMs, source });
+}
+
+/** What a hello says of its boot and of what came before it, also where a newer hello is known. */
+export function mapBoot(
+  row: DeviceRow,
+  record: Extract<RecordBody, { type: "hello" }>,
+  { wallMs, source }: Heard,
+): void {
+  const { hello } = record;
+  expectNumbers(row.numbers, record);
   // A later hello of the same boot maps better: it knows how far the device's crystal has strayed since.
-  const originMs = wallMs - hello.uptimeUs / 1000;
+  const originMs = record.origins?.[0]?.originMs ?? wallMs - hello.uptimeUs / 1000;
   const known = row.boots.find((boot) => boot.boot === hello.boot);
   const { app, version, metrics } = hello;
-  const mapped = { originMs, mappedMs: wallMs, metrics, app, version };
+  const mapped = {
+    ...{ originMs, mappedMs: wallMs, metrics, app, version },
+    ...(source === undefined ? {} : { origins: withOrigin(known?.origins, source, originMs) }),
+  };
   if (known === undefined) row.boots.push({ boot: hello.boot, ...mapped });
   else Object.assign(known, mapped);
+  if (source !== undefined)
+    for (const { boot, originMs: toldMs } of record.origins?.slice(1) ?? [])
+      originBy(row, { boot, originMs: toldMs, metrics }, source);
   if (row.boots.length > BOOTS_MAX) row.boots.shift();
   rememberSession(row.recentSessions, hello.session);
 }
@@ -176,48 +217,30 @@ export function applyGap(row: DeviceRow, gap: Gap): void {
   // Of several boots only the last one's bound is known. What another gateway of the site stored is no loss.
   if (gap.reason !== "elsewhere")
     row.counts.possibleGaps += gap.boot === gap.toBoot ? gap.to - gap.from + 1 : gap.to;
+  expectNumbers(row.numbers, { boot: gap.toBoot, seq: gap.to });
   if (gap.toBoot === row.boot && gap.to > row.seq) row.seq = gap.to;
 }
 
-/** Moves the watermark. False for a record at or below it, which a whole log does not have. */
+/** Moves the watermark. False for a message that is stored already. */
 export function applySequence(
   row: DeviceRow,
-  message: { readonly boot: number; readonly seq: number; readonly uptimeUs: number },
+  message: {
+    readonly boot: number;
+    readonly seq: number;
+    readonly uptimeUs: number;
+    /** The first number that it stands for, where there are several. */
+    readonly from?: number;
+  },
 ): boolean {
-  if (message.boot < row.boot || (message.boot === row.boot && message.seq <= row.seq)) return false;
-  row.boot = message.boot;
-  row.seq = message.seq;
+  const { boot, seq, from = seq } = message;
+  if (boot > row.boot || (boot === row.boot && seq > row.seq)) {
+    row.boot = boot;
+    row.seq = seq;
+  }
+  if (!storeNumbers(row.numbers, boot, [from, seq])) return false;
   row.counts.messages += 1;
   if (message.boot === row.helloBoot && message.uptimeUs > row.uptimeUs) row.uptimeUs = message.uptimeUs;
   return true;
-}
-
-/**
- * When something of a boot happened. A boot that never said hello to us (the gateway was away and a warm
- * reset came before it was back) is taken to have ended where the next one began; `uptimeUs` is then the best
- * guess of its length.
- */
-export function timeOf(row: DeviceRow, boot: number, uptimeUs: number): number {
-  return Math.round(bootClock(row, boot, uptimeUs).originMs + uptimeUs / 1000);
-}
-
-function bootClock(row: DeviceRow, boot: number, uptimeUs: number): BootClock {
-  const known = row.boots.find((clock) => clock.boot === boot);
-  if (known !== undefined) return known;
-  const next = row.boots.find((clock) => clock.boot > boot) ?? row.boots.at(-1);
-  const guess: BootClock = {
-    boot,
-    originMs: (next?.originMs ?? row.lastSeenMs) - uptimeUs / 1000,
-    mappedMs: next?.mappedMs ?? row.lastSeenMs,
-    metrics: next?.metrics ?? [],
-    ...(next?.app === undefined ? {} : { app: next.app }),
-    ...(next?.version === undefined ? {} : { version: next.version }),
-  };
-  // Kept, so that the boot's other messages stand in their right distance to the first.
-  row.boots.push(guess);
-  row.boots.sort((a, b) => a.boot - b.boot);
-  if (row.boots.length > BOOTS_MAX) row.boots.shift();
-  return guess;
 }
 
 export interface TimedReading {
@@ -228,8 +251,8 @@ export interface TimedReading {
 }
 
 /** A batch with names and times. A metric that the hello did not list is named by its number. */
-export function readingsOf(row: DeviceRow, message: Telemetry): TimedReading[] {
-  const clock = bootClock(row, message.boot, message.uptimeUs);
+export function readingsOf(row: DeviceRow, message: Telemetry, source?: string): TimedReading[] {
+  const clock = bootClock(row, message, source);
   return message.readings.map((reading) => {
     const metric = clock.metrics[reading.metric];
     return {
@@ -252,8 +275,12 @@ export interface ReportOrigin {
   readonly bootMs: number;
 }
 
-export function reportOriginOf(row: DeviceRow, message: Telemetry, metric: number): ReportOrigin {
-  const clock = bootClock(row, message.boot, message.uptimeUs);
+export function reportOriginOf(
+  row: DeviceRow,
+  message: Telemetry,
+  { metric, source }: { readonly metric: number; readonly source?: string | undefined },
+): ReportOrigin {
+  const clock = bootClock(row, message, source);
   const named = clock.metrics[metric];
   return {
     metric: named?.name ?? `metric-${metric}`,
@@ -287,9 +314,15 @@ export function entriesOf(
   return entries;
 }
 
-export function applyEdit(row: DeviceRow, edit: DeviceEdit): void {
-  if ("label" in edit) row.givenLabel = edit.label;
-  else row.isRemoved = edit.isRemoved;
+/** Each part is as new as the last edit that had it. */
+export function applyEdit(row: DeviceRow, edit: DeviceEdit, isNews: (kind: Stamped) => boolean): void {
+  const { label, tags, place, isRemoved } = edit;
+  if ((label !== undefined || isRemoved !== undefined) && isNews("edit")) {
+    if (label !== undefined) row.givenLabel = label;
+    if (isRemoved !== undefined) row.isRemoved = isRemoved;
+  }
+  if (tags !== undefined && isNews("tags")) row.tags = tags;
+  if (place !== undefined && isNews("place")) row.place = place;
 }
 
 export function applyCommand(row: DeviceRow, command: Command): void {

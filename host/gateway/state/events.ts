@@ -4,7 +4,9 @@ import type { SegmentLog } from "../../store/segment-log.ts";
 import { decodeRecord } from "../ingest/record.ts";
 import type { GatewayEvent } from "../service.ts";
 import { type Applied, eventOf } from "./apply-message.ts";
-import { type DeviceRow, readingsOf, timeOf } from "./device-row.ts";
+import { timeOf } from "./boot-clocks.ts";
+import { type DeviceRow, readingsOf } from "./device-row.ts";
+import type { SiteRuns } from "./site-runs.ts";
 
 export const LISTENERS_MAX = 256;
 /** Records replayed for one listener; beyond it the oldest are left out. */
@@ -19,15 +21,18 @@ export class EventHub {
   readonly #listeners = new Set<Listener>();
   readonly #log: SegmentLog;
   readonly #row: (device: string) => DeviceRow | undefined;
+  readonly #runs: Pick<SiteRuns, "sourceAt">;
   readonly #onError: (error: unknown) => void;
 
   constructor(options: {
     readonly log: SegmentLog;
     readonly row: (device: string) => DeviceRow | undefined;
+    readonly runs: Pick<SiteRuns, "sourceAt">;
     readonly onError: (error: unknown) => void;
   }) {
     this.#log = options.log;
     this.#row = options.row;
+    this.#runs = options.runs;
     this.#onError = options.onError;
   }
 
@@ -105,15 +110,16 @@ export class EventHub {
   }
 
   #event(offset: number, payload: Uint8Array): GatewayEvent | undefined {
-    const { device, stamp, body } = decodeRecord(payload);
+    const { device, stamp, body, origin } = decodeRecord(payload);
     if (body.type === "alert") return { type: "alert", offset, alert: body.alert };
     const row = this.#row(device);
     if (row === undefined || body.type !== "message") return undefined;
     const { message } = body;
+    const source = this.#runs.sourceAt(offset, origin);
     if (message.kind === "telemetry")
-      return { type: "readings", offset, device, readings: readingsOf(row, message) };
+      return { type: "readings", offset, device, readings: readingsOf(row, message, source) };
     if (message.kind !== "event" && message.kind !== "log" && message.kind !== "error") return undefined;
-    const timeMs = timeOf(row, message.boot, message.uptimeUs);
+    const timeMs = timeOf(row, message, source);
     return shownEvent({ ...eventOf(message, stamp), offset, row, timeMs });
   }
 }

@@ -59,7 +59,11 @@ export class Histograms {
   readonly #touchedFirmwares = new Set<string>();
 
   /** Adds a message's histogram, where it has one. What is wrong with it, or undefined. */
-  apply(row: DeviceRow, message: Telemetry, offset: number): string | undefined {
+  apply(
+    row: DeviceRow,
+    message: Telemetry,
+    { offset, source }: { readonly offset: number; readonly source?: string | undefined },
+  ): string | undefined {
     const { histogramMetric, histogram: bytes } = message;
     if (bytes === undefined && histogramMetric === undefined) return undefined;
     if (bytes === undefined || histogramMetric === undefined)
@@ -72,7 +76,7 @@ export class Histograms {
       throw error;
     }
     if (added.count === 0) return undefined;
-    const origin = reportOriginOf(row, message, histogramMetric);
+    const origin = reportOriginOf(row, message, { metric: histogramMetric, source });
     this.#addToDevice(row.id, { origin, added, offset });
     this.#addToFirmware({ origin, added, offset });
     return undefined;

@@ -5,7 +5,8 @@
  */
 
 import { encodeRecord } from "../ingest/record.ts";
-import type { DeviceRow } from "./device-row.ts";
+import { type DeviceRow, parseRow } from "./device-row.ts";
+import { missingOf } from "./stored-numbers.ts";
 
 /** Boots whose clock and names come along: the newest, and the one whose last messages may still come. */
 const BOOTS_TOLD = 2;
@@ -37,4 +38,31 @@ export class Introductions {
     const body = { type: "device", json: JSON.stringify(known) } as const;
     return encodeRecord({ device, stamp, wallMs: this.#source.wallMs(), body });
   }
+}
+
+/** To a device of which nothing is known: the log before it is gone. `isCopy`: another gateway says it. */
+export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
+  const { values, lastSeenMs, counts } = row;
+  const told = parseRow(json);
+  // What the other gateway had stored may still come here, and counts then.
+  const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : {};
+  Object.assign(row, told, { values, lastSeenMs }, stored);
+}
+
+/**
+ * What people say of a known device, repeated by another gateway: this one may have heard it in a version
+ * that did not know it. False when nothing is new.
+ */
+export function takeNotes(row: DeviceRow, json: string): boolean {
+  const told = parseRow(json);
+  const news = (["tags", "place"] as const).filter(
+    (kind) =>
+      told[kind] !== undefined &&
+      (row[kind] === undefined || (told.stamps?.[kind] ?? "") > (row.stamps?.[kind] ?? "")),
+  );
+  for (const kind of news) {
+    Object.assign(row, { [kind]: told[kind] });
+    row.stamps = { ...row.stamps, [kind]: told.stamps?.[kind] ?? "" };
+  }
+  return news.length > 0;
 }

@@ -14,22 +14,16 @@ import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import type { Entry } from "../ingest/log-appender.ts";
 import { decodeRecord, type RecordBody } from "../ingest/record.ts";
 import type { AlertView } from "../service.ts";
-import { type Applied, applyMessage, type Effects, type Positioned } from "./apply-message.ts";
-import {
-  applyCommand,
-  applyEdit,
-  applyGap,
-  applyHelloRecord,
-  applySequence,
-  type DeviceRow,
-  decodeRow,
-  encodeRow,
-  entriesOf,
-  newRow,
-} from "./device-row.ts";
+import type { Applied, Effects, Positioned } from "./apply-message.ts";
+import { applyRecord } from "./apply-record.ts";
+import { type DeviceRow, decodeRow, encodeRow, entriesOf, newRow } from "./device-row.ts";
+import { Forwarded, standsAt } from "./forwarded.ts";
+import { Gathering, isWaitedFor } from "./gathering.ts";
 import { Histograms } from "./histograms.ts";
+import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
-import { RunClocks } from "./run-clocks.ts";
+import { type RunClocks, SiteClocks } from "./run-clocks.ts";
+import { clockOf, SiteRuns } from "./site-runs.ts";
 
 /**
  * Offset behind the last record that a state has applied, which was on the disk by then; 0 for a new state.
@@ -52,7 +46,7 @@ function foreignState(cause: unknown): TardigradeError {
 }
 
 /** Records in one transaction. */
-export const BATCH_MAX = 2000;
+const BATCH_MAX = 2000;
 /** Above so many records waiting, the log takes no more until they are applied. */
 export const BACKLOG_MAX = 20_000;
 const READ_BYTES = 4 * 1024 * 1024;
@@ -76,17 +70,31 @@ export interface ProjectionOptions {
   /** Called with true when the disk has no room for the state, with false when it has again. */
   readonly onFull: (full: boolean) => void;
   readonly onApplied: (applied: readonly Applied[]) => void;
+  /** The same of what another gateway of the site has written. */
+  readonly onCopied: (applied: readonly Applied[]) => void;
   /** Called with true when the projection falls too far behind, with false when it has caught up. */
   readonly onBehind: (behind: boolean) => void;
   readonly onFailed: (error: unknown) => void;
   readonly duplicatesOf: (device: string) => number;
 }
 
+interface SiteEffects extends Effects {
+  /** Of the gateway that wrote the record. */
+  readonly clocks: RunClocks;
+  readonly isCopy: boolean;
+  readonly run: number;
+}
+
 export class Projection {
   readonly #options: ProjectionOptions;
   readonly rows = new Map<string, DeviceRow>();
   readonly histograms = new Histograms();
-  readonly clocks = new RunClocks();
+  readonly clocks = new SiteClocks();
+  readonly #gathering: Gathering;
+  #isClosing = false;
+  readonly #touchedMs = new WeakMap<DeviceRow, number>();
+  readonly runs = new SiteRuns();
+  readonly forwarded = new Forwarded();
   /** Counted in this life and not in the row that was read at the start. */
   readonly #duplicatesBefore = new Map<string, number>();
   alerts: AlertView[] = [];
@@ -101,6 +109,7 @@ export class Projection {
   #wake: (() => void) | undefined;
 
   constructor(options: ProjectionOptions) {
+    this.#gathering = new Gathering(options.clock);
     this.#options = options;
   }
 
@@ -143,6 +152,7 @@ export class Projection {
       this.#behind = true;
       this.#options.onBehind(true);
     }
+    if (entries.some(isWaitedFor)) this.#gathering.hurry();
     this.#running ??= this.#pump();
   }
 
@@ -152,6 +162,8 @@ export class Projection {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
+    this.#gathering.hurry();
     // What waits for room is in the log, and is applied at the next start.
     if (this.#wake !== undefined) this.#closed = true;
     this.#wake?.();
@@ -166,13 +178,17 @@ export class Projection {
   async #pump(): Promise<void> {
     try {
       while (this.#backlog.length > 0) {
+        const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
+        if (gathered !== undefined) await gathered;
         const batch = this.#backlog.splice(0, BATCH_MAX);
-        const applied = await this.#commit(batch);
+        this.#gathering.done(batch.length);
+        const { applied, copied } = await this.#commit(batch);
         if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
           this.#behind = false;
           this.#options.onBehind(false);
         }
         this.#options.onApplied(applied);
+        if (copied.length > 0) this.#options.onCopied(copied);
       }
     } catch (error) {
       if (this.#closed) return;
@@ -186,20 +202,48 @@ export class Projection {
     }
   }
 
-  async #commit(batch: readonly Positioned[]): Promise<Applied[]> {
-    const applied: Applied[] = [];
+  /** What people changed is in the state as soon as it is on the disk: they may ask for it. */
+  get #mayGather(): boolean {
+    return !this.#isClosing && this.#backlog.length < BATCH_MAX && !this.#backlog.some(isWaitedFor);
+  }
+
+  /** When this process last applied something of the device, by a clock that nobody sets; now before that. */
+  touchedMs(row: DeviceRow): number {
+    return this.#touchedMs.get(row) ?? this.#options.clock.monotonicMs();
+  }
+
+  async #commit(batch: readonly Positioned[]): Promise<{ applied: Applied[]; copied: Applied[] }> {
+    const [applied, copied]: [Applied[], Applied[]] = [[], []];
     const touched = new Set<DeviceRow>();
-    const readings: Reading[] = [];
-    const effects = { touched, applied, readings, histograms: this.histograms };
+    const byClock = new Map<RunClocks, Reading[]>();
+    const readingsOf = (clocks: RunClocks): Reading[] => {
+      const known = byClock.get(clocks) ?? [];
+      byClock.set(clocks, known);
+      return known;
+    };
     await this.#whenRoom((transaction) => {
       for (const record of batch) {
         if (record.offset <= this.applied) continue;
-        this.#apply(transaction, record, effects);
+        const run = this.runs.apply(record, this.applied);
+        const isCopy = run !== undefined && !run.isOwn;
+        const clocks = this.clocks.of(isCopy ? clockOf(run) : undefined);
+        this.#apply(
+          transaction,
+          run === undefined ? record : { ...record, gateway: run.gateway, source: String(run.run) },
+          {
+            ...{ touched, readings: readingsOf(clocks), histograms: this.histograms },
+            ...{ applied: isCopy ? copied : applied, clocks, isCopy, run: run?.run ?? 0 },
+          },
+        );
         this.applied = record.offset;
       }
-      this.#options.history.appendAll(transaction, readings, this.clocks.current);
+      for (const [clocks, readings] of byClock)
+        this.#options.history.appendAll(transaction, readings, clocks.current);
       this.histograms.save(transaction);
+      this.runs.save(transaction);
+      this.forwarded.save(transaction);
       for (const row of touched) {
+        this.#touchedMs.set(row, this.#options.clock.monotonicMs());
         row.counts.duplicates = this.duplicates(row);
         transaction.put(DEVICE_PREFIX + row.id, encodeRow(row));
       }
@@ -210,7 +254,7 @@ export class Projection {
     if (count > 0) meter.count("tardigrade_readings_total", undefined, count);
     const dropped = applied.reduce((sum, one) => sum + (one.type === "drop" ? one.count : 0), 0);
     if (dropped > 0) meter.count("tardigrade_dropped_readings_total", undefined, dropped);
-    return applied;
+    return { applied, copied };
   }
 
   /**
@@ -241,10 +285,19 @@ export class Projection {
     }
   }
 
-  #apply(transaction: StateTransaction, record: Positioned, effects: Effects): void {
-    const { body, offset } = record;
+  #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
+    const { body, gateway } = record;
     if (body.type === "clock") return this.#clock(transaction, record, effects);
+    if (body.type === "run" || body.type === "joined") return;
+    if (body.type === "forward")
+      return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) => {
+        const row = this.#row(device);
+        effects.touched.add(row);
+        return row;
+      });
     if (body.type === "alert") {
+      // Each gateway tells its own.
+      if (effects.isCopy) return;
       this.alerts = [body.alert, ...this.alerts.filter((alert) => !isSame(alert, body.alert))].slice(
         0,
         ALERTS_KEPT,
@@ -255,55 +308,35 @@ export class Projection {
     if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
     const row = this.#row(record.device);
     if (body.type === "device") {
-      // It repeats what is known, but where the log before it is gone.
-      if (row.helloBoot > 0) return;
-      const { lastSeenMs } = row;
-      Object.assign(row, JSON.parse(body.json), { values: row.values, lastSeenMs });
+      if (row.helloBoot > 0) {
+        if (effects.isCopy && takeNotes(row, body.json)) effects.touched.add(row);
+        return;
+      }
+      introduce(row, body.json, effects.isCopy);
     }
     effects.touched.add(row);
-    if (isItsWord(row, body)) {
+    if (isItsWord(row, body) && !(effects.isCopy && record.wallMs < row.lastSeenMs)) {
       row.lastSeenMs = record.wallMs;
-      if (row.isRemoved) effects.applied.push({ type: "edited", offset, row });
+      if (effects.isCopy && gateway !== undefined) row.heardBy = gateway;
+      else delete row.heardBy;
+      if (row.isRemoved) effects.applied.push({ type: "edited", offset: record.offset, row });
       row.isRemoved = false;
     }
-    switch (body.type) {
-      case "message":
-        return applyMessage(row, body.message, record, effects);
-      case "later":
-        if (body.message.seq > 0) applySequence(row, body.message);
-        return;
-      case "hello":
-        for (const gap of body.gaps) applyGap(row, gap);
-        applyHelloRecord(row, body, record.wallMs);
-        effects.applied.push({ type: "hello", offset, row });
-        return;
-      case "edit":
-        applyEdit(row, body.edit);
-        effects.applied.push({ type: "edited", offset, row });
-        return;
-      case "gap":
-        return applyGap(row, body.gap);
-      case "desired":
-        row.desired = { version: body.shadow.version, entries: entriesOf(body.shadow.entries) };
-        effects.applied.push({ type: "desired", offset, row });
-        return;
-      case "command":
-        return applyCommand(row, body.command);
-      case "commandEnd":
-      case "device":
-        return;
-    }
+    applyRecord(row, record, effects);
   }
 
-  #clock(transaction: StateTransaction, { body, wallMs }: Positioned, effects: Effects): void {
+  #clock(transaction: StateTransaction, { body, wallMs, gateway }: Positioned, effects: SiteEffects): void {
     if (body.type !== "clock") return;
     const { history } = this.#options;
+    const { clocks, isCopy, readings, touched } = effects;
     // What came before was told by the clock as it was.
-    history.appendAll(transaction, effects.readings.splice(0), this.clocks.current);
-    const now = { history, rows: [...this.rows.values()], wallMs };
-    if (body.stepMs !== undefined) this.clocks.step(transaction, body.stepMs, now);
-    else if (!this.clocks.begin(transaction, now)) return;
-    for (const row of now.rows) effects.touched.add(row);
+    history.appendAll(transaction, readings.splice(0), clocks.current);
+    const heardBy = isCopy ? gateway : undefined;
+    const rows = [...this.rows.values()].filter((row) => row.heardBy === heardBy);
+    const now = { history, rows, wallMs };
+    if (body.stepMs !== undefined) clocks.step(transaction, body.stepMs, now);
+    else if (!clocks.begin(transaction, now)) return;
+    for (const row of rows) touched.add(row);
   }
 
   #row(device: string): DeviceRow {
@@ -327,6 +360,8 @@ export class Projection {
         this.#duplicatesBefore.set(row.id, row.counts.duplicates);
       }
       this.histograms.load(state);
+      this.runs.load(state);
+      this.forwarded.load(state);
     } catch (cause) {
       throw foreignState(cause);
     }

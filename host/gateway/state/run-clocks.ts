@@ -21,6 +21,9 @@ const CLOCKS_MAX = 64;
  */
 const UNSET_MS_MAX = 3650 * 86_400_000;
 const KEY = "gateway/clock";
+/** Clocks of the site's other gateways, whose readings were copied. */
+const OTHERS = "gateway/clock/";
+const OTHERS_END = "gateway/clock0";
 
 /** The run that the log is in, as its records told. */
 interface Run {
@@ -37,8 +40,17 @@ interface Now {
 }
 
 export class RunClocks {
+  readonly #key: string;
+  readonly #draw: () => number;
   /** A log may begin in the midst of a run. Clock 0 is never off: what has its true time is of that one. */
-  #run: Run = { beganMs: 0, clocks: [{ number: 1, offMs: 0 }] };
+  #run: Run;
+
+  /** `draw` gives numbers that no clock has had. */
+  constructor(key = KEY, draw = (): number => this.current + 1) {
+    this.#key = key;
+    this.#run = { beganMs: 0, clocks: [{ number: key === KEY ? 1 : draw(), offMs: 0 }] };
+    this.#draw = draw;
+  }
 
   /** Names the clock that gives the times of now. */
   get current(): number {
@@ -51,7 +63,7 @@ export class RunClocks {
   }
 
   load(state: StateReader): void {
-    const bytes = state.get(KEY);
+    const bytes = state.get(this.#key);
     if (bytes !== undefined) this.#run = JSON.parse(new TextDecoder().decode(bytes)) as Run;
   }
 
@@ -96,13 +108,51 @@ export class RunClocks {
 
   #next(transaction: StateTransaction, { history, wallMs }: Now): { number: number; offMs: number } {
     if (this.#run.clocks.length >= CLOCKS_MAX) this.#run.clocks.shift();
-    const next = { number: this.current + 1, offMs: wallMs < UNSET_MS_MAX ? -UNSET_MS_MAX : 0 };
+    const next = { number: this.#draw(), offMs: wallMs < UNSET_MS_MAX ? -UNSET_MS_MAX : 0 };
     if (next.offMs !== 0) history.correctClock(transaction, next.number, next.offMs);
     return next;
   }
 
   #save(transaction: StateTransaction): void {
-    transaction.put(KEY, new TextEncoder().encode(JSON.stringify(this.#run)));
+    transaction.put(this.#key, new TextEncoder().encode(JSON.stringify(this.#run)));
+  }
+}
+
+/** The clock of each gateway whose readings are here. */
+export class SiteClocks {
+  #last = 1;
+  readonly #own = new RunClocks(KEY, () => this.#next());
+  readonly #others = new Map<string, RunClocks>();
+
+  /** Without a name this gateway's. */
+  of(gateway: string | undefined): RunClocks {
+    if (gateway === undefined) return this.#own;
+    let clocks = this.#others.get(gateway);
+    if (clocks === undefined) {
+      clocks = new RunClocks(OTHERS + gateway, () => this.#next());
+      this.#others.set(gateway, clocks);
+    }
+    return clocks;
+  }
+
+  /** What clocks before this one gave is not corrected any more. */
+  get first(): number {
+    return Math.min(this.#own.first, ...[...this.#others.values()].map(({ first }) => first));
+  }
+
+  load(state: StateReader): void {
+    this.#own.load(state);
+    this.#last = this.#own.current;
+    for (const [key] of state.range({ from: OTHERS, to: OTHERS_END })) {
+      const clocks = this.of(key.slice(OTHERS.length));
+      clocks.load(state);
+      this.#last = Math.max(this.#last, clocks.current);
+    }
+  }
+
+  #next(): number {
+    this.#last += 1;
+    return this.#last;
   }
 }
 

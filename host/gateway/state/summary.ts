@@ -22,6 +22,8 @@ export function summaryOf(
     ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
     ...(row.chipId ? { chipId: row.chipId } : {}),
     ...labelOf(row),
+    ...(row.tags?.length ? { tags: row.tags } : {}),
+    ...(row.place ? { place: row.place } : {}),
     pins: row.pins,
     counts: { ...row.counts, duplicates: live.duplicates },
   };

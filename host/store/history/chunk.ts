@@ -233,6 +233,18 @@ export function mergeRollup(into: Rollup, other: Rollup): void {
   if (other.max > into.max) into.max = other.max;
 }
 
+/** Adds one reading to the minute or hour that it is of. */
+export function addToRollup(into: Rollup, lastMs: number, value: number): void {
+  if (lastMs >= into.lastMs) {
+    into.lastMs = lastMs;
+    into.last = value;
+  }
+  into.count += 1;
+  into.sum += value;
+  if (value < into.min) into.min = value;
+  if (value > into.max) into.max = value;
+}
+
 function readRollup(reader: ValueReader, at: number): Rollup {
   const count = reader.varint();
   const lastMs = reader.varint();

@@ -29,7 +29,8 @@ export function writeVarint(bytes: Uint8Array, at: number, value: number): numbe
 }
 
 export function writeValue(bytes: Uint8Array, at: number, value: number): number {
-  for (const [places, power] of PLACES.entries()) {
+  for (let places = 0; places < PLACES.length; places += 1) {
+    const power = PLACES[places] as number;
     const whole = Math.round(value * power);
     if (!(Math.abs(whole) < INTEGER_MAX)) break;
     if (whole / power !== value || Object.is(value, -0)) continue;

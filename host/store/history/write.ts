@@ -1,6 +1,6 @@
 /** Adds readings of one series to its chunks, and rolls up the ones that are full. */
 import type { StateTransaction } from "../state-store.ts";
-import { ChunkBuilder, headerOf, mergeRollup, type Rollup, rawEntries } from "./chunk.ts";
+import { addToRollup, ChunkBuilder, headerOf, type Rollup, rawEntries } from "./chunk.ts";
 import {
   DAY_MS,
   digitsOf,
@@ -90,10 +90,13 @@ function rollupsOf(readings: readonly Timed[], unitMs: number): { unit: number; 
   for (const { timeMs, value } of readings) {
     const unit = Math.floor(timeMs / unitMs);
     const lastMs = timeMs - unit * unitMs;
-    const rollup = { at: 0, count: 1, lastMs, min: value, max: value, sum: value, last: value };
     const newest = rollups.at(-1);
-    if (newest?.unit === unit) mergeRollup(newest.rollup, rollup);
-    else rollups.push({ unit, rollup });
+    if (newest?.unit === unit) addToRollup(newest.rollup, lastMs, value);
+    else
+      rollups.push({
+        unit,
+        rollup: { at: 0, count: 1, lastMs, min: value, max: value, sum: value, last: value },
+      });
   }
   return rollups;
 }

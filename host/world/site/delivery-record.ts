@@ -51,6 +51,12 @@ export class DeliveryRecord {
   get messages(): number {
     return this.#stored.size;
   }
+  /** Readings of all messages, each message once. */
+  get readingsOnce(): number {
+    let sum = 0;
+    for (const [readings = 0] of this.#stored.values()) sum += readings;
+    return sum;
+  }
   get readings(): number {
     let sum = 0;
     for (const copies of this.#stored.values()) for (const readings of copies) sum += readings;

@@ -135,21 +135,21 @@ export class SimulatedBoard {
 
   /**
    * Each number that it used stands in the log once, whole, or the log says that it is missing. Undefined
-   * when it is so.
+   * when it is so. Where logs are copied, two gateways may have taken a message, and one may have missed it.
    */
-  judge(account: DeliveryRecord): string | undefined {
+  judge(account: DeliveryRecord, { isCopied }: { readonly isCopied: boolean }): string | undefined {
     this.#keepNumbers();
     for (const [boot, next] of this.#numbers) {
       for (let seq = 1; seq < next; seq += 1) {
         const what = `${this.id}: message ${seq} of boot ${boot}`;
         const copies = account.copies(boot, seq);
-        if (copies.length > 1) return `${what} is stored ${copies.length} times`;
+        if (copies.length > 1 && !isCopied) return `${what} is stored ${copies.length} times`;
         if (copies.length === 0 && !account.isStated(boot, seq)) return `${what} is lost without a word`;
-        if (copies.length === 1 && account.isStated(boot, seq))
+        if (copies.length === 1 && account.isStated(boot, seq) && !isCopied)
           return `${what} is stored, and said to be missing`;
         const sent = this.#sent.get(`${boot} ${seq}`);
-        if (copies.length === 1 && copies[0] !== sent)
-          return `${what} was sent with ${sent} readings and is stored with ${copies[0]}`;
+        const other = copies.find((readings) => readings !== sent);
+        if (other !== undefined) return `${what} was sent with ${sent} readings and is stored with ${other}`;
       }
     }
     return undefined;

@@ -1,13 +1,18 @@
-/** One gateway of a simulated site with its embedded broker: both die together, the disk stays. */
+/**
+ * One gateway of a simulated site. Alone it has its embedded broker: both die together, the disk stays. Where
+ * it shares its site (shared-site.ts), the broker lives on.
+ */
 import { type Gateway, openGateway } from "../../gateway/gateway.ts";
 import { decodeRecord, type LogRecord } from "../../gateway/ingest/record.ts";
+import type { Broker } from "../../io/seams.ts";
 import { memoryState } from "../../store/memory-state.ts";
 import { openSegmentLog } from "../../store/segment-log.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import type { SimulatedClock } from "../clock.ts";
-import { SimulatedDisk } from "../disk.ts";
+import { SimulatedCrash, SimulatedDisk } from "../disk.ts";
 import type { SeededRandom } from "../random.ts";
 import { SkewedClock } from "../skewed-clock.ts";
+import { nameOf, type SharedSite } from "./shared-site.ts";
 
 const SEGMENT_BYTES = 64 * 1024;
 const READ_BYTES = 1024 * 1024;
@@ -24,6 +29,9 @@ export interface BrokerConditions {
 
 export interface SimulatedGatewayOptions {
   readonly site: string;
+  /** From 1. */
+  readonly number: number;
+  readonly shared?: SharedSite;
   readonly clock: SimulatedClock;
   readonly random: SeededRandom;
   readonly conditions: BrokerConditions;
@@ -35,40 +43,50 @@ export interface SimulatedGatewayOptions {
   readonly onEnd: (error: Error) => void;
 }
 
+/**
+ * kill: of the process. power: of the box, and what was not synced is gone. disk: the box comes back with an
+ * empty one.
+ */
+export type Death = "kill" | "power" | "disk";
+
 export class SimulatedGateway {
   readonly site: string;
-  readonly disk: SimulatedDisk;
+  readonly name: string;
+  disk: SimulatedDisk;
   readonly #options: SimulatedGatewayOptions;
   readonly #brokerOptions: SimulatedBrokerOptions;
   #clock: SkewedClock;
   #broker: SimulatedBroker | undefined;
+  #connection: Broker | undefined;
   #gateway: Gateway | undefined;
   #isStarting = false;
   life = 0;
 
   constructor(options: SimulatedGatewayOptions) {
-    const { site, clock, random, conditions } = options;
+    const { site, number, clock, random, conditions, shared } = options;
     this.site = site;
+    this.name = shared === undefined ? site : nameOf(number);
     this.#options = options;
     this.#clock = new SkewedClock(clock, options.clockRate);
-    this.disk = new SimulatedDisk({ random: random.fork("disk"), clock });
-    this.disk.syncMs = options.syncMs;
-    this.#brokerOptions = {
-      ...{ clock, random: random.fork("broker") },
-      get latencyMs() {
-        return conditions.latencyMs;
-      },
-      get dropProbability() {
-        return conditions.loss;
-      },
-      get duplicateProbability() {
-        return conditions.duplication;
-      },
+    this.disk = this.#newDisk();
+    this.#brokerOptions = brokerUnder(conditions, { clock, random: random.fork("broker") });
+  }
+
+  #newDisk(): SimulatedDisk {
+    const { clock, random, syncMs } = this.#options;
+    const disk = new SimulatedDisk({ random: random.fork(`disk${this.life || ""}`), clock });
+    disk.syncMs = syncMs;
+    disk.onCrash = () => {
+      if (disk === this.disk)
+        this.#options.onEnd(new SimulatedCrash("It died in the middle of an operation."));
     };
+    return disk;
   }
 
   /** Undefined while the gateway is down, or on its way up. */
   get broker(): SimulatedBroker | undefined {
+    const { shared } = this.#options;
+    if (shared !== undefined) return shared.broker;
     return this.#gateway === undefined ? undefined : this.#broker;
   }
   get isUp(): boolean {
@@ -79,14 +97,16 @@ export class SimulatedGateway {
     if (this.isUp || this.#isStarting) return;
     this.life += 1;
     const { life } = this;
-    const { site, random, clock, clockRate } = this.#options;
+    const { site, number, random, clock, clockRate, shared } = this.#options;
     this.#isStarting = true;
     this.#clock = new SkewedClock(clock, clockRate);
-    const broker = new SimulatedBroker(this.#brokerOptions);
-    this.#broker = broker;
+    if (shared === undefined) this.#broker = new SimulatedBroker(this.#brokerOptions);
+    const broker = this.#broker ?? (shared as SharedSite).broker.connect({ clientId: this.name });
+    this.#connection = broker;
     try {
       const gateway = await openGateway({
         ...{ site, broker, clock: this.#clock, logger: LOGGER, meter: METER },
+        ...shared?.partsOf(number, () => life === this.life),
         disk: this.disk.mount(),
         random: random.fork(`life ${life}`),
         // Empty after each start: all of it is in the log.
@@ -99,22 +119,50 @@ export class SimulatedGateway {
       if (life !== this.life) return;
       this.#isStarting = false;
       this.#gateway = gateway;
+      shared?.began(number);
       this.#options.onUp();
     } catch (error) {
       if (life === this.life) this.#options.onEnd(error as Error);
     }
   }
 
-  crash(kind: "kill" | "power"): void {
+  crash(kind: Death): void {
     this.life += 1;
     this.#isStarting = false;
-    const broker = this.#broker;
+    const connection = this.#connection;
     this.#gateway = undefined;
     this.#broker = undefined;
+    this.#connection = undefined;
     this.#clock.end();
-    if (kind === "power") this.disk.powerCut();
-    else this.disk.kill();
-    void broker?.close();
+    this.#options.shared?.died(this.#options.number);
+    if (kind === "kill") this.disk.kill();
+    else this.disk.powerCut();
+    if (kind === "disk") this.disk = this.#newDisk();
+    void connection?.close();
+  }
+
+  /** The others have all that it was told, and it has what they have: its disk may die. */
+  get isCopied(): boolean {
+    const gateway = this.#gateway;
+    const { copies = [] } = gateway?.info().shared ?? {};
+    const isAlone = gateway
+      ?.alerts()
+      .some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
+    return (
+      copies.length > 0 &&
+      isAlone === false &&
+      copies.every(({ isHeard, behindBytes }) => isHeard && behindBytes === 0)
+    );
+  }
+
+  /** Resolves when it has made state of all that is on its disk. */
+  async settled(): Promise<void> {
+    await this.#gateway?.settled();
+  }
+
+  /** What it has of a device, each counted once. */
+  countsOf(device: string): { readonly readings: number; readonly messages: number } {
+    return this.#gateway?.device(device)?.counts ?? { readings: 0, messages: 0 };
   }
 
   jumpWall(ms: number): void {
@@ -143,4 +191,23 @@ export class SimulatedGateway {
     await log.close();
     return records;
   }
+}
+
+/** A broker whose messages go through conditions that change. */
+export function brokerUnder(
+  conditions: BrokerConditions,
+  parts: Pick<SimulatedBrokerOptions, "clock" | "random">,
+): SimulatedBrokerOptions {
+  return {
+    ...parts,
+    get latencyMs() {
+      return conditions.latencyMs;
+    },
+    get dropProbability() {
+      return conditions.loss;
+    },
+    get duplicateProbability() {
+      return conditions.duplication;
+    },
+  };
 }

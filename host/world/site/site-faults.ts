@@ -1,8 +1,9 @@
 /** Faults of a simulated site: kinds and times are drawn from the seed. Everything is undone by heal(). */
 import type { SimulatedClock } from "../clock.ts";
+import type { PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
 import type { SimulatedBoard } from "./simulated-board.ts";
-import type { BrokerConditions, SimulatedGateway } from "./simulated-gateway.ts";
+import type { BrokerConditions, Death, SimulatedGateway } from "./simulated-gateway.ts";
 
 export const SITE_FAULTS = [
   "loss",
@@ -18,6 +19,9 @@ export const SITE_FAULTS = [
   "slow-disk",
   "full-disk",
   "failed-sync",
+  // Where the gateways copy each other's logs:
+  "cut-gateways",
+  "lost-disk",
 ] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
@@ -38,7 +42,10 @@ const EVERY_MS: Readonly<Record<SiteFault, number>> = {
   "slow-disk": 20_000,
   "full-disk": 40_000,
   "failed-sync": 40_000,
+  "cut-gateways": 20_000,
+  "lost-disk": 40_000,
 };
+const OF_COPIES: ReadonlySet<SiteFault> = new Set<SiteFault>(["cut-gateways", "lost-disk"]);
 const OF_BOARDS: ReadonlySet<SiteFault> = new Set<SiteFault>(["cut-link", "board-reset", "board-power-cut"]);
 export const GOOD_CONDITIONS: BrokerConditions = { loss: 0, duplication: 0, latencyMs: 1 };
 
@@ -49,7 +56,9 @@ export interface SiteFaultTarget {
   readonly syncMs: number;
   readonly gateways: readonly SimulatedGateway[];
   readonly boards: readonly SimulatedBoard[];
-  crash(gateway: SimulatedGateway, kind: "kill" | "power"): void;
+  /** Between gateways that copy each other's logs. */
+  readonly network: PeerNetwork | undefined;
+  crash(gateway: SimulatedGateway, kind: Death): void;
   note(fault: SiteFault, detail: string): void;
 }
 
@@ -61,7 +70,7 @@ export class SiteFaults {
 
   constructor(target: SiteFaultTarget, kinds: readonly SiteFault[]) {
     this.#target = target;
-    this.#kinds = kinds;
+    this.#kinds = target.network === undefined ? kinds.filter((kind) => !OF_COPIES.has(kind)) : kinds;
   }
 
   start(): void {
@@ -71,7 +80,8 @@ export class SiteFaults {
 
   heal(): void {
     this.#running = false;
-    const { conditions, gateways, boards } = this.#target;
+    const { conditions, gateways, boards, network } = this.#target;
+    network?.heal();
     Object.assign(conditions, GOOD_CONDITIONS);
     for (const { disk } of gateways) {
       disk.syncMs = 0;
@@ -99,7 +109,7 @@ export class SiteFaults {
   }
 
   #do(kind: SiteFault): void {
-    const { random, conditions, note, crash, boards, gateways, syncMs } = this.#target;
+    const { random, conditions, note, crash, boards, gateways, network, syncMs } = this.#target;
     const lastsMs = 200 + random.unit() * 6_000;
     const gateway = gateways[random.below(gateways.length)] as SimulatedGateway;
     const board = boards[random.below(boards.length)] as SimulatedBoard;
@@ -134,35 +144,50 @@ export class SiteFaults {
         board.powerCut(random.unit() * 5_000);
         return;
       case "clock-jump":
-        note(kind, `wall clock of ${gateway.site}`);
+        note(kind, `wall clock of ${gateway.name}`);
         gateway.jumpWall((random.unit() - 0.5) * 7_200_000);
         return;
       case "kill":
       case "power-cut":
-        note(kind, gateway.site);
+        note(kind, gateway.name);
         crash(gateway, kind === "kill" ? "kill" : "power");
         return;
       case "crash-in-disk-operation":
-        note(kind, gateway.site);
+        note(kind, gateway.name);
         gateway.disk.crashAfter(1 + random.below(20), random.chance(0.7) ? "power" : "kill");
         return;
       case "slow-disk":
-        note(kind, gateway.site);
+        note(kind, gateway.name);
         gateway.disk.syncMs = random.unit() * 200;
         this.#after(lastsMs, () => {
           gateway.disk.syncMs = syncMs;
         });
         return;
       case "full-disk":
-        note(kind, gateway.site);
+        note(kind, gateway.name);
         gateway.disk.capacityBytes = gateway.disk.usedBytes;
         this.#after(lastsMs, () => {
           gateway.disk.capacityBytes = Number.POSITIVE_INFINITY;
         });
         return;
       case "failed-sync":
-        note(kind, gateway.site);
+        note(kind, gateway.name);
         gateway.disk.failSyncs(1);
+        return;
+      case "cut-gateways": {
+        const [one, other] = [1 + random.below(gateways.length), 1 + random.below(gateways.length)];
+        const isBoth = random.chance(0.5);
+        note(kind, `${one} ${isBoth ? "and" : "to"} ${other}`);
+        network?.cut(one, other);
+        if (isBoth) network?.cut(other, one);
+        this.#after(random.unit() * 20_000, () => network?.heal());
+        return;
+      }
+      case "lost-disk":
+        // What was told with one copy, and said so, may be lost with that copy: no fault of anybody.
+        if (!gateways.every(({ isCopied }) => isCopied)) return;
+        note(kind, gateway.name);
+        crash(gateway, "disk");
         return;
     }
   }

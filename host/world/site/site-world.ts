@@ -1,13 +1,15 @@
 /**
- * A site in one process and in virtual time: gateways, each alone with its broker, its disk and its boards;
- * boards that run the shipped firmware and an app. One number replays it all.
+ * A site in one process and in virtual time: gateways, each alone with its broker, its disk and its boards,
+ * or all at one broker with copies of each other's logs; boards that run the shipped firmware and an app. One
+ * number replays it all.
  *
  * ```
  *   |<------------- forMs: faults, readings ------------->|<- heal, everything is sent ->|<- checks ->|
  * ```
  * Checked: no gateway ends but for what its disk does to it; once all is healed every board gets rid of what
  * it holds; and then each message that a board ever numbered stands in its gateway's log once, as it was
- * sent, or the log says that it is missing.
+ * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost;
+ * and each counts a reading once.
  */
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { crc32 } from "../../../protocols/crc.ts";
@@ -15,8 +17,9 @@ import { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash } from "../disk.ts";
 import { seededRandom } from "../random.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
+import { SharedSite } from "./shared-site.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
-import { type BrokerConditions, SimulatedGateway } from "./simulated-gateway.ts";
+import { type BrokerConditions, brokerUnder, type Death, SimulatedGateway } from "./simulated-gateway.ts";
 import { GOOD_CONDITIONS, type SiteFault, SiteFaults } from "./site-faults.ts";
 
 export interface SiteWorldOptions {
@@ -26,6 +29,8 @@ export interface SiteWorldOptions {
   readonly gateways: number;
   /** Dealt out among the gateways. */
   readonly boards: number;
+  /** The gateways share the boards, and copy each other's logs. */
+  readonly copies?: boolean;
   readonly faults: readonly SiteFault[];
   /** The firmware, and the app that all boards run. */
   readonly system: WebAssembly.Module;
@@ -49,6 +54,7 @@ export interface SiteWorldReport {
 
 const RESTART_MS = 4_000;
 const DRAIN_MS = 180_000;
+const CATCH_UP_MS = 20_000;
 const CLOCK_DRIFT = 0.01;
 
 export async function runSiteWorld(options: SiteWorldOptions): Promise<SiteWorldReport> {
@@ -62,6 +68,7 @@ class SiteWorld {
   readonly #conditions: BrokerConditions = { ...GOOD_CONDITIONS };
   readonly #gateways: SimulatedGateway[] = [];
   readonly #boards: SimulatedBoard[] = [];
+  readonly #shared: SharedSite | undefined;
   readonly #homes = new Map<SimulatedGateway, SimulatedBoard[]>();
   readonly #faults: SiteFaults;
   #violation: { readonly atMs: number; readonly what: string } | undefined;
@@ -73,10 +80,24 @@ class SiteWorld {
     this.#random = seededRandom(options.seed);
     const [clock, random] = [this.#clock, this.#random];
     const syncMs = random.unit() * 20;
+    const names = Array.from({ length: options.boards }, (_, index) => `board-${index + 1}`);
+    if (options.copies === true)
+      this.#shared = new SharedSite({
+        ...{ clock, random: random.fork("site"), gateways: options.gateways, boards: names },
+        broker: brokerUnder(this.#conditions, { clock, random: random.fork("broker") }),
+      });
     for (let number = 1; number <= options.gateways; number += 1) {
       const own = random.fork(`gateway ${number}`);
       const gateway: SimulatedGateway = new SimulatedGateway({
-        ...{ site: `site-${number}`, clock, random: own, conditions: this.#conditions, syncMs },
+        ...{
+          site: this.#shared === undefined ? `site-${number}` : "site",
+          number,
+          clock,
+          random: own,
+          conditions: this.#conditions,
+          syncMs,
+        },
+        ...(this.#shared === undefined ? {} : { shared: this.#shared }),
         clockRate: 1 + (own.unit() - 0.5) * 2 * CLOCK_DRIFT,
         onUp: () => {
           for (const board of this.#homes.get(gateway) ?? []) board.connect();
@@ -98,7 +119,7 @@ class SiteWorld {
     this.#faults = new SiteFaults(
       {
         ...{ clock, random: random.fork("faults"), conditions: this.#conditions, syncMs },
-        ...{ gateways: this.#gateways, boards: this.#boards },
+        ...{ gateways: this.#gateways, boards: this.#boards, network: this.#shared?.network },
         crash: (gateway, kind) => this.#crash(gateway, kind),
         note: (fault, detail) => this.#note(`${fault}: ${detail}`),
       },
@@ -114,13 +135,21 @@ class SiteWorld {
     if (this.#violation === undefined) await this.#heal();
     let [messages, readings] = [0, 0];
     if (this.#violation === undefined) {
+      const isCopied = this.#shared !== undefined;
       for (const gateway of this.#gateways) {
+        const boards = isCopied ? this.#boards : (this.#homes.get(gateway) ?? []);
+        await this.#settled(gateway.settled());
+        const counted = new Map(boards.map(({ id }) => [id, gateway.countsOf(id).readings]));
         const records = await this.#settled(gateway.records());
-        for (const board of this.#homes.get(gateway) ?? []) {
+        for (const board of boards) {
           const account = new DeliveryRecord(records, board.id);
           messages += account.messages;
-          readings += account.readings;
-          this.#violated(board.judge(account));
+          readings += account.readingsOnce;
+          this.#violated(board.judge(account, { isCopied }));
+          if (counted.get(board.id) !== account.readingsOnce)
+            this.#violated(
+              `${gateway.name} counts ${counted.get(board.id)} readings of ${board.id}, and its log has ${account.readingsOnce}`,
+            );
         }
       }
     }
@@ -168,10 +197,11 @@ class SiteWorld {
     this.#note(`VIOLATION ${what}`);
   }
 
-  #crash(gateway: SimulatedGateway, kind: "kill" | "power"): void {
+  #crash(gateway: SimulatedGateway, kind: Death): void {
     this.#crashes += 1;
     gateway.crash(kind);
-    for (const board of this.#homes.get(gateway) ?? []) board.disconnect();
+    // Their broker went with it.
+    if (this.#shared === undefined) for (const board of this.#homes.get(gateway) ?? []) board.disconnect();
     const { life } = gateway;
     this.#clock.alarm(50 + this.#random.unit() * RESTART_MS, () => {
       if (gateway.life === life) void gateway.start();
@@ -182,8 +212,8 @@ class SiteWorld {
   #ended(gateway: SimulatedGateway, error: Error): void {
     const { code } = error as { readonly code?: string };
     if (!(error instanceof SimulatedCrash) && !/^DISK_/.test(code ?? ""))
-      this.#violated(`the gateway of ${gateway.site} ended: ${error.message}`);
-    this.#note(`the gateway of ${gateway.site} ends: ${code ?? "crash"}`);
+      this.#violated(`${gateway.name} ended: ${error.message}`);
+    this.#note(`${gateway.name} ends: ${code ?? "crash"}`);
     this.#crash(gateway, "kill");
   }
 
@@ -196,10 +226,16 @@ class SiteWorld {
       for (const board of this.#boards) board.stopApp();
       return this.#boards.every(({ isDrained }) => isDrained);
     };
-    if (!(await this.#until(isDone, DRAIN_MS)) && this.#violation === undefined) {
+    const isLevel = (): boolean =>
+      this.#shared === undefined || this.#gateways.every((gateway) => gateway.isCopied);
+    if (!(await this.#until(() => isDone() && isLevel(), DRAIN_MS)) && this.#violation === undefined) {
       const held = this.#boards.filter(({ isDrained }) => !isDrained).map(({ id }) => id);
-      this.#violated(`progress: ${held.join(", ")} still held messages ${DRAIN_MS} ms after all was healed`);
+      const what = held.length > 0 ? `${held.join(", ")} still held messages` : "the gateways were not level";
+      this.#violated(`progress: ${what} ${DRAIN_MS} ms after all was healed`);
     }
+    // What a new disk lacks of older runs.
+    if (this.#shared !== undefined && this.#violation === undefined)
+      await this.#until(() => false, CATCH_UP_MS);
     for (const board of this.#boards) if (board.traps > 0) this.#violated(`${board.id}: its app trapped`);
   }
 }

@@ -4,6 +4,7 @@ import { openApiOptions } from "../../../host/api/openapi.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type Answer, apiRig } from "../../support/api-rig.ts";
 import { misfits, resolved } from "../../support/described.ts";
+import { siteBoxes } from "../../support/site/some-boxes.ts";
 
 /** Generated clients call a route by its second name: it stays. */
 const ROUTES = [
@@ -12,6 +13,8 @@ const ROUTES = [
   "GET /api/alerts getAlerts",
   "GET /api/audit getAudit",
   "GET /api/audit.csv exportAudit",
+  "GET /api/config getConfig",
+  "GET /api/config/versions listConfigVersions",
   "GET /api/devices listDevices",
   "GET /api/devices/{id} getDevice",
   "GET /api/devices/{id}/histograms getHistograms",
@@ -23,14 +26,19 @@ const ROUTES = [
   "GET /api/histograms listHistograms",
   "GET /api/info getInfo",
   "GET /api/session getSession",
+  "GET /api/site/boxes listBoxes",
   "GET /healthz live",
   "GET /metrics metrics",
   "GET /openapi.json openapi",
   "GET /readyz ready",
+  "PATCH /api/config setConfig",
   "PATCH /api/devices/{id} renameDevice",
   "PATCH /api/devices/{id}/shadow patchShadow",
+  "PATCH /api/tags/{tag}/shadow patchGroupShadow",
+  "POST /api/config/rollback rollBackConfig",
   "POST /api/devices/{id}/commands sendCommand",
   "POST /api/session logIn",
+  "POST /api/tags/{tag}/commands sendGroupCommand",
 ];
 
 describe("OpenAPI", () => {
@@ -87,7 +95,7 @@ describe("OpenAPI", () => {
   });
 
   test("answers are what it says, without a field too many", async () => {
-    await using rig = await apiRig();
+    await using rig = await apiRig({ siteBoxes: async () => siteBoxes() });
     rig.service.alerts_ = [{ id: "a", code: "DISK_FULL", severity: "critical", message: "m", raisedMs: 1 }];
     expect(await misfits(rig.ask, { device: "gh-1", metric: "temperature" })).toEqual([]);
   });

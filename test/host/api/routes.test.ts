@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { type ApiRig, apiRig } from "../../support/api-rig.ts";
+import { until } from "../../support/until.ts";
 
 const failing = async (rig: ApiRig, path: string, options: Parameters<ApiRig["ask"]>[1] = {}) => {
   const { status, json } = await rig.ask(path, options);
@@ -32,6 +33,18 @@ describe("devices", () => {
     expect((await rig.ask("/api/devices/gh-1")).json).toEqual(rig.service.device("gh-1"));
   });
 
+  test("what people say of one changes part by part", async () => {
+    await using rig = await apiRig();
+    const patch = (body: unknown) => ({ method: "PATCH", body });
+    await rig.ask("/api/devices/gh-1", patch({ label: "North" }));
+    const { json } = await rig.ask("/api/devices/gh-1", patch({ tags: ["valves"], place: "barn" }));
+    expect(json).toMatchObject({ label: "North", tags: ["valves"], place: "barn" });
+    expect(await failing(rig, "/api/devices/gh-1", patch({}))).toContain("400 REQUEST_INVALID");
+    expect(await failing(rig, "/api/devices/gh-1", patch({ tags: "valves" }))).toContain(
+      "400 REQUEST_INVALID",
+    );
+  });
+
   test("bad requests say what is wrong", async () => {
     await using rig = await apiRig();
     const problem = (path: string) => failing(rig, path);
@@ -52,6 +65,60 @@ describe("devices", () => {
     expect(await problem("/api/devices/gh-1?x=1")).toBe('400 REQUEST_INVALID: querystring: unknown "x"');
     expect(await problem(`/api/devices/${"a".repeat(90)}`)).toContain("400 REQUEST_INVALID");
     expect(await problem("/api/devices/%ff")).toContain("400 REQUEST_INVALID");
+  });
+});
+
+describe("a tag", () => {
+  test("answers with an outcome for each device, written as it comes", async () => {
+    await using rig = await apiRig();
+    for (const id of ["gh-1", "gh-2"]) await rig.service.note(id, { tags: ["valves"] });
+    rig.service.failure = new TardigradeError("COMMAND_REJECTED", "gh-2 refused close.");
+    const headers = { "idempotency-key": "k1" };
+    const body = { name: "close", args: { seconds: 5 } };
+    const answer = await rig.ask("/api/tags/valves/commands", { method: "POST", body, headers });
+    expect(answer.headers["content-type"]).toBe("application/json; charset=utf-8");
+    expect(answer.text.trim().split("\n")).toHaveLength(4);
+    expect(answer.json).toEqual({
+      ...{ tag: "valves", devices: 2 },
+      outcomes: [
+        { device: "gh-2", outcome: "COMMAND_REJECTED", message: "gh-2 refused close." },
+        { device: "gh-1", outcome: "ok" },
+      ],
+    });
+    expect(rig.service.commands).toMatchObject([{ idempotencyKey: "k1" }, { idempotencyKey: "k1" }]);
+    await until("it is in the audit", () => rig.written.length > 0);
+    expect(rig.written[0]).toMatchObject({
+      ...{ action: "POST /api/tags/:tag/commands", target: "tag:valves", outcome: "1 of 2 failed" },
+    });
+    const patch = { method: "PATCH", body: { desired: { limit: 20 } } };
+    expect((await rig.ask("/api/tags/valves/shadow", patch)).json.outcomes).toMatchObject([
+      { outcome: "ok" },
+      { outcome: "ok" },
+    ]);
+    expect(rig.service.shadow("gh-1").desired).toMatchObject({ limit: 20 });
+  });
+
+  test("says how many devices it asks before they answer", async () => {
+    await using rig = await apiRig();
+    await rig.service.note("gh-1", { tags: ["valves"] });
+    rig.service.hold = true;
+    const { body } = await fetch(`http://127.0.0.1:${rig.api.port}/api/tags/valves/commands`, {
+      ...{ method: "POST", body: '{"name":"close"}', headers: { "content-type": "application/json" } },
+    });
+    const reader = (body as ReadableStream<Uint8Array>).getReader();
+    const text = async () => new TextDecoder().decode((await reader.read()).value);
+    expect(await text()).toBe('{"tag":"valves","devices":1,"outcomes":[\n');
+    rig.service.release();
+    expect(await text()).toContain('{"device":"gh-1","outcome":"ok"}');
+  });
+
+  test("that no device has is refused, and so is a command that is none", async () => {
+    await using rig = await apiRig();
+    const post = (body: unknown) => ({ method: "POST", body });
+    expect(await failing(rig, "/api/tags/none/commands", post({ name: "close" }))).toContain(
+      "404 DEVICE_UNKNOWN",
+    );
+    expect(await failing(rig, "/api/tags/none/commands", post({}))).toContain("400 REQUEST_INVALID");
   });
 });
 

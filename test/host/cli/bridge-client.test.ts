@@ -1,52 +1,24 @@
 /** A gateway's error over MQTT, through a real broker, to who asked on the command line. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { type EmbeddedBroker, openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { BridgeClient } from "../../../host/cli/bridge-client.ts";
 import { printError } from "../../../host/cli/output.ts";
-import { topicRules } from "../../../host/gateway/access/acl.ts";
-import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
-import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
-import { Bridge } from "../../../host/gateway/features/bridge.ts";
-import { OwnershipGate } from "../../../host/gateway/features/ownership-gate.ts";
-import { systemClock } from "../../../host/io/clock.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type BridgeRig, bridgeRig } from "../../support/bridge-rig.ts";
 import { type FakeService, fakeService } from "../../support/fake-service.ts";
-import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
-
-const SITE = "home";
 
 describe("an error over MQTT", () => {
-  let broker: EmbeddedBroker;
+  let rig: BridgeRig;
   let service: FakeService;
-  let monitor: ErrorMonitor;
   let client: BridgeClient;
 
   beforeEach(async () => {
-    const meter = new RecordingMeter();
-    const options = { meter, logger: quietLogger };
-    broker = await openEmbeddedBroker({
-      ...options,
-      port: 0,
-      rules: topicRules(SITE),
-      authenticate: () => ANONYMOUS,
-    });
     service = fakeService();
-    monitor = new ErrorMonitor({ ...options, clock: systemClock() });
-    const bridge = new Bridge({
-      site: SITE,
-      clock: systemClock(),
-      broker,
-      queries: service,
-      monitor,
-      ownership: new OwnershipGate(),
-    });
-    await broker.subscribe(`tardi/${SITE}/bridge/request/#`, (delivery) => bridge.request(delivery));
-    client = await BridgeClient.open({ url: `mqtt://127.0.0.1:${broker.port}`, site: SITE });
+    rig = await bridgeRig(service);
+    client = await BridgeClient.open(rig.reach);
   });
   afterEach(async () => {
     await client.close();
-    monitor.close();
-    await broker.close();
+    await rig[Symbol.asyncDispose]();
   });
 
   const asked = async (failure: unknown): Promise<TardigradeError> => {
@@ -88,6 +60,6 @@ describe("an error over MQTT", () => {
     const error = await asked(new TypeError("secret detail"));
     expect(error.code).toBe("INTERNAL");
     expect(JSON.stringify(error)).not.toContain("secret detail");
-    expect(monitor.errors()[0]?.last[0]?.message).toBe("secret detail");
+    expect(rig.monitor.errors()[0]?.last[0]?.message).toBe("secret detail");
   });
 });

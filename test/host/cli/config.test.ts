@@ -277,6 +277,10 @@ firmata:
     ["variables that are not set", "mqtt: {username: u, passwordEnv: P}\nhttp: {tokenEnv: T}\n"],
     ["a token that can be guessed", "http: {token: abc}\n"],
     ["gateways that share nothing", "cluster: {endpoints: ['127.0.0.1:7201'], gateway: attic}\n"],
+    [
+      "two kinds of store, and half a certificate",
+      "mqtt: {mode: external, url: mqtt://b}\ncluster:\n  endpoints: ['10.0.0.7:7201', 'http://10.0.0.7:2379']\n  gateway: attic\n  tls: {cert: c.pem}\n",
+    ],
   ])("by its rules: %s", (_, text) => {
     expect(transcript(text)).toMatchSnapshot();
   });

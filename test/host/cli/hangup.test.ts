@@ -21,7 +21,7 @@ test("a terminal that closes is told from a request to reload", async () => {
   `;
   const said = (): string[] => {
     try {
-      return readFileSync(log, "utf8").trim().split("\n");
+      return readFileSync(log, "utf8").split("\n").slice(0, -1);
     } catch {
       return [];
     }
@@ -34,7 +34,10 @@ test("a terminal that closes is told from a request to reload", async () => {
   });
   try {
     await until("the program runs", () => said().length === 1);
-    process.kill(Number(said()[0]), "SIGHUP");
+    const pid = Number(said()[0]);
+    // 0 would be this test's own process group.
+    expect(pid).toBeGreaterThan(0);
+    process.kill(pid, "SIGHUP");
     await until("it was asked to reload", () => said().length === 2);
     terminal.kill("SIGKILL");
     await ended(terminal);

@@ -51,6 +51,8 @@ describe("tardi start", () => {
       "10",
       "--kill-gateway",
       "4",
+      // The run above has it, and it takes a third of a core.
+      "--no-uno",
       "--json",
       "--data",
       data,
@@ -83,6 +85,39 @@ describe("tardi start", () => {
     }
     expect(existsSync(join(folder, "other"))).toBe(false);
   });
+});
+
+/** The first of three in a row that are free. */
+async function threePorts(): Promise<number> {
+  for (;;) {
+    const first = await freePort();
+    const servers = [1, 2].map((next) => createServer().listen(first + next, "127.0.0.1"));
+    const isFree = await Promise.all(
+      servers.map(
+        (server) =>
+          new Promise<boolean>((resolve) => {
+            server.once("listening", () => resolve(true)).once("error", () => resolve(false));
+          }),
+      ),
+    );
+    for (const server of servers) server.close();
+    if (isFree.every(Boolean)) return first;
+  }
+}
+
+test("three gateways, one killed and one without its disk: all have the same, and one forwards it", async () => {
+  const ran = await tardi([
+    ...["start", "--gateways", "3", "--for", "16", "--kill-gateway", "6", "--virtual", "3"],
+    ...["--pico", "0", "--no-uno", "--json"],
+    ...["--port", `${await freePort()}`, "--http-port", `${await threePorts()}`],
+  ]);
+  const { telemetry, site, gateway } = JSON.parse(ran.stdout);
+  expect(gateway.restarts).toBeGreaterThanOrEqual(1);
+  expect(site).toEqual({ gateways: 3, different: 0 });
+  expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
+  expect(telemetry.produced).toBeGreaterThan(30);
+  expect(telemetry.forwarded).toBe(telemetry.produced);
+  expect(ran.code).toBe(0);
 });
 
 describe("a gateway from the command line", () => {

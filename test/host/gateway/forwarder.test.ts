@@ -168,7 +168,7 @@ describe("forwarder", () => {
     const refuseAll = async (): Promise<Instead[]> => {
       const before = link().sent.length;
       device.event("opened", "y".repeat(40));
-      await world.clock.advance(20);
+      await world.clock.advance(50);
       return link()
         .sent.slice(before)
         .map(({ id }) => link().refuse(id, { why: "not authorized" }));

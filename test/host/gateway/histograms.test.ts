@@ -168,7 +168,7 @@ describe("bounds and state", () => {
       hello(row, "app", names);
       for (let at = 0; at < SERIES_MAX; at += 1) {
         offset += 1;
-        histograms.apply(row, report(1, [at], at), offset);
+        histograms.apply(row, report(1, [at], at), { offset });
       }
     }
     const names = histograms.ofDevice("one").map(({ metric }) => metric);
@@ -182,9 +182,9 @@ describe("bounds and state", () => {
     const histograms = new Histograms();
     const row = newRow("one");
     hello(row, "old", ["late"]);
-    histograms.apply(row, report(1_000_000, [1, 2]), 1);
+    histograms.apply(row, report(1_000_000, [1, 2]), { offset: 1 });
     hello(row, "new", ["late"]);
-    histograms.apply(row, report(1_000_000, [3]), 2);
+    histograms.apply(row, report(1_000_000, [3]), { offset: 2 });
     expect(histograms.ofDevice("one")).toMatchObject([{ app: "new", count: 1, perSecond: 1 }]);
     expect(histograms.ofFirmwares(0)).toMatchObject([
       { app: "new", count: 1, devices: 1 },
@@ -196,13 +196,13 @@ describe("bounds and state", () => {
     const histograms = new Histograms();
     const row = newRow("one");
     hello(row, "app", ["late"]);
-    histograms.apply(row, report(1_000_000, [1]), 1);
-    histograms.apply(row, report(3_000_000, [1, 2]), 2);
-    histograms.apply(row, report(3_000_000, [3, 4]), 3);
+    histograms.apply(row, report(1_000_000, [1]), { offset: 1 });
+    histograms.apply(row, report(3_000_000, [1, 2]), { offset: 2 });
+    histograms.apply(row, report(3_000_000, [3, 4]), { offset: 3 });
     expect(histograms.ofDevice("one")).toMatchObject([{ count: 5, perSecond: 2 }]);
-    expect(histograms.apply(row, report(4_000_000, []), 4)).toBeUndefined();
+    expect(histograms.apply(row, report(4_000_000, []), { offset: 4 })).toBeUndefined();
     const { histogramMetric: _, ...without } = report(5_000_000, [1]);
-    expect(histograms.apply(row, without, 5)).toMatch(/go together/);
+    expect(histograms.apply(row, without, { offset: 5 })).toMatch(/go together/);
     expect(histograms.ofDevice("one")).toMatchObject([{ count: 5, lastMs: 3000 }]);
   });
 
@@ -211,10 +211,11 @@ describe("bounds and state", () => {
     const state = memoryState();
     const row = newRow("one");
     hello(row, "app/µ", ["late"]);
-    for (let at = 1; at < 9; at += 1) kept.apply(row, report(at * 1_000_000, [at * 1000, 4_294_967_295]), at);
+    for (let at = 1; at < 9; at += 1)
+      kept.apply(row, report(at * 1_000_000, [at * 1000, 4_294_967_295]), { offset: at });
     await state.transaction((transaction) => kept.save(transaction));
     other.load(state);
-    for (const histograms of [kept, other]) histograms.apply(row, report(9_000_000, [7]), 9);
+    for (const histograms of [kept, other]) histograms.apply(row, report(9_000_000, [7]), { offset: 9 });
     expect(other.ofDevice("one")).toEqual(kept.ofDevice("one"));
     expect(other.ofFirmwares(9000)).toEqual(kept.ofFirmwares(9000));
     expect(kept.ofDevice("one")).toMatchObject([{ count: 17, max: 4_294_967_295 }]);

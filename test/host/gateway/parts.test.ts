@@ -4,12 +4,15 @@ import { aclFile, topicRules } from "../../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
 import { ErrorMonitor, LAST_MAX, PAIRS_MAX } from "../../../host/gateway/features/alerts/error-monitor.ts";
 import {
+  copyOf,
   decodeRecord,
   encodeRecord,
   type LogRecord,
+  originOf,
   type RecordBody,
 } from "../../../host/gateway/ingest/record.ts";
-import { newRow, readingsOf, timeOf } from "../../../host/gateway/state/device-row.ts";
+import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";
+import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
 import { topicMatcher } from "../../../host/io/mqtt-match.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
@@ -37,6 +40,16 @@ describe("records", () => {
   const bodies: RecordBody[] = [
     { type: "message", message: { kind: "telemetry", boot: 1, seq: 2, uptimeUs: 3, readings: [] } },
     { type: "hello", hello, boot: 3, seq: 0, replaced: true, gaps: [gap, { ...gap, reason: "missing" }] },
+    {
+      type: "hello",
+      hello,
+      boot: 3,
+      seq: 0,
+      replaced: false,
+      gaps: [gap],
+      origins: [{ boot: 3, originMs: 1.6e12 }],
+    },
+    { type: "run", run: 2 ** 45 + 1, gateway: "attic" },
     { type: "gap", gap },
     {
       type: "desired",
@@ -48,7 +61,16 @@ describe("records", () => {
   ];
   test.each(bodies.map((body) => [body.type, body] as const))("%s survives", (_type, body) => {
     const record: LogRecord = { device: "pot", stamp: 2n ** 60n, wallMs: 1.7e12, body };
-    expect(decodeRecord(encodeRecord(record))).toEqual(record);
+    const bytes = encodeRecord(record);
+    expect(decodeRecord(bytes)).toEqual(record);
+    const origin = { run: 7, place: 2 ** 40 };
+    const copy = copyOf(bytes, origin);
+    expect(decodeRecord(copy)).toEqual({ ...record, origin });
+    expect([originOf(bytes), originOf(copy), copyOf(copy, { run: 1, place: 1 })]).toEqual([
+      undefined,
+      origin,
+      copy,
+    ]);
   });
 
   test("another version and broken content have their codes", () => {
@@ -168,8 +190,8 @@ describe("times", () => {
   test("a boot that never said hello ends where the next one began", () => {
     const row = newRow("pot");
     row.boots.push({ boot: 5, originMs: 1_000_000, metrics: [{ name: "t", unit: "Cel" }] });
-    expect(timeOf(row, 4, 30_000_000)).toBe(1_000_000);
-    expect(timeOf(row, 4, 31_000_000)).toBe(1_001_000);
+    expect(timeOf(row, { boot: 4, uptimeUs: 30_000_000 })).toBe(1_000_000);
+    expect(timeOf(row, { boot: 4, uptimeUs: 31_000_000 })).toBe(1_001_000);
     const readings = readingsOf(row, {
       kind: "telemetry",
       boot: 5,

@@ -242,3 +242,12 @@ describe("hellos", () => {
     expect([session.boot, session.durableBoot, session.durableSeq]).toEqual([2, 1, 2]);
   });
 });
+
+test("another gateway's clock makes no new device of one that goes on; a boot that is too young does", () => {
+  const session = { ...at(5), originMs: 1_000, uptimeUs: 9e6 };
+  const said = hello({ uptimeUs: 300e6, oldestSeq: 6, session: 77 });
+  const judged = (silentMs: number) =>
+    judgeHello(session, said, { wallMs: 3_600_000, storedThrough: () => ({ boot: 1, seq: 5 }), silentMs });
+  expect(judged(10_000)).toMatchObject({ replaced: false });
+  expect(judged(600_000)).toMatchObject({ replaced: true });
+});

@@ -118,7 +118,8 @@ test("each device is served by one; a gateway's death and return lose nothing", 
   say(4);
   await until("what came last is acknowledged", () => devices.every(({ model }) => model.held === 0));
   const { shared } = await ask<GatewayInfo>("attic", "/api/info");
-  expect(shared).toEqual({ gateway: "attic", gateways: ["attic", "barn"], isSettled: true });
+  const { length: serves } = await served("attic");
+  expect(shared).toEqual({ gateway: "attic", gateways: ["attic", "barn"], isSettled: true, serves });
 
   for (const id of DEVICES) {
     const [here, there] = await Promise.all(

@@ -3,63 +3,24 @@
  * it in shared-site-processes.test.ts.
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { DeviceShare, OpenShare, ShareHost } from "../../../host/gateway/features/ownership-gate.ts";
 import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
 import { decoderOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
+import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
-/** Which gateway has which name. */
-class Table {
-  readonly #owners = new Map<string, string>();
-  readonly #gained = new Map<string, () => void>();
-  readonly #hosts = new Map<string, ShareHost>();
-
-  shareOf(gateway: string): OpenShare {
-    return (host): DeviceShare => {
-      this.#hosts.set(gateway, host);
-      return {
-        serves: (device) => this.#owners.get(device) === gateway,
-        owner: (device) => this.#owners.get(device),
-        state: () => ({ gateway, gateways: [...this.#hosts.keys()], isSettled: true }),
-        onGained: (listener) => {
-          this.#gained.set(gateway, listener);
-          return () => undefined;
-        },
-        close: async () => {
-          const own = [...this.#owners].filter(([, owner]) => owner === gateway).map(([name]) => name);
-          for (const name of own) this.#owners.delete(name);
-          await host.release(own);
-          this.#hosts.delete(gateway);
-          return { isLast: this.#hosts.size === 0 };
-        },
-      };
-    };
-  }
-  /** Whoever had them lets go first. */
-  async give(names: readonly string[], to: string): Promise<void> {
-    for (const [gateway, host] of this.#hosts) {
-      const gone = names.filter((name) => gateway !== to && this.#owners.get(name) === gateway);
-      for (const name of gone) this.#owners.delete(name);
-      if (gone.length > 0) await host.release(gone);
-    }
-    for (const name of names) this.#owners.set(name, to);
-    this.#gained.get(to)?.();
-  }
-}
-
 let world: GatewayWorld;
-let table: Table;
+let table: ShareTable;
 let attic: Gateway;
 let barn: Gateway;
 let barnDisk: SimulatedDisk;
 
 beforeEach(async () => {
   world = new GatewayWorld(3);
-  table = new Table();
+  table = new ShareTable();
   attic = await world.open({ share: table.shareOf("attic") });
   barnDisk = new SimulatedDisk({ random: world.random.fork("barn"), clock: world.clock });
   barn = await world.settle(

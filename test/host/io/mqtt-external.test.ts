@@ -1,9 +1,11 @@
 /**
  * What the gateway's log says of a broker that does not let it in: whoever is called at night reads it first.
  */
-import { expect, test } from "vitest";
+import { Socket } from "node:net";
+import { expect, test, vi } from "vitest";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { topicRules } from "../../../host/gateway/access/acl.ts";
+import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
 import { openExternalBroker } from "../../../host/io/mqtt-external.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 import { until } from "../../support/until.ts";
@@ -38,5 +40,29 @@ test("a refused password and a broker that is away are told once each, with what
     ]);
   } finally {
     await client.close();
+  }
+});
+
+test("a small packet does not wait until the one before is confirmed", async () => {
+  const spy = vi.spyOn(Socket.prototype, "setNoDelay");
+  const server = await openEmbeddedBroker({
+    port: 0,
+    rules: topicRules("lab"),
+    authenticate: () => ANONYMOUS,
+    meter: new RecordingMeter(),
+    logger: quietLogger,
+  });
+  const client = openExternalBroker({
+    ...{ url: `mqtt://127.0.0.1:${server.port}`, clientId: "the-gateway" },
+    ...{ meter: new RecordingMeter(), logger: quietLogger },
+  });
+  try {
+    await new Promise<void>((resolve) => client.onState((isUp) => isUp && resolve()));
+    const sockets = new Set(spy.mock.contexts.map((socket) => (socket as Socket).remotePort === server.port));
+    expect(sockets).toEqual(new Set([true, false]));
+  } finally {
+    spy.mockRestore();
+    await client.close();
+    await server.close();
   }
 });

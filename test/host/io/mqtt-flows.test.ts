@@ -8,6 +8,7 @@ import {
   openForwarderJournal,
 } from "../../../host/gateway/features/forwarding/forwarder-journal.ts";
 import { OutgoingFlows } from "../../../host/io/mqtt-flows.ts";
+import type { OutgoingPacket, PacketStore } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
@@ -219,4 +220,25 @@ describe("each message arrives once, whatever dies", () => {
       }
     },
   );
+});
+
+test("a store that tells what was on its way only after the connection is up", () => {
+  let tell: (packets: readonly OutgoingPacket[]) => void = () => {};
+  const store: PacketStore = {
+    ...{ unique: "x", session: "x", setSession: () => {}, put: () => {}, replace: () => {} },
+    ...{ refuse: () => "aside" as const, remove: () => {}, get: () => undefined },
+    outstanding: (done) => {
+      tell = done;
+    },
+  };
+  const sent: number[] = [];
+  const flows = new OutgoingFlows({
+    ...{ store, clock: new SimulatedClock(), unit: () => 0, onEmpty: () => {}, onStuck: () => {} },
+  });
+  flows.up(
+    { version: 4, qos: 2, hasSession: true, receiveMax: 10, packetBytesMax: Number.POSITIVE_INFINITY },
+    (bytes) => sent.push(bytes.length),
+  );
+  tell([{ state: "publish", messageId: 7, topic: "a", payload: new Uint8Array(1) }]);
+  expect(sent).toHaveLength(1);
 });

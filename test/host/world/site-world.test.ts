@@ -46,6 +46,22 @@ describe("all faults", () => {
   );
 });
 
+describe("gateways that copy each other's logs, disks that die among all faults", () => {
+  const COPIED_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 1_000 : 8;
+  test.each(Array.from({ length: COPIED_SEEDS / 8 }, (_, at) => at * 8 + 1))(
+    "seeds from %i on",
+    { timeout: 300_000 },
+    async (from) => {
+      for (let seed = from; seed < from + 8; seed += 1) {
+        const options = { seed, forMs: 60_000, gateways: 3, boards: 6, copies: true, system, image };
+        const { violation, readings } = await runSiteWorld({ ...options, faults: SITE_FAULTS });
+        expect(violation, `seed ${seed}`).toBeUndefined();
+        expect(readings).toBeGreaterThan(1_000);
+      }
+    },
+  );
+});
+
 test("a calm site stores all that is measured", async () => {
   const { violation, crashes, readings } = await world(1, 30_000, []);
   expect(violation).toBeUndefined();

@@ -11,13 +11,13 @@
  * Namespaces and all that is in them end with the processes. Says one line of JSON a cut, and one with the
  * verdict.
  */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { streamChannels } from "../../../host/cluster/client/stream-channel.ts";
-import { namespacedNetwork, namespaceOf } from "./namespaced-network.ts";
+import { addressOf, becomeHub, cutPackets, heal, startApart } from "../namespaces.ts";
+import { namespacedNetwork } from "./namespaced-network.ts";
 import { leaderAmong } from "./node-processes.ts";
 import { StoreLoad } from "./store-load.ts";
 
@@ -29,44 +29,15 @@ const CUTS = {
   "what it hears": (address: string) => [`ip daddr ${address}`],
 };
 
-function must(command: string, ...args: readonly string[]): void {
-  const { status, stderr, error } = spawnSync(command, args, { encoding: "utf8" });
-  if (status !== 0) throw error ?? new Error(`${command} ${args.join(" ")}: ${stderr}`);
-}
-
 async function startNode(id: number, folder: string): Promise<ChildProcess> {
   const program = join(import.meta.dirname, "namespaced-node.ts");
-  const child = spawn("unshare", ["--net", process.execPath, program, String(id), folder], {
-    stdio: ["pipe", "pipe", "inherit"],
-  });
-  await new Promise((resolve, reject) => child.once("spawn", resolve).once("error", reject));
-  const pid = String(child.pid);
-  const inside = (...command: readonly string[]) => must("nsenter", "--target", pid, "--net", ...command);
-  must("ip", "link", "add", `hub${id}`, "type", "veth", "peer", "name", `node${id}`);
-  await isApart(pid);
-  must("ip", "link", "set", `node${id}`, "netns", pid);
-  must("ip", "addr", "add", `10.77.${id}.1/24`, "dev", `hub${id}`);
-  must("ip", "link", "set", `hub${id}`, "up");
-  inside("ip", "addr", "add", `${namespaceOf(id)}/24`, "dev", `node${id}`);
-  inside("ip", "link", "set", `node${id}`, "up");
-  inside("ip", "route", "add", "default", "via", `10.77.${id}.1`);
+  const child = await startApart(id, [process.execPath, program, String(id), folder]);
   child.stdin?.write("go\n");
   await new Promise<void>((resolve, reject) => {
     child.stdout?.once("data", () => resolve());
     child.once("exit", (code) => reject(new Error(`node ${id} ended with ${code}`)));
   });
   return child;
-}
-
-/** Until unshare has done its work the process is still in ours. */
-async function isApart(pid: string): Promise<void> {
-  const namespace = (of: string) =>
-    spawnSync("readlink", [`/proc/${of}/ns/net`], { encoding: "utf8" }).stdout;
-  const ours = namespace("self");
-  for (let tries = 0; namespace(pid) === ours; tries += 1) {
-    if (tries === 500) throw new Error("unshare did not give the node a namespace of its own");
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
 }
 
 const folder = await mkdtemp(join(tmpdir(), "tardi-namespaces-"));
@@ -99,8 +70,7 @@ async function statusOf(id: number) {
 async function cutOff(cut: keyof typeof CUTS): Promise<void> {
   const old = await sought("somebody leads", () => leaderAmong(IDS, statusesBy));
   const others = IDS.filter((id) => id !== old.id);
-  for (const packets of CUTS[cut](namespaceOf(old.id)))
-    must("nft", "add", "rule", "ip", "cut", "way", ...packets.split(" "), "counter", "drop");
+  for (const packets of CUTS[cut](addressOf(old.id))) cutPackets(packets);
   const next = await sought("another leads in a later term", async () => {
     const leader = await leaderAmong(others, statusesBy);
     return leader !== undefined && leader.term > old.term ? leader : undefined;
@@ -112,7 +82,7 @@ async function cutOff(cut: keyof typeof CUTS): Promise<void> {
   const before = load.acknowledged;
   await load.moreAcknowledged(200, LIMIT_MS);
   const acknowledged = load.acknowledged - before;
-  must("nft", "flush", "chain", "ip", "cut", "way");
+  heal();
   await sought("all three are of one mind again", async () => {
     const statuses = await Promise.all(IDS.map(statusOf));
     const leaders = statuses.filter((status) => status?.role === "leader");
@@ -127,10 +97,7 @@ async function cutOff(cut: keyof typeof CUTS): Promise<void> {
 
 let code = 1;
 try {
-  must("ip", "link", "set", "lo", "up");
-  writeFileSync("/proc/sys/net/ipv4/ip_forward", "1");
-  must("nft", "add", "table", "ip", "cut");
-  must("nft", "add chain ip cut way { type filter hook forward priority 0; }");
+  becomeHub();
   for (const id of IDS) children.push(await startNode(id, folder));
   load.start();
   await load.moreAcknowledged(100, LIMIT_MS);

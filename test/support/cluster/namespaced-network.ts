@@ -5,16 +5,13 @@
  */
 import { nodeNetwork } from "../../../host/io/network.ts";
 import type { Network } from "../../../host/io/seams.ts";
-
-export function namespaceOf(id: number): string {
-  return `10.77.${id}.2`;
-}
+import { addressOf } from "../namespaces.ts";
 
 export function namespacedNetwork(): Network {
   const network = nodeNetwork();
   const moved = <Address extends { readonly host: string }>(address: Address): Address => ({
     ...address,
-    host: namespaceOf(Number(address.host.split(".")[3])),
+    host: addressOf(Number(address.host.split(".")[3])),
   });
   return {
     ...network,

@@ -54,7 +54,7 @@ export class ErrorMonitor implements ErrorReports {
   readonly #clock: Clock;
   readonly #meter: Meter;
   readonly #logger: Logger;
-  readonly #thresholds: readonly Threshold[];
+  #thresholds: readonly Threshold[];
   readonly #pairs = new Map<string, Pair>();
   readonly #active = new Map<string, AlertView>();
   readonly #past: AlertView[] = [];
@@ -101,6 +101,12 @@ export class ErrorMonitor implements ErrorReports {
     this.#meter.count("tardigrade_errors_total", { code }, times);
     this.#log(pair, report, nowMs);
     this.#check(pair, nowMs);
+  }
+
+  setThresholds(thresholds: readonly Threshold[]): void {
+    this.#thresholds = thresholds;
+    const nowMs = this.#clock.monotonicMs();
+    for (const pair of this.#pairs.values()) this.#check(pair, nowMs);
   }
 
   /** A condition that lasts. The id names it; raising it again does nothing. */

@@ -10,22 +10,12 @@
  * Packets that the receiver refused stay here too, set aside, until it takes them or there are too many.
  */
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
-import type {
-  Clock,
-  Disk,
-  DiskFile,
-  Dispose,
-  Instead,
-  OutgoingPacket,
-  PacketRefusal,
-  PacketStore,
-  Random,
-} from "../../../io/seams.ts";
+import type { Clock, Disk, DiskFile, Dispose, OutgoingPacket, Random } from "../../../io/seams.ts";
+import { type Done, FlowBook, type FlowChange, type FlowEvents, hasContent } from "./flow-book.ts";
 import {
   concat,
   encodeCursor,
   encodeFlow,
-  type Flow,
   imageOf,
   NOTHING,
   type Recovered,
@@ -41,28 +31,22 @@ const FULL_RETRY_MS = 1000;
 
 interface Pending {
   readonly bytes: Uint8Array;
-  readonly done: ((error?: Error) => void) | undefined;
+  readonly done: Done | undefined;
 }
 
-export interface ForwarderJournalOptions {
+export interface ForwarderJournalOptions extends FlowEvents {
   readonly disk: Disk;
   readonly folder: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly compactBytes?: number;
-  /** All packets of a log record were taken. */
-  readonly onRemoved: () => void;
-  /** What becomes of a packet that was refused; it is set aside without this. */
-  readonly onRefused?: (packet: OutgoingPacket, refusal: PacketRefusal) => Instead;
-  /** A packet was set aside; there is room for another. */
-  readonly onAside?: () => void;
   /** The journal cannot be read; it was set aside, and what it knew is forgotten. */
   readonly onDamaged?: () => void;
   /** A sync failed; nothing more is sent. */
   readonly onFailed: (error: Error) => void;
 }
 
-export class ForwarderJournal implements PacketStore {
+export class ForwarderJournal extends FlowBook {
   readonly #options: ForwarderJournalOptions;
   readonly unique: string;
   #session: string | undefined;
@@ -70,12 +54,6 @@ export class ForwarderJournal implements PacketStore {
   #salt: number;
   #sizeBytes: number;
   #compactAtBytes: number;
-  readonly #flows = new Map<number, Flow>();
-  /** How many flows there are of a log record, where there is more than one. */
-  readonly #pieces = new Map<number, number>();
-  #asideCount = 0;
-  #asideBytes = 0;
-  #lastOffset = -1;
   #pending: Pending[] = [];
   /** Written, not yet synced. */
   #committing: Pending[] = [];
@@ -96,29 +74,14 @@ export class ForwarderJournal implements PacketStore {
     },
   ) {
     const { flows, lastOffset, session, unique } = opened.recovered;
+    super(options, flows.values(), lastOffset);
     this.#options = options;
     this.#file = opened.file;
     this.#salt = opened.salt;
     this.#sizeBytes = opened.sizeBytes;
     this.#compactAtBytes = this.#compactAfter(opened.sizeBytes);
-    this.#lastOffset = lastOffset;
     this.#session = session;
     this.unique = unique;
-    for (const flow of flows.values()) this.#add(flow);
-  }
-
-  /** Offset of the newest record that became a packet; -1 before the first. */
-  get lastOffset(): number {
-    return this.#lastOffset;
-  }
-
-  /** Packets on their way; without those that are set aside. */
-  get outstandingCount(): number {
-    return this.#flows.size - this.#asideCount;
-  }
-
-  get aside(): { readonly count: number; readonly bytes: number } {
-    return { count: this.#asideCount, bytes: this.#asideBytes };
   }
 
   get session(): string | undefined {
@@ -130,74 +93,9 @@ export class ForwarderJournal implements PacketStore {
     this.#append([encodeCursor(this.#content(), this.#salt)], done);
   }
 
-  put(packet: OutgoingPacket, offset: number, done: (error?: Error) => void): void {
-    const before = this.#flows.get(packet.messageId);
-    if (packet.state === "pubrel") {
-      // A receipt that came again after the flow was complete; there is nothing to keep.
-      if (before === undefined) done();
-      else this.#setState(before, "pubrel", done);
-      return;
-    }
-    const flow = {
-      ...packet,
-      payload: packet.payload.slice(),
-      offset: offset < 0 ? (before?.offset ?? -1) : offset,
-    };
-    if (before !== undefined) this.#count(before, -1);
-    // Published anew, it keeps its place; a new message under a used id goes to the end.
-    if (before?.offset !== flow.offset) this.#flows.delete(flow.messageId);
-    this.#add(flow);
-    if (flow.offset > this.#lastOffset) this.#lastOffset = flow.offset;
-    this.#append([encodeFlow(TYPE.publish, flow, this.#salt)], done);
-  }
-
-  replace(messageId: number, packets: readonly OutgoingPacket[], done: (error?: Error) => void): void {
-    const before = this.#flows.get(messageId);
-    if (before === undefined) {
-      done(new TardigradeError("INTERNAL", `No packet has the id ${messageId}.`));
-      return;
-    }
-    const parts = packets.map((packet) => ({ ...packet, offset: before.offset }));
-    for (const part of parts) this.#add(part);
-    this.#delete(before);
-    const removed = encodeFlow(TYPE.removed, withoutContent(before), this.#salt);
-    this.#append([...parts.map((part) => encodeFlow(TYPE.part, part, this.#salt)), removed], done);
-  }
-
-  refuse(messageId: number, refusal: PacketRefusal): Instead {
-    const flow = this.#flows.get(messageId);
-    if (flow === undefined) return "aside";
-    const instead = this.#options.onRefused?.(flow, refusal) ?? "aside";
-    if (instead === "aside" && flow.state !== "refused") {
-      this.#setState(flow, "refused", undefined);
-      this.#options.onAside?.();
-    }
-    return instead;
-  }
-
-  /** Gives up the oldest that is set aside. */
-  dropAside(): void {
-    for (const flow of this.#flows.values()) {
-      if (flow.state !== "refused") continue;
-      this.#end(flow);
-      return;
-    }
-  }
-
-  remove(messageId: number): void {
-    const flow = this.#flows.get(messageId);
-    if (flow === undefined) return;
-    this.#end(flow);
-    if (!this.#pieces.has(flow.offset)) this.#options.onRemoved();
-  }
-
-  get(messageId: number): OutgoingPacket | undefined {
-    return this.#flows.get(messageId);
-  }
-
   outstanding(done: (packets: readonly OutgoingPacket[]) => void): void {
-    if (this.#writing) this.#idle.push(() => done([...this.#flows.values()]));
-    else done([...this.#flows.values()]);
+    if (this.#writing) this.#idle.push(() => done([...this.flows.values()]));
+    else done([...this.flows.values()]);
   }
 
   async close(): Promise<void> {
@@ -209,46 +107,20 @@ export class ForwarderJournal implements PacketStore {
 
   #content(): Recovered {
     return {
-      flows: this.#flows,
-      lastOffset: this.#lastOffset,
+      flows: this.flows,
+      lastOffset: this.lastOffset,
       session: this.#session,
       unique: this.unique,
     };
   }
 
-  #setState(flow: Flow, state: "pubrel" | "refused", done: ((error?: Error) => void) | undefined): void {
-    const next = { ...flow, state };
-    this.#count(flow, -1);
-    // It keeps its place in the order.
-    this.#flows.set(flow.messageId, next);
-    this.#count(next, 1);
-    this.#append([encodeFlow(TYPE[state], withoutContent(next), this.#salt)], done);
-  }
-
-  #end(flow: Flow): void {
-    this.#delete(flow);
-    // Nobody waits for it: were it lost, the release would be sent once more, which the receiver answers and
-    // forgets.
-    this.#append([encodeFlow(TYPE.removed, withoutContent(flow), this.#salt)], undefined);
-  }
-
-  #add(flow: Flow): void {
-    this.#flows.set(flow.messageId, flow);
-    this.#count(flow, 1);
-  }
-
-  #delete(flow: Flow): void {
-    this.#flows.delete(flow.messageId);
-    this.#count(flow, -1);
-  }
-
-  #count(flow: Flow, by: 1 | -1): void {
-    const pieces = (this.#pieces.get(flow.offset) ?? 0) + by;
-    if (pieces === 0) this.#pieces.delete(flow.offset);
-    else this.#pieces.set(flow.offset, pieces);
-    if (flow.state !== "refused") return;
-    this.#asideCount += by;
-    this.#asideBytes += by * flow.payload.length;
+  protected write(changes: readonly FlowChange[], done?: Done): void {
+    this.#append(
+      changes.map(({ type, flow }) =>
+        encodeFlow(TYPE[type], hasContent(type) ? flow : withoutContent(flow), this.#salt),
+      ),
+      done,
+    );
   }
 
   /** Records of one call get into one write. */

@@ -6,25 +6,28 @@ import type { Telemetry } from "../../../../protocols/messages.generated.ts";
 import { isTaken, type MessageOf, type NumberedKind } from "../../ingest/message-kinds.ts";
 import { type LogRecord, rawMessage } from "../../ingest/record.ts";
 import { eventOf } from "../../state/apply-message.ts";
-import { type DeviceRow, readingsOf, reportOriginOf, timeOf } from "../../state/device-row.ts";
+import { timeOf } from "../../state/boot-clocks.ts";
+import { type DeviceRow, readingsOf, reportOriginOf } from "../../state/device-row.ts";
 
 /** A record of the log, read and as it is there. */
 export interface StoredRecord {
   readonly offset: number;
   readonly record: LogRecord;
+  /** The run that wrote it, where several gateways of a site keep the history. */
+  readonly source?: string | undefined;
   readonly bytes: Uint8Array;
 }
 
 type Shown<Kind extends NumberedKind> = (
   row: DeviceRow,
   message: MessageOf<Kind>,
-  stamp: bigint,
+  from: { readonly stamp: bigint; readonly source: string | undefined },
 ) => Readonly<Record<string, unknown>>;
 
 const SHOWN: { readonly [Kind in NumberedKind]: Shown<Kind> } = {
-  telemetry: (row, message) => ({
-    readings: readingsOf(row, message),
-    ...forwardedHistogram(row, message),
+  telemetry: (row, message, { source }) => ({
+    readings: readingsOf(row, message, source),
+    ...forwardedHistogram(row, message, source),
   }),
   drop: (_row, { from, readings }) => ({ from, readings }),
   event: shownWords,
@@ -32,12 +35,19 @@ const SHOWN: { readonly [Kind in NumberedKind]: Shown<Kind> } = {
   error: shownWords,
 };
 
-function shownWords(row: DeviceRow, message: MessageOf<"event" | "log" | "error">, stamp: bigint) {
-  return { ...eventOf(message, stamp), timeMs: timeOf(row, message.boot, message.uptimeUs) };
+function shownWords(
+  row: DeviceRow,
+  message: MessageOf<"event" | "log" | "error">,
+  { stamp, source }: { readonly stamp: bigint; readonly source: string | undefined },
+) {
+  return { ...eventOf(message, stamp), timeMs: timeOf(row, message, source) };
 }
 
 /** One publish for a stored message; hellos, shadows and alerts stay at home. */
-export function forwardedJson(row: DeviceRow, { offset, record, bytes }: StoredRecord): string | undefined {
+export function forwardedJson(
+  row: DeviceRow,
+  { offset, record, bytes, source }: StoredRecord,
+): string | undefined {
   const { device, stamp, body } = record;
   if (body.type === "gap") return JSON.stringify({ type: "gap", device, ...body.gap, offset });
   if (body.type === "hello") {
@@ -61,7 +71,7 @@ export function forwardedJson(row: DeviceRow, { offset, record, bytes }: StoredR
   const { message } = body;
   if (!isTaken(message, "numbered")) return undefined;
   const { kind, boot, seq } = message;
-  const shown = SHOWN[kind](row, message as never, stamp);
+  const shown = SHOWN[kind](row, message as never, { stamp, source });
   return JSON.stringify({ type: kind, device, boot, seq, ...shown, offset });
 }
 
@@ -69,10 +79,14 @@ export function forwardedJson(row: DeviceRow, { offset, record, bytes }: StoredR
  * A device's histogram as it came, for a program with tardigrade/stats: histogramFromBytes(Buffer.from(bytes,
  * "hex")).
  */
-function forwardedHistogram(row: DeviceRow, message: Telemetry): { readonly histogram?: unknown } {
+function forwardedHistogram(
+  row: DeviceRow,
+  message: Telemetry,
+  source: string | undefined,
+): { readonly histogram?: unknown } {
   const { histogram, histogramMetric } = message;
   if (histogram === undefined || histogramMetric === undefined) return {};
-  const { metric, unit, timeMs } = reportOriginOf(row, message, histogramMetric);
+  const { metric, unit, timeMs } = reportOriginOf(row, message, { metric: histogramMetric, source });
   return { histogram: { metric, unit, timeMs, bytes: hexOf(histogram) } };
 }
 

@@ -26,11 +26,12 @@ import type {
   Random,
 } from "../../../io/seams.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
-import { decodeRecord } from "../../ingest/record.ts";
+import { decodeRecord, type Origin } from "../../ingest/record.ts";
 import type { GatewayInfo } from "../../service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { ErrorMonitor } from "../alerts/error-monitor.ts";
-import { type ForwarderJournal, openForwarderJournal } from "./forwarder-journal.ts";
+import type { FlowBook, FlowEvents } from "./flow-book.ts";
+import { openForwarderJournal } from "./forwarder-journal.ts";
 import { forwardedJson, type StoredRecord, splitMessage } from "./forwarder-message.ts";
 
 export const IN_FLIGHT_MAX = 64;
@@ -64,6 +65,8 @@ export interface ForwarderOptions {
   /** Offset up to which rows are up to date. */
   readonly applied: () => number;
   readonly row: (device: string) => DeviceRow | undefined;
+  /** The run that wrote a record, where several gateways of a site keep the history. */
+  readonly sourceAt?: (offset: number, origin: Origin | undefined) => string | undefined;
   readonly monitor: ErrorMonitor;
   readonly meter: Meter;
   readonly logger: Logger;
@@ -77,9 +80,7 @@ export async function openForwarder(options: ForwarderOptions): Promise<Forwarde
     folder: options.folder ?? "forwarder",
     clock,
     random,
-    onRemoved: () => forwarder?.completed(),
-    onRefused: (packet, refusal) => forwarder?.refused(packet, refusal) ?? "wait",
-    onAside: () => forwarder?.wake(),
+    ...flowEvents(() => forwarder),
     onDamaged: () =>
       monitor.raise(ALERT.forgotten, {
         code: "FORWARD_BLOCKED",
@@ -101,9 +102,31 @@ export async function openForwarder(options: ForwarderOptions): Promise<Forwarde
   return forwarder;
 }
 
+/** `open` gives the forwarder as soon as there is one. */
+export function flowEvents(open: () => Forwarder | undefined): FlowEvents {
+  return {
+    onRemoved: () => open()?.completed(),
+    onRefused: (packet, refusal) => open()?.refused(packet, refusal) ?? "wait",
+    onAside: () => open()?.wake(),
+  };
+}
+
+/** What is sent of a record; undefined for one that stays at home. */
+export function publishOf(
+  { row, site, topicPrefix = "" }: Pick<ForwarderOptions, "row" | "site" | "topicPrefix">,
+  stored: StoredRecord,
+): { readonly topic: string; readonly payload: Uint8Array } | undefined {
+  const { device } = stored.record;
+  const known = row(device);
+  const json = known === undefined ? undefined : forwardedJson(known, stored);
+  if (json === undefined) return undefined;
+  const topic = `${topicPrefix}${deviceTopic(site, device, "telemetry")}`;
+  return { topic, payload: new TextEncoder().encode(json) };
+}
+
 export class Forwarder {
   readonly #options: ForwarderOptions;
-  readonly #journal: ForwarderJournal;
+  readonly #journal: FlowBook;
   readonly #link: ExactlyOnceLink;
   readonly #inFlightMax: number;
   /** Where the log is read next, and the newest offset that was looked at. */
@@ -120,7 +143,7 @@ export class Forwarder {
   #stop: Dispose;
   readonly #stopLink: readonly (Dispose | undefined)[];
 
-  constructor(options: ForwarderOptions, journal: ForwarderJournal) {
+  constructor(options: ForwarderOptions, journal: FlowBook) {
     const { log, clock, logger } = options;
     this.#options = options;
     this.#journal = journal;
@@ -153,6 +176,12 @@ export class Forwarder {
   /** The log is needed from here on; what is below has become packets, which the journal keeps. */
   get cursor(): number {
     return this.#page[0]?.offset ?? this.#next;
+  }
+
+  /** All that it was to forward has arrived. */
+  get isDone(): boolean {
+    const isRead = !this.#reading && this.#page.length === 0 && this.#next > this.#options.applied();
+    return isRead && this.outstandingCount === 0;
   }
 
   /** Packets whose flow is not complete. */
@@ -246,33 +275,36 @@ export class Forwarder {
             this.#next = offset;
             return;
           }
-          if (offset > this.#seen) {
-            this.#page.push({ offset, record: decodeRecord(payload), bytes: payload });
-          }
+          if (offset <= this.#seen) continue;
+          const record = decodeRecord(payload);
+          const source = this.#options.sourceAt?.(offset, record.origin);
+          const stored = { offset, record, bytes: payload, source };
+          if (!this.#journal.isDone(stored)) this.#page.push(stored);
         }
         this.#next = next;
       })
-      .catch((error: unknown) => {
-        const message = error instanceof Error ? error.message : String(error);
-        monitor.report("DISK_IO", { component: "forwarder", message });
-      })
-      .finally(() => {
-        this.#reading = false;
-        if (this.#page.length > 0 || this.#next <= this.#options.applied()) this.wake();
-      });
+      .then(
+        () => {
+          this.#reading = false;
+          if (this.#page.length > 0 || this.#next <= this.#options.applied()) this.wake();
+        },
+        // Tried again with the next look: a disk that cannot be read would fail at once each time.
+        (error: unknown) => {
+          this.#reading = false;
+          const message = error instanceof Error ? error.message : String(error);
+          monitor.report("DISK_IO", { component: "forwarder", message });
+        },
+      );
   }
 
   #send(): void {
     while (this.#up && this.#page.length > 0 && this.#journal.outstandingCount < this.#inFlightMax) {
       const stored = this.#page.shift() as StoredRecord;
-      const { offset, record } = stored;
+      const { offset } = stored;
       this.#seen = offset;
-      const row = this.#options.row(record.device);
-      const json = row === undefined ? undefined : forwardedJson(row, stored);
-      if (json === undefined) continue;
-      const { site, topicPrefix = "" } = this.#options;
-      const topic = `${topicPrefix}${deviceTopic(site, record.device, "telemetry")}`;
-      this.#link.publish(topic, new TextEncoder().encode(json), offset);
+      const publish = publishOf(this.#options, stored);
+      if (publish === undefined) this.#journal.passed(offset);
+      else this.#link.publish(publish.topic, publish.payload, offset);
     }
   }
 

@@ -1,32 +1,177 @@
 /** Stored readings go on to another MQTT broker, where one is configured. */
-import type { Feature } from "../feature.ts";
-import { type ForwarderOptions, openForwarder } from "./forwarder.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Lock } from "../../../cluster/coordination/coordination.ts";
+import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
+import { type Forwarder, type ForwarderOptions, openForwarder } from "./forwarder.ts";
+import { openSharedForwarder } from "./shared-forwarder.ts";
 
 /** What the configuration says of it. */
-export type ForwardingOptions = Pick<
-  ForwarderOptions,
-  "link" | "target" | "folder" | "inFlightMax" | "topicPrefix"
->;
+export interface ForwardingOptions
+  extends Pick<ForwarderOptions, "link" | "target" | "folder" | "inFlightMax" | "topicPrefix"> {
+  /**
+   * Resolves when this gateway is the one that forwards for the site; each gateway for itself without.
+   * Rejects with the signal's reason, or when it has to be asked again.
+   */
+  readonly elect?: (signal: AbortSignal) => Promise<Lock>;
+  /** Resolves when the store that elects can be reached now; rejects when not. */
+  readonly reach?: () => Promise<unknown>;
+}
 
 export function forwarding(options: ForwardingOptions): Feature {
   return async (host) => {
-    const { site, disk, clock, random, log, monitor, meter, logger, projection } = host;
-    const forwarder = await openForwarder({
-      ...options,
-      ...{ site, disk, clock, random, log, monitor, meter, logger },
-      applied: () => projection.applied,
-      row: (device) => host.row(device),
-    });
-    return {
-      name: "forwarder",
-      applied: () => forwarder.wake(),
-      info: () => ({ forwarder: forwarder.info() }),
-      health: () => {
-        const { connected, backlogBytes } = forwarder.info();
-        const detail = `${connected ? "connected" : "not connected"}, ${backlogBytes} bytes behind`;
-        return { name: "forwarder", ok: !monitor.isRaised("forward"), detail };
-      },
-      close: () => forwarder.close(),
-    };
+    if (options.elect !== undefined && host.copies !== undefined) {
+      const shared = new SharedForwarding(options, host);
+      return { ...answersOf(() => shared.forwarder, host), close: () => shared.close() };
+    }
+    const forwarder = await openForwarder(partsOf(options, host));
+    return { ...answersOf(() => forwarder, host), close: () => forwarder.close() };
   };
+}
+
+function partsOf(options: ForwardingOptions, host: GatewayHost): ForwarderOptions {
+  const { site, disk, clock, random, log, monitor, meter, logger, projection } = host;
+  return {
+    ...options,
+    ...{ site, disk, clock, random, log, monitor, meter, logger },
+    applied: () => projection.applied,
+    row: (device) => host.row(device),
+    sourceAt: (offset, origin) => projection.runs.sourceAt(offset, origin),
+  };
+}
+
+function answersOf(open: () => Forwarder | undefined, { monitor }: GatewayHost): OpenFeature {
+  return {
+    name: "forwarder",
+    applied: () => open()?.wake(),
+    copied: () => open()?.wake(),
+    info: () => {
+      const forwarder = open();
+      return forwarder === undefined ? {} : { forwarder: forwarder.info() };
+    },
+    health: () => {
+      const forwarder = open();
+      if (forwarder === undefined)
+        return { name: "forwarder", ok: true, detail: "another gateway of the site forwards" };
+      const { connected, backlogBytes } = forwarder.info();
+      const detail = `${connected ? "connected" : "not connected"}, ${backlogBytes} bytes behind`;
+      return { name: "forwarder", ok: !monitor.isRaised("forward"), detail };
+    },
+  };
+}
+
+const AGAIN_MS = 1_000;
+const LOOK_MS = 250;
+/** In the journal's folder: all of the time before the site has arrived. */
+const PAST_DONE = "past-done";
+/** Without what the others know for so long, messages go out that may have gone out before. */
+const LEVEL_MS = 60_000;
+
+/** Stands for the office for as long as the gateway lives. */
+class SharedForwarding {
+  readonly #options: ForwardingOptions;
+  readonly #host: GatewayHost;
+  readonly #closing = new AbortController();
+  /** While this gateway has the office. */
+  forwarder: Forwarder | undefined;
+  readonly #running: Promise<void>;
+
+  constructor(options: ForwardingOptions, host: GatewayHost) {
+    this.#options = options;
+    this.#host = host;
+    this.#running = this.#run();
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort(new Error("The gateway is closing."));
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#closing;
+    const { clock, logger } = this.#host;
+    await this.#finishPast().catch((error: unknown) =>
+      logger.error("what this gateway had not forwarded while it was alone stays here", {
+        error: String(error),
+      }),
+    );
+    while (!signal.aborted) {
+      try {
+        await this.#serve(await (this.#options.elect as NonNullable<ForwardingOptions["elect"]>)(signal));
+      } catch (error) {
+        if (signal.aborted) return;
+        logger.debug("the site's forwarder is not elected yet", { error: String(error) });
+        await new Promise<void>((resolve) => clock.alarm(AGAIN_MS, resolve, { background: true }));
+      }
+    }
+  }
+
+  /**
+   * What this gateway took while it was alone is for the forwarder of then, whose journal knows what has
+   * arrived. Nothing later goes out before.
+   */
+  async #finishPast(): Promise<void> {
+    const { disk, clock, projection } = this.#host;
+    const { signal } = this.#closing;
+    const { folder = "forwarder" } = this.#options;
+    const look = (): Promise<void> =>
+      new Promise((resolve) => clock.alarm(LOOK_MS, resolve, { background: true }));
+    // It is known when the record that begins the first run is in the state.
+    while (projection.runs.isNew && !signal.aborted) await look();
+    const end = projection.runs.pastEnd;
+    const files = await disk.list(folder).catch((): readonly string[] => []);
+    if (end === undefined || files.length === 0 || files.includes(PAST_DONE)) return;
+    const parts = partsOf(this.#options, this.#host);
+    const forwarder = await openForwarder({ ...parts, applied: () => Math.min(end, projection.applied) });
+    this.forwarder = forwarder;
+    while (!forwarder.isDone && !signal.aborted) await look();
+    this.forwarder = undefined;
+    await forwarder.close();
+    if (signal.aborted) return;
+    const mark = await disk.open(`${folder}/${PAST_DONE}`, { create: true });
+    await mark.close();
+    await disk.syncFolder(folder);
+  }
+
+  /**
+   * Where no other gateway keeps copies, nobody would know what was sent if this one had been replaced: the
+   * store must say that it has not. Waits for as long as the forwarder lives.
+   */
+  async #confirm(office: Lock): Promise<void> {
+    const { copies, clock } = this.#host;
+    while (copies?.isAlone === true && office.isHeld) {
+      try {
+        await this.#options.reach?.();
+        if (office.isHeld) return;
+      } catch {
+        await new Promise<void>((resolve) => clock.alarm(AGAIN_MS, resolve, { background: true }));
+      }
+    }
+    if (!office.isHeld) throw new TardigradeError("LINK_DOWN", "Another gateway forwards for the site now.");
+  }
+
+  /** Until the office is lost or the gateway closes. */
+  async #serve(office: Lock): Promise<void> {
+    const { copies, projection, appender } = this.#host;
+    const { signal } = this.#closing;
+    const { promise: over, resolve: end } = Promise.withResolvers<void>();
+    const stop = office.onLost(end);
+    signal.addEventListener("abort", () => end(), { once: true });
+    try {
+      await copies?.level(LEVEL_MS);
+      await projection.idle();
+      if (!office.isHeld || signal.aborted) return;
+      const { runs, forwarded } = projection;
+      const { token: term } = office;
+      const parts = partsOf(this.#options, this.#host);
+      const confirm = (): Promise<void> => this.#confirm(office);
+      this.forwarder = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
+      await over;
+    } finally {
+      stop();
+      const { forwarder } = this;
+      this.forwarder = undefined;
+      await forwarder?.close();
+      await office.close();
+    }
+  }
 }

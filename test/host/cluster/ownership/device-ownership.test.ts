@@ -49,6 +49,18 @@ class Site {
   }
 }
 
+/** The store as a process sees it that may die: then nothing comes back. */
+function mortal({ context: { kv } }: Site, isDead: () => boolean): DeviceOwnershipOptions["kv"] {
+  const deaf = <T>(work: () => Promise<T>): Promise<T> => (isDead() ? new Promise(() => undefined) : work());
+  return {
+    put: (...how) => deaf(() => kv.put(...how)),
+    range: (...how) => deaf(() => kv.range(...how)),
+    grantLease: (...how) => deaf(() => kv.grantLease(...how)),
+    keepAlive: (...how) => deaf(() => kv.keepAlive(...how)),
+    revokeLease: (...how) => deaf(() => kv.revokeLease(...how)),
+  };
+}
+
 /** Runs a story in virtual time; what it expects and does not find is thrown here. */
 async function story(tell: (site: Site) => Promise<void>): Promise<void> {
   let failure: unknown;
@@ -162,19 +174,8 @@ describe("when a gateway goes", () => {
 
   test("in disorder, its devices wait for the lease's end, and no longer", () =>
     story(async (site) => {
-      const { kv } = site.context;
       let isDead = false;
-      const deaf = <T>(work: () => Promise<T>): Promise<T> =>
-        isDead ? new Promise(() => undefined) : work();
-      const a = site.join("a", {
-        kv: {
-          put: (...how) => deaf(() => kv.put(...how)),
-          range: (...how) => deaf(() => kv.range(...how)),
-          grantLease: (...how) => deaf(() => kv.grantLease(...how)),
-          keepAlive: (...how) => deaf(() => kv.keepAlive(...how)),
-          revokeLease: (...how) => deaf(() => kv.revokeLease(...how)),
-        },
-      });
+      const a = site.join("a", { kv: mortal(site, () => isDead) });
       const b = site.join("b");
       await site.until("both have some", () => a.owned().length > 0 && b.owned().length > 0);
       isDead = true;
@@ -183,6 +184,27 @@ describe("when a gateway goes", () => {
       await site.until("a lets go", () => a.told.slice(-2).join() === "lost,released", 20);
       expect(b.owned().length).toBeLessThan(DEVICES.length);
       await site.until("all are b's", () => b.owned().length === DEVICES.length, 3_000);
+      await b.ownership.close();
+    }));
+
+  test("and is back at once, it does not wait for the lease of its last run", () =>
+    story(async (site) => {
+      let isDead = false;
+      let lease = 0;
+      const onLease = (given: number): void => {
+        lease = given;
+      };
+      const a = site.join("a", { kv: mortal(site, () => isDead), onLease });
+      await site.until("it has all", () => a.owned().length === DEVICES.length);
+      isDead = true;
+      const again = site.join("a", { formerLease: lease });
+      await site.until("it has all again", () => again.owned().length === DEVICES.length, LEASE_MS / 4);
+      expect(again.told).not.toContain("MEMBER_TAKEN");
+      // A number that another store gave says nothing here.
+      const b = site.join("b", { formerLease: lease });
+      await site.until("both have some", () => b.owned().length > 0);
+      expect(again.told).not.toContain("lost");
+      await again.ownership.close();
       await b.ownership.close();
     }));
 
@@ -237,6 +259,7 @@ test("what only one can reach no other owns", () =>
     local.add(first);
     await site.until("a knows", () => !a.ownership.owns(first));
     expect([a.ownership.owner(first), a.ownership.state.isSettled]).toEqual(["b", true]);
+    expect([a, b].map(({ ownership }) => ownership.holder(first))).toEqual(["b", undefined]);
     local.delete(first);
     await site.until("it is a's again", () => a.ownership.owns(first));
     await a.ownership.close();

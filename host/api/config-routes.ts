@@ -1,0 +1,65 @@
+/** Settings of the gateway, for admins: what it runs with, changes while it runs, and the way back. */
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { type Static, Type } from "typebox";
+import { TardigradeError } from "../../protocols/error.ts";
+import { nameOf } from "../gateway/access/principal.ts";
+import { Back, type ConfigService, closed, Edit, Edited, Key, Settings, Versions } from "./config-service.ts";
+import type { Identity } from "./identity.ts";
+import { NoQuery } from "./request-schemas.ts";
+import { doc } from "./routes.ts";
+
+export function addConfigRoutes(
+  app: FastifyInstance,
+  options: { readonly config?: ConfigService; readonly identity: Identity },
+): void {
+  const config = { role: "admin" } as const;
+  const service = (): ConfigService => {
+    if (options.config !== undefined) return options.config;
+    throw new TardigradeError("NOT_FOUND", "This gateway is part of a program, which configures it.");
+  };
+  const whoOf = (request: FastifyRequest): string => {
+    const principal = options.identity.of(request);
+    return principal === undefined ? "anonymous" : nameOf(principal);
+  };
+  const Query = Type.Object({ key: Type.Optional(Key) }, closed);
+  app.get<{ Querystring: Static<typeof Query> }>(
+    "/api/config",
+    {
+      config,
+      schema: {
+        ...doc("getConfig", "What the gateway runs with, all or by key", Settings),
+        querystring: Query,
+      },
+    },
+    ({ query }) => options.config?.settings(query.key) ?? { version: 0, settings: [] },
+  );
+  app.patch<{ Body: Static<typeof Edit> }>(
+    "/api/config",
+    {
+      config,
+      schema: {
+        ...doc("setConfig", "Changes it, as a new version", Edited),
+        querystring: NoQuery,
+        body: Edit,
+      },
+    },
+    (request) => service().edit(request.body, whoOf(request)),
+  );
+  app.get(
+    "/api/config/versions",
+    { config, schema: { ...doc("listConfigVersions", "Who changed what", Versions), querystring: NoQuery } },
+    () => options.config?.versions() ?? { version: 0, versions: [] },
+  );
+  app.post<{ Body: Static<typeof Back> }>(
+    "/api/config/rollback",
+    {
+      config,
+      schema: {
+        ...doc("rollBackConfig", "Brings an earlier version back, as a new one", Edited),
+        querystring: NoQuery,
+        body: Back,
+      },
+    },
+    (request) => service().rollBack(request.body.version, whoOf(request)),
+  );
+}

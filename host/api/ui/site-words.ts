@@ -1,0 +1,139 @@
+/** How the boxes of a site are, in words for whoever is called at night. */
+import { type AskedBox, lagBytesOf, type SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import type { DeviceSummary } from "../../gateway/service.ts";
+import { bytesText, timeText } from "./format.ts";
+import type { Model } from "./model.ts";
+
+export interface Words {
+  readonly text: string;
+  readonly mood: "good" | "plain" | "warned" | "bad";
+}
+
+const COUNTS = ["No", "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"];
+
+/** Undefined where the gateway shares nothing, or has not said so yet. */
+export function boxesOf(model: Pick<Model, "info" | "site" | "alerts">): SiteBoxes | undefined {
+  const { info, site } = model;
+  if (info?.shared === undefined) return undefined;
+  return site !== undefined && site.boxes.length > 0 ? site : gatewaysOf(info, model);
+}
+
+/** Gateways that are no boxes ask each other nothing: they stand here as this one sees them. */
+function gatewaysOf(
+  { site, shared, forwarder }: NonNullable<Model["info"]>,
+  { alerts }: Pick<Model, "alerts">,
+): SiteBoxes {
+  const { gateway: own = "", gateways = [], copies = [], serves = 0 } = shared ?? {};
+  const alone = alerts.find(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
+  const node = { id: 0, role: "", leader: 0 };
+  const status: AskedBox["status"] = {
+    node,
+    gateway: {
+      serves,
+      forwards: forwarder !== undefined,
+      copies,
+      ...(alone === undefined ? {} : { oneCopySinceMs: alone.raisedMs }),
+    },
+  };
+  const isThere = (name: string): boolean =>
+    gateways.includes(name) || copies.some(({ gateway, isHeard }) => gateway === name && isHeard);
+  const names = [...new Set([own, ...gateways, ...copies.map(({ gateway }) => gateway)])].sort();
+  const boxes = names.map((gateway) => ({
+    ...{ gateway, node: 0, address: "", fingerprint: "" },
+    ...(gateway === own ? { status } : isThere(gateway) ? { status: { node } } : {}),
+  }));
+  return { site, leader: gateways[0] ?? null, boxes };
+}
+
+/** One sentence: the worst that is so, and what to do about it. */
+export function siteWords(site: SiteBoxes, nowMs: number): Words {
+  const { boxes } = site;
+  const names = boxes.map(({ gateway }) => gateway);
+  const silent = boxes.filter(({ status }) => status === undefined).map(({ gateway }) => gateway);
+  if (!isLed(site)) {
+    if (silent.length === 0) return { mood: "warned", text: "The boxes choose who leads; wait a moment." };
+    return { mood: "bad", text: `No device is served, too few boxes answer: look after ${listed(silent)}.` };
+  }
+  const gateways = boxes.filter(({ isWitness }) => !isWitness);
+  if (gateways.length === 1)
+    return { mood: "warned", text: "One box, one copy: let another join, by `tardi cluster invite`." };
+  const lags = new Map(names.map((name) => [name, lagBytesOf(name, boxes)]));
+  const unheard = names.filter((name) => lags.get(name) === Number.POSITIVE_INFINITY);
+  const away = names.filter((name) => silent.includes(name) || unheard.includes(name));
+  const since = boxes.flatMap(({ status }) => status?.gateway?.oneCopySinceMs ?? []);
+  if (since.length > 0) {
+    const todo = away.length === 0 ? "the others catch up" : `look after ${listed(away)}`;
+    return { mood: "warned", text: `Only one copy since ${timeText(Math.min(...since), nowMs)}: ${todo}.` };
+  }
+  if (silent.length > 0)
+    return { mood: "warned", text: `No answer from ${listed(silent)}: look there before another dies.` };
+  if (unheard.length > 0)
+    return { mood: "warned", text: `No copies at ${listed(unheard)}: look there before another dies.` };
+  return wellWords(boxes, lags);
+}
+
+/** A majority agrees on who leads, be it one that this box cannot reach. */
+function isLed({ leader, boxes }: SiteBoxes): boolean {
+  return leader !== null || boxes.some(({ status }) => (status?.node.leader ?? 0) > 0);
+}
+
+/** All answer. */
+function wellWords(boxes: SiteBoxes["boxes"], lags: ReadonlyMap<string, number | undefined>): Words {
+  const gateways = boxes.filter(({ isWitness }) => !isWitness).length;
+  const witness = gateways === boxes.length ? "" : " and a witness";
+  const count = `${COUNTS[gateways] ?? gateways} boxes${witness}`;
+  if ([...lags.values()].every((bytes) => bytes === undefined))
+    return { mood: "warned", text: `${count}, no copies: what one stored is lost with its disk.` };
+  const behind = [...lags].flatMap(([name, bytes = 0]) => (bytes > 0 ? [`${name} ${bytesText(bytes)}`] : []));
+  if (behind.length > 0)
+    return { mood: "plain", text: `${count}; behind, and catching up: ${listed(behind)}.` };
+  const [decides] = boxes.filter(({ status }) => status?.node.role === "leader");
+  // Of two boxes one has the only vote.
+  if (boxes.length === 2 && decides !== undefined) {
+    const text = `Two boxes, both level: nothing is lost if one dies, but without ${decides.gateway} no device is served.`;
+    return { mood: "good", text };
+  }
+  return { mood: "good", text: `${count}, all level; any one may die.` };
+}
+
+/** What stands in a box's row for its copies. */
+export function copiesWords({ gateway, status }: AskedBox, boxes: SiteBoxes["boxes"], nowMs: number): Words {
+  const sinceMs = status?.gateway?.oneCopySinceMs;
+  if (sinceMs !== undefined) return { mood: "warned", text: `one copy since ${timeText(sinceMs, nowMs)}` };
+  const bytes = lagBytesOf(gateway, boxes);
+  if (bytes === undefined) return { mood: "plain", text: "–" };
+  if (bytes === Number.POSITIVE_INFINITY) return { mood: "warned", text: "not heard" };
+  return bytes === 0
+    ? { mood: "good", text: "level" }
+    : { mood: "warned", text: `${bytesText(bytes)} behind` };
+}
+
+/** Where a device is served and copied, and why it stays there. `own`: the gateway that the page is of. */
+export function placeWords(
+  { servedBy, hangsAt }: Pick<DeviceSummary, "servedBy" | "hangsAt">,
+  { own, site, nowMs }: { readonly own: string; readonly site: SiteBoxes; readonly nowMs: number },
+): Words {
+  if (hangsAt === undefined && !isLed(site))
+    return { mood: "bad", text: "Served nowhere: too few boxes answer. It keeps what it has to say." };
+  const at = hangsAt ?? servedBy ?? own;
+  const stays = hangsAt === undefined ? "" : ` It cannot move: it hangs at a serial port of ${hangsAt}.`;
+  const box = site.boxes.find(({ gateway }) => gateway === at);
+  if (box?.status === undefined)
+    return { mood: "warned", text: `Served at ${at}, which does not answer.${stays}` };
+  const { copies = [], oneCopySinceMs } = box.status.gateway ?? {};
+  if (oneCopySinceMs !== undefined) {
+    const text = `Served at ${at}, and copied nowhere since ${timeText(oneCopySinceMs, nowMs)}.${stays}`;
+    return { mood: "warned", text };
+  }
+  const heard = copies.filter(({ isHeard }) => isHeard).map(({ gateway }) => gateway);
+  if (heard.length === 0 && copies.length > 0)
+    return { mood: "warned", text: `Served at ${at}, copied nowhere now.${stays}` };
+  const copied = heard.length === 0 ? "" : `, copied at ${listed(heard)}`;
+  return { mood: "plain", text: `Served at ${at}${copied}.${stays}` };
+}
+
+/** `attic`, `attic and barn`, `attic, barn and cellar`. */
+function listed(names: readonly string[]): string {
+  const [last = "", ...before] = names.toReversed();
+  return before.length === 0 ? last : `${before.reverse().join(", ")} and ${last}`;
+}

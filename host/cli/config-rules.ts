@@ -1,0 +1,152 @@
+/** What a schema cannot say of the configuration: what one key means for another, and addresses. */
+import { isIP } from "node:net";
+import { componentProblems } from "../gateway/links/firmata/component.ts";
+import type { Config } from "./config-schema.ts";
+import { dotted, type Path, type Places, type Problem, problem, shown } from "./yaml-tree.ts";
+
+/** Whether HTTP and MQTT ask who comes, by what the data folder says. */
+export interface Known {
+  readonly people: boolean;
+  readonly clients: boolean;
+}
+
+/** What one key means for another. */
+export function ruleProblems(
+  { mqtt, http, store, serial, firmata, forward, cluster, alerts }: Config,
+  known: Known,
+  places: Places,
+): Problem[] {
+  const problems: Problem[] = [];
+  const add = (path: Path, message: string, code: Problem["code"] = "CONFIG_INVALID"): void => {
+    problems.push({ code, position: places.value(path), message });
+  };
+  if (mqtt.mode === "external" && mqtt.url === undefined) {
+    add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
+  }
+  if (mqtt.mode === "embedded" && mqtt.url !== undefined) {
+    add(["mqtt", "url"], "mqtt.url is for mqtt.mode external; the embedded broker takes host and port");
+  }
+  if (cluster !== undefined && mqtt.mode !== "external") {
+    add(
+      ["cluster"],
+      "cluster needs mqtt.mode external: gateways can share only devices that all of them reach, at one broker",
+    );
+  }
+  const schemes = new Set(cluster?.endpoints.map((endpoint) => /^https?:/.exec(endpoint)?.[0]));
+  if (schemes.size > 1)
+    add(["cluster", "endpoints"], "cluster.endpoints are all HOST:PORT, all http:// or all https://");
+  if (cluster?.tls !== undefined && !schemes.has("https:"))
+    add(["cluster", "tls"], "cluster.tls is for etcd at https:// endpoints");
+  if ((cluster?.tls?.cert === undefined) !== (cluster?.tls?.key === undefined))
+    add(["cluster", "tls"], "cluster.tls needs cert and key, or neither");
+  const mqttPassword = mqtt.password ?? mqtt.passwordEnv;
+  if ((mqtt.username === undefined) !== (mqttPassword === undefined)) {
+    add(["mqtt"], "mqtt needs username and password, or neither");
+  }
+  for (const [name, { tls }] of [
+    ["mqtt", mqtt],
+    ["http", http],
+  ] as const) {
+    if (tls?.clientCertificates === "required" && tls.ca === undefined) {
+      add(
+        [name, "tls"],
+        `${name}.tls.clientCertificates required needs ${name}.tls.ca, the authority that signs them`,
+      );
+    }
+    if (tls?.passphraseFile !== undefined && (tls.passphrase ?? tls.passphraseEnv) !== undefined) {
+      add([name, "tls", "passphraseFile"], `${name}.tls has more than one passphrase; keep one`);
+    }
+  }
+  if (mqtt.tls !== undefined && mqtt.mode === "external") {
+    add(
+      ["mqtt", "tls"],
+      "mqtt.tls is for the embedded broker; an external one is reached with mqtts:// in mqtt.url",
+    );
+  }
+  const mqttIsOpen = mqttPassword === undefined && !known.clients;
+  if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
+    add(
+      ["mqtt", "host"],
+      `mqtt.host ${mqtt.host} is beyond this machine: add devices with \`tardi device add\`, or set mqtt.username and mqtt.password`,
+      "AUTH_REQUIRED",
+    );
+  }
+  const tokens = [http.token ?? http.tokenEnv, http.tokenFile].filter((it) => it !== undefined);
+  if (tokens.length > 1) add(["http", "tokenFile"], "http has more than one token; keep one");
+  problems.push(...proxyProblems(http, places));
+  const beyond = [
+    { key: "host", value: http.host, isBeyond: !isLoopbackName(http.host) },
+    {
+      key: "publicUrl",
+      value: http.publicUrl,
+      isBeyond: !isLoopbackName(hostOf(http.publicUrl) ?? "localhost"),
+    },
+  ].find(({ isBeyond }) => isBeyond);
+  if (beyond !== undefined && tokens.length === 0 && !known.people) {
+    add(
+      ["http", beyond.key],
+      `http.${beyond.key} ${beyond.value} is beyond this machine: add users with \`tardi user add\`, or set http.token, http.tokenFile or http.tokenEnv`,
+      "AUTH_REQUIRED",
+    );
+  }
+  const bothListen = mqtt.mode === "embedded" && mqtt.port === http.port && mqtt.port !== 0;
+  if (bothListen) add(["http", "port"], `http.port ${http.port} is mqtt.port too; choose another`);
+  if (store.retentionMb < 2 * store.segmentMb) {
+    add(["store", "retentionMb"], "store.retentionMb must hold two segments of store.segmentMb at least");
+  }
+  const forwardPassword = forward?.password ?? forward?.passwordEnv;
+  if (forward !== undefined && (forward.username === undefined) !== (forwardPassword === undefined)) {
+    add(["forward"], "forward needs username and password, or neither");
+  }
+  const links = [
+    ...serial.map((link, index) => ({ link, path: ["serial", index] as const })),
+    ...firmata.map((link, index) => ({ link, path: ["firmata", index] as const })),
+  ];
+  for (const [index, { link, path }] of links.entries()) {
+    for (const key of ["port", "device"] as const) {
+      const other = links.slice(0, index).find((it) => it.link[key] === link[key]);
+      if (other === undefined) continue;
+      add(
+        [...path, key],
+        `${dotted([...path, key])} ${shown(link[key])} is that of ${dotted(other.path)} too`,
+      );
+    }
+  }
+  for (const [index, { components }] of firmata.entries()) {
+    for (const { at, message } of componentProblems(components)) {
+      const path = ["firmata", index, "components", at];
+      add(path, `${dotted(path)}: ${message}`);
+    }
+  }
+  for (const [index, threshold] of alerts.thresholds.entries()) {
+    if (threshold.code !== undefined || threshold.severity !== undefined) continue;
+    add(["alerts", "thresholds", index], `alerts.thresholds[${index}] needs a code, a severity or both`);
+  }
+  return problems;
+}
+
+/** What a pattern cannot tell of addresses. */
+function proxyProblems({ publicUrl, trustedProxies = [] }: Config["http"], places: Places): Problem[] {
+  const problems: Problem[] = [];
+  if (publicUrl !== undefined && !URL.canParse(publicUrl)) {
+    const message = `http.publicUrl must be a URL such as https://iot.example.com/tardi/, not "${shown(publicUrl)}"`;
+    problems.push(problem(places.value(["http", "publicUrl"]), message));
+  }
+  for (const [index, network] of trustedProxies.entries()) {
+    const [address = "", bits] = network.split("/");
+    const version = isIP(address);
+    if (version !== 0 && Number(bits ?? 0) <= (version === 4 ? 32 : 128)) continue;
+    const path = ["http", "trustedProxies", index] as const;
+    const message = `${dotted(path)} must be an address or a network, such as 10.0.0.5 or 10.0.0.0/8, not "${shown(network)}"`;
+    problems.push(problem(places.value(path), message));
+  }
+  return problems;
+}
+
+function hostOf(url: string | undefined): string | undefined {
+  return url !== undefined && URL.canParse(url) ? new URL(url).hostname : undefined;
+}
+
+function isLoopbackName(host: string): boolean {
+  return /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[?::1\]?)$/i.test(host);
+}

@@ -1,0 +1,84 @@
+/** What the commands take that ask a running gateway. */
+import type { Command } from "commander";
+import { isGroup } from "../gateway/tags.ts";
+import { brokerUrl, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
+
+export function addFleet(program: Command): void {
+  const commands = () => import("./fleet-commands.ts");
+  const groups = () => import("./group-commands.ts");
+  fleet(program.command("devices").description("devices of a gateway")).action(async (options) =>
+    (await commands()).devicesCommand(withPassword(options)),
+  );
+  fleet(program.command("monitor").description("live table of the fleet, over any MQTT broker"))
+    .option("--for <seconds>", "end after so long", seconds)
+    .action(async (options) => (await commands()).monitorCommand(withPassword(options)));
+  fleet(
+    program
+      .command("command <device> <name> [args...]")
+      .description(
+        "ask a device, or all of tag:NAME, to do something: command greenhouse-01 water seconds=5",
+      ),
+  )
+    .option("--timeout <seconds>", "wait so long for the answer", seconds)
+    .option("--key <text>", "called again with the same key, it acts once")
+    .action(async (device, name, args, options) =>
+      isGroup(device)
+        ? (await groups()).commandGroupCommand(device, name, args, withPassword(options))
+        : (await commands()).commandCommand(device, name, args, withPassword(options)),
+    );
+  addDevice(program);
+  const shadow = program.command("shadow").description("a device's shadow: desired and reported");
+  fleet(shadow.command("get <device>").description("show it")).action(async (device, options) =>
+    (await commands()).shadowGetCommand(device, withPassword(options)),
+  );
+  fleet(
+    shadow
+      .command("set <device> <values...>")
+      .description(
+        "change what is desired, also for all of tag:NAME: shadow set greenhouse-01 fanOnC=27 (null removes)",
+      ),
+  ).action(async (device, values, options) =>
+    isGroup(device)
+      ? (await groups()).shadowSetGroupCommand(device, values, withPassword(options))
+      : (await commands()).shadowSetCommand(device, values, withPassword(options)),
+  );
+}
+
+function addDevice(program: Command): void {
+  const commands = () => import("./device-commands.ts");
+  const device = program.command("device").description("a device's name and its credentials");
+  fleet(
+    device
+      .command("rename <id> [label]")
+      .description("what people call it, beside its id; without a label what it calls itself"),
+  ).action(async (id, label, options) =>
+    (await commands()).deviceRenameCommand(id, label ?? "", withPassword(options)),
+  );
+  fleet(
+    device.command("remove <id>").description("take it from every list; it comes back when it speaks again"),
+  ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));
+  fleet(
+    device
+      .command("tag <tag> <devices...>")
+      .description("put devices in a group: device tag greenhouse-2 valve-01 valve-02"),
+  ).action(async (tag, ids, options) => (await commands()).deviceTagCommand(tag, ids, withPassword(options)));
+  fleet(device.command("untag <tag> <devices...>").description("take devices out of a group")).action(
+    async (tag, ids, options) =>
+      (await commands()).deviceTagCommand(tag, ids, { ...withPassword(options), isRemoved: true }),
+  );
+  fleet(
+    device
+      .command("place <id> [place]")
+      .description("where it is, for people; without a place none is known"),
+  ).action(async (id, place, options) =>
+    (await commands()).devicePlaceCommand(id, place ?? "", withPassword(options)),
+  );
+}
+
+function fleet(command: Command): Command {
+  return command
+    .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
+    .option("--site <name>", "site", "home")
+    .option("--username <name>", "for the broker; the password comes from TARDIGRADE_MQTT_PASSWORD")
+    .option("--json", "JSON on standard output");
+}

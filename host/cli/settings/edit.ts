@@ -1,0 +1,147 @@
+/** New versions of the settings, checked as tardigrade.yaml is; and where each value comes from. */
+import { isDeepStrictEqual } from "node:util";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { inOrder, requireKey } from "../config.ts";
+import type { ConfigFile } from "../config-file.ts";
+import type { Path } from "../yaml-tree.ts";
+import { isLive } from "./live.ts";
+import {
+  leavesOf,
+  masked,
+  type Overrides,
+  overridden,
+  pathOfKey,
+  valueAt,
+  withChanges,
+  withoutKeys,
+} from "./overrides.ts";
+import {
+  type Author,
+  type Change,
+  effective,
+  former,
+  inForce,
+  latest,
+  refused,
+  type Settings,
+  type Version,
+  type Versions,
+  versionOf,
+  withVersion,
+} from "./versions.ts";
+import { changeVersions, readVersions } from "./versions-file.ts";
+
+export interface Edit {
+  readonly set?: Overrides;
+  /** Keys that tardigrade.yaml decides again. */
+  readonly unset?: readonly string[];
+}
+
+export interface Edited {
+  /** Undefined when everything was so already. */
+  readonly version: Version | undefined;
+  /** Whether a gateway takes it up without starting again. */
+  readonly isLive: boolean;
+}
+
+/** Throws CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
+export async function editSettings(file: ConfigFile, edit: Edit, author: Author): Promise<Edited> {
+  const { set = {}, unset = [] } = edit;
+  const keys = [...Object.keys(set), ...unset];
+  if (keys.length === 0) throw new TardigradeError("REQUEST_INVALID", "There is no key to change.");
+  for (const key of keys) requireOwn(key, file.source);
+  return change(file, author, (all) => {
+    const before = latest(all).overrides;
+    for (const key of unset) requireKey(pathOfKey(key));
+    return { overrides: withChanges(withoutKeys(before, unset), set, file.load({}).given) };
+  });
+}
+
+/** To that version, or to the one before. Throws NOT_FOUND, CONFIG_INVALID, AUTH_REQUIRED. */
+export function rollBack(file: ConfigFile, number: number | undefined, author: Author): Promise<Edited> {
+  return change(file, author, (all) => {
+    const target = number === undefined ? former(all) : versionOf(all, number);
+    return { overrides: target.overrides, backTo: target.number };
+  });
+}
+
+async function change(
+  file: ConfigFile,
+  author: Author,
+  edit: (all: Versions) => Pick<Version, "overrides" | "backTo">,
+): Promise<Edited> {
+  let isMade = false;
+  const after = await changeVersions(file.data, (all) => {
+    const made = edit(all);
+    const { overrides: before, site } = latest(all);
+    const layers = { ...made, ...(site === undefined ? {} : { site }) };
+    const filled = file.load(effective(layers)).filled;
+    // Who answers a refusal with what runs already has seen it.
+    isMade = !isDeepStrictEqual(made.overrides, before) || refused(all) !== undefined;
+    if (!isMade) return all;
+    // What was set meanwhile and never ran is part of the change.
+    const changes = changesBetween(filledWith(file, effective(inForce(all))), filled);
+    return withVersion(all, { ...author, ...layers, changes });
+  });
+  const version = isMade ? after.versions.at(-1) : undefined;
+  return { version, isLive: version !== undefined && isLive(version.changes) };
+}
+
+/** A file that was changed meanwhile may not go with what was set before. */
+function filledWith(file: ConfigFile, overrides: Overrides): unknown {
+  try {
+    return file.load(overrides).filled;
+  } catch {
+    return {};
+  }
+}
+
+export function changesBetween(before: unknown, after: unknown): readonly Change[] {
+  const [was, is] = [leavesOf(before), leavesOf(after)];
+  return [...new Set([...was.keys(), ...is.keys()])]
+    .filter((key) => !isDeepStrictEqual(was.get(key), is.get(key)))
+    .map((key) => ({
+      key,
+      ...(was.has(key) ? { before: masked(key, was.get(key)) } : {}),
+      ...(is.has(key) ? { after: masked(key, is.get(key)) } : {}),
+    }));
+}
+
+function requireOwn(key: string, source: string): void {
+  if (pathOfKey(key)[0] !== "data") return;
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    `data is the folder in which settings are kept: change it in ${source === "defaults" ? "tardigrade.yaml" : source}, or name it with --data.`,
+  );
+}
+
+export interface Setting {
+  readonly key: string;
+  /** Secrets are masked. */
+  readonly value: unknown;
+  readonly from: "default" | "file" | "site" | "set";
+}
+
+/** Everything that has a value; or that key, and what stands below it. Throws CONFIG_INVALID. */
+export function settingsOf(file: ConfigFile, key?: string): readonly Setting[] {
+  const settings = latest(readVersions(file.data));
+  const overrides = effective(settings);
+  const loaded = file.load(overrides);
+  const path = key === undefined ? [] : pathOfKey(key);
+  requireKey(path);
+  const found = valueAt(loaded.filled, path);
+  if (found === undefined) return [];
+  return [...leavesOf(inOrder(found, path), path)].map(([name, value]) => ({
+    key: name,
+    value: masked(name, value),
+    from: originOf(pathOfKey(name), overridden(loaded.given, overrides), settings),
+  }));
+}
+
+function originOf(path: Path, given: unknown, { overrides, site }: Settings): Setting["from"] {
+  if (valueAt(given, path) === undefined) return "default";
+  const isIn = (layer: Overrides = {}): boolean =>
+    Object.keys(layer).some((one) => pathOfKey(one).every((part, at) => part === path[at]));
+  if (isIn(overrides)) return "set";
+  return isIn(site?.overrides) ? "site" : "file";
+}

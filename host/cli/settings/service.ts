@@ -1,0 +1,35 @@
+/** The settings as the HTTP API asks for them. */
+import type { ConfigService } from "../../api/config-service.ts";
+import { systemClock } from "../../io/clock.ts";
+import { type ConfigPlace, openConfig } from "../config-file.ts";
+import { type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
+import { type Author, inForce, shownVersion } from "./versions.ts";
+import { readVersions } from "./versions-file.ts";
+
+export function configService(place: ConfigPlace): ConfigService {
+  const author = (who: string): Author => ({ who, via: "http", timeMs: systemClock().wallMs() });
+  const current = (data: string): number => inForce(readVersions(data)).number;
+  const answer = (data: string, { version, isLive }: Edited) =>
+    version === undefined
+      ? { version: current(data), applied: "already" as const }
+      : { version: version.number, applied: isLive ? ("live" as const) : ("restart" as const) };
+  return {
+    settings: (key) => {
+      const file = openConfig(place);
+      return { version: current(file.data), settings: [...settingsOf(file, key)] };
+    },
+    versions: () => {
+      const { data } = openConfig(place);
+      const all = readVersions(data);
+      return { version: inForce(all).number, versions: all.versions.toReversed().map(shownVersion) };
+    },
+    edit: async (change, who) => {
+      const file = openConfig(place);
+      return answer(file.data, await editSettings(file, change, author(who)));
+    },
+    rollBack: async (version, who) => {
+      const file = openConfig(place);
+      return answer(file.data, await rollBack(file, version, author(who)));
+    },
+  };
+}

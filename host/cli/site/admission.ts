@@ -1,0 +1,56 @@
+/** Takes new boxes in: whoever has an invitation becomes a member, with a node that learns first. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Admission, Request } from "../../cluster/members/greeting.ts";
+import { isInvited, redeem } from "../../cluster/members/invitations.ts";
+import { addMember, type Member, membersOf, nextNode, removeMember } from "../../cluster/members/member.ts";
+import type { Guest } from "../../io/member-port.ts";
+import { systemSecrets } from "../../io/secrets.ts";
+import type { BoxParts } from "./box-parts.ts";
+import { changed } from "./changed.ts";
+import { addressAt } from "./own-address.ts";
+
+export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
+  readonly site: string;
+  /** What a new box needs to know of the site. */
+  readonly settings: (own: Member) => Readonly<Record<string, unknown>>;
+}
+
+/** Rejects with INVITATION_INVALID, MEMBER_TAKEN, and what the store says. */
+export async function admit(
+  { site, settings, own, kv, ...rest }: AdmissionParts,
+  request: Request,
+  guest: Guest,
+): Promise<Admission> {
+  const { coordination, logger } = rest;
+  const parts = { ...rest, secrets: systemSecrets() };
+  const { secret, gateway, port, host = guest.host, isWitness = false } = request;
+  if (!(await isInvited(parts, secret))) throw notInvited();
+  const address = addressAt(host, port);
+  const node = await nextNode(coordination);
+  const member = { gateway, node, address, fingerprint: guest.fingerprint };
+  if (!(await addMember(coordination, isWitness ? { ...member, isWitness } : member)))
+    throw new TardigradeError(
+      "MEMBER_TAKEN",
+      `The site has a gateway ${gateway}: give --name another one; if that box is gone for good, run \`tardi cluster remove ${gateway}\` first.`,
+    );
+  if (!(await redeem(parts, secret))) {
+    await removeMember(coordination, gateway);
+    throw notInvited();
+  }
+  await changed(() => kv.addNode(node, "learner", { peer: address, client: address }));
+  logger.info("a box joins the site", { gateway, address });
+  return {
+    site,
+    node,
+    address,
+    members: await membersOf(coordination),
+    settings: isWitness ? {} : settings(own()),
+  };
+}
+
+function notInvited(): TardigradeError {
+  return new TardigradeError(
+    "INVITATION_INVALID",
+    "This invitation was used, is over a day old, or is of another site: run `tardi cluster invite` again.",
+  );
+}

@@ -1,0 +1,39 @@
+/**
+ * `tardi cluster alone`: of two boxes without a witness the first decides. Where it is gone for good, this
+ * takes the second out of the site; its gateway notices, and serves all devices.
+ */
+import { renameSync } from "node:fs";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { configOf } from "../config-file.ts";
+import { note } from "../output.ts";
+import { askMembers } from "./ask-boxes.ts";
+import { memberFolder, readMembership } from "./membership-file.ts";
+
+/** Throws REQUEST_INVALID where it is alone, or the others still decide. */
+export async function aloneCommand(options: {
+  readonly config?: string;
+  readonly data?: string;
+}): Promise<void> {
+  const { config } = configOf(options.config, options.data);
+  const membership = readMembership(config.data);
+  if (membership === undefined) throw refusal("This gateway is alone already.");
+  if (membership.isWitness === true)
+    throw refusal("This is a witness, which serves no device: run this on the box that is left.");
+  const { boxes } = await askMembers(config.data, membership);
+  const others = boxes.filter(({ gateway }) => gateway !== membership.gateway);
+  const alive = others.filter(({ status }) => status !== undefined).map(({ gateway }) => gateway);
+  if (alive.length > 0)
+    throw refusal(
+      `${alive.join(" and ")} answers: two that serve the same devices would store everything twice. Stop it first, or look at \`tardi cluster status\`.`,
+    );
+  const folder = memberFolder(config.data);
+  const aside = `${folder}-left-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
+  renameSync(folder, aside);
+  note(
+    `${membership.gateway} goes on alone; its place in the site stands in ${aside}. Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. \`tardi cluster invite\` begins a site anew.`,
+  );
+}
+
+function refusal(message: string): TardigradeError {
+  return new TardigradeError("REQUEST_INVALID", message);
+}

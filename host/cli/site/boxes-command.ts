@@ -1,0 +1,53 @@
+/** `tardi cluster status` on a box: the boxes of its site, as each says itself. */
+import { type BoxStatus, lagBytesOf, type SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import { dim, green, print, printJson, red, table, yellow } from "../output.ts";
+import { askMembers } from "./ask-boxes.ts";
+import type { Membership } from "./membership-file.ts";
+
+/** Exit code 1 when the boxes have no majority. */
+export async function boxesCommand(
+  data: string,
+  membership: Membership,
+  { json = false }: { readonly json?: boolean },
+): Promise<number> {
+  const asked = await askMembers(data, membership);
+  const { leader, boxes } = asked;
+  if (json) {
+    printJson(asked);
+    return leader === null ? 1 : 0;
+  }
+  print(
+    table(
+      ["box", "address", "store", "copies", "devices", "forwards"],
+      boxes.map(({ gateway: name, address, status, isWitness }) => [
+        name,
+        address,
+        isWitness && status !== undefined ? "witness" : roleOf(status),
+        status?.gateway?.oneCopySinceMs === undefined
+          ? levelOf(name, boxes)
+          : red(`one copy since ${timeOf(status.gateway.oneCopySinceMs)}`),
+        status?.gateway?.serves ?? "-",
+        status?.gateway?.forwards ? "yes" : dim("no"),
+      ]),
+    ),
+  );
+  if (leader === null)
+    print(red("No majority: no box serves devices until more of them run and reach each other."));
+  return leader === null ? 1 : 0;
+}
+
+function roleOf(status: BoxStatus | undefined): string {
+  if (status === undefined) return red("no answer");
+  return status.node.role === "leader" ? green("leads") : "follows";
+}
+
+function levelOf(name: string, boxes: SiteBoxes["boxes"]): string {
+  const lagBytes = lagBytesOf(name, boxes);
+  if (lagBytes === undefined) return "-";
+  if (lagBytes === Number.POSITIVE_INFINITY) return yellow("not heard");
+  return lagBytes === 0 ? green("level") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
+}
+
+function timeOf(ms: number): string {
+  return new Date(ms).toLocaleString("sv").slice(0, 16);
+}

@@ -1,0 +1,21 @@
+/** A client of the site's store for commands on a box: it shows the box's own certificate. */
+import type { KvClient } from "../../cluster/client/kv-client.ts";
+import { openClient } from "../../cluster/client/open-client.ts";
+import { memberNetwork } from "../../io/member-port.ts";
+import { type Membership, openIdentity } from "./membership-file.ts";
+
+/** `timeoutMs`: a gateway that was alone has to begin anew first. */
+export async function openMemberClient(
+  data: string,
+  { gateway, port, members }: Membership,
+  timeoutMs = 30_000,
+): Promise<KvClient> {
+  const identity = await openIdentity(data, gateway);
+  const known = new Set(members.map(({ fingerprint }) => fingerprint));
+  const network = memberNetwork(
+    { identity, isMember: (fingerprint) => known.has(fingerprint) },
+    "tardigrade-store",
+  );
+  const others = members.filter((member) => member.gateway !== gateway);
+  return openClient([`127.0.0.1:${port}`, ...others.map(({ address }) => address)], timeoutMs, network);
+}

@@ -1,0 +1,36 @@
+/** What all boxes of a site have alike in their tardigrade.yaml. */
+import { parseAddress } from "../../cluster/address.ts";
+import type { Member } from "../../cluster/members/member.ts";
+import type { Config } from "../config.ts";
+
+/** Of this machine alone. */
+const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
+
+/** With its secrets: only who was invited gets it. */
+export function settingsFor(config: Config, own: Member): Readonly<Record<string, unknown>> {
+  const { site, mqtt, plain, homeAssistant, forward } = config;
+  const { mode, url = "", username, password } = mqtt;
+  const { host } = parseAddress(own.address);
+  // Plugins are files of this machine.
+  const { families, rules, controls } = plain;
+  const hasPlain = families.length + rules.length > 0;
+  return withoutEmpty({
+    site,
+    mqtt: { mode, url: reachable(url, host), username, password },
+    ...(hasPlain ? { plain: { families, rules, controls } } : {}),
+    homeAssistant,
+    forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
+  });
+}
+
+/** A broker on this machine, as another one reaches it. */
+function reachable(url: string, host: string): string {
+  if (!URL.canParse(url)) return url;
+  const parsed = new URL(url);
+  if (!LOOPBACK.test(parsed.hostname)) return url;
+  return url.replace(parsed.hostname, host.includes(":") ? `[${host}]` : host);
+}
+
+function withoutEmpty(value: Record<string, unknown>): Record<string, unknown> {
+  return JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
+}

@@ -1,0 +1,59 @@
+/**
+ * How a gateway reaches the store that its site shares, and the other gateways: as tardigrade.yaml says, on
+ * this machine, or as a box of the site (site-box.ts).
+ */
+import { readFileSync } from "node:fs";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { openClient, openEtcdStore } from "../../cluster/client/open-client.ts";
+import type { SharedStore } from "../../cluster/client/shared-store.ts";
+import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
+import { nodeNetwork } from "../../io/network.ts";
+import type { Network } from "../../io/seams.ts";
+import type { Config } from "../config.ts";
+
+export interface CopiesAccess {
+  readonly network: Network;
+  readonly listen: PeerAddress;
+  /** Where the others reach it, host:port; where it listens without. */
+  readonly address?: string;
+}
+
+export interface SiteAccess {
+  readonly gateway: string;
+  readonly weight: number;
+  readonly leaseSeconds: number;
+  /** To be closed by who opened it. */
+  readonly openKv: () => SharedStore;
+  /** Without it each gateway has its own readings alone. */
+  readonly copies?: CopiesAccess;
+  /** What the other boxes are shown of this gateway when they ask. */
+  readonly show?: (status: () => Pick<BoxStatus, "gateway">) => void;
+  /** Asks them all. */
+  readonly boxes?: () => Promise<SiteBoxes>;
+}
+
+type ClusterConfig = NonNullable<Config["cluster"]>;
+
+/** Throws FILE_UNREADABLE. */
+export function configuredAccess({ endpoints, tls, copies, ...rest }: ClusterConfig): SiteAccess {
+  const isEtcd = /^https?:/.test(endpoints[0] ?? "");
+  const pems = isEtcd ? pemsOf(tls) : {};
+  return {
+    ...rest,
+    openKv: () => (isEtcd ? openEtcdStore(endpoints, pems) : openClient(endpoints)),
+    ...(copies === undefined ? {} : { copies: { network: nodeNetwork(), listen: copies } }),
+  };
+}
+
+function pemsOf(files: ClusterConfig["tls"]): Readonly<Record<string, string>> {
+  const read = ([name, path]: [string, string]): [string, string] => {
+    try {
+      return [name, readFileSync(path, "utf8")];
+    } catch (error) {
+      const why = (error as Error).message;
+      throw new TardigradeError("FILE_UNREADABLE", `cluster.tls.${name} cannot be read: ${why}`);
+    }
+  };
+  return Object.fromEntries(Object.entries(files ?? {}).map(read));
+}

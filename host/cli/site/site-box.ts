@@ -1,0 +1,137 @@
+/**
+ * A gateway as one box of its site: its node of the replicated store runs in the same process, and all that
+ * boxes say to each other goes through one port, by mutual TLS. Any box takes in new ones.
+ */
+import { TardigradeError } from "../../../protocols/error.ts";
+import { openClient } from "../../cluster/client/open-client.ts";
+import { follow, untilDone } from "../../cluster/coordination/followed.ts";
+import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import { answer } from "../../cluster/members/greeting.ts";
+import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
+import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
+import type { Core } from "../../core/core.ts";
+import { MemberPort } from "../../io/member-port.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Clock, Dispose, Logger } from "../../io/seams.ts";
+import { openClusterNode } from "../cluster-run.ts";
+import { shareSettings } from "../settings/site-settings.ts";
+import { admit } from "./admission.ts";
+import { askBox, askBoxes } from "./ask-boxes.ts";
+import { type Membership, memberFolder, openIdentity, writeMembership } from "./membership-file.ts";
+import { tellMoves } from "./moved-box.ts";
+import { shareUsers } from "./shared-users.ts";
+import type { SiteAccess } from "./site-access.ts";
+import { keepVoters } from "./voter-keeper.ts";
+
+const NODE = { electionMs: 1_000, heartbeatMs: 100, entries: 8_192 } as const;
+
+export interface SiteBoxParts {
+  readonly core: Core;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** What a new box needs to know of the site; a witness does not know it, and takes nobody in. */
+  readonly settings?: (own: Member) => Readonly<Record<string, unknown>>;
+  /** The node's log or state cannot be trusted any more. */
+  readonly onFatal: (error: Error) => void;
+}
+
+export interface SiteBox extends Required<Pick<SiteAccess, "openKv" | "copies" | "show" | "boxes">> {
+  close(): Promise<void>;
+}
+
+export async function openSiteBox(
+  data: string,
+  membership: Membership,
+  { core, clock, logger, settings, onFatal }: SiteBoxParts,
+): Promise<SiteBox> {
+  const { site, gateway, node: id } = membership;
+  const identity = await openIdentity(data, gateway);
+  let { members } = membership;
+  const own = (): Member => ownOf(members, gateway);
+  const isKnown = (fingerprint: string): boolean =>
+    members.some((member) => member.fingerprint === fingerprint);
+  const port = await MemberPort.open({ identity, isMember: isKnown, port: membership.port, logger });
+  const closers: (() => unknown)[] = [() => port.close()];
+  const close = async (): Promise<void> => {
+    for (const closer of closers.splice(0).reverse()) await closer();
+  };
+  try {
+    const stores = port.network("tardigrade-store");
+    const running = await openClusterNode({
+      ...{ ...NODE, id, logger, data: memberFolder(data), cluster: `boxes of ${site}` },
+      ...{ network: port.network("tardigrade-nodes"), clientNetwork: stores, join: !membership.isFirst },
+      nodes: new Map(members.map(({ node, address }) => [node, { peer: address, client: address }])),
+    });
+    closers.push(() => running.close());
+    running.failed.then(onFatal);
+    const others = () => members.filter((member) => member.gateway !== gateway);
+    const openKv = () =>
+      openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores);
+    const kv = openKv();
+    closers.push(() => kv.close());
+    const coordination = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
+    closers.push(() => coordination.close());
+    const stops: Dispose[] = [];
+    closers.push(() => {
+      for (const stop of stops) stop();
+    });
+    if (membership.isFirst) stops.push(untilDone(clock, () => addMember(coordination, own())));
+    stops.push(
+      follow({ coordination, clock }, MEMBERS, (entries) => {
+        const found = entries.map(memberOf);
+        // Before the first box has written itself down.
+        if (!found.some((member) => member.node === id)) return;
+        members = found;
+        port.review();
+        writeMembership(data, { ...membership, members }).catch((error: unknown) =>
+          logger.error("the boxes of the site could not be written down", { error }),
+        );
+      }),
+    );
+
+    const parts = { clock, logger, node: running.node, network: stores, kv, coordination, own, others };
+    if (settings !== undefined) {
+      port.onGuest(
+        (stream, guest) =>
+          void answer(stream, (request) => admit({ ...parts, site, settings }, request, guest), clock),
+      );
+      stops.push(shareUsers(data, parts), shareSettings(data, { ...parts, box: gateway }));
+    }
+    stops.push(keepVoters(parts));
+    if (membership.host === undefined) stops.push(tellMoves(parts, port));
+
+    const listen = { host: "127.0.0.1", port: port.port };
+    let gatewayStatus: () => Pick<BoxStatus, "gateway"> = () => ({});
+    const status = (): BoxStatus => {
+      const { role, leader } = running.node.status;
+      return { node: { id, role, leader }, ...gatewayStatus() };
+    };
+    const statuses = { network: port.network("tardigrade-status"), clock };
+    await statuses.network.listen(listen, (stream) => {
+      stream.write(new TextEncoder().encode(`${JSON.stringify(status())}\n`));
+      stream.close();
+    });
+    return {
+      openKv,
+      show: (shown) => {
+        gatewayStatus = shown;
+      },
+      boxes: () =>
+        askBoxes({ site, members }, async (member) =>
+          // Without a network it still knows itself.
+          member.gateway === gateway ? status() : askBox(member, statuses),
+        ),
+      copies: { network: port.network("tardigrade-copies"), listen, address: own().address },
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+function ownOf(members: readonly Member[], gateway: string): Member {
+  const own = members.find((member) => member.gateway === gateway);
+  if (own !== undefined) return own;
+  throw new TardigradeError("MEMBER_INVALID", `The list of the site's boxes lacks this one, ${gateway}.`);
+}

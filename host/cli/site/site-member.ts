@@ -1,0 +1,36 @@
+/** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its boxes. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Config } from "../config.ts";
+import { readMembership } from "./membership-file.ts";
+import { settingsFor } from "./settings.ts";
+import type { SiteAccess } from "./site-access.ts";
+import { openSiteBox, type SiteBoxParts } from "./site-box.ts";
+
+const LEASE_SECONDS = 10;
+
+/** Throws MEMBER_INVALID, CONFIG_INVALID. */
+export async function openMember(
+  config: Config,
+  parts: Omit<SiteBoxParts, "settings">,
+): Promise<{ readonly access: SiteAccess; close(): Promise<void> }> {
+  const membership = readMembership(config.data);
+  if (membership === undefined) throw new TardigradeError("MEMBER_INVALID", "The membership is gone.");
+  const { site, gateway, isWitness = false } = membership;
+  const wrong = (what: string): TardigradeError => new TardigradeError("CONFIG_INVALID", what);
+  if (isWitness)
+    throw wrong(`This folder is that of a witness of site ${site}: run \`tardi cluster witness\`.`);
+  if (site !== config.site)
+    throw wrong(`This gateway is a box of site ${site}, but its configuration says site: ${config.site}.`);
+  if (config.mqtt.mode !== "external")
+    throw wrong("The boxes of a site share devices at one broker: set mqtt.mode external and mqtt.url.");
+  if (config.cluster !== undefined)
+    throw wrong(
+      "This gateway has joined its site's boxes: take the section cluster out of its configuration.",
+    );
+  const box = await openSiteBox(config.data, membership, {
+    ...parts,
+    settings: (own) => settingsFor(config, own),
+  });
+  const { close, ...reached } = box;
+  return { access: { gateway, weight: 1, leaseSeconds: LEASE_SECONDS, ...reached }, close };
+}

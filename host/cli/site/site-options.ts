@@ -1,0 +1,45 @@
+/** What a gateway needs besides where its site has several: each part is loaded only there. */
+import type { GatewayOptions } from "../../gateway/options.ts";
+import type { Config } from "../config.ts";
+import type { ShareParts } from "../share-setup.ts";
+import { isMember } from "./membership-file.ts";
+import type { SiteAccess } from "./site-access.ts";
+import type { SiteBoxParts } from "./site-box.ts";
+
+export async function siteOptions(
+  { site }: Config,
+  access: SiteAccess | undefined,
+  parts: ShareParts,
+  { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
+): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder">> {
+  if (access === undefined) return {};
+  const { shareOf } = await import("../share-setup.ts");
+  const share = shareOf(site, access, parts);
+  if (access.copies === undefined) return { share };
+  const { openCopies } = await import("../copies-setup.ts");
+  const { copies, elect, reach, close } = await openCopies(site, { ...access, copies: access.copies }, parts);
+  closers.unshift(close);
+  return { share, copies, ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }) };
+}
+
+export async function siteAccess(
+  config: Config,
+  parts: Omit<SiteBoxParts, "settings">,
+  closers: (() => unknown)[],
+): Promise<SiteAccess | undefined> {
+  const { cluster, data } = config;
+  if (isMember(data)) {
+    const { openMember } = await import("./site-member.ts");
+    const { access, close } = await openMember(config, parts);
+    closers.unshift(close);
+    return access;
+  }
+  if (cluster === undefined) return undefined;
+  const [{ configuredAccess }, { shareConfigured }] = await Promise.all([
+    import("./site-access.ts"),
+    import("./shared-settings.ts"),
+  ]);
+  const access = configuredAccess(cluster);
+  closers.unshift(shareConfigured(config, access, parts));
+  return access;
+}

@@ -1,0 +1,50 @@
+/**
+ * `tardi cluster witness`: a vote for a site of two boxes, so that either may die. It runs on whatever is
+ * always on, such as a NAS; it stores who belongs and who serves what, and nothing that a device says.
+ */
+import { resolve } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { openCore } from "../../core/core.ts";
+import { readCoreBytes } from "../../core/core-bytes.ts";
+import { systemClock } from "../../io/clock.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { createLogger } from "../../observe/logger.ts";
+import { configOf } from "../config-file.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
+import { note } from "../output.ts";
+import type { BoxOptions } from "./invite-command.ts";
+import { takeUp } from "./join-command.ts";
+import { readMembership } from "./membership-file.ts";
+import { openSiteBox } from "./site-box.ts";
+
+/** Exit code. Runs until it is told to stop. */
+export async function witnessCommand(
+  line: string | undefined,
+  options: BoxOptions & { readonly announce?: boolean },
+): Promise<number> {
+  if (line !== undefined) await takeUp(line, options, true);
+  const { config } = configOf(options.config, options.data);
+  const membership = readMembership(config.data);
+  if (membership?.isWitness !== true)
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "This folder is not that of a witness: run `tardi cluster invite` on a box, and give this command the line that it prints.",
+    );
+  const clock = systemClock();
+  const lock = await nodeDisk(resolve(config.data)).lock("lock");
+  const failed = Promise.withResolvers<Error>();
+  const ended = Promise.withResolvers<undefined>();
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => ended.resolve(undefined));
+  const box = await openSiteBox(config.data, membership, {
+    ...{ core: openCore(readCoreBytes()), clock, onFatal: failed.resolve },
+    logger: createLogger({ level: config.log.level, clock }),
+  });
+  if (options.announce) process.stdout.write(`${JSON.stringify({ type: "ready" })}\n`);
+  else note(`${membership.gateway} votes in ${membership.site}, at port ${membership.port}.`);
+  const failure = await Promise.race([failed.promise, ended.promise]);
+  endWithin(failure === undefined ? STOP_MS : FAILED_MS, failure === undefined ? 0 : 1);
+  if (failure !== undefined) note(`The witness ends: ${failure.message}`);
+  await box.close().catch(() => undefined);
+  await lock.release();
+  return failure === undefined ? 0 : 1;
+}

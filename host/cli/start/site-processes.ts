@@ -1,0 +1,159 @@
+/**
+ * A site of several gateways on this machine: each a process that copies its log to the others, three nodes
+ * of the replicated store, or of etcd, that say who serves what, and one broker for all devices, which is
+ * never killed.
+ *
+ *   boards ──► broker ──► gateway-1 ◄─┐
+ *                    ├──► gateway-2 ◄─┼─ copies of each other's logs
+ *                    └──► gateway-3 ◄─┘
+ */
+import { join } from "node:path";
+import type { EmbeddedBroker } from "../../broker/embedded-broker.ts";
+import type { Clock } from "../../io/seams.ts";
+import type { BridgeClient } from "../bridge-client.ts";
+import { freePorts } from "./boards.ts";
+import { type Child, endChild, startChild } from "./child.ts";
+import { startEtcd } from "./etcd-processes.ts";
+import { GatewayProcess } from "./gateway-process.ts";
+import { openPlainBroker } from "./plain-broker.ts";
+
+const NODES = 3;
+
+export interface SiteProcessesOptions {
+  readonly clock: Clock;
+  readonly site: string;
+  readonly gateways: number;
+  readonly coordination: "store" | "etcd";
+  readonly port: number;
+  /** Of the first gateway; the others have the next ones. */
+  readonly httpPort: number;
+  readonly folder: string;
+  /** Lines of tardigrade.yaml for the gateway that has the boards' ports. */
+  readonly portsConfig: readonly string[];
+  readonly config: readonly string[];
+  readonly onFailure: (error: unknown) => void;
+}
+
+export class SiteProcesses {
+  readonly url: string;
+  readonly #options: SiteProcessesOptions;
+  #broker: EmbeddedBroker<object> | undefined;
+  #nodes: readonly Pick<Child, "process" | "exited">[] = [];
+  #gateways: readonly GatewayProcess[] = [];
+  #kills = 0;
+
+  constructor(options: SiteProcessesOptions) {
+    this.#options = options;
+    this.url = `mqtt://127.0.0.1:${options.port}`;
+  }
+
+  get all(): readonly GatewayProcess[] {
+    return this.#gateways;
+  }
+  get client(): BridgeClient {
+    return this.#first.client;
+  }
+  get restarts(): number {
+    return this.#gateways.reduce((sum, { restarts }) => sum + restarts, 0);
+  }
+  get errors(): Readonly<Record<string, number>> {
+    const errors: Record<string, number> = {};
+    for (const gateway of this.#gateways)
+      for (const [code, count] of Object.entries(gateway.errors)) errors[code] = (errors[code] ?? 0) + count;
+    return errors;
+  }
+  /** Memory and processor of the one that took most. */
+  get figures(): GatewayProcess["figures"] {
+    const all = this.#gateways.map(({ figures }) => figures);
+    return {
+      rssMb: Math.max(...all.map(({ rssMb }) => rssMb)),
+      cpuPercent: Math.max(...all.map(({ cpuPercent }) => cpuPercent)),
+      restarts: this.restarts,
+    };
+  }
+
+  get #first(): GatewayProcess {
+    const [first] = this.#gateways;
+    if (first === undefined) throw new TypeError("the site has not been opened");
+    return first;
+  }
+
+  async open(): Promise<void> {
+    const { clock, site, gateways, port, httpPort, folder, portsConfig, config, onFailure } = this.#options;
+    this.#broker = await openPlainBroker(port);
+    const endpoints = await (this.#options.coordination === "etcd" ? this.#openEtcd() : this.#openNodes());
+    this.#gateways = Array.from({ length: gateways }, (_, index) => {
+      const name = `gateway-${index + 1}`;
+      return new GatewayProcess({
+        ...{ clock, site, port, folder, name, onFailure, httpPort: httpPort + index },
+        config: [
+          ...["mqtt:", "  mode: external", `  url: ${this.url}`],
+          ...["cluster:", `  gateway: ${name}`, `  endpoints: ${JSON.stringify(endpoints)}`, "  copies: {}"],
+          ...config,
+          ...(index === 0 ? portsConfig : []),
+        ],
+      });
+    });
+    await Promise.all(this.#gateways.map((gateway) => gateway.open()));
+  }
+
+  async #openNodes(): Promise<readonly string[]> {
+    const { folder } = this.#options;
+    const ports = await freePorts(2 * NODES);
+    const addresses = Array.from({ length: NODES }, (_, index) => ({
+      peer: `127.0.0.1:${ports[2 * index]}`,
+      client: `127.0.0.1:${ports[2 * index + 1]}`,
+    }));
+    const known = addresses.flatMap(({ peer, client }, index) => [
+      "--node",
+      `${index + 1}=${peer}/${client}`,
+    ]);
+    const ready: Promise<void>[] = [];
+    this.#nodes = addresses.map((_, index) => {
+      const id = `${index + 1}`;
+      const { promise, resolve } = Promise.withResolvers<void>();
+      ready.push(promise);
+      const args = ["cluster", "run", "--id", id, ...known, "--data", join(folder, `node-${id}`)];
+      return startChild([...args, "--log-level", "error", "--announce"], ({ type }) => {
+        if (type === "ready") resolve();
+      });
+    });
+    await Promise.race([Promise.all(ready), this.#ended()]);
+    return addresses.map(({ client }) => client);
+  }
+
+  async #openEtcd(): Promise<readonly string[]> {
+    const { endpoints, members, ready } = await startEtcd(this.#options.folder, NODES);
+    this.#nodes = members;
+    await Promise.race([ready, this.#ended()]);
+    return endpoints;
+  }
+
+  async #ended(): Promise<never> {
+    const how = await Promise.race(this.#nodes.map(({ exited }) => exited));
+    throw new TypeError(`A node of the replicated store ended (${how}).`);
+  }
+
+  async ask(): Promise<void> {
+    await this.#first.ask();
+  }
+  async sample(): Promise<void> {
+    await Promise.all(this.#gateways.map((gateway) => gateway.sample()));
+  }
+
+  /** One after the other; every second one loses its disk. */
+  async kill(): Promise<void> {
+    const gateway = this.#gateways[this.#kills % this.#gateways.length];
+    this.#kills += 1;
+    await gateway?.kill({ isDiskLost: this.#kills % 2 === 0 });
+  }
+
+  async close(): Promise<void> {
+    for (const gateway of this.#gateways) await gateway.close();
+    // In order etcd takes seven seconds, and its log outlives this.
+    const signal = this.#options.coordination === "etcd" ? "SIGKILL" : "SIGTERM";
+    for (const node of this.#nodes) node.process.kill(signal);
+    for (const node of this.#nodes) await endChild(node, this.#options.clock);
+    await this.#broker?.close();
+  }
+}

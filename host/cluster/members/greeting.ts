@@ -1,0 +1,119 @@
+/**
+ * What a new box and one that is there say to each other, a line of JSON each:
+ *
+ *   {"version":1,"secret":"…","gateway":"barn","port":7300}      with host, where that must not be guessed
+ *   {"site":"plant","node":2,"address":"10.0.0.8:7300","members":[…],"settings":{…}}
+ *   or {"code":"MEMBER_TAKEN","message":"…"}
+ */
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import type { ByteStream, Clock } from "../../io/seams.ts";
+import type { Member } from "./member.ts";
+
+const VERSION = 1;
+const LINE_BYTES_MAX = 256 * 1024;
+const ANSWER_MS = 30_000;
+const NAME = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/;
+const HOST = /^[^\s/]{1,253}$/;
+const utf8 = new TextEncoder();
+
+export interface Request {
+  readonly secret: string;
+  readonly gateway: string;
+  /** On which the others will reach it. */
+  readonly port: number;
+  /** Where it is not the address that the request comes from. */
+  readonly host?: string;
+  /** It will only vote. */
+  readonly isWitness?: boolean;
+}
+
+export interface Admission {
+  readonly site: string;
+  readonly node: number;
+  /** Its own, host:port. */
+  readonly address: string;
+  /** All boxes, the new one too. */
+  readonly members: readonly Member[];
+  /** Of the site, for the new box's configuration. */
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
+/** Rejects with what the box there says, or TIMED_OUT, LINK_DOWN. */
+export async function ask(stream: ByteStream, request: Request, clock: Clock): Promise<Admission> {
+  try {
+    const answer = lineOf(stream, clock);
+    stream.write(utf8.encode(`${JSON.stringify({ version: VERSION, ...request })}\n`));
+    const said = JSON.parse(await answer) as Admission | { readonly code: string; readonly message: string };
+    if (!("code" in said)) return said;
+    throw new TardigradeError(
+      said.code in ERRORS ? (said.code as ErrorCode) : "REQUEST_INVALID",
+      said.message,
+    );
+  } finally {
+    stream.close();
+  }
+}
+
+/** Answers one request. Never rejects: whatever is no request gets no answer. */
+export async function answer(
+  stream: ByteStream,
+  admit: (request: Request) => Promise<Admission>,
+  clock: Clock,
+): Promise<void> {
+  try {
+    const request = requestOf(JSON.parse(await lineOf(stream, clock)));
+    if (request === undefined) return;
+    const said = await admit(request).catch((error: unknown) => ({
+      code: isTardigradeError(error) ? error.code : "INTERNAL",
+      message: error instanceof Error ? error.message : String(error),
+    }));
+    stream.write(utf8.encode(`${JSON.stringify(said)}\n`));
+  } catch {
+    // No line, or none of ours.
+  } finally {
+    stream.close();
+  }
+}
+
+function requestOf(value: unknown): Request | undefined {
+  const { version, secret, gateway, port, host, isWitness } = Object(value) as Partial<
+    Request & { version: number }
+  >;
+  const isWhole =
+    version === VERSION &&
+    typeof secret === "string" &&
+    typeof gateway === "string" &&
+    NAME.test(gateway) &&
+    Number.isInteger(port) &&
+    (host === undefined || (typeof host === "string" && HOST.test(host)));
+  if (!isWhole) return undefined;
+  return {
+    ...{ secret, gateway, port: port as number },
+    ...(host === undefined ? {} : { host }),
+    ...(isWitness === true ? { isWitness } : {}),
+  };
+}
+
+/** Rejects with TIMED_OUT, LINK_DOWN, FRAME_OVERSIZE. */
+export function lineOf(stream: ByteStream, clock: Clock): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const decoder = new TextDecoder();
+  let text = "";
+  const disposers = [
+    stream.onData((bytes) => {
+      text += decoder.decode(bytes, { stream: true });
+      const end = text.indexOf("\n");
+      if (end >= 0) resolve(text.slice(0, end));
+      else if (text.length > LINE_BYTES_MAX)
+        reject(new TardigradeError("FRAME_OVERSIZE", "The line has no end."));
+    }),
+    stream.onClose(() => reject(new TardigradeError("LINK_DOWN", "The other box ended the connection."))),
+    clock.alarm(ANSWER_MS, () => reject(new TardigradeError("TIMED_OUT", "The other box does not answer.")), {
+      background: true,
+    }),
+  ];
+  return promise.finally(() => {
+    for (const dispose of disposers) dispose();
+  });
+}

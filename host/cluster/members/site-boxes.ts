@@ -1,0 +1,49 @@
+/** What the boxes of a site say of themselves, for whoever shows it: a terminal, the API, the page. */
+import type { Member } from "./member.ts";
+
+export interface BoxStatus {
+  readonly node: { readonly id: number; readonly role: string; readonly leader: number };
+  /** Of its gateway; absent while that starts. */
+  readonly gateway?: {
+    /** Devices that it serves. */
+    readonly serves: number;
+    readonly forwards: boolean;
+    /** The other boxes, as it sees their copies of its log. */
+    readonly copies: readonly {
+      readonly gateway: string;
+      readonly isHeard: boolean;
+      readonly behindBytes: number;
+    }[];
+    /** What it takes is on its own disk alone since then, ms since 1970. */
+    readonly oneCopySinceMs?: number;
+  };
+}
+
+export interface AskedBox extends Member {
+  /** Absent when it did not answer. */
+  readonly status?: BoxStatus | undefined;
+}
+
+export interface SiteBoxes {
+  readonly site: string;
+  /** Null without a majority. */
+  readonly leader: string | null;
+  readonly boxes: readonly AskedBox[];
+}
+
+/** What is on its way at any moment is no lag. */
+const LEVEL_BYTES = 64 * 1024;
+
+/**
+ * How far the copies of a box are behind, by the one that sees it furthest behind: 0 when they are level,
+ * Infinity when nobody hears it, undefined when nobody says.
+ */
+export function lagBytesOf(gateway: string, boxes: readonly Pick<AskedBox, "status">[]): number | undefined {
+  const views = boxes
+    .flatMap(({ status }) => status?.gateway?.copies ?? [])
+    .filter((copy) => copy.gateway === gateway);
+  if (views.length === 0) return undefined;
+  if (!views.some(({ isHeard }) => isHeard)) return Number.POSITIVE_INFINITY;
+  const behindBytes = Math.max(...views.map((view) => view.behindBytes));
+  return behindBytes <= LEVEL_BYTES ? 0 : behindBytes;
+}

@@ -1,0 +1,54 @@
+/** Users, tokens and devices one by one, by the names under which the boxes of a site share them. */
+import { type AccessFile, EMPTY_ACCESS } from "./access-file.ts";
+
+/** JSON by keys such as users/anna. */
+export type AccessEntries = ReadonlyMap<string, string>;
+
+const KEYS = {
+  users: ({ name }: AccessFile["users"][number]) => name,
+  tokens: ({ id }: AccessFile["tokens"][number]) => id,
+  devices: ({ id }: AccessFile["devices"][number]) => id,
+} as const;
+const KINDS = ["users", "tokens", "devices"] as const;
+
+export function entriesOf(access: AccessFile): AccessEntries {
+  const entries = new Map<string, string>();
+  for (const kind of KINDS)
+    for (const one of access[kind]) entries.set(`${kind}/${KEYS[kind](one as never)}`, JSON.stringify(one));
+  return entries;
+}
+
+/** In the order of their names. */
+export function accessOf(entries: AccessEntries): AccessFile {
+  const access = { ...EMPTY_ACCESS, users: [], tokens: [], devices: [] } as Record<
+    (typeof KINDS)[number],
+    unknown[]
+  >;
+  for (const [key, json] of [...entries].sort(([one], [other]) => (one < other ? -1 : 1)))
+    access[key.slice(0, key.indexOf("/")) as (typeof KINDS)[number]]?.push(JSON.parse(json));
+  return access as unknown as AccessFile;
+}
+
+export interface Merged {
+  readonly entries: AccessEntries;
+  /** What the site does not have yet; undefined for what it shall forget. */
+  readonly news: ReadonlyMap<string, string | undefined>;
+}
+
+/**
+ * What was changed here since both agreed on `base` goes to the site, everything else comes from there. Of a
+ * name that both made anew the site's counts.
+ */
+export function merge(base: AccessEntries, here: AccessEntries, site: AccessEntries): Merged {
+  const entries = new Map(site);
+  const news = new Map<string, string | undefined>();
+  for (const key of new Set([...base.keys(), ...here.keys()])) {
+    const mine = here.get(key);
+    if (mine === base.get(key) || mine === site.get(key)) continue;
+    if (!base.has(key) && site.has(key)) continue;
+    news.set(key, mine);
+    if (mine === undefined) entries.delete(key);
+    else entries.set(key, mine);
+  }
+  return { entries, news };
+}

@@ -1,0 +1,364 @@
+/**
+ * Gateways of one site copy each other's logs, so that the death of a box costs nothing that a device was
+ * told is durable: that is said when two disks have it.
+ *
+ * ```
+ *   board ──► attic: log ──► own disk ───────────────┐
+ *                     └────► barn: log ──► its disk ──┴──► "durable"
+ * ```
+ *
+ * Records merge as a set: each is known by the run of the gateway that wrote it and its place there, a
+ * device's message also by its number. So no log is ever cut back, and it does not matter whom a copy comes
+ * from. A gateway sends what it writes to all others; what one lacks it pulls from whoever has it. Messages
+ * between them may be lost, doubled or overtaken.
+ *
+ * Without a second disk for ALONE_MS, devices are told with one copy, and people are told so (ONE_COPY).
+ */
+import { isTardigradeError } from "../../../protocols/error.ts";
+import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
+import type { Clock, Dispose, Random } from "../../io/seams.ts";
+import type { SegmentLog } from "../../store/segment-log.ts";
+import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
+import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
+import { copyOf, originOf } from "../ingest/record.ts";
+import { pastOf, type SiteRuns } from "../state/site-runs.ts";
+import { BEGINNING, decodeFrame, type Frame } from "./frames.ts";
+import { Mirrors } from "./mirrors.ts";
+import { CopyPeer } from "./peer.ts";
+import { RecentRecords } from "./recent.ts";
+
+/** Without a second disk for so long, one is enough. */
+export const ALONE_MS = 5_000;
+/** Who was not heard for so long is taken as away. */
+export const AWAY_MS = 2_000;
+const TICK_MS = 500;
+const LOOK_MS = 10;
+/** A new gateway whose others are not heard for so long begins without them. */
+const JOIN_MS = 60_000;
+const RECENT_BYTES = 8 * 1024 * 1024;
+const ALERT = "one copy";
+
+export interface CopiesOptions {
+  /** Name of this gateway; no other of the site has it. */
+  readonly gateway: string;
+  readonly transport: PeerTransport;
+  /** Numbers of the site's other gateways on the transport; undefined until they are known. */
+  readonly peers: () => readonly number[] | undefined;
+}
+
+export interface CopiesParts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: SegmentLog;
+  readonly appender: LogAppender;
+  readonly runs: SiteRuns;
+  readonly monitor: ErrorMonitor;
+}
+
+/** A gateway of the site, as another sees it. */
+export interface CopyPeerView {
+  readonly gateway: string;
+  readonly isHeard: boolean;
+  /** Bytes of this gateway's log that it lacks. */
+  readonly behindBytes: number;
+}
+
+export class Copies implements Cover {
+  readonly #options: CopiesOptions;
+  readonly #parts: CopiesParts;
+  /** This life of the gateway. */
+  readonly #run: number;
+  readonly #recent = new RecentRecords(RECENT_BYTES, BEGINNING);
+  readonly #peers = new Map<number, CopyPeer>();
+  /** Place of the last record of each run in this log, and on this disk. */
+  readonly #held = new Map<number, number>();
+  readonly #synced = new Map<number, number>();
+  /** What was asked for, and when. */
+  readonly #pulled = new Map<number, { readonly after: number; readonly atMs: number }>();
+  readonly #mirrors: Mirrors;
+  readonly #joined = Promise.withResolvers<void>();
+  readonly #disposers: Dispose[] = [];
+  /** Offset of the last copy. */
+  #lastOffset = -1;
+  #isFlushing = false;
+  #isAlone = false;
+  #isClosed = false;
+  /** Since when nothing more was covered although something waits. */
+  #stalledMs: number | undefined;
+  #coveredBefore = 0;
+  #stopTick: Dispose = () => undefined;
+
+  constructor(options: CopiesOptions, parts: CopiesParts) {
+    const { random, clock } = parts;
+    this.#options = options;
+    this.#parts = parts;
+    this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
+    this.#mirrors = new Mirrors({
+      clock,
+      ask: () => this.#sayAll(true),
+      isMirrored: (places) =>
+        isLevel(this.#synced, places) &&
+        (this.#isAlone || this.#heard().some(({ have }) => isLevel(have, places))),
+    });
+  }
+
+  /**
+   * To be called when the state is restored, before anything is written. `last`: offset of the log's last
+   * record, -1 without.
+   */
+  begin(last: number): void {
+    const { runs, appender } = this.#parts;
+    const { transport, gateway } = this.#options;
+    for (const { run, place } of runs.all) {
+      this.#held.set(run, place);
+      this.#synced.set(run, place);
+    }
+    appender.coverWith(this);
+    appender.onDurable(() => this.#mirrors.look());
+    const isNew = runs.isNew;
+    appender.append({ type: "run", run: this.#run, gateway }, { device: "" });
+    if (isNew && last >= 0)
+      for (const places of [this.#held, this.#synced]) places.set(pastOf(this.#run), last);
+    this.#disposers.push(transport.onMessage((from, message) => this.#receive(from, message)));
+    this.#tick();
+    if (runs.isJoined) this.#joined.resolve();
+    else this.#join();
+  }
+
+  /** Resolves when this log has once had all that the others had. */
+  get joined(): Promise<void> {
+    return this.#joined.promise;
+  }
+
+  /** A new log counts for the others as soon as it has what they have, each of them. */
+  async #join(): Promise<void> {
+    await this.level(JOIN_MS);
+    try {
+      if (!this.#isClosed) this.#parts.appender.append({ type: "joined" }, { device: "" });
+      this.#joined.resolve();
+    } catch {
+      this.#disposers.push(this.#parts.clock.alarm(TICK_MS, () => this.#join(), { background: true }));
+    }
+  }
+
+  /** Own records below this offset are on another disk, or nobody waits for that. */
+  get end(): number {
+    if (this.#isAlone) return Number.POSITIVE_INFINITY;
+    let end = 0;
+    for (const peer of this.#peers.values()) end = Math.max(end, peer.placeOf(this.#run) + 1);
+    return end;
+  }
+
+  /** No other gateway keeps copies now. */
+  get isAlone(): boolean {
+    return this.#isAlone;
+  }
+
+  get peers(): readonly CopyPeerView[] {
+    const own = this.#synced.get(this.#run) ?? BEGINNING;
+    return [...this.#peers.values()]
+      .filter(({ gateway }) => gateway !== "")
+      .map((peer) => ({
+        gateway: peer.gateway,
+        isHeard: this.#isHeard(peer),
+        behindBytes: Math.max(0, own - Math.max(0, peer.placeOf(this.#run))),
+      }));
+  }
+
+  appended(offset: number, record: Uint8Array): void {
+    this.#held.set(this.#run, offset);
+    this.#recent.add({ place: offset, record: copyOf(record, { run: this.#run, place: offset }) });
+    if (this.#isFlushing) return;
+    this.#isFlushing = true;
+    queueMicrotask(() => {
+      this.#isFlushing = false;
+      for (const peer of this.#peers.values()) peer.flush();
+    });
+  }
+
+  synced(entries: readonly Entry[]): void {
+    const changed = new Map<number, number>();
+    for (const { origin, offset } of entries)
+      if (origin === undefined) this.#synced.set(this.#run, offset);
+      else changed.set(origin.run, origin.place);
+    for (const [run, place] of changed) this.#synced.set(run, place);
+    // Who wrote them waits for that; the others hear it with the next tick.
+    for (const peer of this.#peers.values()) {
+      const place = changed.get(peer.run);
+      if (place !== undefined) this.#say(peer, false, new Map([[peer.run, place]]));
+    }
+  }
+
+  /** Calls when all that is in this log now is on two disks, or on this one where there is no other. */
+  whenMirrored(call: () => void): void {
+    this.#mirrors.add(this.#held, call);
+  }
+
+  /**
+   * Resolves when this disk has all that two disks have: the others are heard, but for one at most, and those
+   * that have only just begun do not count; nor does this one, which then has to hear all. After `limitMs` at
+   * the latest.
+   */
+  async level(limitMs = ALONE_MS): Promise<void> {
+    await this.#untilLevel(limitMs);
+    if (this.#lastOffset >= 0) await this.#parts.log.durable(this.#lastOffset).catch(() => undefined);
+  }
+
+  async #untilLevel(limitMs: number): Promise<void> {
+    const { clock, runs } = this.#parts;
+    const [fromMs, untilMs] = [clock.monotonicMs(), clock.monotonicMs() + limitMs];
+    this.#sayAll(true);
+    for (;;) {
+      const heard = this.#heard().filter(({ heardMs }) => heardMs > fromMs);
+      const { length: count = Number.POSITIVE_INFINITY } = this.#options.peers() ?? {};
+      const isWhole = heard.every(({ have }) => isLevel(this.#held, have));
+      const joined = heard.filter(({ isJoined }) => isJoined).length;
+      const isEnough = joined >= count - (runs.isJoined ? 1 : 0) || heard.length === count;
+      if ((isEnough && isWhole) || clock.monotonicMs() >= untilMs || this.#isClosed) return;
+      for (const peer of heard) this.#pullFrom(peer, true);
+      await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#stopTick();
+    for (const dispose of this.#disposers) dispose();
+    this.#mirrors.close();
+    this.#parts.monitor.clear(ALERT);
+  }
+
+  // ---- what others say
+
+  #receive(from: number, message: Uint8Array): void {
+    const frame = decodeFrame(message);
+    if (frame === undefined) return;
+    const peer = this.#peerOf(from);
+    if (frame.kind === "pull") return peer.want(frame.run, frame.after);
+    if (frame.kind === "records") return this.#take(peer, frame);
+    peer.hear(frame);
+    if (frame.isAsking) this.#say(peer, false);
+    this.#parts.appender.covered();
+    this.#mirrors.look();
+    this.#pullFrom(peer, false);
+  }
+
+  #take(peer: CopyPeer, { run, after, records }: Extract<Frame, { kind: "records" }>): void {
+    // It began anew here and does not know it yet.
+    if (run === this.#run) return;
+    let held = this.#held.get(run) ?? BEGINNING;
+    if (after > held) return this.#pull(peer, run);
+    for (const view of records) {
+      const place = originOf(view)?.place ?? BEGINNING;
+      if (place <= held) continue;
+      try {
+        this.#lastOffset = this.#parts.appender.appendCopy(view.slice());
+      } catch (error) {
+        // The disk or the state is behind: it is pulled when there is room.
+        if (isTardigradeError(error) && error.code === "QUEUE_FULL") return;
+        this.#parts.monitor.report("LOG_CORRUPT", {
+          component: "copies",
+          message: `What ${peer.gateway} sent is no record: ${error instanceof Error ? error.message : error}`,
+        });
+        return;
+      }
+      held = place;
+      this.#held.set(run, held);
+    }
+  }
+
+  /** What it has and this log lacks: at once where nobody else sends it, else when it does not come. */
+  #pullFrom(peer: CopyPeer, isUrgent: boolean): void {
+    const nowMs = this.#parts.clock.monotonicMs();
+    for (const [run, place] of peer.have) {
+      const held = this.#held.get(run) ?? BEGINNING;
+      if (run === this.#run || place <= held) continue;
+      const asked = this.#pulled.get(run);
+      const isMoving = asked !== undefined && asked.after < held;
+      if (asked === undefined || isMoving) {
+        const isSent = this.#heard().some((one) => one.run === run);
+        this.#pulled.set(run, { after: held, atMs: nowMs });
+        if (isMoving || (isSent && !isUrgent)) continue;
+      } else if (nowMs - asked.atMs < (isUrgent ? TICK_MS : 2 * TICK_MS)) continue;
+      this.#pull(peer, run);
+    }
+  }
+
+  #pull(peer: CopyPeer, run: number): void {
+    const after = this.#held.get(run) ?? BEGINNING;
+    this.#pulled.set(run, { after, atMs: this.#parts.clock.monotonicMs() });
+    peer.say({ kind: "pull", run, after });
+  }
+
+  // ---- what this gateway says
+
+  #say(peer: CopyPeer, isAsking: boolean, places: ReadonlyMap<number, number> = this.#synced): void {
+    const { isJoined } = this.#parts.runs;
+    peer.say({ kind: "have", gateway: this.#options.gateway, run: this.#run, isAsking, isJoined, places });
+  }
+
+  #sayAll(isAsking: boolean): void {
+    for (const id of this.#options.peers() ?? []) this.#say(this.#peerOf(id), isAsking);
+  }
+
+  #tick(): void {
+    this.#sayAll(false);
+    this.#lookAtCover();
+    this.#stopTick = this.#parts.clock.alarm(TICK_MS, () => this.#tick(), { background: true });
+  }
+
+  /** Whether a second disk keeps up. */
+  #lookAtCover(): void {
+    const { clock, appender, monitor } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const covered = Math.max(0, ...this.#heard().map((peer) => peer.placeOf(this.#run)));
+    if (this.#isAlone) {
+      // Level with what was here a tick ago.
+      if (covered === 0 || covered < this.#coveredBefore)
+        this.#coveredBefore = this.#synced.get(this.#run) ?? 0;
+      else {
+        this.#isAlone = false;
+        this.#stalledMs = undefined;
+        monitor.clear(ALERT);
+      }
+      return;
+    }
+    if (!appender.isUncovered || covered > this.#coveredBefore) this.#stalledMs = undefined;
+    else this.#stalledMs ??= nowMs;
+    this.#coveredBefore = covered;
+    if (this.#stalledMs === undefined || nowMs - this.#stalledMs < ALONE_MS) return;
+    this.#isAlone = true;
+    this.#coveredBefore = this.#synced.get(this.#run) ?? 0;
+    monitor.raise(ALERT, {
+      code: "ONE_COPY",
+      message:
+        "No other gateway of the site keeps copies now: what devices say is on this disk alone. Look after the others.",
+    });
+    appender.covered();
+    this.#mirrors.look();
+  }
+
+  #peerOf(id: number): CopyPeer {
+    let peer = this.#peers.get(id);
+    if (peer === undefined) {
+      const { clock, log, runs } = this.#parts;
+      const { transport } = this.#options;
+      peer = new CopyPeer(id, { transport, clock, log, runs, run: this.#run, recent: this.#recent });
+      this.#peers.set(id, peer);
+    }
+    return peer;
+  }
+
+  #isHeard({ heardMs }: CopyPeer): boolean {
+    return this.#parts.clock.monotonicMs() - heardMs < AWAY_MS;
+  }
+  #heard(): readonly CopyPeer[] {
+    return [...this.#peers.values()].filter((peer) => this.#isHeard(peer));
+  }
+}
+
+/** Whether `places` are all in `have`. */
+function isLevel(have: ReadonlyMap<number, number>, places: ReadonlyMap<number, number>): boolean {
+  for (const [run, place] of places) if ((have.get(run) ?? BEGINNING) < place) return false;
+  return true;
+}

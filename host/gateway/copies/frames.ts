@@ -1,0 +1,134 @@
+/**
+ * What gateways of a site say to each other about their logs. All numbers little-endian; places and runs are
+ * those of ingest/record.ts.
+ *
+ * ```
+ *   have     1, flags u8, run f64, name length u8, name, count u16, then count x (run f64, place f64)
+ *            flags: 1 please answer, 2 joined; run and name are the sender's own, the list is on its disk
+ *   records  2, run f64, after f64, then (length u32, record) to the end: the run goes on behind `after`
+ *   pull     3, run f64, after f64: send me that run, from behind this place on
+ * ```
+ */
+import type { Origin } from "../ingest/record.ts";
+
+export type Frame =
+  | {
+      readonly kind: "have";
+      readonly gateway: string;
+      readonly run: number;
+      readonly isAsking: boolean;
+      /** It has once had all that the others had. */
+      readonly isJoined: boolean;
+      readonly places: ReadonlyMap<number, number>;
+    }
+  | {
+      readonly kind: "records";
+      readonly run: number;
+      readonly after: number;
+      readonly records: readonly Uint8Array[];
+    }
+  | { readonly kind: "pull"; readonly run: number; readonly after: number };
+
+/** Before the first record of a run. */
+export const BEGINNING = -1;
+/** Runs in one frame. */
+export const PLACES_MAX = 4_000;
+
+const KINDS = { have: 1, records: 2, pull: 3 } as const;
+const HEAD_BYTES = 17;
+const PLACE_BYTES = 16;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export function encodeFrame(frame: Frame): Uint8Array {
+  if (frame.kind === "have") return encodeHave(frame);
+  const records = frame.kind === "records" ? frame.records : [];
+  const length = records.reduce((sum, record) => sum + 4 + record.length, HEAD_BYTES);
+  const bytes = new Uint8Array(length);
+  const view = new DataView(bytes.buffer);
+  view.setUint8(0, KINDS[frame.kind]);
+  view.setFloat64(1, frame.run, true);
+  view.setFloat64(9, frame.after, true);
+  let at = HEAD_BYTES;
+  for (const record of records) {
+    view.setUint32(at, record.length, true);
+    bytes.set(record, at + 4);
+    at += 4 + record.length;
+  }
+  return bytes;
+}
+
+function encodeHave({
+  gateway,
+  run,
+  isAsking,
+  isJoined,
+  places,
+}: Extract<Frame, { kind: "have" }>): Uint8Array {
+  const name = encoder.encode(gateway);
+  // The newest runs, where there are too many.
+  const list = [...places].slice(-PLACES_MAX);
+  const start = 11 + name.length;
+  const bytes = new Uint8Array(start + 2 + list.length * PLACE_BYTES);
+  const view = new DataView(bytes.buffer);
+  view.setUint8(0, KINDS.have);
+  view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0));
+  view.setFloat64(2, run, true);
+  view.setUint8(10, name.length);
+  bytes.set(name, 11);
+  view.setUint16(start, list.length, true);
+  list.forEach(([one, place], index) => {
+    view.setFloat64(start + 2 + index * PLACE_BYTES, one, true);
+    view.setFloat64(start + 10 + index * PLACE_BYTES, place, true);
+  });
+  return bytes;
+}
+
+/** Undefined for what is no frame. Its records are views of `bytes`. */
+export function decodeFrame(bytes: Uint8Array): Frame | undefined {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  try {
+    switch (view.getUint8(0)) {
+      case KINDS.have:
+        return decodeHave(bytes, view);
+      case KINDS.records:
+        return { kind: "records", ...originAt(view, 1), records: recordsOf(bytes, view) };
+      case KINDS.pull:
+        return { kind: "pull", ...originAt(view, 1) };
+      default:
+        return undefined;
+    }
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+function decodeHave(bytes: Uint8Array, view: DataView): Frame {
+  const end = 11 + view.getUint8(10);
+  const count = view.getUint16(end, true);
+  const places = new Map<number, number>();
+  for (let index = 0; index < count; index += 1) {
+    const { run, after } = originAt(view, end + 2 + index * PLACE_BYTES);
+    places.set(run, after);
+  }
+  const gateway = decoder.decode(bytes.subarray(11, end));
+  const flags = view.getUint8(1);
+  const [isAsking, isJoined] = [(flags & 1) !== 0, (flags & 2) !== 0];
+  return { kind: "have", gateway, run: view.getFloat64(2, true), isAsking, isJoined, places };
+}
+
+function originAt(view: DataView, at: number): { readonly run: Origin["run"]; readonly after: number } {
+  return { run: view.getFloat64(at, true), after: view.getFloat64(at + 8, true) };
+}
+
+function recordsOf(bytes: Uint8Array, view: DataView): Uint8Array[] {
+  const records: Uint8Array[] = [];
+  for (let at = HEAD_BYTES; at < bytes.length; ) {
+    const end = at + 4 + view.getUint32(at, true);
+    if (end > bytes.length) throw new RangeError("A record ends behind its frame.");
+    records.push(bytes.subarray(at + 4, end));
+    at = end;
+  }
+  return records;
+}

@@ -1,0 +1,175 @@
+/**
+ * What the forwarder has on its way: packets of open QoS 2 flows by their ids, and those that the receiver
+ * refused. Whoever extends it keeps the changes where a successor finds them.
+ */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Instead, OutgoingPacket, PacketRefusal, PacketStore } from "../../../io/seams.ts";
+import type { StoredRecord } from "./forwarder-message.ts";
+import type { Flow } from "./forwarder-records.ts";
+
+export type Done = (error?: Error) => void;
+
+export interface FlowChange {
+  /** A part counts only if the change after it is kept, too. */
+  readonly type: "publish" | "part" | "pubrel" | "refused" | "removed";
+  readonly flow: Flow;
+}
+
+/** Of the others the id says all. */
+export function hasContent(type: FlowChange["type"]): boolean {
+  return type === "publish" || type === "part";
+}
+
+export interface FlowEvents {
+  /** All packets of a log record were taken. */
+  readonly onRemoved: () => void;
+  /** What becomes of a packet that was refused; it is set aside without this. */
+  readonly onRefused?: (packet: OutgoingPacket, refusal: PacketRefusal) => Instead;
+  /** A packet was set aside; there is room for another. */
+  readonly onAside?: () => void;
+}
+
+export abstract class FlowBook implements PacketStore {
+  readonly #events: FlowEvents;
+  protected readonly flows = new Map<number, Flow>();
+  /** How many flows there are of a log record, where there is more than one. */
+  readonly #pieces = new Map<number, number>();
+  #asideCount = 0;
+  #asideBytes = 0;
+  #lastOffset: number;
+
+  constructor(events: FlowEvents, flows: Iterable<Flow>, lastOffset: number) {
+    this.#events = events;
+    this.#lastOffset = lastOffset;
+    for (const flow of flows) this.#add(flow);
+  }
+
+  /** Whether a record has been begun already, or is none of this forwarder's, as copies are. */
+  isDone({ record }: StoredRecord): boolean {
+    return record.origin !== undefined;
+  }
+  /** A record became no packet. */
+  passed(_offset: number): void {}
+
+  abstract readonly unique: string;
+  abstract readonly session: string | undefined;
+  abstract setSession(clientId: string, done: Done): void;
+  abstract outstanding(done: (packets: readonly OutgoingPacket[]) => void): void;
+  abstract close(): Promise<void>;
+  /** Keeps the changes of one call, all or none. Calls `done` when they are durable, and not before. */
+  protected abstract write(changes: readonly FlowChange[], done?: Done): void;
+
+  /** Offset of the newest record that became a packet; -1 before the first. */
+  get lastOffset(): number {
+    return this.#lastOffset;
+  }
+
+  /** Packets on their way; without those that are set aside. */
+  get outstandingCount(): number {
+    return this.flows.size - this.#asideCount;
+  }
+
+  get aside(): { readonly count: number; readonly bytes: number } {
+    return { count: this.#asideCount, bytes: this.#asideBytes };
+  }
+
+  put(packet: OutgoingPacket, offset: number, done: Done): void {
+    const before = this.flows.get(packet.messageId);
+    if (packet.state === "pubrel") {
+      // A receipt that came again after the flow was complete; there is nothing to keep.
+      if (before === undefined) done();
+      else this.#setState(before, "pubrel", done);
+      return;
+    }
+    const flow = {
+      ...packet,
+      payload: packet.payload.slice(),
+      offset: offset < 0 ? (before?.offset ?? -1) : offset,
+    };
+    if (before !== undefined) this.#count(before, -1);
+    // Published anew, it keeps its place; a new message under a used id goes to the end.
+    if (before?.offset !== flow.offset) this.flows.delete(flow.messageId);
+    this.#add(flow);
+    if (flow.offset > this.#lastOffset) this.#lastOffset = flow.offset;
+    this.write([{ type: "publish", flow }], done);
+  }
+
+  replace(messageId: number, packets: readonly OutgoingPacket[], done: Done): void {
+    const before = this.flows.get(messageId);
+    if (before === undefined) {
+      done(new TardigradeError("INTERNAL", `No packet has the id ${messageId}.`));
+      return;
+    }
+    const parts = packets.map((packet) => ({ ...packet, offset: before.offset }));
+    for (const part of parts) this.#add(part);
+    this.#delete(before);
+    const changes = parts.map((flow) => ({ type: "part", flow }) as const);
+    this.write([...changes, { type: "removed", flow: before }], done);
+  }
+
+  refuse(messageId: number, refusal: PacketRefusal): Instead {
+    const flow = this.flows.get(messageId);
+    if (flow === undefined) return "aside";
+    const instead = this.#events.onRefused?.(flow, refusal) ?? "aside";
+    if (instead === "aside" && flow.state !== "refused") {
+      this.#setState(flow, "refused", undefined);
+      this.#events.onAside?.();
+    }
+    return instead;
+  }
+
+  /** Gives up the oldest that is set aside. */
+  dropAside(): void {
+    for (const flow of this.flows.values()) {
+      if (flow.state !== "refused") continue;
+      this.#end(flow);
+      return;
+    }
+  }
+
+  remove(messageId: number): void {
+    const flow = this.flows.get(messageId);
+    if (flow === undefined) return;
+    this.#end(flow);
+    if (!this.#pieces.has(flow.offset)) this.#events.onRemoved();
+  }
+
+  get(messageId: number): OutgoingPacket | undefined {
+    return this.flows.get(messageId);
+  }
+
+  #setState(flow: Flow, state: "pubrel" | "refused", done: Done | undefined): void {
+    const next = { ...flow, state };
+    this.#count(flow, -1);
+    // It keeps its place in the order.
+    this.flows.set(flow.messageId, next);
+    this.#count(next, 1);
+    this.write([{ type: state, flow: next }], done);
+  }
+
+  #end(flow: Flow): void {
+    this.#delete(flow);
+    // Nobody waits for it: were it lost, the release would be sent once more, which the receiver answers and
+    // forgets.
+    this.write([{ type: "removed", flow }]);
+  }
+
+  #add(flow: Flow): void {
+    this.flows.set(flow.messageId, flow);
+    this.#count(flow, 1);
+  }
+
+  #delete(flow: Flow): void {
+    this.flows.delete(flow.messageId);
+    this.#count(flow, -1);
+  }
+
+  #count(flow: Flow, by: 1 | -1): void {
+    const pieces = (this.#pieces.get(flow.offset) ?? 0) + by;
+    if (pieces === 0) this.#pieces.delete(flow.offset);
+    else this.#pieces.set(flow.offset, pieces);
+    if (flow.state !== "refused") return;
+    this.#asideCount += by;
+    this.#asideBytes += by * flow.payload.length;
+  }
+}

@@ -1,0 +1,240 @@
+/**
+ * The forwarder's flows where the gateways of a site copy each other's logs: its journal is records of the
+ * log (state/forwarded.ts), durable when two disks have them. Packets are told by the record that they were
+ * made of, not by their content, which the next forwarder makes again.
+ */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Clock, Dispose, OutgoingPacket } from "../../../io/seams.ts";
+import type { SegmentLog } from "../../../store/segment-log.ts";
+import type { LogAppender } from "../../ingest/log-appender.ts";
+import type { LogRecord, Origin } from "../../ingest/record.ts";
+import type { DeviceRow } from "../../state/device-row.ts";
+import type { Forwarded, ForwardRecord, SharedFlow } from "../../state/forwarded.ts";
+import { isPast, type SiteRuns } from "../../state/site-runs.ts";
+import { isStored, type StoredNumbers, storeNumbers } from "../../state/stored-numbers.ts";
+import { type Done, FlowBook, type FlowChange, type FlowEvents } from "./flow-book.ts";
+import type { StoredRecord } from "./forwarder-message.ts";
+import type { Flow } from "./forwarder-records.ts";
+
+const AGAIN_MS = 100;
+
+/** What a packet was made of. */
+export interface Source extends Origin {
+  readonly device: string;
+  readonly boot: number;
+  /** 0 for what has no number. */
+  readonly seq: number;
+}
+
+export interface RestoredFlow extends Flow {
+  readonly source: Source;
+  /** Told with its content. */
+  readonly isWhole: boolean;
+}
+
+export interface SharedJournalParts extends FlowEvents {
+  readonly clock: Clock;
+  readonly log: SegmentLog;
+  readonly appender: LogAppender;
+  readonly runs: SiteRuns;
+  readonly forwarded: Forwarded;
+  readonly row: (device: string) => DeviceRow | undefined;
+  /** Resolves when this gateway has the office for certain, also where it hears no other gateway. */
+  readonly confirm: () => Promise<void>;
+  /** Of the forwarder's office. */
+  readonly term: number;
+  /** Drawn for a site that has forwarded nothing yet. */
+  readonly unique: string;
+}
+
+interface Pending {
+  readonly changes: readonly FlowChange[];
+  readonly done: Done | undefined;
+}
+
+export class SharedJournal extends FlowBook {
+  readonly #parts: SharedJournalParts;
+  readonly unique: string;
+  #session: string | undefined;
+  /** By their offsets in this log. */
+  readonly #sources = new Map<number, Source>();
+  readonly #numbers = new Map<string, StoredNumbers>();
+  /** Places that are looked at, and those up to which all has been begun, by run. */
+  readonly #looked: Map<number, number>;
+  readonly #seen = new Map<number, number>();
+  /** Packets whose content no record gives again. */
+  readonly #whole = new Set<number>();
+  #pending: Pending[] = [];
+  #writing = 0;
+  #idle: (() => void)[] = [];
+  #again: Dispose | undefined;
+  #isClosed = false;
+
+  /** `flows` with their contents, as the last forwarder left them. */
+  constructor(parts: SharedJournalParts, flows: readonly RestoredFlow[]) {
+    super(parts, flows, startOf(parts) - 1);
+    const { forwarded } = parts;
+    this.#parts = parts;
+    this.#looked = new Map(forwarded.seen);
+    for (const [device, boot, seq] of forwarded.recent)
+      storeNumbers(this.#numbersOf(device), boot, [seq, seq]);
+    this.#session = forwarded.session;
+    this.unique = forwarded.unique ?? parts.unique;
+    for (const { offset, source, messageId, isWhole } of flows) {
+      this.#sources.set(offset, source);
+      if (isWhole) this.#whole.add(messageId);
+    }
+    const cut = forwarded.last === undefined ? {} : { cut: forwarded.last };
+    this.#append({ ...cut, flows: flows.map((flow) => this.#shared(flow)), unique: this.unique });
+  }
+
+  get session(): string | undefined {
+    return this.#session;
+  }
+
+  setSession(clientId: string, done: Done): void {
+    this.#session = clientId;
+    this.#append({ session: clientId }, done);
+  }
+
+  /** Whether a record is nothing that this forwarder has to begin. */
+  override isDone({ offset, record, bytes }: StoredRecord): boolean {
+    const origin = this.#parts.runs.originAt(offset, bytes);
+    // From before the site kept copies: its gateway had a forwarder of its own.
+    if (origin === undefined || isPast(origin.run)) return true;
+    const { run, place } = origin;
+    if (place <= (this.#looked.get(run) ?? -1)) return true;
+    this.#looked.set(run, place);
+    const { device } = record;
+    const [boot, seq] = numberOf(record);
+    if (seq > 0) {
+      const numbers = this.#numbersOf(device);
+      if (isStored(numbers, { boot, seq })) return true;
+      storeNumbers(numbers, boot, [seq, seq]);
+    }
+    this.#sources.set(offset, { ...origin, device, boot, seq });
+    return false;
+  }
+
+  /** It became no packet. */
+  override passed(offset: number): void {
+    this.#begin(offset);
+    this.#sources.delete(offset);
+  }
+
+  #begin(offset: number): Source | undefined {
+    const source = this.#sources.get(offset);
+    if (source !== undefined)
+      this.#seen.set(source.run, Math.max(this.#seen.get(source.run) ?? -1, source.place));
+    return source;
+  }
+
+  outstanding(done: (packets: readonly OutgoingPacket[]) => void): void {
+    const call = (): void => done([...this.flows.values()]);
+    if (this.#writing > 0 || this.#pending.length > 0) this.#idle.push(call);
+    else call();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#again?.();
+    this.#idle = [];
+  }
+
+  protected write(changes: readonly FlowChange[], done?: Done): void {
+    if (this.#isClosed) {
+      done?.(new TardigradeError("LINK_DOWN", "The forwarder is closed."));
+      return;
+    }
+    this.#pending.push({ changes, done });
+    if (this.#pending.length === 1) queueMicrotask(() => this.#flush());
+  }
+
+  /** One record for everything that came in a turn. */
+  #flush(): void {
+    const pending = this.#pending;
+    if (pending.length === 0 || this.#isClosed) return;
+    this.#pending = [];
+    const changed = new Map<number, SharedFlow>();
+    const removed = new Set<number>();
+    const begun: [string, number, number][] = [];
+    for (const { type, flow } of pending.flatMap(({ changes }) => changes)) {
+      if (type === "removed") {
+        changed.delete(flow.messageId);
+        removed.add(flow.messageId);
+        this.#whole.delete(flow.messageId);
+        if (![...this.flows.values()].some(({ offset }) => offset === flow.offset))
+          this.#sources.delete(flow.offset);
+        continue;
+      }
+      if (type === "part") this.#whole.add(flow.messageId);
+      changed.set(flow.messageId, this.#shared(flow));
+      removed.delete(flow.messageId);
+      if (type !== "publish") continue;
+      const source = this.#begin(flow.offset);
+      if (source !== undefined && source.seq > 0) begun.push([source.device, source.boot, source.seq]);
+    }
+    this.#append({ changed: [...changed.values()], removed: [...removed], begun }, (error) => {
+      for (const { done } of pending) done?.(error);
+    });
+  }
+
+  #append(record: Omit<ForwardRecord, "term">, done?: Done): void {
+    const { appender, clock, term } = this.#parts;
+    const seen = [...this.#seen];
+    const json = JSON.stringify({ term, ...record, ...(seen.length === 0 ? {} : { seen }) });
+    let offset: number;
+    try {
+      offset = appender.append({ type: "forward", json }, { device: "" });
+    } catch {
+      // The log is full or behind: all that follows waits, too.
+      this.#again = clock.alarm(AGAIN_MS, () => this.#append(record, done));
+      return;
+    }
+    this.#writing += 1;
+    const written = (error?: Error): void => {
+      this.#writing -= 1;
+      if (!this.#isClosed) done?.(error);
+      if (this.#writing === 0 && this.#pending.length === 0) for (const call of this.#idle.splice(0)) call();
+    };
+    appender
+      .durable(offset)
+      .then(() => this.#parts.confirm())
+      .then(
+        () => written(),
+        (error: Error) => written(error),
+      );
+  }
+
+  #shared({ messageId, state, offset, topic, payload }: Flow): SharedFlow {
+    const { run = 0, place = 0 } = this.#sources.get(offset) ?? {};
+    const content = this.#whole.has(messageId) ? { topic, text: new TextDecoder().decode(payload) } : {};
+    return { id: messageId, state, run, place, ...content };
+  }
+
+  #numbersOf(device: string): StoredNumbers {
+    let numbers = this.#numbers.get(device);
+    if (numbers === undefined) {
+      numbers = structuredClone(this.#parts.row(device)?.forwarded ?? []);
+      this.#numbers.set(device, numbers);
+    }
+    return numbers;
+  }
+}
+
+/** Offset in this log from which on there may be something to begin. */
+function startOf({ log, runs, forwarded }: Pick<SharedJournalParts, "log" | "runs" | "forwarded">): number {
+  let start = log.syncedEnd;
+  const { seen } = forwarded;
+  for (const run of runs.all) {
+    if (isPast(run.run)) continue;
+    const place = seen.get(run.run) ?? -1;
+    if (place < run.place) start = Math.min(start, runs.offsetBehind(run, place));
+  }
+  return Math.max(start, log.start);
+}
+
+export function numberOf({ body }: LogRecord): readonly [boot: number, seq: number] {
+  if ((body.type !== "message" && body.type !== "later") || !("seq" in body.message)) return [0, 0];
+  return [body.message.boot, body.message.seq];
+}

@@ -1,0 +1,131 @@
+/**
+ * The site's other gateways, asked as people ask them: `bridge/request/<verb>` on the broker that all share,
+ * which is answered by the gateway that serves the device.
+ */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { errorFromJSON } from "../../../../protocols/error-from-json.ts";
+import { bridgeTopic } from "../../../../protocols/topic.ts";
+import type { Broker, Clock, Dispose, Random } from "../../../io/seams.ts";
+import { parseObject } from "../../outside-values.ts";
+
+/** Questions that wait for their answers, of all groups; a gateway takes 64 requests at a time. */
+export const ASKED_MAX = 32;
+/** For the way there and back, beyond what the device may take. */
+export const WAY_MS = 3_000;
+
+export interface NeighboursOptions {
+  readonly site: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly broker: Broker;
+}
+
+export interface Question {
+  readonly verb: "command" | "shadow/set";
+  readonly device: string;
+  /** That serves it. */
+  readonly gateway: string;
+  readonly request: Readonly<Record<string, unknown>>;
+  readonly timeoutMs: number;
+}
+
+interface Pending {
+  resolve(data: unknown): void;
+  reject(error: TardigradeError): void;
+  readonly stopTimeout: Dispose;
+}
+
+export class Neighbours {
+  readonly #options: NeighboursOptions;
+  readonly #pending = new Map<string, Pending>();
+  /** By verb, from the first question on. */
+  readonly #subscribed = new Map<string, Promise<Dispose>>();
+  #asked = 0;
+  /** For their turn: at most what the groups ask at once. */
+  readonly #waiting: (() => void)[] = [];
+  #isClosed = false;
+
+  constructor(options: NeighboursOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the other gateway's error, with DEVICE_ELSEWHERE when it does not answer. */
+  async ask(question: Question): Promise<unknown> {
+    if (this.#asked >= ASKED_MAX) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#asked += 1;
+    try {
+      await this.#listen(question.verb);
+      if (this.#isClosed) throw closing();
+      return await this.#answerTo(question);
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#asked -= 1;
+      else next();
+    }
+  }
+
+  #answerTo({ verb, device, gateway, request, timeoutMs }: Question): Promise<unknown> {
+    const { site, clock, random, broker } = this.#options;
+    const transaction = newId(random);
+    return new Promise((resolve, reject) => {
+      const stopTimeout = clock.alarm(timeoutMs + WAY_MS, () => {
+        this.#pending.delete(transaction);
+        const message = `Gateway "${gateway}", which serves ${device}, did not answer; ask there.`;
+        const context = { component: "groups", device, gateway };
+        reject(new TardigradeError("DEVICE_ELSEWHERE", message, { context }));
+      });
+      this.#pending.set(transaction, { resolve, reject, stopTimeout });
+      const asked = JSON.stringify({ ...request, device, transaction });
+      broker.publish(bridgeTopic(site, `request/${verb}`), asked, { qos: 1 });
+    });
+  }
+
+  /** Nobody is answered any more. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { stopTimeout, reject } of this.#pending.values()) {
+      stopTimeout();
+      reject(closing());
+    }
+    this.#pending.clear();
+    for (const subscribed of this.#subscribed.values()) subscribed.then((stop) => stop());
+  }
+
+  #listen(verb: string): Promise<Dispose> {
+    const { site, broker } = this.#options;
+    const known = this.#subscribed.get(verb);
+    if (known !== undefined) return known;
+    const subscribed = broker.subscribe(bridgeTopic(site, `response/${verb}`), ({ payload }) =>
+      this.#answered(payload),
+    );
+    this.#subscribed.set(verb, subscribed);
+    return subscribed;
+  }
+
+  #answered(payload: Uint8Array): void {
+    const answer = parsed(payload);
+    const pending = this.#pending.get(String(answer.transaction));
+    if (pending === undefined || answer.status === "progress") return;
+    this.#pending.delete(String(answer.transaction));
+    pending.stopTimeout();
+    if (answer.status === "ok") pending.resolve(answer.data);
+    else pending.reject(errorFromJSON(answer.error));
+  }
+}
+
+function closing(): TardigradeError {
+  return new TardigradeError("COMMAND_TIMEOUT", "The gateway is closing; the outcome is unknown.");
+}
+
+/** That nobody else gives a request. */
+export function newId(random: Random): string {
+  return [random.u32(), random.u32(), random.u32()].map((part) => part.toString(36)).join("-");
+}
+
+function parsed(payload: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    return parseObject(payload, "An answer");
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,45 @@
+/** What ingest needs of the gateway around it. */
+import type { Hello, Message } from "../../../protocols/messages.generated.ts";
+import type { Clock } from "../../io/seams.ts";
+import type { LogAppender } from "./log-appender.ts";
+import type { BootOrigin } from "./record.ts";
+import type { Session, Watermark } from "./session.ts";
+import type { UnsequencedParts } from "./unsequenced.ts";
+
+/** What the gateways of the site have of a device, where they copy each other's logs. */
+export interface CopiedDevice {
+  readonly session: Session;
+  readonly storedThrough: (before: Watermark) => Watermark;
+  /** Since something of it came here last. */
+  readonly silentMs: number;
+  /** Of older boots. */
+  readonly origins: readonly BootOrigin[];
+}
+
+export interface IngestOptions extends UnsequencedParts {
+  readonly appender: LogAppender;
+  readonly clock: Clock;
+  readonly devicesMax: number;
+  /** Other gateways serve devices of this site, too. */
+  readonly isShared: () => boolean;
+  /** To the device's `down` topic. */
+  readonly send: (device: string, message: Message) => void;
+  /** Any valid message came from it. */
+  readonly heard: (device: string) => void;
+  /** We speak for it: then what comes is no word of its own. */
+  readonly isProxied: (device: string) => boolean;
+  /** Undefined where nothing is copied, or of this device. */
+  readonly copied: (device: string) => CopiedDevice | undefined;
+  /**
+   * Calls when all that is in the log now is on two disks; at once, and with false, where nothing is copied.
+   */
+  readonly whenMirrored: (call: (isMirrored: boolean) => void) => void;
+  /** A session was opened. */
+  readonly opened: (device: string, hello: Hello) => void;
+}
+
+export interface IngestTotals {
+  accepted: number;
+  duplicates: number;
+  refused: number;
+}

@@ -1,0 +1,47 @@
+/** What one record of the log does to its device's row. */
+import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
+import {
+  applyCommand,
+  applyEdit,
+  applyGap,
+  applyHelloRecord,
+  applySequence,
+  type DeviceRow,
+  entriesOf,
+  isNewest,
+  mapBoot,
+  type Stamped,
+} from "./device-row.ts";
+
+/** Of what a site's gateways tell in another order than it was said, the newest counts. */
+export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects): void {
+  const { body, offset, stamp, source } = record;
+  const isNews = (kind: Stamped): boolean => source === undefined || isNewest(row, kind, stamp);
+  switch (body.type) {
+    case "message":
+      return applyMessage(row, body.message, record, effects);
+    case "later":
+      if (body.message.seq > 0) applySequence(row, body.message);
+      return;
+    case "hello":
+      for (const gap of body.gaps) applyGap(row, gap);
+      if (isNews("hello")) applyHelloRecord(row, body, record);
+      else mapBoot(row, body, record);
+      effects.applied.push({ type: "hello", offset, row });
+      return;
+    case "edit":
+      applyEdit(row, body.edit, isNews);
+      effects.applied.push({ type: "edited", offset, row });
+      return;
+    case "gap":
+      return applyGap(row, body.gap);
+    case "desired":
+      if (!isNews("desired")) return;
+      row.desired = { version: body.shadow.version, entries: entriesOf(body.shadow.entries) };
+      effects.applied.push({ type: "desired", offset, row });
+      return;
+    case "command":
+      return applyCommand(row, body.command);
+    default:
+  }
+}

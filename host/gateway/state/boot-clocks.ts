@@ -1,0 +1,97 @@
+/**
+ * How a device's boots map to the wall clock: what it measures has the time of its own crystal, counted from
+ * the boot.
+ */
+/** Boots whose clock is remembered, for messages that a warm reset left in the ring. */
+export const BOOTS_MAX = 8;
+/** Of the newest runs: nothing comes of older ones any more. */
+const RUNS_TOLD_MAX = 16;
+
+/** How a boot's uptime maps to the wall clock, and which names its metric numbers had. */
+export interface BootClock {
+  readonly boot: number;
+  /** Wall clock at uptime 0. */
+  originMs: number;
+  /** When the wall clock said so; absent in rows of older versions. */
+  mappedMs?: number;
+  /** The same by the gateway that heard the device, where several of a site keep its history. */
+  origins?: Record<string, number>;
+  metrics: readonly { readonly name: string; readonly unit: string }[];
+  /** What ran in that boot; absent in rows of older versions. */
+  app?: string;
+  version?: string;
+}
+
+/** As a device's row has them. */
+interface Boots {
+  readonly boots: BootClock[];
+  readonly lastSeenMs: number;
+}
+
+/** What a run takes for the beginning of a boot; `begun` is the boot where nobody else told of it. */
+export function originBy(row: Boots, begun: BootClock, source: string): BootClock {
+  let known = row.boots.find(({ boot }) => boot === begun.boot);
+  if (known === undefined) {
+    known = begun;
+    row.boots.push(begun);
+    row.boots.sort((a, b) => a.boot - b.boot);
+    if (row.boots.length > BOOTS_MAX) row.boots.shift();
+  }
+  known.origins = withOrigin(known.origins, source, begun.originMs);
+  return { ...known, originMs: begun.originMs };
+}
+
+export function withOrigin(
+  origins: BootClock["origins"],
+  source: string,
+  originMs: number,
+): Readonly<Record<string, number>> {
+  const others = Object.entries(origins ?? {}).filter(([run]) => run !== source);
+  return Object.fromEntries([...others.slice(1 - RUNS_TOLD_MAX), [source, originMs]]);
+}
+/**
+ * When something of a boot happened. A boot that never said hello to us (the gateway was away and a warm
+ * reset came before it was back) is taken to have ended where the next one began; `uptimeUs` is then the best
+ * guess of its length.
+ */
+export function timeOf(
+  row: Boots,
+  { boot, uptimeUs }: { readonly boot: number; readonly uptimeUs: number },
+  source?: string,
+): number {
+  return Math.round(bootClock(row, { boot, uptimeUs }, source).originMs + uptimeUs / 1000);
+}
+
+/**
+ * By the word of the run that took the message alone, where there are several: all gateways of a site
+ * give a reading the same time, whatever else they have heard by then.
+ */
+export function bootClock(
+  row: Boots,
+  { boot, uptimeUs }: { readonly boot: number; readonly uptimeUs: number },
+  source: string | undefined,
+): BootClock {
+  const originOf = (clock: BootClock | undefined): number | undefined =>
+    source === undefined ? clock?.originMs : clock?.origins?.[source];
+  const known = row.boots.find((clock) => clock.boot === boot);
+  const toldMs = originOf(known);
+  if (known !== undefined && toldMs !== undefined)
+    return toldMs === known.originMs ? known : { ...known, originMs: toldMs };
+  const next = row.boots.find((clock) => clock.boot > boot && originOf(clock) !== undefined);
+  const names = next ?? row.boots.at(-1);
+  const endMs = originOf(next) ?? names?.originMs ?? row.lastSeenMs;
+  const guess: BootClock = {
+    boot,
+    originMs: endMs - uptimeUs / 1000,
+    mappedMs: names?.mappedMs ?? row.lastSeenMs,
+    metrics: names?.metrics ?? [],
+    ...(names?.app === undefined ? {} : { app: names.app }),
+    ...(names?.version === undefined ? {} : { version: names.version }),
+  };
+  // Kept, so that the boot's other messages stand in their right distance to the first.
+  if (source !== undefined) return originBy(row, guess, source);
+  row.boots.push(guess);
+  row.boots.sort((a, b) => a.boot - b.boot);
+  if (row.boots.length > BOOTS_MAX) row.boots.shift();
+  return guess;
+}

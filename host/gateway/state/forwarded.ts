@@ -1,0 +1,226 @@
+/**
+ * What a site's forwarder has begun to send to the other broker, as its records in the log tell it. They are
+ * copied like all others, so another gateway goes on where the last one stopped: with the same packet ids,
+ * and with nothing twice.
+ *
+ * A packet goes out when its record is on two disks. Who takes over knows all such records; its own first one
+ * says which were the last. What its predecessor wrote beyond that was never sent, wherever it turns up
+ * later.
+ *
+ *   term 4, run 7   ● ● ● ● ○ ○        ○ not copied in time: void
+ *   term 5, run 9           ▲ cut: run 7 up to the fourth
+ */
+import type { StateReader, StateTransaction } from "../../store/state-store.ts";
+import type { Positioned } from "./apply-message.ts";
+import type { DeviceRow } from "./device-row.ts";
+import { storeNumbers } from "./stored-numbers.ts";
+
+/** A packet of an open flow. Its content comes from the log, where it is not here. */
+export interface SharedFlow {
+  readonly id: number;
+  readonly state: "publish" | "pubrel" | "refused";
+  readonly run: number;
+  readonly place: number;
+  readonly topic?: string;
+  readonly text?: string;
+}
+
+type Begun = readonly [device: string, boot: number, seq: number];
+
+/** Where the last record of a term stands that counts. */
+export type Cut = readonly [term: number, run: number, place: number];
+
+export interface ForwardRecord {
+  /** Token of the forwarder's office: a later one has a higher. */
+  readonly term: number;
+  /** Of a term's first record: the newest that it knows. */
+  readonly cut?: Cut;
+  /** Of a term's first record: all that is on its way. */
+  readonly flows?: readonly SharedFlow[];
+  readonly changed?: readonly SharedFlow[];
+  readonly removed?: readonly number[];
+  /** Messages that became packets. */
+  readonly begun?: readonly Begun[];
+  /** Places of runs up to which all has become packets. */
+  readonly seen?: readonly (readonly [run: number, place: number])[];
+  /** Client id of the flows, and the end of it that is the site's own. */
+  readonly session?: string;
+  readonly unique?: string;
+}
+
+interface Recent extends Pick<ForwardRecord, "term" | "begun" | "seen"> {
+  readonly run: number;
+  readonly place: number;
+  readonly wallMs: number;
+}
+
+interface Head {
+  term: number;
+  session?: string;
+  unique?: string;
+  seen: Record<string, number>;
+  /** Of each term, oldest first: what came before it and counts. */
+  cuts: { readonly term: number; readonly before: Cut | null }[];
+  /** The newest record. */
+  last: Cut | null;
+}
+
+const KEY = "gateway/forward";
+const FLOW_PREFIX = "gateway/forward/";
+const FLOW_END = "gateway/forward0";
+const RECENT_PREFIX = "gateway/forward-recent/";
+const RECENT_END = "gateway/forward-recent0";
+/** Longer than a forwarder goes on that nobody hears any more. */
+const SETTLED_MS = 600_000;
+const RECENT_MAX = 1_000;
+const CUTS_MAX = 32;
+
+export class Forwarded {
+  #head: Head = { term: 0, seen: {}, cuts: [], last: null };
+  /** Of the term that goes on, and so of one run; not for certain yet. */
+  #recent: Recent[] = [];
+  /** Those that came and went since the state was written, by their places. */
+  readonly #recentChanged = new Map<number, Recent | undefined>();
+  readonly #flows = new Map<number, SharedFlow>();
+  readonly #changed = new Set<number>();
+  #isChanged = false;
+
+  get flows(): readonly SharedFlow[] {
+    return [...this.#flows.values()];
+  }
+  get session(): string | undefined {
+    return this.#head.session;
+  }
+  get unique(): string | undefined {
+    return this.#head.unique;
+  }
+  /** Places up to which all has been begun, by run. */
+  get seen(): ReadonlyMap<number, number> {
+    const seen = new Map(Object.entries(this.#head.seen).map(([run, place]) => [Number(run), place]));
+    for (const recent of this.#recent)
+      for (const [run, place] of recent.seen ?? []) seen.set(run, Math.max(seen.get(run) ?? -1, place));
+    return seen;
+  }
+  /** Messages that were begun besides those of the devices' rows. */
+  get recent(): readonly Begun[] {
+    return this.#recent.flatMap(({ begun = [] }) => begun);
+  }
+  /** Where the newest record stands. */
+  get last(): Cut | undefined {
+    return this.#head.last ?? undefined;
+  }
+
+  apply(
+    json: string,
+    { run, place, wallMs }: Pick<Recent, "run" | "place" | "wallMs">,
+    rowOf: (device: string) => DeviceRow,
+  ): void {
+    const head = this.#head;
+    const record = JSON.parse(json) as ForwardRecord;
+    const { term, flows, changed = [], removed = [], begun, seen, session, unique } = record;
+    this.#isChanged = true;
+    if (term > head.term) this.#begin(record, rowOf);
+    else if (term < head.term) {
+      // It comes late.
+      if (this.#counts({ term, run, place })) this.#settle(record, rowOf);
+      return;
+    }
+    head.last = [term, run, place];
+    const recent: Recent = {
+      ...{ term, run, place, wallMs },
+      ...(begun?.length ? { begun } : {}),
+      ...(seen?.length ? { seen } : {}),
+    };
+    this.#recent.push(recent);
+    this.#recentChanged.set(place, recent);
+    const old = this.#recent.findIndex(({ wallMs: atMs }) => atMs >= wallMs - SETTLED_MS);
+    for (const one of this.#takeOldest(Math.max(old, this.#recent.length - RECENT_MAX)))
+      this.#settle(one, rowOf);
+    if (session !== undefined) head.session = session;
+    if (unique !== undefined) head.unique = unique;
+    for (const flow of [...(flows ?? []), ...changed]) {
+      this.#flows.set(flow.id, flow);
+      this.#changed.add(flow.id);
+    }
+    for (const id of removed) {
+      this.#flows.delete(id);
+      this.#changed.add(id);
+    }
+  }
+
+  #begin({ term, cut }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
+    const head = this.#head;
+    head.term = term;
+    head.cuts.push({ term, before: cut ?? null });
+    if (head.cuts.length > CUTS_MAX) head.cuts.shift();
+    for (const id of this.#flows.keys()) this.#changed.add(id);
+    this.#flows.clear();
+    for (const recent of this.#takeOldest(this.#recent.length))
+      if (this.#counts(recent)) this.#settle(recent, rowOf);
+  }
+
+  #takeOldest(count: number): readonly Recent[] {
+    const taken = this.#recent.splice(0, count);
+    for (const { place } of taken) this.#recentChanged.set(place, undefined);
+    return taken;
+  }
+
+  /** Whether the next forwarder knew a record of a term that is over; else it was never sent. */
+  #counts({ term, run, place }: Pick<Recent, "term" | "run" | "place">): boolean {
+    const next = this.#head.cuts.find((cut) => cut.term > term);
+    if (next?.before == null || next.before[0] < term) return false;
+    return next.before[0] > term || (next.before[1] === run && place <= next.before[2]);
+  }
+
+  #settle(
+    { begun = [], seen = [] }: Pick<Recent, "begun" | "seen">,
+    rowOf: (device: string) => DeviceRow,
+  ): void {
+    for (const [device, boot, seq] of begun) {
+      const row = rowOf(device);
+      row.forwarded ??= [];
+      storeNumbers(row.forwarded, boot, [seq, seq]);
+    }
+    for (const [run, place] of seen) this.#head.seen[run] = Math.max(this.#head.seen[run] ?? -1, place);
+  }
+
+  load(state: StateReader): void {
+    const head = state.get(KEY);
+    if (head !== undefined) this.#head = decode(head) as Head;
+    for (const [, value] of state.range({ from: FLOW_PREFIX, to: FLOW_END })) {
+      const flow = decode(value) as SharedFlow;
+      this.#flows.set(flow.id, flow);
+    }
+    this.#recent = [...state.range({ from: RECENT_PREFIX, to: RECENT_END })]
+      .map(([, value]) => decode(value) as Recent)
+      .sort((one, other) => one.place - other.place);
+  }
+
+  save(transaction: StateTransaction): void {
+    if (!this.#isChanged) return;
+    this.#isChanged = false;
+    transaction.put(KEY, encode(this.#head));
+    for (const id of this.#changed) {
+      const flow = this.#flows.get(id);
+      if (flow === undefined) transaction.delete(FLOW_PREFIX + id);
+      else transaction.put(FLOW_PREFIX + id, encode(flow));
+    }
+    this.#changed.clear();
+    for (const [place, recent] of this.#recentChanged)
+      if (recent === undefined) transaction.delete(RECENT_PREFIX + place);
+      else transaction.put(RECENT_PREFIX + place, encode(recent));
+    this.#recentChanged.clear();
+  }
+}
+
+/** Where a record stands, as all gateways of the site name it. */
+export function standsAt(record: Positioned, run: number): Pick<Recent, "run" | "place" | "wallMs"> {
+  return { run, place: record.origin?.place ?? record.offset, wallMs: record.wallMs };
+}
+
+function encode(value: unknown): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}
+function decode(bytes: Uint8Array): unknown {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}

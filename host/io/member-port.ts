@@ -1,0 +1,214 @@
+/**
+ * The one port on which the boxes of a site reach each other: mutual TLS, each side known by its
+ * fingerprint. The protocol is agreed on in the handshake (ALPN), so that nodes, clients of the store and
+ * copies of logs need no ports of their own.
+ *
+ * ```
+ *   nodes ──┐                                       ┌──► nodes
+ *   store ──┼──► TLS, fingerprint known on both ────┼──► store
+ *   copies ─┘    sides                              └──► copies
+ *   join ──────► TLS, the server's known ───────────────► whoever takes in new boxes
+ * ```
+ */
+import type { AddressInfo } from "node:net";
+import { connect, createServer, type Server, type TLSSocket } from "node:tls";
+import { TardigradeError } from "../../protocols/error.ts";
+import { fingerprintOf, type Identity } from "./identity.ts";
+import { connectionError, listenError, streamOf } from "./network.ts";
+import type { ByteStream, Logger, Network } from "./seams.ts";
+
+/** Of the site's own boxes. */
+export const MEMBER_PROTOCOLS = [
+  "tardigrade-nodes",
+  "tardigrade-store",
+  "tardigrade-copies",
+  "tardigrade-status",
+] as const;
+export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
+/** Of a box that is none yet. */
+export const JOIN_PROTOCOL = "tardigrade-join";
+
+const HANDSHAKE_MS = 10_000;
+const CONNECTIONS_MAX = 512;
+/** Strangers are told of once each, and of so many. */
+const STRANGERS_MAX = 100;
+
+export interface Known {
+  readonly identity: Identity;
+  readonly isMember: (fingerprint: string) => boolean;
+  /** Told of each connection, and of this machine's address in it. */
+  readonly onConnected?: (localHost: string) => void;
+}
+
+export interface Guest {
+  readonly fingerprint: string;
+  /** Address that it came from. */
+  readonly host: string;
+}
+
+type Address = { readonly host: string; readonly port: number };
+
+/** Reaches members, and listens nowhere: for commands. */
+export function memberNetwork(known: Known, protocol: MemberProtocol): Network {
+  return {
+    isProven: true,
+    connect: (address) => dial(address, { ...known, protocol }),
+    listen: () => Promise.reject(new Error("A command listens to nobody.")),
+  };
+}
+
+/**
+ * Resolves when both sides have seen each other's certificate. Rejects with CONNECTION_FAILED, or
+ * NODE_FOREIGN where another box answers.
+ */
+export function dial(
+  address: Address,
+  { identity, isMember, protocol, onConnected }: Known & { readonly protocol: string },
+): Promise<ByteStream> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({
+      ...{ host: address.host, port: address.port, cert: identity.cert, key: identity.key },
+      ...{ minVersion: "TLSv1.3", ALPNProtocols: [protocol], timeout: HANDSHAKE_MS },
+      // No authority signs these certificates: the fingerprint counts.
+      rejectUnauthorized: false,
+    });
+    const refuse = (error: Error): void => {
+      socket.destroy();
+      reject(error);
+    };
+    const failed = (cause: Error): void => refuse(connectionError(address, cause));
+    socket.once("error", failed);
+    socket.once("timeout", () => failed(new Error("no answer in time")));
+    socket.once("secureConnect", () => {
+      if (!isMember(shownBy(socket))) {
+        refuse(
+          new TardigradeError(
+            "NODE_FOREIGN",
+            `What answers at ${address.host}:${address.port} is not the box that was meant.`,
+            { context: { component: "member-port", ...address } },
+          ),
+        );
+        return;
+      }
+      socket.off("error", failed);
+      socket.setTimeout(0);
+      if (socket.localAddress !== undefined) onConnected?.(plain(socket.localAddress));
+      resolve(streamOf(socket));
+    });
+  });
+}
+
+export class MemberPort {
+  readonly #known: Known;
+  readonly #logger: Logger | undefined;
+  readonly #server: Server;
+  readonly #sockets = new Map<TLSSocket, string>();
+  readonly #listeners = new Map<MemberProtocol, (stream: ByteStream) => void>();
+  readonly #strangers = new Set<string>();
+  /** This machine's address, as the other boxes saw it last; undefined until it has reached one. */
+  localHost: string | undefined;
+  #onGuest: ((stream: ByteStream, guest: Guest) => void) | undefined;
+
+  private constructor(known: Known, logger: Logger | undefined) {
+    const { cert, key } = known.identity;
+    this.#known = known;
+    this.#logger = logger;
+    this.#server = createServer(
+      {
+        ...{ cert, key, requestCert: true, rejectUnauthorized: false, minVersion: "TLSv1.3" },
+        ...{ ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL], handshakeTimeout: HANDSHAKE_MS },
+      },
+      (socket) => this.#take(socket),
+    );
+    this.#server.maxConnections = CONNECTIONS_MAX;
+    // Whoever does not get through the handshake is nobody.
+    this.#server.on("tlsClientError", (_, socket) => socket.destroy());
+  }
+
+  /** On all addresses of the machine; port 0 takes a free one. Rejects with PORT_IN_USE. */
+  static async open(
+    options: Known & { readonly port: number; readonly logger?: Logger },
+  ): Promise<MemberPort> {
+    const port = new MemberPort(options, options.logger);
+    await new Promise<void>((resolve, reject) => {
+      port.#server.once("error", (cause) => reject(listenError({ host: "*", port: options.port }, cause)));
+      port.#server.listen(options.port, resolve);
+    });
+    return port;
+  }
+
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Whoever listens there listens on this port, whatever address it names. */
+  network(protocol: MemberProtocol): Network {
+    return {
+      ...memberNetwork({ ...this.#known, onConnected: (host) => this.#reached(host) }, protocol),
+      listen: async (_, onConnection) => {
+        this.#listeners.set(protocol, onConnection);
+        return { port: this.port, close: async () => void this.#listeners.delete(protocol) };
+      },
+    };
+  }
+
+  /** Boxes that want to join; they have proven no more than that they have a key. */
+  onGuest(listener: (stream: ByteStream, guest: Guest) => void): void {
+    this.#onGuest = listener;
+  }
+
+  /** Ends the connections of boxes that are members no longer. */
+  review(): void {
+    for (const [socket, fingerprint] of this.#sockets)
+      if (!this.#known.isMember(fingerprint)) socket.destroy();
+  }
+
+  close(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#server.close(() => resolve());
+      for (const socket of this.#sockets.keys()) socket.destroy();
+    });
+  }
+
+  #reached(host: string): void {
+    // To itself.
+    if (!/^127\.|^::1$/.test(host)) this.localHost = host;
+  }
+
+  #take(socket: TLSSocket): void {
+    const fingerprint = shownBy(socket);
+    const host = plain(socket.remoteAddress ?? "");
+    socket.on("error", () => undefined);
+    if (socket.alpnProtocol === JOIN_PROTOCOL) {
+      if (this.#onGuest === undefined || fingerprint === "") socket.destroy();
+      else this.#onGuest(streamOf(socket), { fingerprint, host });
+      return;
+    }
+    const listener = this.#listeners.get(socket.alpnProtocol as MemberProtocol);
+    if (!this.#known.isMember(fingerprint)) this.#refuse(fingerprint, host);
+    if (listener === undefined || !this.#known.isMember(fingerprint)) {
+      socket.destroy();
+      return;
+    }
+    this.#sockets.set(socket, fingerprint);
+    socket.once("close", () => this.#sockets.delete(socket));
+    listener(streamOf(socket));
+  }
+
+  #refuse(fingerprint: string, host: string): void {
+    if (this.#strangers.has(fingerprint) || this.#strangers.size === STRANGERS_MAX) return;
+    this.#strangers.add(fingerprint);
+    this.#logger?.warn("a box that is no member of the site was refused", { fingerprint, host });
+  }
+}
+
+/** An address of IPv4 may come as one of IPv6. */
+function plain(address: string): string {
+  return address.replace(/^::ffff:/, "");
+}
+
+/** Empty when it showed none. */
+function shownBy(socket: TLSSocket): string {
+  const { raw } = socket.getPeerCertificate() as { readonly raw?: Buffer };
+  return raw === undefined ? "" : fingerprintOf(raw);
+}

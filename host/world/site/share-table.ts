@@ -1,0 +1,54 @@
+/** Who serves which device, said by hand. */
+import type { DeviceShare, OpenShare, ShareHost } from "../../gateway/features/ownership-gate.ts";
+
+/** Which gateway has which name. */
+export class ShareTable {
+  readonly #owners = new Map<string, string>();
+  readonly #gained = new Map<string, () => void>();
+  readonly #hosts = new Map<string, ShareHost>();
+
+  shareOf(gateway: string): OpenShare {
+    return (host): DeviceShare => {
+      this.#hosts.set(gateway, host);
+      return {
+        serves: (device) => this.#owners.get(device) === gateway,
+        owner: (device) => this.#owners.get(device),
+        holder: (device) =>
+          [...this.#hosts].find(
+            ([name, { local }]) => name !== gateway && [...local()].includes(device),
+          )?.[0],
+        state: () => ({ gateway, gateways: [...this.#hosts.keys()], isSettled: true }),
+        onGained: (listener) => {
+          this.#gained.set(gateway, listener);
+          return () => undefined;
+        },
+        close: async () => {
+          const own = [...this.#owners].filter(([, owner]) => owner === gateway).map(([name]) => name);
+          for (const name of own) this.#owners.delete(name);
+          await host.release(own);
+          this.#hosts.delete(gateway);
+          return { isLast: this.#hosts.size === 0 };
+        },
+      };
+    };
+  }
+  ownerOf(device: string): string | undefined {
+    return this.#owners.get(device);
+  }
+  /** It died, and nobody lets go. */
+  forget(gateway: string): void {
+    this.#hosts.delete(gateway);
+    this.#gained.delete(gateway);
+    for (const [name, owner] of this.#owners) if (owner === gateway) this.#owners.delete(name);
+  }
+  /** Whoever had them lets go first. */
+  async give(names: readonly string[], to: string): Promise<void> {
+    for (const [gateway, host] of this.#hosts) {
+      const gone = names.filter((name) => gateway !== to && this.#owners.get(name) === gateway);
+      for (const name of gone) this.#owners.delete(name);
+      if (gone.length > 0) await host.release(gone);
+    }
+    for (const name of names) this.#owners.set(name, to);
+    this.#gained.get(to)?.();
+  }
+}

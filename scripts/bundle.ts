@@ -1,0 +1,100 @@
+/** Programs of host/ as JavaScript that Node runs as it is; dependencies stay packages. */
+import { createHash } from "node:crypto";
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join, relative } from "node:path";
+import { build, type Metafile, type Plugin } from "esbuild";
+import { toolchainDigest } from "../boards/toolchain/native/own-digest.ts";
+import { embedCore } from "./embed-core.ts";
+import { ROOT } from "./run-steps.ts";
+
+const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
+  readFileSync(join(ROOT, "package.json"), "utf8"),
+);
+
+const fixedDigest: Plugin = {
+  name: "fixed-digest",
+  setup: ({ onLoad }) => {
+    const contents = `export const toolchainDigest = () => ${JSON.stringify(toolchainDigest())};`;
+    onLoad({ filter: /[\\/]toolchain[\\/]native[\\/]own-digest\.ts$/ }, () => ({ contents }));
+  },
+};
+
+/** No test run takes as long. */
+const OLD_MS = 3_600_000;
+
+/** What `tardi` is made of; threads and processes start from files of their own. */
+export const PROGRAMS: Readonly<Record<string, string>> = {
+  cli: "host/cli/entry.ts",
+  "uno-worker": "host/cli/uno-worker.ts",
+  "world-thread": "host/cli/world-thread.ts",
+  "state-check": "host/cli/state-check.ts",
+  "plugin-thread": "host/io/plugin-thread.ts",
+  "plugin-transpile-process": "host/io/plugin-transpile-process.ts",
+};
+
+/**
+ * TypeBox is the one package that is bundled: of its 3 MB of modules we use a tenth, and loading them all
+ * costs a gateway 12 MB.
+ */
+export async function bundle(
+  entryPoints: Readonly<Record<string, string>>,
+  folder: string,
+): Promise<Metafile> {
+  const { metafile } = await build({
+    absWorkingDir: ROOT,
+    entryPoints: { ...entryPoints },
+    outdir: folder,
+    bundle: true,
+    // Commands are loaded when called, and parts they share are not bundled twice.
+    splitting: true,
+    chunkNames: "chunks/[name]-[hash]",
+    format: "esm",
+    platform: "node",
+    target: "node22",
+    external: Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
+    metafile: true,
+    plugins: [embedCore(), fixedDigest],
+  });
+  return metafile;
+}
+
+/**
+ * The programs in a folder beside `ui`, the built page: what tests start hundreds of times, at two thirds of
+ * the processor time that the sources take. Nothing is done while the sources have the hash of the last
+ * build.
+ */
+export async function buildPrograms(folder: string): Promise<void> {
+  const stamp = join(folder, ".hash");
+  const hash = sourcesHash();
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return;
+  mkdirSync(folder, { recursive: true });
+  const { outputs } = await bundle(PROGRAMS, folder);
+  const page = join(folder, "ui");
+  if (!existsSync(page)) symlinkSync("../ui", page);
+  writeFileSync(stamp, hash);
+  // Programs of a test run that began before load their chunks, whose names have their hash, as they go.
+  for (const path of globSync(join(folder, "chunks/*")))
+    if (!(relative(ROOT, path) in outputs) && Date.now() - statSync(path).mtimeMs > OLD_MS) rmSync(path);
+}
+
+function sourcesHash(): string {
+  const hash = createHash("sha256");
+  const sources = globSync("{boards,host,protocols}/**/*.ts", { cwd: ROOT }).sort();
+  const built = ["build/core.wasm", "build/shared.wasm", "scripts/bundle.ts", "package-lock.json"];
+  for (const path of [...sources, ...built])
+    hash
+      .update(path)
+      .update("\0")
+      .update(readFileSync(join(ROOT, path)))
+      .update("\0");
+  return hash.digest("hex");
+}

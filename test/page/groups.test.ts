@@ -1,0 +1,54 @@
+/** Tags on the page: given to a device, chosen in the fleet, commanded together. */
+import type { Browser } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { TardigradeError } from "../../protocols/error.ts";
+import { apiRig } from "../support/api-rig.ts";
+import { axe, launchBrowser } from "../support/browser.ts";
+
+const WAIT = { timeout: 30_000 };
+let browser: Browser;
+
+beforeAll(async () => {
+  browser = await launchBrowser();
+});
+afterAll(() => browser.close());
+
+test("a device gets its tags, the fleet shows those of one, and all of them get a command", async () => {
+  await using rig = await apiRig();
+  await rig.service.note("gh-2", { tags: ["valves"] });
+  // It ends first: the API waits for its connections.
+  await using page = await browser.newPage({ viewport: { width: 360, height: 900 } });
+  const at = `http://127.0.0.1:${rig.api.port}`;
+  await page.goto(`${at}/#/device/gh-1`);
+  await page.getByLabel("Place", { exact: true }).fill("behind the barn");
+  await page.getByLabel("Tags", { exact: true }).fill("north, valves");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByText("Saved.").waitFor(WAIT);
+  expect(rig.service.device("gh-1")).toMatchObject({ place: "behind the barn", tags: ["north", "valves"] });
+  expect(rig.service.device("gh-1")).not.toHaveProperty("label");
+  expect(await axe(page)).toEqual([]);
+
+  await page.getByRole("link", { name: "Fleet" }).click();
+  await page.getByRole("combobox", { name: "Tag" }).selectOption("north");
+  await page.locator("output", { hasText: "1 of 2" }).waitFor(WAIT);
+  await page.getByRole("combobox", { name: "Tag" }).selectOption("valves");
+  await page.locator("output", { hasText: "2 of 2" }).waitFor(WAIT);
+  rig.service.failure = new TardigradeError("COMMAND_TIMEOUT", "gh-2 was away.");
+  await page.getByRole("button", { name: "Run on all 2" }).click();
+  await page.getByText("1 of 2 devices answered identify.").waitFor(WAIT);
+  expect(await page.getByLabel("Those that failed").allTextContents()).toEqual([
+    "gh-2 COMMAND_TIMEOUT gh-2 was away.",
+  ]);
+  expect(rig.service.commands.map(({ id, name }) => `${id} ${name}`)).toEqual([
+    "gh-2 identify",
+    "gh-1 identify",
+  ]);
+  const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+  expect(overflow).toBeLessThanOrEqual(0);
+  expect(await axe(page)).toEqual([]);
+  await page.screenshot({ path: "build/screenshots/group-360.png" });
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await page.screenshot({ path: "build/screenshots/group-1440.png" });
+  await page.goto(`${at}/#/device/gh-1`);
+  await page.screenshot({ path: "build/screenshots/notes-1440.png" });
+});

@@ -1,0 +1,47 @@
+/**
+ * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken
+ * back: nothing is lost and nothing comes twice. The versions are built from the repository's history.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, test } from "vitest";
+import { ROOT, run } from "../support/processes.ts";
+
+const DEEP = process.env.TARDIGRADE_DEEP === "1";
+const OPTIONS = { timeout: 600_000 };
+const folders: string[] = [];
+afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true }))));
+
+async function must(command: string, args: readonly string[], cwd: string): Promise<void> {
+  const { code, stderr } = await run(command, args, { cwd });
+  expect([command, code, code === 0 ? "" : stderr]).toEqual([command, 0, ""]);
+}
+
+/** The command line program of a commit, which installs the packages that it was made with. */
+async function programOf(commit: string): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), `tardi-${commit}-`));
+  folders.push(folder);
+  await must("git", ["clone", "--quiet", "--shared", "--no-checkout", ROOT, "."], folder);
+  await must("git", ["checkout", "--quiet", commit], folder);
+  await must("npm", ["run", "build"], folder);
+  return join(folder, "dist/cli.js");
+}
+
+async function upgrade(from: string, how: readonly string[]): Promise<unknown> {
+  const program = join(ROOT, "test/support/site/upgrade.ts");
+  const args = [program, await programOf(from), join(ROOT, "build/programs/cli.js"), ...how];
+  const { code, stdout, stderr } = await run(process.execPath, args);
+  expect([code, stderr]).toEqual([0, ""]);
+  return JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
+}
+
+describe.runIf(DEEP)("a site under load", () => {
+  const whole = { what: "in the end", lost: 0, forwardedTwice: 0 };
+  test("of the first release is upgraded", OPTIONS, async () => {
+    expect(await upgrade("4fdfc94", [])).toMatchObject(whole);
+  });
+  test("whose gateways copy each other's logs is upgraded, and taken back", OPTIONS, async () => {
+    expect(await upgrade("127841d", ["copies", "back"])).toMatchObject(whole);
+  });
+});

@@ -1,0 +1,88 @@
+/**
+ * The broker that a site forwards to, as far as QoS 2 goes: it delivers what comes under a packet id that is
+ * not open, once; a later connection of the same client ends the one before.
+ */
+import type { Clock, ExactlyOnceLink, OutgoingPacket, PacketStore } from "../../host/io/seams.ts";
+import type { SeededRandom } from "../../host/world/random.ts";
+
+const NOTHING = new Uint8Array(0);
+
+export class SiteReceiver {
+  readonly #clock: Clock;
+  readonly #random: SeededRandom;
+  readonly #open = new Set<number>();
+  #connection = 0;
+  /** Values of readings as often as they came, by device. */
+  readonly delivered = new Map<string, number[]>();
+
+  constructor(clock: Clock, random: SeededRandom) {
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  #later(call: () => void): void {
+    this.#clock.alarm(0.2 + this.#random.unit() * 5, call);
+  }
+
+  /** `isAlive` is false once the gateway's process has died. */
+  link(store: PacketStore, isAlive: () => boolean): ExactlyOnceLink {
+    this.#connection += 1;
+    const connection = this.#connection;
+    const isOpen = (): boolean => isAlive() && connection === this.#connection && !isClosed;
+    let isClosed = false;
+    let nextId = 1;
+    const way = (there: () => void, back: () => void): void =>
+      this.#later(() => {
+        if (!isOpen()) return;
+        there();
+        this.#later(() => (isOpen() ? back() : undefined));
+      });
+    const release = (id: number): void =>
+      way(
+        () => this.#open.delete(id),
+        () => store.remove(id),
+      );
+    const publish = (packet: OutgoingPacket): void =>
+      way(
+        () => this.#take(packet),
+        () =>
+          store.put(
+            { state: "pubrel", messageId: packet.messageId, topic: "", payload: NOTHING },
+            -1,
+            (error) => (error === undefined && isOpen() ? release(packet.messageId) : undefined),
+          ),
+      );
+    return {
+      publish: (topic, payload, offset) => {
+        while (store.get(nextId) !== undefined) nextId += 1;
+        const packet = { state: "publish", messageId: nextId, topic, payload } as const;
+        nextId += 1;
+        store.put(packet, offset, (error) => (error === undefined && isOpen() ? publish(packet) : undefined));
+      },
+      onState: (listener) => {
+        store.outstanding((packets) => {
+          for (const packet of packets)
+            if (packet.state === "pubrel") release(packet.messageId);
+            else publish(packet);
+          listener(true);
+        });
+        return () => undefined;
+      },
+      close: async () => {
+        isClosed = true;
+      },
+    };
+  }
+
+  #take({ messageId, payload }: OutgoingPacket): void {
+    if (this.#open.has(messageId)) return;
+    this.#open.add(messageId);
+    const { device, readings = [] } = JSON.parse(new TextDecoder().decode(payload)) as {
+      readonly device: string;
+      readonly readings?: readonly { readonly value: number }[];
+    };
+    const values = this.delivered.get(device) ?? [];
+    values.push(...readings.map(({ value }) => value));
+    this.delivered.set(device, values);
+  }
+}
