@@ -57,10 +57,7 @@ export function boardSuite(suite: BoardSuite): void {
       expect(lines(rig)[0]).toBe("ready at 0");
     });
 
-    // A process of this machine that gets no processor for a period goes on at a new phase, as a board that
-    // is overloaded should.
-    const retry = suite.name === "posix" ? 3 : 0;
-    test("a timer runs at its deadlines, none left out, none twice", { retry }, async () => {
+    test("a timer runs at its deadlines, none left out, none twice", async () => {
       const rig = await start();
       await rig.run(5000, () => rig.of("telemetry").length >= 3);
       const readings = rig.accepted.flatMap((message) =>

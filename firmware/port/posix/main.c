@@ -39,6 +39,7 @@ extern const struct app_image app_image;
 #define WATCHDOG_US 4000000u
 #define WATCHDOG_US_MIN 100000u
 #define RESET_WATCHDOG 2u
+#define WORK_STEP_US_MAX 500u
 
 static const char* folder;
 static uint32_t time_scale = 1;
@@ -80,8 +81,20 @@ static uint64_t since(const struct timespec* from) {
   clock_gettime(CLOCK_MONOTONIC, &now);
   return (uint64_t)(now.tv_sec - from->tv_sec) * 1000000u + (uint64_t)((now.tv_nsec - from->tv_nsec) / 1000);
 }
+/**
+ * A scaled clock must not scale the machine's stalls, or 10 ms without a processor would be a timer's whole
+ * period. So each step has a bound: a wait counts up to its deadline, work up to WORK_STEP_US_MAX. The
+ * process's CPU time would not do: on a virtual machine it includes what the host took away.
+ */
+static uint64_t step_scaled_clock(uint64_t step_us_max) {
+  static uint64_t wall_us, scaled_us;
+  uint64_t passed_us = since(&booted) - wall_us;
+  wall_us += passed_us;
+  scaled_us += passed_us * time_scale < step_us_max ? passed_us * time_scale : step_us_max;
+  return scaled_us;
+}
 uint64_t port_now_us(void) {
-  return since(&booted) * time_scale;
+  return time_scale == 1 ? since(&booted) : step_scaled_clock(WORK_STEP_US_MAX);
 }
 void port_signal(void) {
   sem_post(&something_to_do);
@@ -112,6 +125,7 @@ void port_wait(uint64_t deadline_us) {
     until.tv_sec += (time_t)(ns / 1000000000u);
     until.tv_nsec = (long)(ns % 1000000000u);
     while (sem_timedwait(&something_to_do, &until) != 0 && errno == EINTR && !reset_asked) continue;
+    step_scaled_clock(deadline_us - now);
   }
   while (sem_trywait(&something_to_do) == 0) continue;
   if (reset_asked) port_restart(1);
