@@ -115,7 +115,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     options.copies === undefined
       ? undefined
       : new Copies(options.copies, {
-          ...{ clock, random: options.random, log, appender, runs: projection.runs, monitor },
+          ...{ clock, random: options.random, log, state, appender, runs: projection.runs, monitor },
         });
   const presence: PresenceBoard = new PresenceBoard({
     clock,

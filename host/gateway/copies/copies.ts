@@ -18,6 +18,7 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
 import type { Clock, Dispose, Random } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
+import type { StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
 import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
 import { copyOf, originOf } from "../ingest/record.ts";
@@ -26,6 +27,7 @@ import { BEGINNING, decodeFrame, type Frame } from "./frames.ts";
 import { Mirrors } from "./mirrors.ts";
 import { CopyPeer } from "./peer.ts";
 import { RecentRecords } from "./recent.ts";
+import { FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
 export const ALONE_MS = 5_000;
@@ -44,12 +46,15 @@ export interface CopiesOptions {
   readonly transport: PeerTransport;
   /** Numbers of the site's other gateways on the transport; undefined until they are known. */
   readonly peers: () => readonly number[] | undefined;
+  /** The version that this gateway speaks (versions.ts); the newest by default. */
+  readonly version?: number;
 }
 
 export interface CopiesParts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: SegmentLog;
+  readonly state: StateStore;
   readonly appender: LogAppender;
   readonly runs: SiteRuns;
   readonly monitor: ErrorMonitor;
@@ -76,6 +81,8 @@ export class Copies implements Cover {
   /** What was asked for, and when. */
   readonly #pulled = new Map<number, { readonly after: number; readonly atMs: number }>();
   readonly #mirrors: Mirrors;
+  readonly #version: number;
+  readonly #versions: PeerVersions;
   readonly #joined = Promise.withResolvers<void>();
   readonly #disposers: Dispose[] = [];
   /** Offset of the last copy. */
@@ -92,6 +99,8 @@ export class Copies implements Cover {
     const { random, clock } = parts;
     this.#options = options;
     this.#parts = parts;
+    this.#version = options.version ?? NEWEST_VERSION;
+    this.#versions = new PeerVersions(parts.state);
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
     this.#mirrors = new Mirrors({
       clock,
@@ -152,6 +161,12 @@ export class Copies implements Cover {
   /** No other gateway keeps copies now. */
   get isAlone(): boolean {
     return this.#isAlone;
+  }
+
+  /** The version of the site's oldest gateway: nothing newer may be written. */
+  get siteVersion(): number {
+    const others = this.#options.peers()?.map((id) => this.#versions.of(id)) ?? [FIRST_VERSION];
+    return Math.min(this.#version, ...others);
   }
 
   get peers(): readonly CopyPeerView[] {
@@ -236,6 +251,7 @@ export class Copies implements Cover {
     const peer = this.#peerOf(from);
     if (frame.kind === "pull") return peer.want(frame.run, frame.after);
     if (frame.kind === "records") return this.#take(peer, frame);
+    this.#versions.hear(from, frame.version);
     peer.hear(frame);
     if (frame.isAsking) this.#say(peer, false);
     this.#parts.appender.covered();
@@ -294,7 +310,8 @@ export class Copies implements Cover {
 
   #say(peer: CopyPeer, isAsking: boolean, places: ReadonlyMap<number, number> = this.#synced): void {
     const { isJoined } = this.#parts.runs;
-    peer.say({ kind: "have", gateway: this.#options.gateway, run: this.#run, isAsking, isJoined, places });
+    const { gateway } = this.#options;
+    peer.say({ kind: "have", gateway, run: this.#run, version: this.#version, isAsking, isJoined, places });
   }
 
   #sayAll(isAsking: boolean): void {

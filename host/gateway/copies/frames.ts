@@ -3,19 +3,22 @@
  * those of ingest/record.ts.
  *
  * ```
- *   have     1, flags u8, run f64, name length u8, name, count u16, then count x (run f64, place f64)
+ *   have     1, flags u8, run f64, name length u8, name, count u16, count x (run f64, place f64), version u8
  *            flags: 1 please answer, 2 joined; run and name are the sender's own, the list is on its disk
  *   records  2, run f64, after f64, then (length u32, record) to the end: the run goes on behind `after`
  *   pull     3, run f64, after f64: send me that run, from behind this place on
  * ```
+ * Unknown kinds, flags and bytes behind a `have` are ignored. Version 1 does not say its version.
  */
 import type { Origin } from "../ingest/record.ts";
+import { FIRST_VERSION } from "./versions.ts";
 
 export type Frame =
   | {
       readonly kind: "have";
       readonly gateway: string;
       readonly run: number;
+      readonly version: number;
       readonly isAsking: boolean;
       /** It has once had all that the others had. */
       readonly isJoined: boolean;
@@ -61,6 +64,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
 function encodeHave({
   gateway,
   run,
+  version,
   isAsking,
   isJoined,
   places,
@@ -69,7 +73,8 @@ function encodeHave({
   // The newest runs, where there are too many.
   const list = [...places].slice(-PLACES_MAX);
   const start = 11 + name.length;
-  const bytes = new Uint8Array(start + 2 + list.length * PLACE_BYTES);
+  const bytes = new Uint8Array(start + 2 + list.length * PLACE_BYTES + 1);
+  bytes[bytes.length - 1] = version;
   const view = new DataView(bytes.buffer);
   view.setUint8(0, KINDS.have);
   view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0));
@@ -115,7 +120,8 @@ function decodeHave(bytes: Uint8Array, view: DataView): Frame {
   const gateway = decoder.decode(bytes.subarray(11, end));
   const flags = view.getUint8(1);
   const [isAsking, isJoined] = [(flags & 1) !== 0, (flags & 2) !== 0];
-  return { kind: "have", gateway, run: view.getFloat64(2, true), isAsking, isJoined, places };
+  const version = bytes[end + 2 + count * PLACE_BYTES] ?? FIRST_VERSION;
+  return { kind: "have", gateway, run: view.getFloat64(2, true), version, isAsking, isJoined, places };
 }
 
 function originAt(view: DataView, at: number): { readonly run: Origin["run"]; readonly after: number } {

@@ -93,7 +93,9 @@ export type RecordBody =
   | { readonly type: "clock"; readonly stepMs?: number }
   | { readonly type: "forward"; readonly json: string }
   | { readonly type: "run"; readonly run: number; readonly gateway: string }
-  | { readonly type: "joined" };
+  | { readonly type: "joined" }
+  /** A type of a later version: kept and copied as bytes, and applied to nothing. */
+  | { readonly type: "unknown"; readonly number: number; readonly bytes: Uint8Array };
 
 /** Where a record was written first. */
 export interface Origin {
@@ -168,8 +170,7 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
   const bytes = new Uint8Array(HEAD_BYTES + device.length + fixed + tail.length);
   const view = new DataView(bytes.buffer);
   bytes[0] = RECORD_VERSION;
-  // Whether a message is understood is the reader's matter, not the log's.
-  bytes[1] = body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
+  bytes[1] = typeNumber(body);
   bytes[2] = device.length;
   view.setBigUint64(4, record.stamp, true);
   view.setFloat64(12, record.wallMs, true);
@@ -218,6 +219,12 @@ export function restamp(record: Uint8Array, stamp: bigint): void {
   new DataView(record.buffer, record.byteOffset, record.byteLength).setBigUint64(4, stamp, true);
 }
 
+function typeNumber(body: RecordBody): number {
+  if (body.type === "unknown") return body.number;
+  // Whether a message is understood is the reader's matter, not the log's.
+  return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
+}
+
 function fixedBytes(body: RecordBody): number {
   if (body.type === "hello") return helloBytes(body);
   return body.type === "gap" ? GAP_BYTES : 0;
@@ -232,6 +239,8 @@ function tailOf(body: RecordBody): Uint8Array {
     case "gap":
     case "joined":
       return new Uint8Array(0);
+    case "unknown":
+      return body.bytes;
     case "later":
       throw new TypeError("a message that is not understood is written as it came");
     case "desired":
@@ -327,6 +336,8 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
       return { type };
     case "run":
       return { type, run: view.getFloat64(at, true), gateway: decoder.decode(bytes.subarray(at + 8)) };
+    case undefined:
+      return { type: "unknown", number: view.getUint8(1), bytes: bytes.subarray(at) };
     default:
       throw new RangeError(`Record type ${bytes[1]}.`);
   }

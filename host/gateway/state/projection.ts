@@ -288,7 +288,7 @@ export class Projection {
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
     const { body, gateway } = record;
     if (body.type === "clock") return this.#clock(transaction, record, effects);
-    if (body.type === "run" || body.type === "joined") return;
+    if (body.type === "run" || body.type === "joined" || body.type === "unknown") return;
     if (body.type === "forward")
       return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) => {
         const row = this.#row(device);

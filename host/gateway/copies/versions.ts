@@ -1,0 +1,37 @@
+/**
+ * Versions of the protocol between a site's gateways. Each says the newest that it speaks, and speaks all
+ * before it; the oldest gateway decides what is written. So boxes are upgraded and taken back one at a time.
+ *
+ *   1  copies of logs
+ *   2  records of unknown types are copied as bytes; history older than the log; shadows merge by key
+ */
+import type { StateStore } from "../../store/state-store.ts";
+
+export const FIRST_VERSION = 1;
+export const NEWEST_VERSION = 2;
+
+const PREFIX = "gateway/peer-version/";
+
+/** What the other gateways said last. It is stored, since a box that is away still counts. */
+export class PeerVersions {
+  readonly #state: StateStore;
+  readonly #versions = new Map<number, number>();
+
+  constructor(state: StateStore) {
+    this.#state = state;
+  }
+
+  /** A gateway that was never heard may be of any age. */
+  of(peer: number): number {
+    return this.#versions.get(peer) ?? this.#state.get(PREFIX + peer)?.[0] ?? FIRST_VERSION;
+  }
+
+  hear(peer: number, version: number): void {
+    if (this.#versions.get(peer) === version) return;
+    this.#versions.set(peer, version);
+    // A store that fails is reported by the projection.
+    this.#state
+      .transaction((transaction) => transaction.put(PREFIX + peer, Uint8Array.of(version)))
+      .catch(() => undefined);
+  }
+}
