@@ -215,6 +215,9 @@ const Copies = Type.Array(
     gateway: Type.String(),
     isHeard: Type.Boolean(),
     behindBytes: Type.Integer({ minimum: 0, description: "Of this gateway's log that it lacks" }),
+    lacksHistory: Type.Optional(
+      Type.Boolean({ description: "It still fetches what is older than the logs" }),
+    ),
   }),
   { description: "The others that copy this one's log, where they do" },
 );

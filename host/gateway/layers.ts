@@ -116,6 +116,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
       ? undefined
       : new Copies(options.copies, {
           ...{ clock, random: options.random, log, state, appender, runs: projection.runs, monitor },
+          ...{ projection, retentionMs, onError: (error) => failed("copies", error) },
         });
   const presence: PresenceBoard = new PresenceBoard({
     clock,

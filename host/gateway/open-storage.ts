@@ -5,7 +5,7 @@
 import { openSegmentLog, type SegmentLog } from "../store/segment-log.ts";
 import { type DurableStamps, openStamps, wallStampClock } from "./ingest/stamps.ts";
 import type { GatewayOptions } from "./options.ts";
-import { appliedEnd } from "./state/projection.ts";
+import { appliedEnd } from "./state/checkpoint.ts";
 
 export interface Storage {
   readonly log: SegmentLog;

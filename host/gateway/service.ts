@@ -289,6 +289,8 @@ export interface GatewayInfo {
       readonly isHeard: boolean;
       /** Bytes of this gateway's log that it lacks. */
       readonly behindBytes: number;
+      /** It still fetches what is older than the logs. */
+      readonly lacksHistory?: boolean;
     }[];
   };
   readonly totals: {

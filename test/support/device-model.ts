@@ -152,8 +152,13 @@ export class DeviceModel {
     if (this.linkUp) this.hello();
   }
 
-  telemetry(values: readonly number[]): void {
-    const readings = values.map((value, index) => ({ metric: 0, offsetUs: index, value }));
+  /** `areMetrics`: one value for each metric, instead of several of the first. */
+  telemetry(values: readonly number[], { areMetrics = false } = {}): void {
+    const readings = values.map((value, index) => ({
+      metric: areMetrics ? index : 0,
+      offsetUs: index,
+      value,
+    }));
     const seq = this.#nextSeq;
     values.forEach((value, index) => {
       this.produced.push({ boot: this.boot, seq, index, value });

@@ -34,11 +34,12 @@ export class GatewayWorld {
     seed = 1,
     options: {
       readonly syncMs?: number;
+      readonly isPure?: boolean;
       readonly dropProbability?: number;
       readonly duplicateProbability?: number;
     } = {},
   ) {
-    this.clock = new SimulatedClock();
+    this.clock = new SimulatedClock(options);
     this.random = seededRandom(seed);
     this.disk = new SimulatedDisk({
       random: this.random.fork("disk"),

@@ -1,6 +1,7 @@
 /** Gateways of one site that copy each other's logs, each on a disk of its own, in virtual time. */
 
 import type { PeerTransport } from "../../host/cluster/transport/peer-transport.ts";
+import type { CopiesOptions } from "../../host/gateway/copies/copies.ts";
 import { type Gateway, openGateway } from "../../host/gateway/gateway.ts";
 import type { GatewayLimits, GatewayOptions } from "../../host/gateway/options.ts";
 import { memoryState } from "../../host/store/memory-state.ts";
@@ -32,6 +33,9 @@ export class SiteRig {
   /** False: nothing that is sent there arrives. */
   isReceiverUp = true;
   readonly boxes: readonly Box[];
+  /** For the gateways that are opened from now on. */
+  copies: Pick<CopiesOptions, "version" | "catchUpBytesPerSecond"> = {};
+  segmentBytes = 64 * 1024;
   /** What ended gateways that were not killed. */
   readonly fatal: Error[] = [];
 
@@ -39,7 +43,7 @@ export class SiteRig {
 
   constructor(seed: number, names: readonly string[], limits: Partial<GatewayLimits> = {}) {
     this.#limits = limits;
-    this.world = new GatewayWorld(seed);
+    this.world = new GatewayWorld(seed, { isPure: true });
     const { clock, random } = this.world;
     this.network = new PeerNetwork({ clock, random: random.fork("network") });
     this.receiver = new SiteReceiver(clock, random.fork("receiver"));
@@ -74,7 +78,11 @@ export class SiteRig {
       openGateway({
         ...{ site: SITE, disk: box.disk.mount(), clock, random: random.fork(`${name} ${box.life}`), broker },
         ...{ state: box.state, meter: new RecordingMeter(), logger: quietLogger },
-        ...{ limits: this.#limits, log: { segmentBytes: 64 * 1024 }, share: this.table.shareOf(name) },
+        ...{
+          limits: this.#limits,
+          log: { segmentBytes: this.segmentBytes },
+          share: this.table.shareOf(name),
+        },
         onFatal: (error) => {
           if (box.life === life) this.fatal.push(error);
         },
@@ -109,7 +117,7 @@ export class SiteRig {
         },
       },
       copies: {
-        ...{ gateway: name, transport },
+        ...{ gateway: name, transport, ...this.copies },
         peers: () => this.boxes.map(({ number }) => number).filter((number) => number !== box.number),
       },
     };
@@ -126,6 +134,15 @@ export class SiteRig {
     if (isDiskLost) box.disk = this.#newDisk(`${name} ${box.life}`);
     box.state = memoryState();
     box.gateway = undefined;
+  }
+
+  /** It ends in order, and keeps its state. */
+  async stop(name: string): Promise<void> {
+    const box = this.box(name);
+    if (box.gateway !== undefined) await this.world.settle(box.gateway.close());
+    const { state } = box;
+    await this.kill(name);
+    box.state = state;
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,10 @@
 /** `tardi cluster status` on a box: the boxes of its site, as each says itself. */
-import { type BoxStatus, lagBytesOf, type SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import {
+  type BoxStatus,
+  lacksHistory,
+  lagBytesOf,
+  type SiteBoxes,
+} from "../../cluster/members/site-boxes.ts";
 import { dim, green, print, printJson, red, table, yellow } from "../output.ts";
 import { askMembers } from "./ask-boxes.ts";
 import type { Membership } from "./membership-file.ts";
@@ -45,6 +50,7 @@ function levelOf(name: string, boxes: SiteBoxes["boxes"]): string {
   const lagBytes = lagBytesOf(name, boxes);
   if (lagBytes === undefined) return "-";
   if (lagBytes === Number.POSITIVE_INFINITY) return yellow("not heard");
+  if (lagBytes === 0 && lacksHistory(name, boxes)) return yellow("fetches history");
   return lagBytes === 0 ? green("level") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
 }
 

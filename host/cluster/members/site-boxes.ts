@@ -13,6 +13,8 @@ export interface BoxStatus {
       readonly gateway: string;
       readonly isHeard: boolean;
       readonly behindBytes: number;
+      /** It still fetches what is older than the logs. */
+      readonly lacksHistory?: boolean;
     }[];
     /** What it takes is on its own disk alone since then, ms since 1970. */
     readonly oneCopySinceMs?: number;
@@ -39,11 +41,22 @@ const LEVEL_BYTES = 64 * 1024;
  * Infinity when nobody hears it, undefined when nobody says.
  */
 export function lagBytesOf(gateway: string, boxes: readonly Pick<AskedBox, "status">[]): number | undefined {
-  const views = boxes
-    .flatMap(({ status }) => status?.gateway?.copies ?? [])
-    .filter((copy) => copy.gateway === gateway);
+  const views = viewsOf(gateway, boxes);
   if (views.length === 0) return undefined;
   if (!views.some(({ isHeard }) => isHeard)) return Number.POSITIVE_INFINITY;
   const behindBytes = Math.max(...views.map((view) => view.behindBytes));
   return behindBytes <= LEVEL_BYTES ? 0 : behindBytes;
+}
+
+export function lacksHistory(gateway: string, boxes: readonly Pick<AskedBox, "status">[]): boolean {
+  return viewsOf(gateway, boxes).some((view) => view.isHeard && view.lacksHistory === true);
+}
+
+function viewsOf(
+  gateway: string,
+  boxes: readonly Pick<AskedBox, "status">[],
+): NonNullable<BoxStatus["gateway"]>["copies"] {
+  return boxes
+    .flatMap(({ status }) => status?.gateway?.copies ?? [])
+    .filter((copy) => copy.gateway === gateway);
 }

@@ -16,23 +16,23 @@
  */
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
-import type { Clock, Dispose, Random } from "../../io/seams.ts";
+import type { Dispose, Random } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
-import type { StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
 import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
 import { copyOf, originOf } from "../ingest/record.ts";
 import { pastOf, type SiteRuns } from "../state/site-runs.ts";
-import { BEGINNING, decodeFrame, type Frame } from "./frames.ts";
+import { Backfill, type BackfillParts } from "./backfill.ts";
+import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
+import { BEGINNING, decodeFrame, type FrameOf } from "./frames.ts";
 import { Mirrors } from "./mirrors.ts";
 import { CopyPeer } from "./peer.ts";
+import { Pulls } from "./pulls.ts";
 import { RecentRecords } from "./recent.ts";
 import { FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
 export const ALONE_MS = 5_000;
-/** Who was not heard for so long is taken as away. */
-export const AWAY_MS = 2_000;
 const TICK_MS = 500;
 const LOOK_MS = 10;
 /** A new gateway whose others are not heard for so long begins without them. */
@@ -48,13 +48,13 @@ export interface CopiesOptions {
   readonly peers: () => readonly number[] | undefined;
   /** The version that this gateway speaks (versions.ts); the newest by default. */
   readonly version?: number;
+  /** What this gateway reads and sends at most for each other one that catches up. */
+  readonly catchUpBytesPerSecond?: number;
 }
 
-export interface CopiesParts {
-  readonly clock: Clock;
+export interface CopiesParts extends Omit<BackfillParts, "peers"> {
   readonly random: Random;
   readonly log: SegmentLog;
-  readonly state: StateStore;
   readonly appender: LogAppender;
   readonly runs: SiteRuns;
   readonly monitor: ErrorMonitor;
@@ -66,6 +66,8 @@ export interface CopyPeerView {
   readonly isHeard: boolean;
   /** Bytes of this gateway's log that it lacks. */
   readonly behindBytes: number;
+  /** It still fetches what is older than the logs. */
+  readonly lacksHistory?: true;
 }
 
 export class Copies implements Cover {
@@ -78,8 +80,10 @@ export class Copies implements Cover {
   /** Place of the last record of each run in this log, and on this disk. */
   readonly #held = new Map<number, number>();
   readonly #synced = new Map<number, number>();
-  /** What was asked for, and when. */
-  readonly #pulled = new Map<number, { readonly after: number; readonly atMs: number }>();
+  /** Who has sent records of a run that is not its own, and waits until they are on this disk. */
+  readonly #relays = new Set<CopyPeer>();
+  readonly #pulls: Pulls;
+  readonly #backfill: Backfill;
   readonly #mirrors: Mirrors;
   readonly #version: number;
   readonly #versions: PeerVersions;
@@ -87,6 +91,7 @@ export class Copies implements Cover {
   readonly #disposers: Dispose[] = [];
   /** Offset of the last copy. */
   #lastOffset = -1;
+  #relayedOffset = -1;
   #isFlushing = false;
   #isAlone = false;
   #isClosed = false;
@@ -102,6 +107,11 @@ export class Copies implements Cover {
     this.#version = options.version ?? NEWEST_VERSION;
     this.#versions = new PeerVersions(parts.state);
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
+    this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
+    this.#backfill = new Backfill({
+      ...parts,
+      peers: () => (options.peers() ?? []).map((id) => this.#peerOf(id)),
+    });
     this.#mirrors = new Mirrors({
       clock,
       ask: () => this.#sayAll(true),
@@ -134,14 +144,15 @@ export class Copies implements Cover {
     else this.#join();
   }
 
-  /** Resolves when this log has once had all that the others had. */
+  /** Resolves when this log has once had all that the others had, after JOIN_MS at the latest. */
   get joined(): Promise<void> {
     return this.#joined.promise;
   }
 
   /** A new log counts for the others as soon as it has what they have, each of them. */
   async #join(): Promise<void> {
-    await this.level(JOIN_MS);
+    // Boards at this machine do not wait for a long copy.
+    while ((await this.level(JOIN_MS)).isBehind && !this.#isClosed) this.#joined.resolve();
     try {
       if (!this.#isClosed) this.#parts.appender.append({ type: "joined" }, { device: "" });
       this.#joined.resolve();
@@ -170,14 +181,25 @@ export class Copies implements Cover {
   }
 
   get peers(): readonly CopyPeerView[] {
-    const own = this.#synced.get(this.#run) ?? BEGINNING;
     return [...this.#peers.values()]
       .filter(({ gateway }) => gateway !== "")
       .map((peer) => ({
         gateway: peer.gateway,
-        isHeard: this.#isHeard(peer),
-        behindBytes: Math.max(0, own - Math.max(0, peer.placeOf(this.#run))),
+        isHeard: peer.isHeard,
+        behindBytes: this.#behindBytes(peer),
+        ...(peer.hasHoles ? { lacksHistory: true } : {}),
       }));
+  }
+
+  /** In the runs that this gateway wrote, as far as its log has them. */
+  #behindBytes(peer: CopyPeer): number {
+    const { runs, log } = this.#parts;
+    const others = [...runs.all].filter(({ run, isOwn }) => isOwn && run !== this.#run).map(({ run }) => run);
+    return [...others, this.#run].reduce((sum, run) => {
+      const [last, has] = [this.#synced.get(run) ?? BEGINNING, peer.placeOf(run)];
+      const first = Math.max(log.start, runs.get(run)?.marks[0]?.[1] ?? 0);
+      return has >= last ? sum : sum + Math.max(1, last - Math.max(has, first));
+    }, 0);
   }
 
   appended(offset: number, record: Uint8Array): void {
@@ -197,11 +219,10 @@ export class Copies implements Cover {
       if (origin === undefined) this.#synced.set(this.#run, offset);
       else changed.set(origin.run, origin.place);
     for (const [run, place] of changed) this.#synced.set(run, place);
-    // Who wrote them waits for that; the others hear it with the next tick.
-    for (const peer of this.#peers.values()) {
-      const place = changed.get(peer.run);
-      if (place !== undefined) this.#say(peer, false, new Map([[peer.run, place]]));
-    }
+    // Who sent them waits for that; the others hear it with the next tick.
+    for (const peer of this.#peers.values())
+      if (changed.has(peer.run) || this.#relays.has(peer)) this.#say(peer, false, changed);
+    if (this.#relayedOffset < this.#parts.log.syncedEnd) this.#relays.clear();
   }
 
   /** Calls when all that is in this log now is on two disks, or on this one where there is no other. */
@@ -212,14 +233,15 @@ export class Copies implements Cover {
   /**
    * Resolves when this disk has all that two disks have: the others are heard, but for one at most, and those
    * that have only just begun do not count; nor does this one, which then has to hear all. After `limitMs` at
-   * the latest.
+   * the latest: `isBehind` says that a gateway that is heard still has more.
    */
-  async level(limitMs = ALONE_MS): Promise<void> {
-    await this.#untilLevel(limitMs);
+  async level(limitMs = ALONE_MS): Promise<{ readonly isBehind: boolean }> {
+    const isBehind = !(await this.#untilLevel(limitMs));
     if (this.#lastOffset >= 0) await this.#parts.log.durable(this.#lastOffset).catch(() => undefined);
+    return { isBehind };
   }
 
-  async #untilLevel(limitMs: number): Promise<void> {
+  async #untilLevel(limitMs: number): Promise<boolean> {
     const { clock, runs } = this.#parts;
     const [fromMs, untilMs] = [clock.monotonicMs(), clock.monotonicMs() + limitMs];
     this.#sayAll(true);
@@ -229,8 +251,8 @@ export class Copies implements Cover {
       const isWhole = heard.every(({ have }) => isLevel(this.#held, have));
       const joined = heard.filter(({ isJoined }) => isJoined).length;
       const isEnough = joined >= count - (runs.isJoined ? 1 : 0) || heard.length === count;
-      if ((isEnough && isWhole) || clock.monotonicMs() >= untilMs || this.#isClosed) return;
-      for (const peer of heard) this.#pullFrom(peer, true);
+      if ((isEnough && isWhole) || clock.monotonicMs() >= untilMs || this.#isClosed) return isWhole;
+      for (const peer of heard) this.#pulls.from(peer, true);
       await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
     }
   }
@@ -240,6 +262,7 @@ export class Copies implements Cover {
     this.#stopTick();
     for (const dispose of this.#disposers) dispose();
     this.#mirrors.close();
+    this.#backfill.close();
     this.#parts.monitor.clear(ALERT);
   }
 
@@ -251,19 +274,20 @@ export class Copies implements Cover {
     const peer = this.#peerOf(from);
     if (frame.kind === "pull") return peer.want(frame.run, frame.after);
     if (frame.kind === "records") return this.#take(peer, frame);
+    if (frame.kind !== "have") return this.#backfill.receive(peer, frame);
     this.#versions.hear(from, frame.version);
     peer.hear(frame);
     if (frame.isAsking) this.#say(peer, false);
     this.#parts.appender.covered();
     this.#mirrors.look();
-    this.#pullFrom(peer, false);
+    this.#pulls.from(peer, false);
   }
 
-  #take(peer: CopyPeer, { run, after, records }: Extract<Frame, { kind: "records" }>): void {
+  #take(peer: CopyPeer, { run, after, records }: FrameOf<"records">): void {
     // It began anew here and does not know it yet.
     if (run === this.#run) return;
     let held = this.#held.get(run) ?? BEGINNING;
-    if (after > held) return this.#pull(peer, run);
+    if (after > held) return this.#pulls.gap(peer, run, held);
     for (const view of records) {
       const place = originOf(view)?.place ?? BEGINNING;
       if (place <= held) continue;
@@ -281,29 +305,9 @@ export class Copies implements Cover {
       held = place;
       this.#held.set(run, held);
     }
-  }
-
-  /** What it has and this log lacks: at once where nobody else sends it, else when it does not come. */
-  #pullFrom(peer: CopyPeer, isUrgent: boolean): void {
-    const nowMs = this.#parts.clock.monotonicMs();
-    for (const [run, place] of peer.have) {
-      const held = this.#held.get(run) ?? BEGINNING;
-      if (run === this.#run || place <= held) continue;
-      const asked = this.#pulled.get(run);
-      const isMoving = asked !== undefined && asked.after < held;
-      if (asked === undefined || isMoving) {
-        const isSent = this.#heard().some((one) => one.run === run);
-        this.#pulled.set(run, { after: held, atMs: nowMs });
-        if (isMoving || (isSent && !isUrgent)) continue;
-      } else if (nowMs - asked.atMs < (isUrgent ? TICK_MS : 2 * TICK_MS)) continue;
-      this.#pull(peer, run);
-    }
-  }
-
-  #pull(peer: CopyPeer, run: number): void {
-    const after = this.#held.get(run) ?? BEGINNING;
-    this.#pulled.set(run, { after, atMs: this.#parts.clock.monotonicMs() });
-    peer.say({ kind: "pull", run, after });
+    if (run === peer.run) return;
+    this.#relays.add(peer);
+    this.#relayedOffset = this.#lastOffset;
   }
 
   // ---- what this gateway says
@@ -311,7 +315,17 @@ export class Copies implements Cover {
   #say(peer: CopyPeer, isAsking: boolean, places: ReadonlyMap<number, number> = this.#synced): void {
     const { isJoined } = this.#parts.runs;
     const { gateway } = this.#options;
-    peer.say({ kind: "have", gateway, run: this.#run, version: this.#version, isAsking, isJoined, places });
+    const hasHoles = this.#parts.projection.holes.progress !== undefined;
+    peer.say({
+      kind: "have",
+      gateway,
+      run: this.#run,
+      version: this.#version,
+      isAsking,
+      isJoined,
+      hasHoles,
+      places,
+    });
   }
 
   #sayAll(isAsking: boolean): void {
@@ -321,6 +335,7 @@ export class Copies implements Cover {
   #tick(): void {
     this.#sayAll(false);
     this.#lookAtCover();
+    this.#backfill.look();
     this.#stopTick = this.#parts.clock.alarm(TICK_MS, () => this.#tick(), { background: true });
   }
 
@@ -359,18 +374,19 @@ export class Copies implements Cover {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
       const { clock, log, runs } = this.#parts;
-      const { transport } = this.#options;
-      peer = new CopyPeer(id, { transport, clock, log, runs, run: this.#run, recent: this.#recent });
+      const { transport, catchUpBytesPerSecond = CATCH_UP_BYTES_PER_SECOND } = this.#options;
+      peer = new CopyPeer(id, {
+        ...{ transport, clock, log, runs, catchUpBytesPerSecond },
+        run: this.#run,
+        recent: this.#recent,
+      });
       this.#peers.set(id, peer);
     }
     return peer;
   }
 
-  #isHeard({ heardMs }: CopyPeer): boolean {
-    return this.#parts.clock.monotonicMs() - heardMs < AWAY_MS;
-  }
   #heard(): readonly CopyPeer[] {
-    return [...this.#peers.values()].filter((peer) => this.#isHeard(peer));
+    return [...this.#peers.values()].filter(({ isHeard }) => isHeard);
   }
 }
 

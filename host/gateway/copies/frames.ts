@@ -4,13 +4,16 @@
  *
  * ```
  *   have     1, flags u8, run f64, name length u8, name, count u16, count x (run f64, place f64), version u8
- *            flags: 1 please answer, 2 joined; run and name are the sender's own, the list is on its disk
+ *            flags: 1 please answer, 2 joined, 4 has holes; run and name are its own, the list is on its disk
  *   records  2, run f64, after f64, then (length u32, record) to the end: the run goes on behind `after`
  *   pull     3, run f64, after f64: send me that run, from behind this place on
+ *   pullState  4, JSON: send me a page of your state
+ *   state      5, then (length u32, bytes) to the end: the page as JSON, and the chunk of each slice
  * ```
  * Unknown kinds, flags and bytes behind a `have` are ignored. Version 1 does not say its version.
  */
 import type { Origin } from "../ingest/record.ts";
+import type { StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { FIRST_VERSION } from "./versions.ts";
 
 export type Frame =
@@ -22,6 +25,7 @@ export type Frame =
       readonly isAsking: boolean;
       /** It has once had all that the others had. */
       readonly isJoined: boolean;
+      readonly hasHoles: boolean;
       readonly places: ReadonlyMap<number, number>;
     }
   | {
@@ -30,14 +34,24 @@ export type Frame =
       readonly after: number;
       readonly records: readonly Uint8Array[];
     }
-  | { readonly kind: "pull"; readonly run: number; readonly after: number };
+  | { readonly kind: "pull"; readonly run: number; readonly after: number }
+  | ({ readonly kind: "pullState" } & StateRequest)
+  | (StatePage & {
+      readonly kind: "state";
+      /** As it was asked for. */
+      readonly cursor: StateCursor;
+      /** How far each run was applied to that state. */
+      readonly places: readonly (readonly [run: number, place: number])[];
+    });
+
+export type FrameOf<Kind extends Frame["kind"]> = Extract<Frame, { kind: Kind }>;
 
 /** Before the first record of a run. */
 export const BEGINNING = -1;
 /** Runs in one frame. */
 export const PLACES_MAX = 4_000;
 
-const KINDS = { have: 1, records: 2, pull: 3 } as const;
+const KINDS = { have: 1, records: 2, pull: 3, pullState: 4, state: 5 } as const;
 const HEAD_BYTES = 17;
 const PLACE_BYTES = 16;
 const encoder = new TextEncoder();
@@ -45,18 +59,28 @@ const decoder = new TextDecoder();
 
 export function encodeFrame(frame: Frame): Uint8Array {
   if (frame.kind === "have") return encodeHave(frame);
-  const records = frame.kind === "records" ? frame.records : [];
-  const length = records.reduce((sum, record) => sum + 4 + record.length, HEAD_BYTES);
-  const bytes = new Uint8Array(length);
+  if (frame.kind === "pullState")
+    return Uint8Array.of(KINDS.pullState, ...encoder.encode(JSON.stringify(frame)));
+  if (frame.kind === "state") {
+    const json = JSON.stringify({ ...frame, slices: frame.slices.map(({ chunk: _, ...place }) => place) });
+    return withList(frame, 1, [encoder.encode(json), ...frame.slices.map(({ chunk }) => chunk)]);
+  }
+  const bytes = withList(frame, HEAD_BYTES, frame.kind === "records" ? frame.records : []);
   const view = new DataView(bytes.buffer);
-  view.setUint8(0, KINDS[frame.kind]);
   view.setFloat64(1, frame.run, true);
   view.setFloat64(9, frame.after, true);
-  let at = HEAD_BYTES;
-  for (const record of records) {
-    view.setUint32(at, record.length, true);
-    bytes.set(record, at + 4);
-    at += 4 + record.length;
+  return bytes;
+}
+
+function withList({ kind }: Frame, start: number, list: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(list.reduce((sum, item) => sum + 4 + item.length, start));
+  const view = new DataView(bytes.buffer);
+  bytes[0] = KINDS[kind];
+  let at = start;
+  for (const item of list) {
+    view.setUint32(at, item.length, true);
+    bytes.set(item, at + 4);
+    at += 4 + item.length;
   }
   return bytes;
 }
@@ -67,8 +91,9 @@ function encodeHave({
   version,
   isAsking,
   isJoined,
+  hasHoles,
   places,
-}: Extract<Frame, { kind: "have" }>): Uint8Array {
+}: FrameOf<"have">): Uint8Array {
   const name = encoder.encode(gateway);
   // The newest runs, where there are too many.
   const list = [...places].slice(-PLACES_MAX);
@@ -77,7 +102,7 @@ function encodeHave({
   bytes[bytes.length - 1] = version;
   const view = new DataView(bytes.buffer);
   view.setUint8(0, KINDS.have);
-  view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0));
+  view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0) | (hasHoles ? 4 : 0));
   view.setFloat64(2, run, true);
   view.setUint8(10, name.length);
   bytes.set(name, 11);
@@ -97,14 +122,18 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
       case KINDS.have:
         return decodeHave(bytes, view);
       case KINDS.records:
-        return { kind: "records", ...originAt(view, 1), records: recordsOf(bytes, view) };
+        return { kind: "records", ...originAt(view, 1), records: listAt(bytes, view, HEAD_BYTES) };
       case KINDS.pull:
         return { kind: "pull", ...originAt(view, 1) };
+      case KINDS.pullState:
+        return { ...(JSON.parse(decoder.decode(bytes.subarray(1))) as StateRequest), kind: "pullState" };
+      case KINDS.state:
+        return decodeState(listAt(bytes, view, 1));
       default:
         return undefined;
     }
   } catch (error) {
-    if (error instanceof RangeError) return undefined;
+    if (error instanceof RangeError || error instanceof SyntaxError) return undefined;
     throw error;
   }
 }
@@ -119,18 +148,35 @@ function decodeHave(bytes: Uint8Array, view: DataView): Frame {
   }
   const gateway = decoder.decode(bytes.subarray(11, end));
   const flags = view.getUint8(1);
-  const [isAsking, isJoined] = [(flags & 1) !== 0, (flags & 2) !== 0];
+  const [isAsking, isJoined, hasHoles] = [(flags & 1) !== 0, (flags & 2) !== 0, (flags & 4) !== 0];
   const version = bytes[end + 2 + count * PLACE_BYTES] ?? FIRST_VERSION;
-  return { kind: "have", gateway, run: view.getFloat64(2, true), version, isAsking, isJoined, places };
+  return {
+    kind: "have",
+    gateway,
+    run: view.getFloat64(2, true),
+    version,
+    isAsking,
+    isJoined,
+    hasHoles,
+    places,
+  };
+}
+
+function decodeState([json, ...chunks]: readonly Uint8Array[]): Frame | undefined {
+  const page = JSON.parse(decoder.decode(json)) as FrameOf<"state"> | null;
+  if (!Array.isArray(page?.slices) || page.slices.length !== chunks.length) return undefined;
+  // Copies, since the page waits for its records.
+  const slices = page.slices.map((slice, at) => ({ ...slice, chunk: new Uint8Array(chunks[at] ?? []) }));
+  return { ...page, kind: "state", slices };
 }
 
 function originAt(view: DataView, at: number): { readonly run: Origin["run"]; readonly after: number } {
   return { run: view.getFloat64(at, true), after: view.getFloat64(at + 8, true) };
 }
 
-function recordsOf(bytes: Uint8Array, view: DataView): Uint8Array[] {
+function listAt(bytes: Uint8Array, view: DataView, start: number): Uint8Array[] {
   const records: Uint8Array[] = [];
-  for (let at = HEAD_BYTES; at < bytes.length; ) {
+  for (let at = start; at < bytes.length; ) {
     const end = at + 4 + view.getUint32(at, true);
     if (end > bytes.length) throw new RangeError("A record ends behind its frame.");
     records.push(bytes.subarray(at + 4, end));

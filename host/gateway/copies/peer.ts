@@ -1,16 +1,20 @@
 /**
  * Another gateway of the site: what it has, and what it is sent. New records of this gateway go out as they
  * are written; what it asks for besides is read from the log, a page at a time, each when the one before is
- * on its disk.
+ * on its disk and the budget allows.
  */
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
-import { copyOf, encodeRecord } from "../ingest/record.ts";
-import type { SiteRun, SiteRuns } from "../state/site-runs.ts";
-import { BEGINNING, encodeFrame, type Frame } from "./frames.ts";
+import type { SiteRuns } from "../state/site-runs.ts";
+import { Budget } from "./budget.ts";
+import { BEGINNING, encodeFrame, type Frame, type FrameOf } from "./frames.ts";
+import { LogPass, type RunPart } from "./log-pass.ts";
 import type { RecentRecords } from "./recent.ts";
+import { FIRST_VERSION } from "./versions.ts";
 
+/** Who was not heard for so long is taken as away. */
+const AWAY_MS = 2_000;
 const FRAME_BYTES = 256 * 1024;
 /** Of this gateway's run, on the way to the other's disk. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
@@ -25,16 +29,21 @@ export interface PeerParts {
   /** This gateway's run. */
   readonly run: number;
   readonly recent: RecentRecords;
+  readonly catchUpBytesPerSecond: number;
 }
 
 export class CopyPeer {
-  readonly #id: number;
+  readonly id: number;
+  readonly budget: Budget;
   readonly #parts: PeerParts;
   /** Empty until it has spoken. */
   gateway = "";
   run = 0;
   /** It has once had all that the others had: a new disk knows nothing of what was before. */
   isJoined = false;
+  /** Its state lacks what no log had any more. */
+  hasHoles = false;
+  version = FIRST_VERSION;
   heardMs = Number.NEGATIVE_INFINITY;
   /** On its disk, by run. */
   readonly have = new Map<number, number>();
@@ -46,15 +55,26 @@ export class CopyPeer {
   #onHave: (() => void) | undefined;
 
   constructor(id: number, parts: PeerParts) {
-    this.#id = id;
+    this.id = id;
+    this.budget = new Budget(parts.clock, parts.catchUpBytesPerSecond);
     this.#parts = parts;
+  }
+
+  get silentMs(): number {
+    return this.#parts.clock.monotonicMs() - this.heardMs;
+  }
+  get isHeard(): boolean {
+    return this.silentMs < AWAY_MS;
+  }
+  get givesState(): boolean {
+    return this.version > FIRST_VERSION;
   }
 
   placeOf(run: number): number {
     return this.have.get(run) ?? BEGINNING;
   }
 
-  hear({ gateway, run, isJoined, places }: Extract<Frame, { kind: "have" }>): void {
+  hear({ gateway, run, version, isJoined, hasHoles, places }: FrameOf<"have">): void {
     if (run !== this.run) {
       // It began anew, and may have lost what was not synced.
       this.have.clear();
@@ -63,6 +83,8 @@ export class CopyPeer {
     this.gateway = gateway;
     this.run = run;
     this.isJoined = isJoined;
+    this.hasHoles = hasHoles;
+    this.version = version;
     this.heardMs = this.#parts.clock.monotonicMs();
     for (const [one, place] of places) this.have.set(one, place);
     this.#sent ??= this.placeOf(this.#parts.run);
@@ -70,8 +92,10 @@ export class CopyPeer {
     this.flush();
   }
 
-  say(frame: Frame): boolean {
-    return this.#parts.transport.send(this.#id, encodeFrame(frame));
+  /** Returns the bytes sent; 0 when the frame was dropped. */
+  say(frame: Frame): number {
+    const bytes = encodeFrame(frame);
+    return this.#parts.transport.send(this.id, bytes) ? bytes.length : 0;
   }
 
   /** It wants a run from behind a place on. */
@@ -97,7 +121,7 @@ export class CopyPeer {
       const last = written.at(-1);
       if (last === undefined) return;
       const records = written.map(({ record }) => record);
-      if (!this.say({ kind: "records", run, after, records })) return;
+      if (this.say({ kind: "records", run, after, records }) === 0) return;
       this.#sent = last.place;
     }
   }
@@ -107,7 +131,7 @@ export class CopyPeer {
     if (this.#isReading) return;
     this.#isReading = true;
     try {
-      while (this.#wanted.size > 0) await this.#readOnce();
+      while (this.#wanted.size > 0) await this.#pass();
     } catch {
       this.#wanted.clear();
     } finally {
@@ -115,69 +139,27 @@ export class CopyPeer {
     }
   }
 
-  /** Through the log, from where the first of the wanted runs goes on. */
-  async #readOnce(): Promise<void> {
-    const { log, runs, run: own } = this.#parts;
-    // What is asked for meanwhile begins anew: from here on it would have a hole.
-    const going = new Map(this.#wanted);
-    this.#wanted.clear();
-    const starts = [...going].flatMap(([run, after]) => {
-      const known = runs.get(run);
-      return known === undefined ? [] : [runs.offsetBehind(known, after)];
-    });
-    let next = Math.min(...starts, log.syncedEnd);
-    while (next < log.syncedEnd) {
-      const page = await log.read(next, FRAME_BYTES);
-      if (page.records.length === 0) break;
-      if (!(await this.#sendPage(page.records, going))) break;
-      next = page.next;
-    }
-    this.#sendEnds(going);
-    if (going.has(own)) this.#sent = going.get(own);
-    this.flush();
-  }
-
-  /** `going` has the last place sent of each run. False when it did not arrive. */
-  async #sendPage(
-    records: readonly { readonly offset: number; readonly payload: Uint8Array }[],
-    going: Map<number, number>,
-  ): Promise<boolean> {
-    const frames = new Map<number, { after: number; last: number; records: Uint8Array[] }>();
-    for (const { offset, payload } of records) {
-      const origin = this.#parts.runs.originAt(offset, payload);
-      if (origin === undefined) continue;
-      const { run, place } = origin;
-      const after = Math.max(going.get(run) ?? Number.POSITIVE_INFINITY, this.placeOf(run));
-      if (place <= after) continue;
-      const frame = frames.get(run) ?? { after, last: after, records: this.#introduction(run, after, place) };
-      frame.records.push(copyOf(payload, origin));
-      frame.last = place;
-      frames.set(run, frame);
-      going.set(run, place);
-    }
-    for (const [run, { after, records: list }] of frames)
-      if (!this.say({ kind: "records", run, after, records: list })) return false;
-    return this.#arrival(new Map([...frames].map(([run, { last }]) => [run, last])));
-  }
-
-  /** Of runs that the log's retention has taken whole nothing can follow: the other need not wait for it. */
-  #sendEnds(going: ReadonlyMap<number, number>): void {
-    const { log, runs } = this.#parts;
-    for (const [run, after] of going) {
-      const known = runs.get(run);
-      if (known === undefined || known.end >= log.start || known.place <= after) continue;
-      this.say({ kind: "records", run, after, records: [runRecord(known, known.place)] });
+  async #pass(): Promise<void> {
+    const { run: life } = this;
+    const pass = new LogPass({ ...this.#parts, placeOf: (run) => this.placeOf(run) });
+    for (;;) {
+      await this.budget.ready();
+      for (const [run, after] of this.#wanted) pass.add(run, after);
+      this.#wanted.clear();
+      // From here on flush() sends this gateway's run.
+      if (this.placeOf(this.#parts.run) >= this.#parts.recent.after) pass.remove(this.#parts.run);
+      if (this.run !== life || !(await this.#deliver(pass.ends()))) return;
+      const page = await pass.read(FRAME_BYTES);
+      if (page === undefined) return;
+      this.budget.spend(page.bytes);
+      if (!(await this.#deliver(page.parts))) return;
     }
   }
 
-  /** Whose run it is, where the log does not reach back to its beginning. */
-  #introduction(run: number, after: number, place: number): Uint8Array[] {
-    const known = this.#parts.runs.get(run);
-    return after !== BEGINNING || known === undefined ? [] : [runRecord(known, Math.max(0, place - 1))];
-  }
-
-  #arrival(places: ReadonlyMap<number, number>): Promise<boolean> {
-    const isThere = (): boolean => [...places].every(([run, place]) => this.placeOf(run) >= place);
+  /** Resolves when they are on its disk; false when they do not get there. */
+  #deliver(parts: readonly RunPart[]): Promise<boolean> {
+    if (parts.some((part) => this.say({ kind: "records", ...part }) === 0)) return Promise.resolve(false);
+    const isThere = (): boolean => parts.every(({ run, last }) => this.placeOf(run) >= last);
     if (isThere()) return Promise.resolve(true);
     return new Promise((resolve) => {
       const done = (arrived: boolean): void => {
@@ -191,9 +173,4 @@ export class CopyPeer {
       };
     });
   }
-}
-
-function runRecord({ run, gateway, lastMs }: SiteRun, place: number): Uint8Array {
-  const record = { device: "", stamp: 0n, wallMs: lastMs, body: { type: "run", run, gateway } } as const;
-  return copyOf(encodeRecord(record), { run, place });
 }

@@ -6,7 +6,7 @@
  * ```
  *   byte 0    1     2        3     4..11    12..19    20..        then
  *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
- *       | 1  |type |id bytes|  0  | stamp  | wallMs  | device id | body         |   little-endian
+ *       | 1  |type |id bytes|flags| stamp  | wallMs  | device id | body         |   little-endian
  *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
  *   version 2 is a copy of what another gateway wrote: before the body stand run f64 and place f64
  *   message, desired, command, commandEnd   body = CBOR message of protocols/
@@ -21,6 +21,7 @@
  *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
  *   joined  this log has had all that the site's other gateways had
  *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
+ *           flags: 1 records of the run are missing before this one (copies/log-pass.ts)
  * ```
  */
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -92,7 +93,7 @@ export type RecordBody =
   | { readonly type: "device"; readonly json: string }
   | { readonly type: "clock"; readonly stepMs?: number }
   | { readonly type: "forward"; readonly json: string }
-  | { readonly type: "run"; readonly run: number; readonly gateway: string }
+  | { readonly type: "run"; readonly run: number; readonly gateway: string; readonly isAfterHole?: boolean }
   | { readonly type: "joined" }
   /** A type of a later version: kept and copied as bytes, and applied to nothing. */
   | { readonly type: "unknown"; readonly number: number; readonly bytes: Uint8Array };
@@ -155,6 +156,8 @@ const TYPES = [
   "joined",
 ] as const;
 const MESSAGE_TYPE = 1;
+const DEVICE_TYPE = TYPES.indexOf("device");
+const AFTER_HOLE = 1;
 const HEAD_BYTES = 20;
 /** Gaps one hello can tell of: what a power cut took, and what is missing before the oldest message. */
 export const HELLO_GAPS_MAX = 2;
@@ -172,6 +175,7 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
   bytes[0] = RECORD_VERSION;
   bytes[1] = typeNumber(body);
   bytes[2] = device.length;
+  if (body.type === "run" && body.isAfterHole === true) bytes[3] = AFTER_HOLE;
   view.setBigUint64(4, record.stamp, true);
   view.setFloat64(12, record.wallMs, true);
   // A device id is ASCII by its pattern.
@@ -186,6 +190,14 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
 /** The message as it came, from a record of type message or later. */
 export function rawMessage(record: Uint8Array): Uint8Array {
   return record.subarray(bodyStart(record));
+}
+
+export function deviceOf(record: Uint8Array): string {
+  return decoder.decode(record.subarray(HEAD_BYTES, HEAD_BYTES + (record[2] ?? 0)));
+}
+
+export function isOwnIntroduction(record: Uint8Array): boolean {
+  return record[0] === RECORD_VERSION && record[1] === DEVICE_TYPE;
 }
 
 function bodyStart(record: Uint8Array): number {
@@ -285,7 +297,7 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
   try {
     const origin = originOf(bytes);
     return {
-      device: decoder.decode(bytes.subarray(HEAD_BYTES, HEAD_BYTES + view.getUint8(2))),
+      device: deviceOf(bytes),
       stamp: view.getBigUint64(4, true),
       wallMs: view.getFloat64(12, true),
       body: readBody(bytes, view, bodyStart(bytes)),
@@ -335,7 +347,12 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
     case "joined":
       return { type };
     case "run":
-      return { type, run: view.getFloat64(at, true), gateway: decoder.decode(bytes.subarray(at + 8)) };
+      return {
+        type,
+        run: view.getFloat64(at, true),
+        gateway: decoder.decode(bytes.subarray(at + 8)),
+        isAfterHole: (view.getUint8(3) & AFTER_HOLE) !== 0,
+      };
     case undefined:
       return { type: "unknown", number: view.getUint8(1), bytes: bytes.subarray(at) };
     default:

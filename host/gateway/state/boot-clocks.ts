@@ -41,6 +41,18 @@ export function originBy(row: Boots, begun: BootClock, source: string): BootCloc
   return { ...known, originMs: begun.originMs };
 }
 
+/** The wall clock of a run was set. False where it has mapped none of the boots. */
+export function moveOrigins({ boots }: Boots, source: string, stepMs: number): boolean {
+  let hasMoved = false;
+  for (const { origins } of boots) {
+    const originMs = origins?.[source];
+    if (origins === undefined || originMs === undefined) continue;
+    origins[source] = originMs + stepMs;
+    hasMoved = true;
+  }
+  return hasMoved;
+}
+
 export function withOrigin(
   origins: BootClock["origins"],
   source: string,

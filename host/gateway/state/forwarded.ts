@@ -148,13 +148,23 @@ export class Forwarded {
     }
   }
 
+  /** Records of the run are missing: if it forwards, they have ended the flows that were open. */
+  hole(run: number): void {
+    if (this.#head.last?.[1] === run) this.#endFlows();
+  }
+
+  #endFlows(): void {
+    for (const id of this.#flows.keys()) this.#changed.add(id);
+    this.#flows.clear();
+    this.#isChanged = true;
+  }
+
   #begin({ term, cut }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
     const head = this.#head;
     head.term = term;
     head.cuts.push({ term, before: cut ?? null });
     if (head.cuts.length > CUTS_MAX) head.cuts.shift();
-    for (const id of this.#flows.keys()) this.#changed.add(id);
-    this.#flows.clear();
+    this.#endFlows();
     for (const recent of this.#takeOldest(this.#recent.length))
       if (this.#counts(recent)) this.#settle(recent, rowOf);
   }

@@ -6,7 +6,7 @@
  *
  * A record at or below the applied offset is skipped: applying is idempotent by offset, not by content.
  */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
 import type { History, Reading } from "../../store/history/history.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
@@ -16,34 +16,25 @@ import { decodeRecord, type RecordBody } from "../ingest/record.ts";
 import type { AlertView } from "../service.ts";
 import type { Applied, Effects, Positioned } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
+import { moveOrigins } from "./boot-clocks.ts";
+import {
+  ALERTS_KEY,
+  APPLIED_KEY,
+  DEVICE_END,
+  DEVICE_PREFIX,
+  decodeJson,
+  encodeJson,
+  foreignState,
+} from "./checkpoint.ts";
 import { type DeviceRow, decodeRow, encodeRow, entriesOf, newRow } from "./device-row.ts";
 import { Forwarded, standsAt } from "./forwarded.ts";
 import { Gathering, isWaitedFor } from "./gathering.ts";
 import { Histograms } from "./histograms.ts";
+import { Holes } from "./holes.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { clockOf, SiteRuns } from "./site-runs.ts";
-
-/**
- * Offset behind the last record that a state has applied, which was on the disk by then; 0 for a new state.
- * Throws STATE_CORRUPT.
- */
-export function appliedEnd(state: StateStore): number {
-  try {
-    return Number(decodeJson(state.get(APPLIED_KEY)) ?? -1) + 1;
-  } catch (cause) {
-    throw foreignState(cause);
-  }
-}
-
-function foreignState(cause: unknown): TardigradeError {
-  return new TardigradeError(
-    "STATE_CORRUPT",
-    "The state store holds what no gateway wrote; remove its file, it is rebuilt from the log.",
-    { cause },
-  );
-}
 
 /** Records in one transaction. */
 const BATCH_MAX = 2000;
@@ -53,12 +44,6 @@ const READ_BYTES = 4 * 1024 * 1024;
 /** Between two attempts to write the state on a full disk. */
 export const FULL_RETRY_MS = 1000;
 const ALERTS_KEPT = 100;
-
-const APPLIED_KEY = "gateway/applied";
-const ALERTS_KEY = "gateway/alerts";
-const DEVICE_PREFIX = "gateway/device/";
-/** "0" is the character after "/": the end of the range of keys with the prefix. */
-const DEVICE_END = "gateway/device0";
 
 export interface ProjectionOptions {
   readonly log: SegmentLog;
@@ -95,6 +80,7 @@ export class Projection {
   readonly #touchedMs = new WeakMap<DeviceRow, number>();
   readonly runs = new SiteRuns();
   readonly forwarded = new Forwarded();
+  readonly holes = new Holes();
   /** Counted in this life and not in the row that was read at the start. */
   readonly #duplicatesBefore = new Map<string, number>();
   alerts: AlertView[] = [];
@@ -159,6 +145,20 @@ export class Projection {
   /** Resolves when everything pushed so far is applied. */
   async idle(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
+  }
+
+  /** Changes the state by what another gateway's has, and no record here. */
+  async amend(
+    work: (transaction: StateTransaction, rowOf: (device: string) => DeviceRow) => void,
+  ): Promise<void> {
+    const touched = new Set<DeviceRow>();
+    await this.#options.state.transaction((transaction) => {
+      work(transaction, (device) => this.#touch(device, touched));
+      for (const row of touched) transaction.put(DEVICE_PREFIX + row.id, encodeRow(row));
+    });
+    const offset = this.applied;
+    for (const type of ["edited", "desired"] as const)
+      if (touched.size > 0) this.#options.onCopied([...touched].map((row) => ({ type, offset, row })));
   }
 
   async close(): Promise<void> {
@@ -288,13 +288,15 @@ export class Projection {
   #apply(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
     const { body, gateway } = record;
     if (body.type === "clock") return this.#clock(transaction, record, effects);
+    if (body.type === "run" && body.isAfterHole === true) {
+      this.holes.found(transaction, body.run);
+      this.forwarded.hole(body.run);
+    }
     if (body.type === "run" || body.type === "joined" || body.type === "unknown") return;
     if (body.type === "forward")
-      return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) => {
-        const row = this.#row(device);
-        effects.touched.add(row);
-        return row;
-      });
+      return this.forwarded.apply(body.json, standsAt(record, effects.run), (device) =>
+        this.#touch(device, effects.touched),
+      );
     if (body.type === "alert") {
       // Each gateway tells its own.
       if (effects.isCopy) return;
@@ -306,15 +308,14 @@ export class Projection {
       return;
     }
     if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
-    const row = this.#row(record.device);
+    const row = this.#touch(record.device, effects.touched);
     if (body.type === "device") {
-      if (row.helloBoot > 0) {
-        if (effects.isCopy && takeNotes(row, body.json)) effects.touched.add(row);
-        return;
-      }
-      introduce(row, body.json, effects.isCopy);
+      const isKnown = row.helloBoot > 0;
+      if (!isKnown) introduce(row, body.json, effects.isCopy);
+      else if (effects.isCopy) takeNotes(row, body.json);
+      if (effects.isCopy) this.holes.resume(row, effects.run, body.json);
+      if (isKnown) return;
     }
-    effects.touched.add(row);
     if (isItsWord(row, body) && !(effects.isCopy && record.wallMs < row.lastSeenMs)) {
       row.lastSeenMs = record.wallMs;
       if (effects.isCopy && gateway !== undefined) row.heardBy = gateway;
@@ -325,7 +326,8 @@ export class Projection {
     applyRecord(row, record, effects);
   }
 
-  #clock(transaction: StateTransaction, { body, wallMs, gateway }: Positioned, effects: SiteEffects): void {
+  #clock(transaction: StateTransaction, record: Positioned, effects: SiteEffects): void {
+    const { body, wallMs, gateway, source } = record;
     if (body.type !== "clock") return;
     const { history } = this.#options;
     const { clocks, isCopy, readings, touched } = effects;
@@ -337,14 +339,17 @@ export class Projection {
     if (body.stepMs !== undefined) clocks.step(transaction, body.stepMs, now);
     else if (!clocks.begin(transaction, now)) return;
     for (const row of rows) touched.add(row);
+    if (source === undefined || body.stepMs === undefined) return;
+    for (const row of this.rows.values()) if (moveOrigins(row, source, body.stepMs)) touched.add(row);
   }
 
-  #row(device: string): DeviceRow {
+  #touch(device: string, touched: Set<DeviceRow>): DeviceRow {
     let row = this.rows.get(device);
     if (row === undefined) {
       row = newRow(device);
       this.rows.set(device, row);
     }
+    touched.add(row);
     return row;
   }
 
@@ -362,6 +367,7 @@ export class Projection {
       this.histograms.load(state);
       this.runs.load(state);
       this.forwarded.load(state);
+      this.holes.load(state);
     } catch (cause) {
       throw foreignState(cause);
     }
@@ -383,12 +389,4 @@ function isItsWord(row: DeviceRow, body: RecordBody): boolean {
 
 function isSame(a: AlertView, b: AlertView): boolean {
   return a.id === b.id && a.raisedMs === b.raisedMs;
-}
-
-function encodeJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
-}
-
-function decodeJson(bytes: Uint8Array | undefined): unknown {
-  return bytes === undefined ? undefined : JSON.parse(new TextDecoder().decode(bytes));
 }

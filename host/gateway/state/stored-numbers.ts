@@ -53,6 +53,17 @@ export function storeNumbers(
   return isNew;
 }
 
+/** Notes all as stored that `others` has. */
+export function addNumbers(numbers: StoredNumbers, others: StoredNumbers): void {
+  for (const { boot, to, missing = [] } of others) {
+    let from = 1;
+    for (const [first, last] of [...missing, [to + 1, to] as const]) {
+      if (from < first) storeNumbers(numbers, boot, [from, first - 1]);
+      from = last + 1;
+    }
+  }
+}
+
 /** There are messages up to this one; those that are not stored are missing. */
 export function expectNumbers(numbers: StoredNumbers, { boot, seq }: Place): void {
   if (seq === 0 && !numbers.some((known) => known.boot === boot)) return;

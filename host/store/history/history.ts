@@ -23,7 +23,7 @@ export type { Resolution } from "./streams.ts";
 export { RAW_READINGS_PER_MINUTE_MAX } from "./write.ts";
 
 /** Latest time that a Date takes. */
-const TIME_MS_MAX = 8.64e15;
+export const TIME_MS_MAX = 8.64e15;
 /** Spans of a stream that one query looks at; beyond them the answer says where to go on. */
 export const QUERY_SPANS_MAX = 2_000;
 const QUERY_POINTS_DEFAULT = 10_000;

@@ -17,6 +17,7 @@ import {
   READINGS_OF,
   type Resolution,
   type Span,
+  STREAM_OF,
   type Stream,
 } from "./streams.ts";
 
@@ -58,7 +59,7 @@ export class SeriesReader {
 
   /** The spans of a range that may hold something, oldest first, cut to it. */
   *spans(resolution: Resolution, range: Span): Generator<Span> {
-    const { spanMs } = ROLLUPS[resolution];
+    const { spanMs } = STREAM_OF[resolution];
     const numbers = new Set<number>();
     for (const { fromMs, toMs } of this.#held(resolution, range)) {
       const last = Math.ceil(Math.min(toMs, range.toMs) / spanMs) - 1;
@@ -91,7 +92,16 @@ export class SeriesReader {
 
   /** Minutes or hours that begin in the span. */
   rollups(resolution: "minute" | "hour", span: Span): RollupPoint[] {
-    const stream = ROLLUPS[resolution];
+    const { unitMs } = STREAM_OF[resolution];
+    return this.units(resolution, span).map(({ at, count, min, max, sum, last }) => ({
+      timeMs: at * unitMs,
+      ...{ count, min, max, sum, last },
+    }));
+  }
+
+  /** The same as they are kept, numbered from 1970. */
+  units(resolution: "minute" | "hour", span: Span): Rollup[] {
+    const stream = STREAM_OF[resolution];
     const { unitMs } = stream;
     const sums = new Sums(unitMs, span);
     for (const rollup of oldRollups(this.#reader, this.#series, { ...span, resolution }))
@@ -105,7 +115,7 @@ export class SeriesReader {
         const fromMs = startMs + rollup.at * unitMs;
         if (!known.has(`${clock} ${fromMs}`)) sums.add(rollup, fromMs);
       }
-    return sums.points();
+    return sums.sorted();
   }
 
   /**
@@ -191,7 +201,7 @@ export class SeriesReader {
   *#held(resolution: Resolution, range: Span): Generator<Span> {
     // What ends a minute or hour of the range may stand behind it.
     const wide = { fromMs: range.fromMs, toMs: range.toMs + HOURS.unitMs };
-    const rollups = resolution === "raw" ? [] : [ROLLUPS[resolution]];
+    const rollups = resolution === "raw" ? [] : [STREAM_OF[resolution]];
     const spanFrom = (fromMs: number, { spanMs }: Stream): Span => ({ fromMs, toMs: fromMs + spanMs });
     for (const stream of [RAW, ...rollups])
       for (const { startMs } of this.#open(stream)) yield spanFrom(startMs, stream);
@@ -202,8 +212,6 @@ export class SeriesReader {
     if (old !== undefined) yield old;
   }
 }
-
-const ROLLUPS = { minute: MINUTES, hour: HOURS, raw: RAW } as const;
 
 function isWithin(found: Found, { fromMs, toMs }: Span): boolean {
   return found.fromMs < toMs && found.toMs > fromMs;
@@ -243,12 +251,7 @@ class Sums {
     else mergeRollup(held, own);
   }
 
-  points(): RollupPoint[] {
-    return [...this.#units.values()]
-      .sort((a, b) => a.at - b.at)
-      .map(({ at, count, min, max, sum, last }) => ({
-        timeMs: at * this.#unitMs,
-        ...{ count, min, max, sum, last },
-      }));
+  sorted(): Rollup[] {
+    return [...this.#units.values()].sort((a, b) => a.at - b.at);
   }
 }

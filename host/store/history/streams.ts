@@ -41,6 +41,8 @@ const LONE_IN_HOUR: Stream = { ...READINGS, letter: "t", keptAs: "hour" };
 export const MINUTES: Stream = { letter: "m", unitMs: MINUTE_MS, spanMs: 8 * DAY_MS, keptAs: "minute" };
 export const HOURS: Stream = { letter: "h", unitMs: HOUR_MS, spanMs: 128 * DAY_MS, keptAs: "hour" };
 
+export const STREAM_OF: Readonly<Record<Resolution, Stream>> = { raw: RAW, minute: MINUTES, hour: HOURS };
+
 export const STREAMS = [RAW, LONE_IN_MINUTE, LONE_IN_HOUR, MINUTES, HOURS] as const;
 
 /** Full chunks of readings that answer for a resolution, and need no roll-up. */

@@ -63,7 +63,7 @@ const AGAIN_MS = 1_000;
 const LOOK_MS = 250;
 /** In the journal's folder: all of the time before the site has arrived. */
 const PAST_DONE = "past-done";
-/** Without what the others know for so long, messages go out that may have gone out before. */
+/** Without a word of the others for so long, messages go out that may have gone out before. */
 const LEVEL_MS = 60_000;
 
 /** Stands for the office for as long as the gateway lives. */
@@ -157,7 +157,8 @@ class SharedForwarding {
     const stop = office.onLost(end);
     signal.addEventListener("abort", () => end(), { once: true });
     try {
-      await copies?.level(LEVEL_MS);
+      // A box that still catches up would send days again: it leaves the office to the next in line.
+      if ((await copies?.level(LEVEL_MS))?.isBehind === true) return;
       await projection.idle();
       if (!office.isHeld || signal.aborted) return;
       const { runs, forwarded } = projection;

@@ -1,0 +1,81 @@
+/**
+ * Adds what another gateway knows of a device to this one's row, where the records that told it are in no
+ * log any more. Of each part the newer one counts, so the order of merges and records does not matter.
+ */
+import { originBy } from "./boot-clocks.ts";
+import type { DeviceRow, Stamped } from "./device-row.ts";
+import { addNumbers } from "./stored-numbers.ts";
+
+const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
+  hello: [
+    ...([
+      "board",
+      "app",
+      "version",
+      "reason",
+      "commands",
+      "arguments",
+      "stopped",
+      "chipId",
+      "label",
+    ] as const),
+    ...(["helloBoot", "uptimeUs", "boot", "seq", "recentSessions"] as const),
+  ],
+  desired: ["desired"],
+  reported: ["reported"],
+  pins: ["pins"],
+  edit: ["givenLabel", "isRemoved"],
+  tags: ["tags"],
+  place: ["place"],
+};
+
+/** Before the first record of the device behind a hole in the run `source`. */
+export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
+  // Its boot counter went back in the hole: the old numbers would hide the new messages.
+  if (isNewer(row, told, "hello") && told.helloBoot < row.helloBoot)
+    Object.assign(row, { boots: [], numbers: [] });
+  takeNewer(row, told);
+  for (const { origins, ...boot } of told.boots) {
+    // A gateway that was alone kept one origin.
+    const originMs = origins === undefined ? boot.originMs : origins[source];
+    if (originMs !== undefined) originBy(row, { ...boot, originMs }, source);
+  }
+}
+
+/** Only when this log has all that the other's has: what is stored there counts as stored here from now on. */
+export function mergeRow(row: DeviceRow, told: DeviceRow): void {
+  const isSameDevice = told.helloBoot <= row.helloBoot || isNewer(row, told, "hello");
+  takeNewer(row, told);
+  if (isSameDevice) addNumbers(row.numbers, told.numbers);
+  if (row.boots.length === 0) row.boots = told.boots;
+  if (told.lastSeenMs > row.lastSeenMs)
+    Object.assign(row, { lastSeenMs: told.lastSeenMs, heardBy: told.heardBy });
+  for (const [metric, value] of Object.entries(told.values))
+    if (value.timeMs > (row.values[metric]?.timeMs ?? -1)) row.values[metric] = value;
+  for (const name of ["readings", "messages", "dropped", "possibleGaps", "errors"] as const)
+    row.counts[name] = Math.max(row.counts[name], told.counts[name]);
+}
+
+function takeNewer(row: DeviceRow, told: DeviceRow): void {
+  for (const kind of Object.keys(FIELDS) as Stamped[]) {
+    if (!isNewer(row, told, kind)) continue;
+    for (const field of FIELDS[kind])
+      if (told[field] !== undefined) Object.assign(row, { [field]: told[field] });
+    const stamp = told.stamps?.[kind];
+    if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
+  }
+  row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
+  if (told.forwarded === undefined) return;
+  row.forwarded ??= [];
+  addNumbers(row.forwarded, told.forwarded);
+}
+
+function isNewer(row: DeviceRow, told: DeviceRow, kind: Stamped): boolean {
+  const [own = "", other = ""] = [row.stamps?.[kind], told.stamps?.[kind]];
+  if (own !== "" || other !== "") return other > own;
+  // What a gateway stored while it was alone has no stamp.
+  if (kind === "hello") return told.helloBoot > row.helloBoot;
+  if (kind === "desired" || kind === "reported") return told[kind].version > row[kind].version;
+  if (kind === "pins") return row.pins.length === 0;
+  return row[kind === "edit" ? "givenLabel" : kind] === undefined;
+}

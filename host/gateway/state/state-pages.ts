@@ -1,0 +1,76 @@
+/** A gateway's state in pages, for another that lacks some of it: devices first, then history, coarse to fine. */
+import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
+import { HOUR_MS, type Resolution } from "../../store/history/streams.ts";
+import type { StateReader } from "../../store/state-store.ts";
+import type { DeviceRow } from "./device-row.ts";
+
+const PARTS = ["devices", "hour", "minute", "raw"] as const;
+const PAGE_BYTES = 64 * 1024;
+/** What a row or a look at a series counts for at least, so that a page takes bounded time. */
+const ROW_BYTES = 2_048;
+const LOOK_BYTES = 256;
+
+/** Where a page begins. */
+export interface StateCursor {
+  readonly part: (typeof PARTS)[number];
+  readonly device: string;
+  readonly metric: string;
+  readonly fromMs: number;
+}
+
+export const FIRST_CURSOR: StateCursor = { part: "devices", device: "", metric: "", fromMs: 0 };
+
+export interface StateRequest {
+  readonly cursor: StateCursor;
+  /** What is older would not be kept. */
+  readonly sinceMs: Readonly<Record<Resolution, number>>;
+}
+
+export interface StatePage {
+  readonly rows: readonly DeviceRow[];
+  readonly slices: readonly HistorySlice[];
+  /** Absent in the last one. */
+  readonly next?: StateCursor;
+}
+
+export interface StateSource {
+  readonly state: StateReader;
+  readonly rows: ReadonlyMap<string, DeviceRow>;
+}
+
+export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }: StateRequest): StatePage {
+  const { part } = cursor;
+  const left = [...rows.values()]
+    .filter(({ id }) => id >= cursor.device)
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const following = PARTS[PARTS.indexOf(part) + 1];
+  const end = following === undefined ? {} : { next: { ...FIRST_CURSOR, part: following } };
+  if (part === "devices") {
+    const taken = left.splice(0, PAGE_BYTES / ROW_BYTES);
+    const device = left[0]?.id;
+    return { rows: taken, slices: [], ...(device === undefined ? end : { next: { ...cursor, device } }) };
+  }
+  const slices: HistorySlice[] = [];
+  const oldestMs = Math.floor(sinceMs[part] / HOUR_MS) * HOUR_MS;
+  let bytes = 0;
+  for (const series of seriesFrom(left, cursor)) {
+    let fromMs: number | undefined = Math.max(series.fromMs, oldestMs);
+    while (fromMs !== undefined) {
+      if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { ...series, fromMs } };
+      const slice = readSlice(state, { ...series, resolution: part, fromMs });
+      bytes += LOOK_BYTES + (slice?.chunk.length ?? 0);
+      if (slice !== undefined) slices.push(slice);
+      fromMs = slice?.toMs;
+    }
+  }
+  return { rows: [], slices, ...end };
+}
+
+function* seriesFrom(rows: readonly DeviceRow[], cursor: StateCursor): Generator<StateCursor> {
+  for (const { id: device, values } of rows)
+    for (const metric of Object.keys(values).sort()) {
+      if (device > cursor.device || metric > cursor.metric)
+        yield { part: cursor.part, device, metric, fromMs: 0 };
+      else if (metric === cursor.metric) yield cursor;
+    }
+}

@@ -1,0 +1,118 @@
+/**
+ * History between two stores: one reads a slice of a series at one resolution, the other adds what it lacks
+ * of it. Adding a slice twice changes nothing. Each resolution stands for itself, since each has a retention
+ * of its own: a reading that is missing here may still count in this store's roll-ups.
+ */
+import type { StateReader, StateTransaction } from "../state-store.ts";
+import { ChunkBuilder, type RawEntry, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
+import { TIME_MS_MAX } from "./history.ts";
+import { SeriesReader } from "./read.ts";
+import { fullKey, MINUTE_MS, type Resolution, type Span, STREAM_OF, seriesKey } from "./streams.ts";
+import { keepFull } from "./write.ts";
+
+/** A slice ends with the minute or hour in which it has so many. */
+const SLICE_ENTRIES = 4_000;
+
+export interface SlicePlace {
+  readonly device: string;
+  readonly metric: string;
+  readonly resolution: Resolution;
+  /** The start of a minute, or of an hour for hours. */
+  readonly fromMs: number;
+}
+
+/** Within one span of its stream. */
+export interface HistorySlice extends SlicePlace, Span {
+  /** With true times, whatever clock gave them. */
+  readonly chunk: Uint8Array;
+}
+
+/** The first slice from that place on, which may be empty; undefined where the series has no more. */
+export function readSlice(reader: StateReader, place: SlicePlace): HistorySlice | undefined {
+  const { device, metric, resolution, fromMs } = place;
+  const series = new SeriesReader(reader, seriesKey(device, metric));
+  const { unitMs, spanMs } = STREAM_OF[resolution];
+  const firstUntil = (toMs: number): Span | undefined =>
+    series.spans(resolution, { fromMs, toMs }).next().value;
+  // To look at all that follows costs as much as follows.
+  const span = firstUntil(startOf(place) + spanMs) ?? firstUntil(TIME_MS_MAX);
+  if (span === undefined) return undefined;
+  const startMs = startOf({ resolution, ...span });
+  const builder = new ChunkBuilder(0);
+  let { toMs } = span;
+  if (resolution === "raw") {
+    let count = 0;
+    for (const { timeMs, value } of series.raw(span)) {
+      if (timeMs >= toMs) break;
+      builder.addRaw({ at: Math.floor(timeMs) - startMs, value }, 0);
+      count += 1;
+      if (count === SLICE_ENTRIES) toMs = (minuteOf(timeMs) + 1) * MINUTE_MS;
+    }
+  } else {
+    toMs = Math.min(toMs, span.fromMs + SLICE_ENTRIES * unitMs);
+    for (const rollup of series.units(resolution, { ...span, toMs }))
+      builder.addRollup({ ...rollup, at: rollup.at - startMs / unitMs, lastMs: Math.floor(rollup.lastMs) });
+  }
+  return { device, metric, resolution, fromMs: span.fromMs, toMs, chunk: builder.chunk() };
+}
+
+export function mergeSlice(transaction: StateTransaction, slice: HistorySlice): void {
+  const { resolution } = slice;
+  const stream = STREAM_OF[resolution];
+  const series = seriesKey(slice.device, slice.metric);
+  const own = new SeriesReader(transaction, series);
+  const missing = resolution === "raw" ? missingReadings(own, slice) : missingRollups(own, resolution, slice);
+  const prefix = fullKey(stream, startOf(slice) / stream.spanMs, series);
+  let builder = new ChunkBuilder(0);
+  for (const entry of missing) {
+    if ("value" in entry) builder.addRaw(entry, 0);
+    else builder.addRollup(entry);
+    if (!builder.isFull && entry !== missing.at(-1)) continue;
+    keepFull(transaction, prefix, builder.chunk());
+    builder = new ChunkBuilder(0);
+  }
+}
+
+/** Two gateways may have timed one reading a little apart, so a minute gets no more than it has there. */
+function missingReadings(own: SeriesReader, slice: HistorySlice): readonly RawEntry[] {
+  const startMs = startOf(slice);
+  const held = [...own.raw(slice)].map(({ timeMs, value }) => ({ at: Math.floor(timeMs) - startMs, value }));
+  const heldByMinute = Map.groupBy(held, ({ at }) => minuteOf(at));
+  return [...Map.groupBy(rawEntries(slice.chunk), ({ at }) => minuteOf(at))].flatMap(([minute, told]) => {
+    const known = heldByMinute.get(minute) ?? [];
+    if (known.length >= told.length) return [];
+    const nameOf = ({ at, value }: RawEntry): string => `${at} ${value}`;
+    const unmatched = Map.groupBy(known, nameOf);
+    return told
+      .filter((entry) => unmatched.get(nameOf(entry))?.pop() === undefined)
+      .slice(0, told.length - known.length);
+  });
+}
+
+/** What this store has of a minute or hour is taken for a part of what the other has. */
+function missingRollups(
+  own: SeriesReader,
+  resolution: "minute" | "hour",
+  slice: HistorySlice,
+): readonly Rollup[] {
+  const first = startOf(slice) / STREAM_OF[resolution].unitMs;
+  const held = new Map(own.units(resolution, slice).map((rollup) => [rollup.at - first, rollup]));
+  return rollupEntries(slice.chunk).flatMap((told) => {
+    const known = held.get(told.at);
+    if (known === undefined) return [told];
+    const [count, sum] = [told.count - known.count, told.sum - known.sum];
+    if (count !== 1) return count > 0 ? [{ ...told, count, sum }] : [];
+    // A roll-up of one reading keeps that value alone, which need not be the last of its minute.
+    const isLast = told.lastMs > known.lastMs;
+    return [{ ...told, count, ...(isLast ? {} : { last: sum, lastMs: 0 }) }];
+  });
+}
+
+/** Where the span of its stream begins. */
+function startOf({ resolution, fromMs }: Pick<SlicePlace, "resolution" | "fromMs">): number {
+  return fromMs - (fromMs % STREAM_OF[resolution].spanMs);
+}
+
+function minuteOf(timeMs: number): number {
+  return Math.floor(timeMs / MINUTE_MS);
+}
