@@ -117,7 +117,7 @@ function foreignText(text: string): string {
 
 function withoutSecrets(text: string): string {
   return text
-    .replaceAll(/([a-z][a-z0-9+.-]*:\/\/)[^\s/@]*@/gi, "$1")
+    .replaceAll(/:\/\/[^\s/@]*@/g, "://")
     .replaceAll(/\b(Bearer|Basic)\s+[A-Za-z0-9._~+/=-]{8,}/g, "$1 (left out)");
 }
 
