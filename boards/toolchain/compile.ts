@@ -80,8 +80,15 @@ interface AscDiagnostic {
 
 const CATEGORY_ERROR = 3;
 
+let ownRoot: string | undefined;
+
 /** Nearest folder above this file that is the package: its sources are what apps compile against. */
 export function packageRoot(): string {
+  ownRoot ??= findPackageRoot();
+  return ownRoot;
+}
+
+function findPackageRoot(): string {
   for (let folder = import.meta.dirname; ; folder = dirname(folder)) {
     const file = join(folder, "package.json");
     if (existsSync(file) && JSON.parse(readFileSync(file, "utf8")).name === PACKAGE) return folder;

@@ -32,11 +32,12 @@ export function coreOf(instance: WebAssembly.Instance): Core {
   return {
     raw,
     bytes: () => {
-      if (view.buffer !== raw.memory.buffer) view = new Uint8Array(raw.memory.buffer as ArrayBuffer);
+      // A detached view is empty; to ask the memory for its buffer is a call into the engine.
+      if (view.length === 0) view = new Uint8Array(raw.memory.buffer as ArrayBuffer);
       return view;
     },
     words: () => {
-      if (wordView.buffer !== raw.memory.buffer) wordView = new Uint32Array(raw.memory.buffer as ArrayBuffer);
+      if (wordView.length === 0) wordView = new Uint32Array(raw.memory.buffer as ArrayBuffer);
       return wordView;
     },
     allocate: (bytes) => raw.allocate(bytes),

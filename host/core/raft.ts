@@ -93,7 +93,7 @@ export class Raft implements Disposable {
   readonly #scratch: Region;
   readonly #at: number;
   readonly #chunkBytesMax: number;
-  #cached = new DataView(new ArrayBuffer(0));
+  #cached: { readonly bytes: Uint8Array; readonly view: DataView } | undefined;
 
   /**
    * An empty node. restore() and restoreEntries() give it what was durable, begin() starts it. Throws
@@ -391,9 +391,9 @@ export class Raft implements Disposable {
 
   /** Made anew when the memory has grown. */
   #view(): DataView {
-    const { buffer } = this.#core.raw.memory;
-    if (this.#cached.buffer !== buffer) this.#cached = new DataView(buffer);
-    return this.#cached;
+    const bytes = this.#core.bytes();
+    if (this.#cached?.bytes !== bytes) this.#cached = { bytes, view: new DataView(bytes.buffer) };
+    return this.#cached.view;
   }
   #u32(offset: number): number {
     return this.#view().getUint32(this.#at + offset, true);

@@ -152,10 +152,11 @@ export class PicoBoard {
     if (this.isPowered) return;
     const random = noise(this.#seed + this.#boots * 0x1_0001);
     const kept = (options.keeps ?? 0) * 2 ** 32;
-    new Uint32Array(this.#ram.buffer).forEach((_, index, words) => {
+    const words = new Uint32Array(this.#ram.buffer);
+    for (let index = 0; index < words.length; index += 1) {
       const word = random();
       if (kept === 0 || random() >= kept) words[index] = word;
-    });
+    }
     this.#watchdog.reason = 0;
     this.#watchdog.scratch.fill(0);
     this.#chipReset = HAD_POWER_ON;

@@ -21,9 +21,12 @@ interface Wabt {
   ): { toText(options: object): string; destroy(): void };
 }
 
+let wabt: Promise<Wabt> | undefined;
+
 export async function wasmFacts(wasm: Uint8Array): Promise<WasmFacts> {
   const { default: load } = (await import("wabt")) as unknown as { default: () => Promise<Wabt> };
-  const module = (await load()).readWasm(Uint8Array.from(wasm), {});
+  wabt ??= load();
+  const module = (await wabt).readWasm(Uint8Array.from(wasm), {});
   const text = module.toText({});
   module.destroy();
   return {

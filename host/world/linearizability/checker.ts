@@ -135,7 +135,7 @@ class Search<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
   readonly #partition: string;
   readonly #head: Entry;
-  readonly #done: Uint16Array;
+  readonly #done: number[];
   readonly #seen = new Set<string>();
   readonly #taken: { readonly call: Entry; readonly state: State }[] = [];
   /** Where the search stands, and the state there. */
@@ -155,7 +155,7 @@ class Search<State, Input, Output> {
     this.#head = listOf(operations);
     this.#entry = this.#head.after;
     this.#state = model.initial;
-    this.#done = new Uint16Array(Math.ceil(operations.length / BITS));
+    this.#done = Array.from({ length: Math.ceil(operations.length / BITS) }, () => 0);
   }
 
   /** Tries so many operations at the most; unknown when that did not decide it. */
