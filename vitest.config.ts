@@ -29,19 +29,42 @@ const ROOMS = [
  * time.
  */
 const TOGETHER = [
-  "test/{assembly,conform,firmware,protocols}/**/*.test.ts",
+  "test/{assembly,conform,firmware,interleavings,mutants,protocols}/**/*.test.ts",
+  "test/{docs,tidy,bench/device,bench/native}.test.ts",
   "test/boards/*.test.ts",
   "test/boards/{native,pico,uno,flashers}/*.test.ts",
   "test/host/**/*.test.ts",
 ];
 /** Replace modules of Node or the environment, or measure their own process. */
-const APART = ["test/host/cli/{no-modes,start,state-setup}.test.ts", "test/host/cluster/bounded.test.ts"];
+const APART = [
+  "test/host/cli/{no-modes,start,state-setup}.test.ts",
+  "test/host/cluster/bounded.test.ts",
+  "test/host/io/kernel-lock.test.ts",
+];
 const ALL = ["test/**/*.test.ts"];
 /** Left out of this run (scripts/test.ts); Vitest's own --exclude does not reach the projects. */
 const { TARDIGRADE_TESTS_WITHOUT = "" } = process.env;
 const WITHOUT = TARDIGRADE_TESTS_WITHOUT.split(",").filter((glob) => glob !== "");
 
 const { TARDIGRADE_PROCESS_COVERAGE } = process.env;
+
+/**
+ * Node imports the sources itself: Vite's runner makes a getter of each import, which halves the speed of the
+ * emulators. Mocks and counters need the runner.
+ */
+const NATIVE = {
+  experimental: { viteModuleRunner: TARDIGRADE_PROCESS_COVERAGE !== undefined, nodeLoader: false },
+};
+
+const V8_FLAGS = [
+  // Each boot of an emulated chip reserves 16 MB, which would start a full collection every few boots.
+  "--external-memory-accounted-in-global-limit",
+  "--min-semi-space-size=16",
+  // On the 10 MB of the compiler's WebAssembly these cost more than they gain.
+  "--no-wasm-inlining",
+  "--no-wasm-loop-unrolling",
+  "--no-wasm-loop-peeling",
+];
 
 export default defineConfig({
   test: {
@@ -50,9 +73,16 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: "together", include: TOGETHER, exclude: [...APART, ...WITHOUT], isolate: false },
+        test: {
+          ...NATIVE,
+          execArgv: V8_FLAGS,
+          name: "together",
+          include: TOGETHER,
+          exclude: [...APART, ...WITHOUT],
+          isolate: false,
+        },
       },
-      { extends: true, test: { name: "apart", include: ALL, exclude: [...TOGETHER, ...WITHOUT] } },
+      { extends: true, test: { ...NATIVE, name: "apart", include: ALL, exclude: [...TOGETHER, ...WITHOUT] } },
       { extends: true, test: { name: "alone", include: APART, exclude: WITHOUT } },
     ],
     globalSetup: ["test/support/global-setup.ts"],

@@ -19,12 +19,14 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "gcc-arm-none-eabi", proof: "/usr/bin/arm-none-eabi-gcc" },
   { name: "libnewlib-arm-none-eabi", proof: "/usr/lib/arm-none-eabi/newlib" },
   { name: "openssl", proof: "/usr/bin/openssl" },
-  { name: "chromium", proof: "/usr/bin/chromium" },
+  { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },
   { name: "nginx", proof: "/usr/sbin/nginx" },
   { name: "socat", proof: "/usr/bin/socat" },
   { name: "iproute2", proof: "/usr/sbin/ip" },
   { name: "nftables", proof: "/usr/sbin/nft" },
+  { name: "nats-server", proof: "/usr/sbin/nats-server" },
+  { name: "etcd-server", proof: "/usr/bin/etcd" },
 ];
 
 /**
@@ -50,3 +52,5 @@ export function installDebianPackages(packages: readonly DebianPackage[] = PACKA
     );
   return still.length === 0;
 }
+
+if (import.meta.main && !installDebianPackages()) process.exitCode = 1;

@@ -4,9 +4,8 @@
  */
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { check } from "./check.ts";
-import { installDebianPackages } from "./debian.ts";
-import { ROOT, runStep } from "./run-steps.ts";
+import { CHECKS } from "./check.ts";
+import { ROOT, runStep, runSteps, type Step } from "./run-steps.ts";
 
 const VITEST = "node_modules/vitest/vitest.mjs";
 /** Suites that talk to programs of Debian packages. */
@@ -41,6 +40,13 @@ const COUNTS = join(ROOT, "build/test-counts.jsonl");
  */
 const COMPILED = join(ROOT, "build/compile-cache");
 
+/** Side by side, since apt mostly waits. */
+const PREPARATION: readonly Step[] = [
+  { name: "Debian packages", args: ["scripts/debian.ts"] },
+  { name: "the core", args: ["scripts/build-wasm.ts"] },
+  ...CHECKS,
+];
+
 const what = process.argv[2] ?? "all";
 const filters = process.argv.slice(3);
 
@@ -58,7 +64,7 @@ function suites(): boolean {
 
 async function run(): Promise<boolean> {
   if (what === "all" && filters.length === 0)
-    if (!installDebianPackages() || !(await check())) {
+    if (!(await runSteps(PREPARATION))) {
       console.log("0 passed, 1 failed, 0 skipped");
       return false;
     }

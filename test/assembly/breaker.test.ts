@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -319,7 +320,7 @@ describe("beside the model", () => {
         const giveBack = (index: number, outcome: number, tookMs: number): void => {
           const [taken] = out.splice(index, 1);
           if (taken === undefined) return;
-          expect(give(handle, taken.permit, outcome, nowMs, tookMs)).toBeGreaterThanOrEqual(0);
+          assert.ok(give(handle, taken.permit, outcome, nowMs, tookMs) >= 0);
           model.give(taken.model, OUTCOMES[outcome] ?? "cancelled", tookMs, nowMs);
         };
         const force = (number: number): void => {
@@ -335,15 +336,15 @@ describe("beside the model", () => {
           else {
             const permit = raw.breakerAcquire(handle, nowMs);
             const expected = model.acquire(nowMs);
-            expect(permit > 0).toBe(expected !== undefined);
+            assert.equal(permit > 0, expected !== undefined);
             if (expected !== undefined) out.push({ permit, model: expected });
           }
-          expect(STATES[stateOf(handle)]).toBe(model.state);
-          expect(STATES[raw.breakerState(handle, nowMs)]).toBe(model.stateAt(nowMs));
-          expect(inFlight(handle)).toBe(out.length);
+          assert.equal(STATES[stateOf(handle)], model.state);
+          assert.equal(STATES[raw.breakerState(handle, nowMs)], model.stateAt(nowMs));
+          assert.equal(inFlight(handle), out.length);
           if (model.state === "half-open") {
-            expect(probesOut(handle)).toBe(model.probesOut());
-            expect(probesOut(handle)).toBeLessThanOrEqual(chosen.permits);
+            assert.equal(probesOut(handle), model.probesOut());
+            assert.ok(probesOut(handle) <= chosen.permits);
           }
           visited = visited.add(model.state);
         }
@@ -354,10 +355,10 @@ describe("beside the model", () => {
         nowMs += chosen.openMs + chosen.halfOpenMs + chosen.openMs;
         for (let index = 0; index < chosen.successesMin; index += 1) {
           const permit = raw.breakerAcquire(handle, nowMs);
-          expect(permit).toBeGreaterThan(0);
+          assert.ok(permit > 0);
           give(handle, permit, SUCCESS, nowMs);
         }
-        expect(raw.breakerState(handle, nowMs)).toBe(0);
+        assert.equal(raw.breakerState(handle, nowMs), 0);
         raw.breakerFree(handle);
       }),
       { numRuns: 2_000 },

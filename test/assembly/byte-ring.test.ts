@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -121,38 +122,38 @@ describe("a byte ring", () => {
           const needed = step.record.length + 4;
           if (step.do === "push") {
             const expected = needed > capacity ? ARGUMENT : needed > capacity - used() ? OVERFLOW : 0;
-            expect(push(step.record)).toBe(expected);
+            assert.equal(push(step.record), expected);
             if (expected === 0) model.push(step.record);
           } else if (step.do === "pushDropping") {
             const before = model.length;
             if (needed <= capacity) {
               while (needed > capacity - used()) model = model.slice(1);
               dropped += before - model.length;
-              expect(pushDropping(step.record)).toBe(before - model.length);
+              assert.equal(pushDropping(step.record), before - model.length);
               model.push(step.record);
-            } else expect(pushDropping(step.record)).toBe(ARGUMENT);
+            } else assert.equal(pushDropping(step.record), ARGUMENT);
           } else if (step.do === "pop") {
-            expect(taken(raw.ringPop(ring, buffer, 64))).toEqual(model.shift() ?? ARGUMENT);
+            assert.deepEqual(taken(raw.ringPop(ring, buffer, 64)), model.shift() ?? ARGUMENT);
           } else if (step.do === "recover") {
-            expect(raw.ringRecover(ring, HEADER + capacity)).toBe(model.length);
+            assert.equal(raw.ringRecover(ring, HEADER + capacity), model.length);
           } else {
             if (step.do === "drop" && model.length > 0) dropped += 1;
             const status = step.do === "drop" ? raw.ringDrop(ring) : raw.ringRelease(ring);
-            expect(status).toBe(model.shift()?.length ?? ARGUMENT);
+            assert.equal(status, model.shift()?.length ?? ARGUMENT);
           }
-          expect(contents()).toEqual(model);
-          expect([raw.ringUsed(ring), raw.ringCount(ring), raw.ringDropped(ring)]).toEqual([
-            used(),
-            model.length,
-            dropped,
-          ]);
+          assert.deepEqual(contents(), model);
+          assert.deepEqual(
+            [raw.ringUsed(ring), raw.ringCount(ring), raw.ringDropped(ring)],
+            [used(), model.length, dropped],
+          );
         }
-        expect(
+        assert.equal(
           core
             .bytes()
             .subarray(ring + HEADER + capacity, ring + ROOM)
             .every((byte) => byte === 0xee),
-        ).toBe(true);
+          true,
+        );
       }),
       { numRuns: 1_000 },
     );
@@ -247,10 +248,10 @@ describe("a ring after a reset", () => {
           torn.set(after.subarray(offset, offset + width), offset);
         core.bytes().set(torn, ring);
         const kept = raw.ringRecover(ring, HEADER + CAPACITY);
-        expect(kept).toBeGreaterThanOrEqual(1);
+        assert.ok(kept >= 1);
         const expected = [bytes(1, 2, 3), bytes(7, 8, 9, 10, 11, 12)].slice(0, kept);
-        expect(contents()).toEqual(expected);
-        expect(raw.ringRecover(ring, HEADER + CAPACITY)).toBe(kept);
+        assert.deepEqual(contents(), expected);
+        assert.equal(raw.ringRecover(ring, HEADER + CAPACITY), kept);
       }
     }
   });

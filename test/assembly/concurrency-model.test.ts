@@ -2,6 +2,7 @@
  * Adaptive limits beside a slow one that keeps a window's samples in a list; whole numbers, as the fixed
  * point has them.
  */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -173,9 +174,9 @@ test("any samples: the limit, to a 256th, and the baseline are the model's", () 
       let nowUs = 1000;
       const at = dirty(constant("CONCURRENCY_BYTES"));
       const bits = [all.kind, all.limit, all.low, all.high, all.windowUs] as const;
-      expect(call("concurrencyInit", at, ...bits, BigInt(nowUs))).toBe(0);
-      expect(call("concurrencyAimd", at, all.decreaseMilli, all.slowUs)).toBe(0);
-      expect(call("concurrencyBaseline", at, all.everyUs, all.toleranceMilli, BigInt(nowUs))).toBe(0);
+      assert.equal(call("concurrencyInit", at, ...bits, BigInt(nowUs)), 0);
+      assert.equal(call("concurrencyAimd", at, all.decreaseMilli, all.slowUs), 0);
+      assert.equal(call("concurrencyBaseline", at, all.everyUs, all.toleranceMilli, BigInt(nowUs)), 0);
       const model = new Model(all, nowUs);
       for (const one of bursts) {
         for (let index = 0; index < one.calls; index += 1) {
@@ -198,10 +199,10 @@ test("any samples: the limit, to a 256th, and the baseline are the model's", () 
             BigInt(nowUs),
           );
           model.sample(sample);
-          expect(call("concurrencyLimit", at)).toBe(model.limit);
-          expect(changed === 1).toBe(model.limit !== before);
-          expect(view().getUint32(at + 4, true)).toBe(model.limit256);
-          expect(call("concurrencyBaselineUs", at)).toBe(model.baselineUs);
+          assert.equal(call("concurrencyLimit", at), model.limit);
+          assert.equal(changed === 1, model.limit !== before);
+          assert.equal(view().getUint32(at + 4, true), model.limit256);
+          assert.equal(call("concurrencyBaselineUs", at), model.baselineUs);
           moved += model.limit === before ? 0 : 1;
           phases += view().getUint16(at + 2, true) === 2 ? 1 : 0;
         }

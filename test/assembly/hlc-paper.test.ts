@@ -3,6 +3,7 @@
  * Clocks", OPODIS 2014), by the theorems' numbers. l is a stamp's milliseconds, c its logical part, pt the
  * wall clock of the node at the event, epsilon the most that two wall clocks differ by.
  */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -92,17 +93,17 @@ describe("over a network of four nodes whose clocks jump within epsilon", () => 
         const { refused } = network(steps, (event, heard) => {
           const past = [...event.history].filter((it) => it !== event);
           // Theorem 1: what happened before has the smaller stamp.
-          if (heard !== undefined) expect(event.stamp).toBeGreaterThan(heard.stamp);
-          for (const it of past) expect(event.stamp).toBeGreaterThan(it.stamp);
+          if (heard !== undefined) assert.ok(event.stamp > heard.stamp);
+          for (const it of past) assert.ok(event.stamp > it.stamp);
           // Theorem 2: l >= pt.
-          expect(l(event.stamp)).toBeGreaterThanOrEqual(event.ptMs);
+          assert.ok(l(event.stamp) >= event.ptMs);
           // Theorem 3: l is the highest wall clock that the node has heard of.
-          expect(l(event.stamp)).toBe(Math.max(...[...event.history].map((it) => it.ptMs)));
+          assert.equal(l(event.stamp), Math.max(...[...event.history].map((it) => it.ptMs)));
           // Corollary 1: l - pt <= epsilon.
-          expect(l(event.stamp) - event.ptMs).toBeLessThanOrEqual(EPSILON_MS);
+          assert.ok(l(event.stamp) - event.ptMs <= EPSILON_MS);
           // Theorem 4: c counts events of the same l, each before the next, so there are no fewer of them.
           const alike = past.filter((it) => l(it.stamp) === l(event.stamp));
-          expect(c(event.stamp)).toBeLessThanOrEqual(alike.length);
+          assert.ok(c(event.stamp) <= alike.length);
           ahead += l(event.stamp) > event.ptMs ? 1 : 0;
           counted += c(event.stamp) > 0 ? 1 : 0;
         });

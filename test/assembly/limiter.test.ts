@@ -2,6 +2,7 @@
  * Each rate limiter beside a slow, obvious model of it, and the token bucket's model over all the time there
  * is.
  */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -106,23 +107,23 @@ describe.each([
             const tokens = Math.min(step.tokens, limit);
             const remaining = raw.limiterRemaining(handle, nowUs / 1000);
             const waitUs = Math.round(raw.limiterWaitMs(handle, tokens, nowUs / 1000) * 1000);
-            expect(remaining >= tokens).toBe(waitUs === 0);
+            assert.equal(remaining >= tokens, waitUs === 0);
             const status = raw.limiterTake(handle, tokens, nowUs / 1000);
-            expect(status).toBe(model.take(tokens, BigInt(nowUs)) ? 0 : LIMITED);
-            expect(status === 0).toBe(waitUs === 0);
+            assert.equal(status, model.take(tokens, BigInt(nowUs)) ? 0 : LIMITED);
+            assert.equal(status === 0, waitUs === 0);
             if (status === 0) {
               granted += 1;
               continue;
             }
             refused += 1;
             // Not a microsecond sooner, and then at once.
-            expect(raw.limiterRemaining(handle, (nowUs + waitUs - 1) / 1000)).toBeLessThan(tokens);
+            assert.ok(raw.limiterRemaining(handle, (nowUs + waitUs - 1) / 1000) < tokens);
             nowUs += waitUs;
-            expect(raw.limiterTake(handle, tokens, nowUs / 1000)).toBe(0);
-            expect(model.take(tokens, BigInt(nowUs))).toBe(true);
+            assert.equal(raw.limiterTake(handle, tokens, nowUs / 1000), 0);
+            assert.equal(model.take(tokens, BigInt(nowUs)), true);
           }
           const resetUs = Math.round(raw.limiterResetMs(handle, nowUs / 1000) * 1000);
-          expect(raw.limiterRemaining(handle, (nowUs + resetUs) / 1000)).toBe(limit);
+          assert.equal(raw.limiterRemaining(handle, (nowUs + resetUs) / 1000), limit);
           raw.limiterFree(handle);
         },
       ),
@@ -168,7 +169,7 @@ describe("GCRA", () => {
           nowUs += step.waitUs;
           const tokens = Math.ceil(step.tokens * burst);
           const status = raw.limiterTakeAtUs(handle, tokens, nowUs);
-          expect(status).toBe(model.take(tokens, nowUs) ? 0 : LIMITED);
+          assert.equal(status, model.take(tokens, nowUs) ? 0 : LIMITED);
           if (status === 0) granted += 1;
           else refused += 1;
         }

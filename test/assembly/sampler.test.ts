@@ -1,4 +1,5 @@
 /** Samplers beside slow models in BigInt, over random trace ids. */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -59,7 +60,10 @@ describe("a ratio sampler", () => {
     for (let index = 0; index < 100_000; index += 1) {
       const [high, low] = [next(), next()];
       const kept = samplers.map((at) => raw.samplerRatio(at, high, low));
-      expect(kept).toEqual([...kept].sort((a, b) => a - b));
+      assert.deepEqual(
+        kept,
+        [...kept].sort((a, b) => a - b),
+      );
     }
   });
 

@@ -1,4 +1,5 @@
 /** The seasonal baseline beside a slow model that keeps every reading of a visit, in doubles. */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -142,11 +143,9 @@ test("expects, judges and clips as the model does, over odd periods, gaps and cl
           const flag = raw.seasonalUpdate(at, nowMs, reading);
           const { squared, limit } = model.update(nowMs, reading);
           // f32 may see it otherwise where the two are all but equal.
-          if (Math.abs(squared - limit) > 1e-3 * limit + 1e-4) expect(flag === 1).toBe(squared > limit);
-          expect(Math.abs(raw.seasonalMean(at) - model.mean())).toBeLessThan(2e-3);
-          expect(Math.abs(raw.seasonalVisitZ(at) - model.visitZ)).toBeLessThan(
-            0.02 * Math.abs(model.visitZ) + 0.02,
-          );
+          if (Math.abs(squared - limit) > 1e-3 * limit + 1e-4) assert.equal(flag === 1, squared > limit);
+          assert.ok(Math.abs(raw.seasonalMean(at) - model.mean()) < 2e-3);
+          assert.ok(Math.abs(raw.seasonalVisitZ(at) - model.visitZ) < 0.02 * Math.abs(model.visitZ) + 0.02);
           flagged += flag;
           judged += Number.isFinite(limit) ? 1 : 0;
         }
@@ -321,7 +320,7 @@ describe("a monitor", () => {
             }
             const told = alarm !== 0 && hour >= quietUntilHour ? alarm : 0;
             if (told !== 0) quietUntilHour = hour + 24;
-            expect(raw.anomalyUpdate(watched, hour * HOUR_MS, reading)).toBe(told);
+            assert.equal(raw.anomalyUpdate(watched, hour * HOUR_MS, reading), told);
             alarms += told === 0 ? 0 : 1;
           };
           for (; hour < 24 * 6; hour += 1) feed(20 + noise());

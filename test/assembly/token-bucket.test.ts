@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
@@ -109,13 +110,13 @@ describe("a token bucket", () => {
           nowUs += step.waitUs;
           const tokens = Math.ceil(step.tokens * burst);
           const taken = raw.limiterTake(handle, tokens, nowUs / 1000);
-          expect(taken).toBe(model.take(tokens, BigInt(nowUs)) ? 0 : LIMITED);
+          assert.equal(taken, model.take(tokens, BigInt(nowUs)) ? 0 : LIMITED);
           if (taken === 0) granted += 1;
           else {
             refused += 1;
             // It says when, to the microsecond.
             const waitMs = raw.limiterWaitMs(handle, tokens, nowUs / 1000);
-            expect(waitMs).toBeGreaterThan(0);
+            assert.ok(waitMs > 0);
           }
         }
         raw.limiterFree(handle);

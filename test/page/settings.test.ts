@@ -1,23 +1,17 @@
 /** The page's settings in Chromium, kept in a data folder as a gateway keeps them. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
 import { configService } from "../../host/cli/settings/service.ts";
 import { apiRig } from "../support/api-rig.ts";
-
-const CHROMIUM = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
-const WAIT = { timeout: 30_000 };
+import { launchBrowser } from "../support/browser.ts";
 
 test("one is set, shown with its origin, and taken back", async () => {
-  const executablePath = CHROMIUM.find((path) => existsSync(path));
-  if (executablePath === undefined)
-    throw new Error("This test needs Chromium: install the Debian package `chromium`.");
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-page-settings-"));
   const config = join(folder, "site.yaml");
   writeFileSync(config, `data: ${folder}\n`);
-  const browser = await chromium.launch({ executablePath, args: ["--headless", "--no-sandbox"] });
+  const browser = await launchBrowser();
   try {
     await using rig = await apiRig({ config: configService({ config }) });
     const page = await browser.newPage();

@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ingestSuite } from "../../bench/ingest.ts";
 import { expectRows } from "../support/bench-rows.ts";
+import { MAIN } from "../support/processes.ts";
 
 test("gateway, aedes and mosquitto get the same bytes", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));
   try {
-    const rows = await ingestSuite({ rounds: 1, scale: 0.001, folder, say: () => {} });
+    const rows = await ingestSuite({ rounds: 1, scale: 0.001, folder, cli: MAIN, say: () => {} });
     expectRows(rows);
     expect(new Set(rows.map(({ checksum }) => checksum)).size).toBe(1);
     const mosquitto = rows.filter(({ peer }) => peer.name === "mosquitto");

@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { copiedRows } from "../../bench/site/copied.ts";
 import { expectRows } from "../support/bench-rows.ts";
+import { MAIN } from "../support/processes.ts";
 
 test("a site with copies and JetStream get the same bytes, and have them all", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));
   try {
-    const rows = await copiedRows({ rounds: 1, scale: 0.001, folder, say: () => {} });
+    const rows = await copiedRows({ rounds: 1, scale: 0.001, folder, cli: MAIN, say: () => {} });
     expectRows(rows);
     expect(rows.filter(({ goal }) => goal === 0.45)).toHaveLength(3);
     const theirs = rows.filter(({ peer }) => peer.name.startsWith("JetStream"));

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { crc32 } from "../../protocols/crc.ts";
@@ -74,7 +75,8 @@ test("any bytes give frames or codes, and a good frame after them is found", () 
       const reader = new FrameReader();
       collect(reader, noise);
       collect(reader, Uint8Array.of(0));
-      expect(collect(reader, good)).toMatchObject([{ ok: true, frame: { type: "control", session: 1 } }]);
+      const found = collect(reader, good).map((one) => one.ok && `${one.frame.type} ${one.frame.session}`);
+      assert.deepEqual(found, ["control 1"]);
     }),
     { numRuns: 100_000 },
   );

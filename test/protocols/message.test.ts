@@ -1,6 +1,7 @@
 /**
  * One vector, four checks, in both languages: decode, encode, round trip, fed byte by byte through frames.
  */
+import assert from "node:assert/strict";
 import { Decoder, Encoder } from "cbor-x";
 import fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
@@ -167,7 +168,7 @@ describe("any byte string", () => {
         // Metrics that only the gateway takes, for devices of other protocols: firmware refuses their number,
         // the gateway what is wrong behind it.
         fc.pre(!(hasManyMetrics(bytes) && there.ok === false && there.code === "CBOR_RANGE"));
-        expect(there).toEqual(here.ok ? here : { ok: false, code: here.code });
+        assert.deepEqual(there, here.ok ? here : { ok: false, code: here.code });
       }),
       { numRuns: CASES },
     );

@@ -74,7 +74,8 @@ test("what the SDK's statistics learn and flag is the same on virtual and pico, 
       const rig = new StreamRig(board);
       await board.powerOn();
       await rig.open();
-      await rig.until(400_000, () => rig.of("telemetry").flatMap(({ readings }) => readings).length >= 320);
+      const count = () => rig.of("telemetry").reduce((sum, { readings }) => sum + readings.length, 0);
+      await rig.until(400_000, () => count() >= 320);
       const values = rig.of("telemetry").flatMap(({ readings }) => readings.map(({ value }) => value));
       return {
         values: values.slice(0, 320),

@@ -13,7 +13,7 @@ import { decodedOf, publishOf } from "../../../host/gateway/links/plain/plugin-o
 import { systemClock } from "../../../host/io/clock.ts";
 import { openTestCore } from "../../support/core.ts";
 import { component, LORA } from "../../support/plugins.ts";
-import { ROOT, run } from "../../support/processes.ts";
+import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { RecordingMeter } from "../../support/quiet.ts";
 
 let folder = "";
@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const tardi = (...args: readonly string[]) =>
-  run(process.execPath, [join(ROOT, "host/cli/main.ts"), "plugin", ...args], { cwd: folder });
+  run(process.execPath, [MAIN, "plugin", ...args], { cwd: folder });
 const slow = ["--time", "5000"];
 
 function file(name: string, text: string): string {

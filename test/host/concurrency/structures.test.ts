@@ -1,4 +1,5 @@
 /** Structures that many threads share: each beside its model in one thread, then from several. */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { SharedExports } from "../../../host/concurrency/shared-exports.ts";
@@ -179,12 +180,12 @@ describe("the latest value", () => {
         continue;
       }
       const { a, b, c, d } = value;
-      expect([b, c, d]).toEqual([a, a, a]);
-      expect(a).toBeGreaterThanOrEqual(before);
+      assert.deepEqual([b, c, d], [a, a, a]);
+      assert.ok(a >= before);
       before = a;
       reads += 1;
     }
-    expect(reads).toBeGreaterThan(10);
+    assert.ok(reads > 10);
     await result;
   });
 });
@@ -369,14 +370,14 @@ describe("a map", () => {
     while (!isDone) {
       const met = new Set<number>();
       for (const key of one.keys()) {
-        expect(Number.isSafeInteger(key) && key < 60_000).toBe(true);
+        assert.equal(Number.isSafeInteger(key) && key < 60_000, true);
         if (key < 3) met.add(key);
       }
-      expect(met.size).toBe(3);
+      assert.equal(met.size, 3);
       walks += 1;
       await new Promise(setImmediate);
     }
-    expect(walks).toBeGreaterThan(0);
+    assert.ok(walks > 0);
   });
 
   test("three threads add the same keys while it grows: each key once; a count by compare-and-set is exact", async () => {

@@ -3,6 +3,7 @@
  * broker loses and repeats messages; the gateway is killed or loses power in the middle of disk operations.
  * At the end the raw log must hold every reading once, or state the range it is missing from.
  */
+import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import type { SeededRandom } from "../../../host/world/random.ts";
 import { DeliveryRecord } from "../../../host/world/site/delivery-record.ts";
@@ -61,19 +62,22 @@ async function live(seed: number): Promise<{ world: GatewayWorld; devices: Devic
 describe("nothing is lost and nothing is stored twice", () => {
   test.each(Array.from({ length: 40 }, (_, index) => index + 1))("seed %i", async (seed) => {
     const { world, devices } = await live(seed);
-    expect(devices.map((device) => device.held)).toEqual([0, 0]);
+    assert.deepEqual(
+      devices.map((device) => device.held),
+      [0, 0],
+    );
     const records = await world.records();
     for (const [index, device] of devices.entries()) {
       const account = new DeliveryRecord(records, index === 0 ? "one" : "two");
-      expect(device.produced.length).toBeGreaterThan(0);
+      assert.ok(device.produced.length > 0);
       for (const { boot, seq, index: reading } of device.produced) {
         const copies = account.copies(boot, seq);
         const where = `device ${index} boot ${boot} seq ${seq}`;
-        expect(copies.length, `${where} is stored once at most`).toBeLessThanOrEqual(1);
+        assert.ok(copies.length <= 1, `${where} is stored once at most`);
         if (copies.length === 1) {
-          expect(copies[0], `${where} is whole`).toBeGreaterThan(reading);
-          expect(account.isStated(boot, seq), `${where} is stored and stated as missing`).toBe(false);
-        } else expect(account.isStated(boot, seq), `${where} is lost without a word`).toBe(true);
+          assert.ok(copies[0] > reading, `${where} is whole`);
+          assert.equal(account.isStated(boot, seq), false, `${where} is stored and stated as missing`);
+        } else assert.equal(account.isStated(boot, seq), true, `${where} is lost without a word`);
       }
     }
   });

@@ -23,7 +23,7 @@ const MAGIC = 0x4652_4454;
 const RECORD_MAX = 256;
 const [STATE, SNAPSHOT, ENTRY] = [1, 2, 3];
 
-const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
+const hex = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
 const u64 = (view: DataView, at: number) => Number(view.getBigUint64(at, true));
 const kinds = ["no-op", "command", "configuration"];
 /** Term, kind and payload. */

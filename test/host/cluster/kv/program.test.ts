@@ -2,6 +2,7 @@
  * Random programs against the slow model: retries, duplicates, crashes, failing transactions, watchers,
  * snapshots, replicas.
  */
+import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -256,7 +257,7 @@ class Program {
   #compare(): void {
     if (this.#pending.length > 0) return;
     const { machine, model } = this;
-    expect(machine.range({ from: "" })).toEqual({
+    assert.deepEqual(machine.range({ from: "" }), {
       items: model.sorted(),
       more: false,
       revision: model.revision,
