@@ -20,15 +20,15 @@ import type { Dispose, Random } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
 import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
-import { copyOf, originOf } from "../ingest/record.ts";
+import { originOf } from "../ingest/record.ts";
 import { pastOf, type SiteRuns } from "../state/site-runs.ts";
 import { Backfill, type BackfillParts } from "./backfill.ts";
 import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
+import { Fanout } from "./fanout.ts";
 import { BEGINNING, decodeFrame, type FrameOf } from "./frames.ts";
 import { Mirrors } from "./mirrors.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
-import { RecentRecords } from "./recent.ts";
 import { FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
@@ -37,7 +37,6 @@ const TICK_MS = 500;
 const LOOK_MS = 10;
 /** A new gateway whose others are not heard for so long begins without them. */
 const JOIN_MS = 60_000;
-const RECENT_BYTES = 8 * 1024 * 1024;
 const ALERT = "one copy";
 
 export interface CopiesOptions {
@@ -75,7 +74,7 @@ export class Copies implements Cover {
   readonly #parts: CopiesParts;
   /** This life of the gateway. */
   readonly #run: number;
-  readonly #recent = new RecentRecords(RECENT_BYTES, BEGINNING);
+  readonly #fanout: Fanout;
   readonly #peers = new Map<number, CopyPeer>();
   /** Place of the last record of each run in this log, and on this disk. */
   readonly #held = new Map<number, number>();
@@ -92,7 +91,6 @@ export class Copies implements Cover {
   /** Offset of the last copy. */
   #lastOffset = -1;
   #relayedOffset = -1;
-  #isFlushing = false;
   #isAlone = false;
   #isClosed = false;
   /** Since when nothing more was covered although something waits. */
@@ -107,6 +105,7 @@ export class Copies implements Cover {
     this.#version = options.version ?? NEWEST_VERSION;
     this.#versions = new PeerVersions(parts.state);
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
+    this.#fanout = new Fanout(clock, this.#run, this.#peers);
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
     this.#backfill = new Backfill({
       ...parts,
@@ -204,13 +203,7 @@ export class Copies implements Cover {
 
   appended(offset: number, record: Uint8Array): void {
     this.#held.set(this.#run, offset);
-    this.#recent.add({ place: offset, record: copyOf(record, { run: this.#run, place: offset }) });
-    if (this.#isFlushing) return;
-    this.#isFlushing = true;
-    queueMicrotask(() => {
-      this.#isFlushing = false;
-      for (const peer of this.#peers.values()) peer.flush();
-    });
+    this.#fanout.add(offset, record);
   }
 
   synced(entries: readonly Entry[]): void {
@@ -260,6 +253,7 @@ export class Copies implements Cover {
   close(): void {
     this.#isClosed = true;
     this.#stopTick();
+    this.#fanout.flush();
     for (const dispose of this.#disposers) dispose();
     this.#mirrors.close();
     this.#backfill.close();
@@ -277,6 +271,7 @@ export class Copies implements Cover {
     if (frame.kind !== "have") return this.#backfill.receive(peer, frame);
     this.#versions.hear(from, frame.version);
     peer.hear(frame);
+    this.#fanout.heard(peer);
     if (frame.isAsking) this.#say(peer, false);
     this.#parts.appender.covered();
     this.#mirrors.look();
@@ -288,11 +283,11 @@ export class Copies implements Cover {
     if (run === this.#run) return;
     let held = this.#held.get(run) ?? BEGINNING;
     if (after > held) return this.#pulls.gap(peer, run, held);
-    for (const view of records) {
-      const place = originOf(view)?.place ?? BEGINNING;
+    for (const record of records) {
+      const place = originOf(record)?.place ?? BEGINNING;
       if (place <= held) continue;
       try {
-        this.#lastOffset = this.#parts.appender.appendCopy(view.slice());
+        this.#lastOffset = this.#parts.appender.appendCopy(record);
       } catch (error) {
         // The disk or the state is behind: it is pulled when there is room.
         if (isTardigradeError(error) && error.code === "QUEUE_FULL") return;
@@ -378,7 +373,7 @@ export class Copies implements Cover {
       peer = new CopyPeer(id, {
         ...{ transport, clock, log, runs, catchUpBytesPerSecond },
         run: this.#run,
-        recent: this.#recent,
+        recent: this.#fanout.recent,
       });
       this.#peers.set(id, peer);
     }

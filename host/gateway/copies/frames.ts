@@ -114,7 +114,7 @@ function encodeHave({
   return bytes;
 }
 
-/** Undefined for what is no frame. Its records are views of `bytes`. */
+/** Undefined for what is no frame. It keeps no view of `bytes`. */
 export function decodeFrame(bytes: Uint8Array): Frame | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   try {
@@ -122,13 +122,17 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
       case KINDS.have:
         return decodeHave(bytes, view);
       case KINDS.records:
-        return { kind: "records", ...originAt(view, 1), records: listAt(bytes, view, HEAD_BYTES) };
+        return {
+          kind: "records",
+          ...originAt(view, 1),
+          records: listAt(new Uint8Array(bytes), view, HEAD_BYTES),
+        };
       case KINDS.pull:
         return { kind: "pull", ...originAt(view, 1) };
       case KINDS.pullState:
         return { ...(JSON.parse(decoder.decode(bytes.subarray(1))) as StateRequest), kind: "pullState" };
       case KINDS.state:
-        return decodeState(listAt(bytes, view, 1));
+        return decodeState(listAt(new Uint8Array(bytes), view, 1));
       default:
         return undefined;
     }
@@ -165,8 +169,7 @@ function decodeHave(bytes: Uint8Array, view: DataView): Frame {
 function decodeState([json, ...chunks]: readonly Uint8Array[]): Frame | undefined {
   const page = JSON.parse(decoder.decode(json)) as FrameOf<"state"> | null;
   if (!Array.isArray(page?.slices) || page.slices.length !== chunks.length) return undefined;
-  // Copies, since the page waits for its records.
-  const slices = page.slices.map((slice, at) => ({ ...slice, chunk: new Uint8Array(chunks[at] ?? []) }));
+  const slices = page.slices.map((slice, at) => ({ ...slice, chunk: chunks[at] as Uint8Array }));
   return { ...page, kind: "state", slices };
 }
 

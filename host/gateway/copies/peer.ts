@@ -89,7 +89,6 @@ export class CopyPeer {
     for (const [one, place] of places) this.have.set(one, place);
     this.#sent ??= this.placeOf(this.#parts.run);
     this.#onHave?.();
-    this.flush();
   }
 
   /** Returns the bytes sent; 0 when the frame was dropped. */

@@ -32,6 +32,13 @@ export class RecentRecords {
     this.#records = this.#records.slice(count);
   }
 
+  forgetThrough(place: number): void {
+    for (const gone of this.#records.splice(0, this.#indexBehind(place))) {
+      this.#bytes -= gone.record.length;
+      this.after = gone.place;
+    }
+  }
+
   /** In their order, so many bytes at most but one record at least. Undefined where some are gone. */
   behind(place: number, bytesMax: number): readonly Written[] | undefined {
     if (place < this.after) return undefined;

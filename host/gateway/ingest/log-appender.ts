@@ -142,10 +142,10 @@ export class LogAppender {
   /** Takes a record that another gateway has written, as copyOf() has it. Throws QUEUE_FULL, LOG_CORRUPT. */
   appendCopy(bytes: Uint8Array): number {
     this.#mustHaveRoom();
-    const record = decodeRecord(bytes);
-    this.#stamps.receive(record.stamp);
-    const offset = this.#write(bytes, record.device, true);
-    this.#tail.push({ ...record, offset, session: undefined });
+    const { device, stamp, wallMs, body, origin } = decodeRecord(bytes);
+    this.#stamps.receive(stamp);
+    const offset = this.#write(bytes, device, true);
+    this.#tail.push({ device, stamp, wallMs, body, origin, offset, session: undefined });
     return offset;
   }
 
@@ -174,6 +174,7 @@ export class LogAppender {
       stamp: this.#stamps.last(),
       wallMs: record.wallMs,
       body,
+      origin: undefined,
       offset,
       session: options.session,
     });

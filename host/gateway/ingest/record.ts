@@ -115,7 +115,7 @@ export interface LogRecord {
   readonly wallMs: number;
   readonly body: RecordBody;
   /** Absent for what this gateway wrote itself. */
-  readonly origin?: Origin;
+  readonly origin?: Origin | undefined;
 }
 
 /**
@@ -295,13 +295,12 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   try {
-    const origin = originOf(bytes);
     return {
       device: deviceOf(bytes),
       stamp: view.getBigUint64(4, true),
       wallMs: view.getFloat64(12, true),
       body: readBody(bytes, view, bodyStart(bytes)),
-      ...(origin === undefined ? {} : { origin }),
+      origin: originOf(bytes),
     };
   } catch (cause) {
     throw new TardigradeError(

@@ -24,6 +24,16 @@ export type Positioned = LogRecord & {
   readonly source?: string | undefined;
 };
 
+/** The record with who wrote it. Field by field, since a spread costs as much as to apply it. */
+export function signed(
+  record: Positioned,
+  gateway: string | undefined,
+  source: string | undefined,
+): Positioned {
+  const { device, stamp, wallMs, body, origin, offset } = record;
+  return { device, stamp, wallMs, body, origin, offset, gateway, source };
+}
+
 /** What a record did, told after its transaction is committed. */
 export type Applied =
   | {

@@ -10,6 +10,9 @@ const GATHER_MS = 30;
 /** After so many at once. */
 const MANY = 50;
 const GATHER_MANY_MS = 120;
+/** A transaction costs by the devices in it, and each box of a site pays for those of all boxes. */
+const MANY_COPIES = 200;
+const GATHER_COPIES_MS = 400;
 
 export class Gathering {
   readonly #clock: Clock;
@@ -38,14 +41,16 @@ export class Gathering {
     this.#end?.();
   }
 
-  /** To be called when it is over, with how many came together. */
-  done(count: number): void {
+  /** To be called when it is over, with what came together. */
+  done(batch: readonly Pick<Positioned, "origin">[]): void {
     this.#end = undefined;
-    this.#nextMs = this.#clock.monotonicMs() + (count < MANY ? GATHER_MS : GATHER_MANY_MS);
+    const copies = batch.reduce((count, { origin }) => (origin === undefined ? count : count + 1), 0);
+    const usualMs = batch.length < MANY ? GATHER_MS : GATHER_MANY_MS;
+    this.#nextMs = this.#clock.monotonicMs() + (copies < MANY_COPIES ? usualMs : GATHER_COPIES_MS);
   }
 }
 
 /** What people changed, and not what devices say. */
 export function isWaitedFor({ body }: Pick<Positioned, "body">): boolean {
-  return body.type !== "message";
+  return body.type !== "message" && body.type !== "forward";
 }

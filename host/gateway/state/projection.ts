@@ -14,7 +14,7 @@ import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import type { Entry } from "../ingest/log-appender.ts";
 import { decodeRecord, type RecordBody } from "../ingest/record.ts";
 import type { AlertView } from "../service.ts";
-import type { Applied, Effects, Positioned } from "./apply-message.ts";
+import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
 import { moveOrigins } from "./boot-clocks.ts";
 import {
@@ -34,7 +34,7 @@ import { Holes } from "./holes.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
-import { clockOf, SiteRuns } from "./site-runs.ts";
+import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
 
 /** Records in one transaction. */
 const BATCH_MAX = 2000;
@@ -68,6 +68,7 @@ interface SiteEffects extends Effects {
   readonly clocks: RunClocks;
   readonly isCopy: boolean;
   readonly run: number;
+  readonly source: string | undefined;
 }
 
 export class Projection {
@@ -138,7 +139,7 @@ export class Projection {
       this.#behind = true;
       this.#options.onBehind(true);
     }
-    if (entries.some(isWaitedFor)) this.#gathering.hurry();
+    if (this.#backlog.length >= BATCH_MAX || entries.some(isWaitedFor)) this.#gathering.hurry();
     this.#running ??= this.#pump();
   }
 
@@ -181,7 +182,7 @@ export class Projection {
         const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
         if (gathered !== undefined) await gathered;
         const batch = this.#backlog.splice(0, BATCH_MAX);
-        this.#gathering.done(batch.length);
+        this.#gathering.done(batch);
         const { applied, copied } = await this.#commit(batch);
         if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
           this.#behind = false;
@@ -216,25 +217,25 @@ export class Projection {
     const [applied, copied]: [Applied[], Applied[]] = [[], []];
     const touched = new Set<DeviceRow>();
     const byClock = new Map<RunClocks, Reading[]>();
-    const readingsOf = (clocks: RunClocks): Reading[] => {
-      const known = byClock.get(clocks) ?? [];
-      byClock.set(clocks, known);
-      return known;
+    const byRun = new Map<SiteRun | undefined, SiteEffects>();
+    const effectsOf = (run: SiteRun | undefined): SiteEffects => {
+      const isCopy = run !== undefined && !run.isOwn;
+      const clocks = this.clocks.of(isCopy ? clockOf(run) : undefined);
+      const readings = byClock.get(clocks) ?? [];
+      byClock.set(clocks, readings);
+      const effects = {
+        ...{ touched, readings, histograms: this.histograms, applied: isCopy ? copied : applied },
+        ...{ clocks, isCopy, run: run?.run ?? 0, source: run && String(run.run) },
+      };
+      byRun.set(run, effects);
+      return effects;
     };
     await this.#whenRoom((transaction) => {
       for (const record of batch) {
         if (record.offset <= this.applied) continue;
         const run = this.runs.apply(record, this.applied);
-        const isCopy = run !== undefined && !run.isOwn;
-        const clocks = this.clocks.of(isCopy ? clockOf(run) : undefined);
-        this.#apply(
-          transaction,
-          run === undefined ? record : { ...record, gateway: run.gateway, source: String(run.run) },
-          {
-            ...{ touched, readings: readingsOf(clocks), histograms: this.histograms },
-            ...{ applied: isCopy ? copied : applied, clocks, isCopy, run: run?.run ?? 0 },
-          },
-        );
+        const effects = byRun.get(run) ?? effectsOf(run);
+        this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
         this.applied = record.offset;
       }
       for (const [clocks, readings] of byClock)

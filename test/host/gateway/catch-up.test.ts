@@ -83,10 +83,6 @@ test("history goes on where it was when the box is restarted, and nothing counts
   await begin();
   await site.stop("cellar");
   await site.pass(6 * MINUTE_MS);
-  // It forgets the records that it kept in memory.
-  await site.stop("barn");
-  await site.open("barn");
-  await site.give(["two"], "barn");
   const sent = site.watch("cellar");
   await site.open("cellar");
   await site.world.clock.runUntil(() => sent.statePages === 3);
@@ -103,7 +99,7 @@ test("within the budget, while it serves; and it leaves forwarding to who is lev
   await begin({ logBytesMax: 1e9, copies: { catchUpBytesPerSecond } });
   await site.stop("cellar");
   await site.pass(15 * MINUTE_MS);
-  // Their runs end, so that all is read from the disk.
+  // It is the first in line for the forwarder's office.
   for (const name of ["attic", "barn"]) await site.stop(name);
   const sent = site.watch("cellar");
   await site.open("cellar");

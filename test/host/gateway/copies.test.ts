@@ -1,5 +1,6 @@
 /** Gateways that copy each other's logs: what is told durable outlives a box and its disk. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
 import type { DeviceModel } from "../../support/device-model.ts";
 import { SiteRig } from "../../support/site-rig.ts";
 
@@ -131,6 +132,26 @@ describe("three gateways", () => {
     rig.network.heal();
     await pass(5_000);
     for (const name of NAMES) expect(valuesOf(name)).toEqual(all());
+  });
+
+  test.each([2, 3])("devices do not wait for gateway %i when it hears nothing any more", async (number) => {
+    await say(5);
+    rig.network.cut(1, number);
+    await say(5);
+    expect(one.held).toBe(0);
+  });
+
+  test("the third disk gets many records at a time", async () => {
+    const frames = [0, 0];
+    rig.network.observer = {
+      sent: (from, to, message) => {
+        if (from === 1 && decodeFrame(message)?.kind === "records")
+          frames[to - 2] = (frames[to - 2] ?? 0) + 1;
+      },
+      delivered: () => undefined,
+    };
+    await say(50);
+    expect(Math.min(...frames)).toBeLessThan(Math.max(...frames) / 2);
   });
 
   test("settings made at one are there at the others", async () => {
