@@ -48,7 +48,12 @@ function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Lay
 }
 
 /** Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a disk error. */
-export async function openGateway(options: GatewayOptions): Promise<Gateway> {
+export function openGateway(options: GatewayOptions): Promise<Gateway> {
+  return openGatewayWith(options, []);
+}
+
+/** With further features: simulated worlds look inside through them. */
+export async function openGatewayWith(options: GatewayOptions, more: readonly Feature[]): Promise<Gateway> {
   const { site } = options;
   if (!isSite(site)) {
     const message = `"${site.slice(0, 40)}" is no site name: use 1 to 31 of a-z, 0-9 and -, not first a -.`;
@@ -60,7 +65,7 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
   layers = layersOf(options, storage);
   const disposers: Dispose[] = [];
   try {
-    const queries = await start(options, layers, disposers);
+    const queries = await start(options, layers, disposers, more);
     const { monitor, projection } = layers;
     const all = layers;
     return {
@@ -75,7 +80,12 @@ export async function openGateway(options: GatewayOptions): Promise<Gateway> {
   }
 }
 
-async function start(options: GatewayOptions, layers: Layers, disposers: Dispose[]): Promise<Queries> {
+async function start(
+  options: GatewayOptions,
+  layers: Layers,
+  disposers: Dispose[],
+  more: readonly Feature[],
+): Promise<Queries> {
   const { site, clock, logger, share } = options;
   const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
   const { ownership, links, proxies, features, copies } = layers;
@@ -112,7 +122,7 @@ async function start(options: GatewayOptions, layers: Layers, disposers: Dispose
     presence: (device) => presence.state(device),
     isGone: (device) => presence.isGone(device),
   };
-  await features.open(featuresOf(options, layers), host);
+  await features.open([...featuresOf(options, layers), ...more], host);
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
     log.onFatal(layers.ended),
