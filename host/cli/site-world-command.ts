@@ -1,6 +1,9 @@
 /** `tardi world run --gateways N`: simulated sites, whose boards run the shipped firmware and an app. */
 import { relative } from "node:path";
+import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
 import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { buildNative } from "../../boards/toolchain/native/image.ts";
+import { flashOf } from "../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { SITE_FAULTS, type SiteFault } from "../world/site/site-faults.ts";
 import { progress } from "./output.ts";
@@ -11,6 +14,8 @@ export interface SiteWorldCommandOptions extends PlayOptions {
   readonly gateways: number;
   /** Dealt out among the gateways. */
   readonly boards: number;
+  readonly serial: number;
+  readonly picos: number;
   readonly copies?: boolean;
   /** Source of the app. */
   readonly app: string;
@@ -18,7 +23,7 @@ export interface SiteWorldCommandOptions extends PlayOptions {
 }
 
 export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
-  const { gateways, boards, app, copies = false } = options;
+  const { gateways, boards, serial, picos, app, copies = false } = options;
   const faults = faultsOf(options.faults);
   const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
   const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
@@ -32,9 +37,16 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
       functions: built.names,
     },
   };
+  const pico = boardNamed("pico") as NativeDefinition;
+  const native =
+    picos === 0 ? undefined : await buildNative(pico, await buildApp({ path: app, board: "pico" }));
+  const emulated = native === undefined ? {} : { picos: { count: picos, flash: flashOf(pico, native) } };
   line?.done(`${image.name} ${image.version}`);
   const forMs = options.for * SECOND_MS;
-  const job: SiteJob = { kind: "site", options: { forMs, gateways, boards, copies, faults, system, image } };
+  const job: SiteJob = {
+    kind: "site",
+    options: { forMs, gateways, boards, serial, copies, faults, system, image, ...emulated },
+  };
   return playWorlds(options, {
     job,
     rows: (sum) => [
@@ -42,10 +54,17 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
       ["crashes of gateways", sum(({ crashes }) => crashes)],
       ["messages stored", sum(({ messages }) => messages)],
       ["readings in them", sum(({ readings }) => readings)],
+      ...(copies
+        ? ([
+            ["messages forwarded", sum(({ forwarded }) => forwarded)],
+            ["disks lost", sum(({ disksLost }) => disksLost)],
+            ["records of a later version", sum(({ laterRecords }) => laterRecords)],
+          ] as const)
+        : []),
     ],
     again: () => {
       const kinds = typeof options.faults === "string" ? options.faults : options.faults.join(",");
-      return `--gateways ${gateways}${copies ? " --copies" : ""} --boards ${boards} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
+      return `--gateways ${gateways}${copies ? " --copies" : ""} --boards ${boards} --serial ${serial} --picos ${picos} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
     },
   });
 }

@@ -3,14 +3,16 @@
  */
 export function topicMatches(filter: string, topic: string): boolean {
   if (topic.startsWith("$") && (filter.startsWith("+") || filter.startsWith("#"))) return false;
-  const wanted = filter.split("/");
-  const levels = topic.split("/");
-  for (let at = 0; at < wanted.length; at += 1) {
-    const level = wanted[at];
+  // Without split(): a world asks this for each message and subscription.
+  let at = 0;
+  for (let index = 0; index < filter.length; index += 1) {
+    const wanted = filter[index];
+    if (wanted === "#") return true;
+    if (wanted === "+") while (at < topic.length && topic[at] !== "/") at += 1;
     // "a/#" matches "a" too.
-    if (level === "#") return true;
-    if (at >= levels.length) return false;
-    if (level !== "+" && level !== levels[at]) return false;
+    else if (at === topic.length) return filter.slice(index) === "/#";
+    else if (wanted === topic[at]) at += 1;
+    else return false;
   }
-  return wanted.length === levels.length;
+  return at === topic.length;
 }

@@ -4,9 +4,9 @@ import type { ByteStream, SerialPorts } from "../../host/io/seams.ts";
 import { systemSerial } from "../../host/io/serial.ts";
 import { SimulatedClock } from "../../host/world/clock.ts";
 import { seededRandom } from "../../host/world/random.ts";
+import { SimulatedSerial } from "../../host/world/serial.ts";
 import { PtyPair } from "../support/pty-pair.ts";
 import { until } from "../support/until.ts";
-import { SimulatedSerial } from "../support/world/serial.ts";
 
 interface Subject {
   readonly ports: SerialPorts;

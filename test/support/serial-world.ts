@@ -6,10 +6,10 @@ import type { LogRecord } from "../../host/gateway/ingest/record.ts";
 import { REOPEN } from "../../host/gateway/links/serial-link.ts";
 import type { SimulatedClock } from "../../host/world/clock.ts";
 import type { SeededRandom } from "../../host/world/random.ts";
+import { type SimulatedLine, SimulatedSerial } from "../../host/world/serial.ts";
 import { builtApp, systemModule } from "./board-rig.ts";
 import { openTestCore } from "./core.ts";
 import { GatewayWorld } from "./gateway-world.ts";
-import { type SimulatedLine, SimulatedSerial } from "./world/serial.ts";
 
 export const DEVICE = "greenhouse-01";
 export const PORT = "/dev/ttyACM0";

@@ -2,7 +2,6 @@
  * Delivery record of a device in a gateway's log: which messages of a device it holds, how often, and which
  * it says are missing.
  */
-import { decodeMessage } from "../../../protocols/message.ts";
 import type { LogRecord } from "../../gateway/ingest/record.ts";
 
 interface Range {
@@ -48,6 +47,10 @@ export class DeliveryRecord {
         (boot < toBoot || (boot === toBoot && seq <= to)),
     );
   }
+  /** "boot seq" of each stored message. */
+  get keys(): readonly string[] {
+    return [...this.#stored.keys()];
+  }
   get messages(): number {
     return this.#stored.size;
   }
@@ -62,19 +65,4 @@ export class DeliveryRecord {
     for (const copies of this.#stored.values()) for (const readings of copies) sum += readings;
     return sum;
   }
-}
-
-/** Number and readings of a message as a device sends it; undefined for those that have no number. */
-export function numbered(
-  bytes: Uint8Array,
-): { readonly boot: number; readonly seq: number; readonly readings: number } | undefined {
-  const decoded = decodeMessage(bytes);
-  if (!decoded.ok || !("seq" in decoded.message) || decoded.message.kind === "drop") return undefined;
-  const { message } = decoded;
-  if (!("uptimeUs" in message)) return undefined;
-  return {
-    boot: message.boot,
-    seq: message.seq,
-    readings: message.kind === "telemetry" ? message.readings.length : 0,
-  };
 }

@@ -1,24 +1,29 @@
 /**
  * What the gateways of one simulated site have in common when they copy each other's logs: a broker that does
- * not die, the network between them, and who serves which board. That stands for the replicated store, which
- * has worlds of its own: who hears no majority serves nothing.
+ * not die, the network between them, who serves which board and who forwards. That stands for the replicated
+ * store, which has worlds of its own: who hears no majority serves nothing once its lease is over.
  */
-import type { CopiesOptions } from "../../gateway/copies/copies.ts";
-import type { OpenShare } from "../../gateway/features/ownership-gate.ts";
+import type { GatewayOptions } from "../../gateway/options.ts";
 import type { Clock } from "../../io/seams.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import { PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
+import { DiskWatch } from "./disk-watch.ts";
+import { Office } from "./office.ts";
 import { ShareTable } from "./share-table.ts";
+import { SiteReceiver } from "./site-receiver.ts";
 
 const LOOK_MS = 500;
 /** Between the death of a gateway and somebody else's turn. */
 const LEASE_MS = 5_000;
+/** A gateway that is cut off goes on for so long. */
+const TRUSTED_MS = 3_000;
 
 export interface SharedSiteOptions {
   readonly clock: Clock;
   readonly random: SeededRandom;
   readonly gateways: number;
+  /** Those that may move: a serial board stays where it is plugged. */
   readonly boards: readonly string[];
   readonly broker: SimulatedBrokerOptions;
 }
@@ -26,6 +31,10 @@ export interface SharedSiteOptions {
 export class SharedSite {
   readonly broker: SimulatedBroker;
   readonly network: PeerNetwork;
+  readonly disks: DiskWatch;
+  /** Where the site forwards to. */
+  readonly receiver: SiteReceiver;
+  readonly #office = new Office();
   readonly #options: SharedSiteOptions;
   readonly #table = new ShareTable();
   readonly #up = new Set<number>();
@@ -37,22 +46,34 @@ export class SharedSite {
     this.#options = options;
     this.broker = new SimulatedBroker(broker);
     this.network = new PeerNetwork({ clock, random: random.fork("between gateways") });
+    this.disks = new DiskWatch(clock, options.gateways);
+    this.receiver = new SiteReceiver(clock, random.fork("receiver"));
+    this.#office.isAble = (name) => this.#able().includes(name);
     this.#look();
   }
 
   /** Of one life of a gateway; `isAlive` ends with it. */
   partsOf(
     number: number,
-    isAlive: () => boolean,
-  ): { readonly share: OpenShare; readonly copies: CopiesOptions } {
+    { version, isAlive }: { readonly version: number; readonly isAlive: () => boolean },
+  ): Pick<GatewayOptions, "share" | "copies" | "forwarder"> {
+    const name = nameOf(number);
     const all = Array.from({ length: this.#options.gateways }, (_, index) => index + 1);
     const own = this.network.transport(number, (call) => call());
     // What a dead process would still say is not heard.
     const send = (to: number, message: Uint8Array): boolean => isAlive() && own.send(to, message);
     return {
-      share: this.#table.shareOf(nameOf(number)),
+      share: this.#table.shareOf(name),
+      forwarder: {
+        target: "receiver",
+        link: (store) => this.receiver.link(store, isAlive),
+        elect: (signal) => (isAlive() ? this.#office.elect(name, signal) : new Promise(() => undefined)),
+        reach: async () => {
+          if (!this.#office.isAble(name)) throw new Error("There is no majority.");
+        },
+      },
       copies: {
-        ...{ gateway: nameOf(number), transport: { ...own, send } },
+        ...{ gateway: name, version, transport: { ...own, send } },
         peers: () => all.filter((other) => other !== number),
       },
     };
@@ -63,29 +84,40 @@ export class SharedSite {
   }
   died(number: number): void {
     this.#up.delete(number);
+    this.#office.end(nameOf(number), { isDead: true });
     this.#table.forget(nameOf(number));
     void this.network.transport(number, () => undefined).close();
   }
 
-  #look(): void {
-    const { clock, random, gateways, boards } = this.#options;
-    const nowMs = clock.monotonicMs();
+  /** Names of those that hear a majority. Two gateways have a witness, which sides with the first. */
+  #able(): readonly string[] {
+    const { gateways } = this.#options;
     const all = Array.from({ length: gateways }, (_, index) => index + 1);
     const hears = (one: number, other: number): boolean =>
       one === other ||
       (this.#up.has(other) && !this.network.isCut(one, other) && !this.network.isCut(other, one));
-    const able = all.filter(
-      (one) => this.#up.has(one) && all.filter((other) => hears(one, other)).length > gateways / 2,
-    );
+    const witnessed = gateways === 2 ? Math.min(...this.#up) : undefined;
+    const hasMajority = (one: number): boolean =>
+      one === witnessed || all.filter((other) => hears(one, other)).length > gateways / 2;
+    return all.filter((one) => this.#up.has(one) && hasMajority(one)).map(nameOf);
+  }
+
+  #look(): void {
+    const { clock, random, boards } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const able = this.#able();
+    for (const name of [...this.#up].map(nameOf)) if (!able.includes(name)) this.#office.end(name);
+    this.#office.look();
     for (const board of boards) {
       const owner = this.#table.ownerOf(board);
-      if (owner !== undefined && able.some((number) => nameOf(number) === owner)) {
+      if (owner !== undefined && able.includes(owner)) {
         this.#servedMs.set(board, nowMs);
         continue;
       }
-      if (owner !== undefined) void this.#table.give([board], "");
-      if (able.length > 0 && nowMs - (this.#servedMs.get(board) ?? -LEASE_MS) >= LEASE_MS)
-        void this.#table.give([board], nameOf(able[random.below(able.length)] as number));
+      const unservedMs = nowMs - (this.#servedMs.get(board) ?? -LEASE_MS);
+      if (owner !== undefined && unservedMs >= TRUSTED_MS) void this.#table.give([board], "");
+      if (able.length > 0 && unservedMs >= LEASE_MS)
+        void this.#table.give([board], able[random.below(able.length)] as string);
     }
     clock.alarm(LOOK_MS, () => this.#look());
   }

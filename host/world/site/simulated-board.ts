@@ -1,58 +1,53 @@
 /**
- * A virtual board, the shipped firmware and an app, on a simulated site: its link to the gateway's broker,
- * its resets, and what it sent.
+ * A virtual board, the shipped firmware and an app, on a simulated site: its link to the gateway's broker
+ * or serial port, and its resets.
  */
 import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
 import type { SimulatedClient } from "../broker.ts";
-import type { SimulatedClock } from "../clock.ts";
-import type { SeededRandom } from "../random.ts";
-import { type DeliveryRecord, numbered } from "./delivery-record.ts";
+import type { SimulatedLine } from "../serial.ts";
+import type { BoardLedger } from "./board-ledger.ts";
 import type { SimulatedGateway } from "./simulated-gateway.ts";
+import type { SiteBoard, SiteBoardOptions } from "./site-board.ts";
 
 /** MQTT's own reconnecting, with some spread. */
 const RECONNECT_MS = 500;
 
-export interface SimulatedBoardOptions {
-  readonly id: string;
+export interface SimulatedBoardOptions extends SiteBoardOptions {
   readonly system: WebAssembly.Module;
   readonly image: BoardImage;
-  readonly clock: SimulatedClock;
-  readonly random: SeededRandom;
+  readonly line: SimulatedLine | undefined;
   readonly gateway: SimulatedGateway;
 }
 
-export class SimulatedBoard {
+export class SimulatedBoard implements SiteBoard {
   readonly id: string;
+  readonly ledger: BoardLedger;
+  readonly line: SimulatedLine | undefined;
   readonly #options: SimulatedBoardOptions;
   readonly #board: VirtualBoard;
   #client: SimulatedClient | undefined;
   #isCutOff = false;
-  /** Next number of each boot, at its end. */
-  readonly #numbers = new Map<number, number>();
-  /** Readings of each message as first sent, by "boot seq". */
-  readonly #sent = new Map<string, number>();
 
   constructor(options: SimulatedBoardOptions) {
-    const { id, system, image, clock, random, gateway } = options;
+    const { id, system, image, clock, random, ledger, line } = options;
+    this.ledger = ledger;
+    this.line = line;
     this.id = id;
     this.#options = options;
-    const topic = deviceTopic(gateway.site, id, "up");
     const sensor = random.fork("sensor");
     this.#board = new VirtualBoard({
       ...{ id, system, image, clock, random: () => random.u32() },
       analog: () => sensor.unit(),
-      link: {
-        kind: "message",
-        send: (bytes) => {
-          const client = this.#client;
-          if (client === undefined) return false;
-          this.#note(bytes);
-          client.publish(topic, bytes, { qos: 1 });
-          return true;
-        },
-      },
+      link: { kind: line === undefined ? "message" : "stream", send: (bytes) => this.#send(bytes) },
     });
+    line?.onData((bytes) => {
+      ledger.stream("received", bytes);
+      this.#board.receive(bytes);
+    });
+    line?.onReady(() => this.#board.linkReady());
+    // A UART is always up: nothing tells it whether anybody listens.
+    if (line !== undefined) this.#board.setLink(true);
   }
 
   start(): void {
@@ -60,24 +55,31 @@ export class SimulatedBoard {
     this.connect();
   }
 
-  #note(bytes: Uint8Array): void {
-    const message = numbered(bytes);
-    if (message === undefined) return;
-    const key = `${message.boot} ${message.seq}`;
-    if (!this.#sent.has(key)) this.#sent.set(key, message.readings);
+  #send(bytes: Uint8Array): boolean {
+    if (this.line !== undefined) {
+      const isTaken = this.line.send(bytes);
+      if (isTaken) this.ledger.stream("sent", bytes);
+      return isTaken;
+    }
+    if (this.#client === undefined) return false;
+    this.ledger.sent(bytes);
+    this.#client.publish(deviceTopic(this.#options.gateway.site, this.id, "up"), bytes, { qos: 1 });
+    return true;
   }
 
   /** Now, when there is somebody to connect to, or as soon as there is. */
   connect(): void {
     const { clock, random } = this.#options;
-    if (this.#client !== undefined || this.#isCutOff) return;
+    if (this.#client !== undefined || this.#isCutOff || this.line !== undefined) return;
     clock.alarm(RECONNECT_MS * (0.2 + random.unit()), () => {
       const { broker, site } = this.#options.gateway;
       if (this.#client !== undefined || this.#isCutOff || broker === undefined) return;
       const client = broker.connect({ clientId: this.id });
       this.#client = client;
       void client.subscribe(deviceTopic(site, this.id, "down"), ({ payload }) => {
-        if (client === this.#client) this.#board.receive(payload);
+        if (client !== this.#client) return;
+        this.ledger.received(payload);
+        this.#board.receive(payload);
       });
       this.#board.setLink(true);
     });
@@ -94,6 +96,8 @@ export class SimulatedBoard {
 
   cutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff;
+    if (isCutOff) this.line?.unplug();
+    else this.line?.plug();
     if (isCutOff) this.disconnect();
     else this.connect();
   }
@@ -101,6 +105,7 @@ export class SimulatedBoard {
   reset(): void {
     this.#keepNumbers();
     this.disconnect();
+    this.ledger.restarted();
     this.#board.reset("watchdog");
     this.connect();
   }
@@ -108,6 +113,7 @@ export class SimulatedBoard {
   powerCut(offMs: number): void {
     this.#keepNumbers();
     this.disconnect();
+    this.ledger.restarted();
     this.#board.powerCut();
     this.#options.clock.alarm(offMs, () => {
       this.#board.powerOn();
@@ -115,43 +121,21 @@ export class SimulatedBoard {
     });
   }
 
-  /** No new readings; what is held is still sent. */
   stopApp(): void {
     if (this.#board.isPowered) this.#board.pauseApp();
+    this.#keepNumbers();
   }
 
   get isDrained(): boolean {
     const { messagesHeld, sessionOpen } = this.#board.figures();
     return this.#board.isPowered && sessionOpen && messagesHeld === 0;
   }
-  get traps(): number {
-    return this.#board.figures().traps;
+  get failure(): string | undefined {
+    return this.#board.figures().traps > 0 ? "its app trapped" : undefined;
   }
 
   #keepNumbers(): void {
     const { boot, nextSequence } = this.#board.figures();
-    if (boot > 0) this.#numbers.set(boot, nextSequence);
-  }
-
-  /**
-   * Each number that it used stands in the log once, whole, or the log says that it is missing. Undefined
-   * when it is so. Where logs are copied, two gateways may have taken a message, and one may have missed it.
-   */
-  judge(account: DeliveryRecord, { isCopied }: { readonly isCopied: boolean }): string | undefined {
-    this.#keepNumbers();
-    for (const [boot, next] of this.#numbers) {
-      for (let seq = 1; seq < next; seq += 1) {
-        const what = `${this.id}: message ${seq} of boot ${boot}`;
-        const copies = account.copies(boot, seq);
-        if (copies.length > 1 && !isCopied) return `${what} is stored ${copies.length} times`;
-        if (copies.length === 0 && !account.isStated(boot, seq)) return `${what} is lost without a word`;
-        if (copies.length === 1 && account.isStated(boot, seq) && !isCopied)
-          return `${what} is stored, and said to be missing`;
-        const sent = this.#sent.get(`${boot} ${seq}`);
-        const other = copies.find((readings) => readings !== sent);
-        if (other !== undefined) return `${what} was sent with ${sent} readings and is stored with ${other}`;
-      }
-    }
-    return undefined;
+    this.ledger.numbered({ boot, seq: nextSequence - 1 });
   }
 }

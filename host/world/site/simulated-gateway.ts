@@ -2,20 +2,29 @@
  * One gateway of a simulated site. Alone it has its embedded broker: both die together, the disk stays. Where
  * it shares its site (shared-site.ts), the broker lives on.
  */
-import { type Gateway, openGateway } from "../../gateway/gateway.ts";
+
+import { NEWEST_VERSION } from "../../gateway/copies/versions.ts";
+import type { Feature, GatewayHost } from "../../gateway/features/feature.ts";
+import { type Gateway, type GatewayOptions, openGatewayWith } from "../../gateway/gateway.ts";
 import { decodeRecord, type LogRecord } from "../../gateway/ingest/record.ts";
+import type { SerialBinding } from "../../gateway/links/device-links.ts";
+import { REOPEN } from "../../gateway/links/serial-link.ts";
 import type { Broker } from "../../io/seams.ts";
-import { memoryState } from "../../store/memory-state.ts";
 import { openSegmentLog } from "../../store/segment-log.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import type { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash, SimulatedDisk } from "../disk.ts";
 import type { SeededRandom } from "../random.ts";
+import { type SimulatedLine, SimulatedSerial } from "../serial.ts";
 import { SkewedClock } from "../skewed-clock.ts";
+import { SimulatedState } from "../state.ts";
+import { LATER_VERSION, laterRecords } from "./later-version.ts";
 import { nameOf, type SharedSite } from "./shared-site.ts";
 
 const SEGMENT_BYTES = 64 * 1024;
 const READ_BYTES = 1024 * 1024;
+/** Share of the starts at which the state is gone, and made anew from the log. */
+const REBUILT = 0.25;
 const nothing = (): void => undefined;
 const LOGGER = { debug: nothing, info: nothing, warn: nothing, error: nothing };
 const METER = { count: nothing, gauge: nothing, duration: nothing };
@@ -60,7 +69,15 @@ export class SimulatedGateway {
   #connection: Broker | undefined;
   #gateway: Gateway | undefined;
   #isStarting = false;
+  #host: GatewayHost | undefined;
+  #state: SimulatedState;
+  readonly #serial: SimulatedSerial;
+  readonly #links: SerialBinding[] = [];
   life = 0;
+  /** The world is ending: a later version writes no more records of its own. */
+  isQuiet = false;
+  /** The version of the site's protocol that it speaks from its next start on. */
+  version = NEWEST_VERSION;
 
   constructor(options: SimulatedGatewayOptions) {
     const { site, number, clock, random, conditions, shared } = options;
@@ -69,6 +86,8 @@ export class SimulatedGateway {
     this.#options = options;
     this.#clock = new SkewedClock(clock, options.clockRate);
     this.disk = this.#newDisk();
+    this.#state = new SimulatedState({ clock, random });
+    this.#serial = new SimulatedSerial({ clock, random: random.fork("serial") });
     this.#brokerOptions = brokerUnder(conditions, { clock, random: random.fork("broker") });
   }
 
@@ -92,30 +111,56 @@ export class SimulatedGateway {
   get isUp(): boolean {
     return this.#gateway !== undefined;
   }
+  /** Its inside, while it is up. */
+  get host(): GatewayHost | undefined {
+    return this.isUp ? this.#host : undefined;
+  }
+  get mayLoseDisk(): boolean {
+    return this.#options.shared?.disks.mayLose(this.#options.number) ?? false;
+  }
+
+  /** A serial port for the device; before the first start. */
+  plug(device: string): SimulatedLine {
+    const port = `/dev/ttyACM${this.#links.length}`;
+    this.#links.push({ port, baudRate: 115_200, device });
+    return this.#serial.line(port);
+  }
 
   async start(): Promise<void> {
     if (this.isUp || this.#isStarting) return;
     this.life += 1;
-    const { life } = this;
+    const { life, version } = this;
+    const isAlive = (): boolean => life === this.life;
     const { site, number, random, clock, clockRate, shared } = this.#options;
     this.#isStarting = true;
     this.#clock = new SkewedClock(clock, clockRate);
     if (shared === undefined) this.#broker = new SimulatedBroker(this.#brokerOptions);
     const broker = this.#broker ?? (shared as SharedSite).broker.connect({ clientId: this.name });
     this.#connection = broker;
+    const backoff = (failures: number): number =>
+      (Math.min(REOPEN.capMs, REOPEN.baseMs * 2 ** (failures - 1)) * (1 + random.unit())) / 2;
+    const options: GatewayOptions = {
+      ...{ site, broker, clock: this.#clock, logger: LOGGER, meter: METER },
+      ...shared?.partsOf(number, { version, isAlive }),
+      disk: this.disk.mount(),
+      random: random.fork(`life ${life}`),
+      state: this.#state.mount(),
+      serial: { ports: this.#serial.ports(), links: this.#links, backoff },
+      log: { segmentBytes: SEGMENT_BYTES },
+      onFatal: (error) => {
+        if (isAlive()) this.#options.onEnd(error);
+      },
+    };
+    const inside: Feature = (host) => {
+      if (isAlive()) this.#host = host;
+      return { name: "world" };
+    };
     try {
-      const gateway = await openGateway({
-        ...{ site, broker, clock: this.#clock, logger: LOGGER, meter: METER },
-        ...shared?.partsOf(number, () => life === this.life),
-        disk: this.disk.mount(),
-        random: random.fork(`life ${life}`),
-        // Empty after each start: all of it is in the log.
-        state: memoryState(),
-        log: { segmentBytes: SEGMENT_BYTES },
-        onFatal: (error) => {
-          if (life === this.life) this.#options.onEnd(error);
-        },
-      });
+      const gateway = await openGatewayWith(options, [
+        inside,
+        ...(shared === undefined ? [] : [shared.disks.feature(number, isAlive)]),
+        ...(version === LATER_VERSION ? [(host: GatewayHost) => laterRecords(host, () => this.isQuiet)] : []),
+      ]);
       if (life !== this.life) return;
       this.#isStarting = false;
       this.#gateway = gateway;
@@ -126,7 +171,18 @@ export class SimulatedGateway {
     }
   }
 
+  /** Ends it in order, as an upgrade does. False when it died meanwhile. */
+  async stop(): Promise<boolean> {
+    const [gateway, life] = [this.#gateway, this.life];
+    this.#gateway = undefined;
+    this.#isStarting = true;
+    // Its disk may fail at that, too.
+    await gateway?.close().catch(nothing);
+    return life === this.life;
+  }
+
   crash(kind: Death): void {
+    const { clock, random, shared, number } = this.#options;
     this.life += 1;
     this.#isStarting = false;
     const connection = this.#connection;
@@ -134,25 +190,25 @@ export class SimulatedGateway {
     this.#broker = undefined;
     this.#connection = undefined;
     this.#clock.end();
-    this.#options.shared?.died(this.#options.number);
+    this.#serial.kill();
+    shared?.disks.died(number, { isDiskLost: kind === "disk" });
+    shared?.died(number);
+    this.#state.crash(kind === "kill");
+    if (kind === "disk" || random.chance(REBUILT)) this.#state = new SimulatedState({ clock, random });
     if (kind === "kill") this.disk.kill();
     else this.disk.powerCut();
     if (kind === "disk") this.disk = this.#newDisk();
     void connection?.close();
   }
 
-  /** The others have all that it was told, and it has what they have: its disk may die. */
+  /** It says that the others have all that it wrote. */
   get isCopied(): boolean {
     const gateway = this.#gateway;
     const { copies = [] } = gateway?.info().shared ?? {};
     const isAlone = gateway
       ?.alerts()
       .some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
-    return (
-      copies.length > 0 &&
-      isAlone === false &&
-      copies.every(({ isHeard, behindBytes }) => isHeard && behindBytes === 0)
-    );
+    return isAlone === false && copies.every(({ isHeard, behindBytes }) => isHeard && behindBytes === 0);
   }
 
   /** Resolves when it has made state of all that is on its disk. */
@@ -160,9 +216,15 @@ export class SimulatedGateway {
     await this.#gateway?.settled();
   }
 
-  /** What it has of a device, each counted once. */
-  countsOf(device: string): { readonly readings: number; readonly messages: number } {
-    return this.#gateway?.device(device)?.counts ?? { readings: 0, messages: 0 };
+  /** Readings of a device by its counter, and in its history. */
+  countsOf(device: string): { readonly counted: number; readonly charted: number } {
+    const summary = this.#gateway?.device(device);
+    let charted = 0;
+    for (const { name: metric } of summary?.metrics ?? []) {
+      const query = { device, metric, fromMs: 0, toMs: 8e15, limit: 10_000, resolution: "hour" } as const;
+      for (const { count = 1 } of this.#gateway?.history(query) ?? []) charted += count;
+    }
+    return { counted: summary?.counts.readings ?? 0, charted };
   }
 
   jumpWall(ms: number): void {

@@ -1,9 +1,13 @@
 /** Faults of a simulated site: kinds and times are drawn from the seed. Everything is undone by heal(). */
+
+import { FIRST_VERSION, NEWEST_VERSION } from "../../gateway/copies/versions.ts";
 import type { SimulatedClock } from "../clock.ts";
-import type { PeerNetwork } from "../peer-network.ts";
+import { GOOD_LINK, type PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
-import type { SimulatedBoard } from "./simulated-board.ts";
+import { CLEAN } from "../serial.ts";
+import { LATER_VERSION } from "./later-version.ts";
 import type { BrokerConditions, Death, SimulatedGateway } from "./simulated-gateway.ts";
+import type { SiteBoard } from "./site-board.ts";
 
 export const SITE_FAULTS = [
   "loss",
@@ -19,9 +23,14 @@ export const SITE_FAULTS = [
   "slow-disk",
   "full-disk",
   "failed-sync",
+  // Where boards hang at serial ports:
+  "noise",
+  "unplug",
   // Where the gateways copy each other's logs:
   "cut-gateways",
+  "lossy-gateways",
   "lost-disk",
+  "version",
 ] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
@@ -43,10 +52,25 @@ const EVERY_MS: Readonly<Record<SiteFault, number>> = {
   "full-disk": 40_000,
   "failed-sync": 40_000,
   "cut-gateways": 20_000,
+  "lossy-gateways": 60_000,
   "lost-disk": 40_000,
+  version: 40_000,
+  noise: 10_000,
+  unplug: 15_000,
 };
-const OF_COPIES: ReadonlySet<SiteFault> = new Set<SiteFault>(["cut-gateways", "lost-disk"]);
-const OF_BOARDS: ReadonlySet<SiteFault> = new Set<SiteFault>(["cut-link", "board-reset", "board-power-cut"]);
+const OF_COPIES: ReadonlySet<SiteFault> = new Set<SiteFault>([
+  "cut-gateways",
+  "lossy-gateways",
+  "lost-disk",
+  "version",
+]);
+const OF_LINES: ReadonlySet<SiteFault> = new Set<SiteFault>(["noise", "unplug"]);
+const OF_BOARDS: ReadonlySet<SiteFault> = new Set<SiteFault>([
+  "cut-link",
+  "board-reset",
+  "board-power-cut",
+  ...OF_LINES,
+]);
 export const GOOD_CONDITIONS: BrokerConditions = { loss: 0, duplication: 0, latencyMs: 1 };
 
 export interface SiteFaultTarget {
@@ -55,7 +79,7 @@ export interface SiteFaultTarget {
   readonly conditions: BrokerConditions;
   readonly syncMs: number;
   readonly gateways: readonly SimulatedGateway[];
-  readonly boards: readonly SimulatedBoard[];
+  readonly boards: readonly SiteBoard[];
   /** Between gateways that copy each other's logs. */
   readonly network: PeerNetwork | undefined;
   crash(gateway: SimulatedGateway, kind: Death): void;
@@ -65,15 +89,25 @@ export interface SiteFaultTarget {
 export class SiteFaults {
   readonly #target: SiteFaultTarget;
   readonly #kinds: readonly SiteFault[];
+  readonly #wired: readonly SiteBoard[];
+  /** Half of the sites never go back to the first version, which keeps all that is newer from being written. */
+  readonly #oldestVersion: number;
   #running = false;
   count = 0;
 
   constructor(target: SiteFaultTarget, kinds: readonly SiteFault[]) {
     this.#target = target;
-    this.#kinds = target.network === undefined ? kinds.filter((kind) => !OF_COPIES.has(kind)) : kinds;
+    this.#wired = target.boards.filter(({ line }) => line !== undefined);
+    this.#oldestVersion = target.random.chance(0.5) ? FIRST_VERSION : NEWEST_VERSION;
+    this.#kinds = kinds
+      .filter((kind) => target.network !== undefined || !OF_COPIES.has(kind))
+      .filter((kind) => this.#wired.length > 0 || !OF_LINES.has(kind));
   }
 
+  /** Before the gateways start. */
   start(): void {
+    if (this.#kinds.includes("version"))
+      for (const gateway of this.#target.gateways) gateway.version = this.#someVersion();
     this.#running = true;
     for (const kind of this.#kinds) this.#arm(kind);
   }
@@ -82,6 +116,8 @@ export class SiteFaults {
     this.#running = false;
     const { conditions, gateways, boards, network } = this.#target;
     network?.heal();
+    if (network !== undefined) network.conditions = GOOD_LINK;
+    for (const { line } of boards) if (line !== undefined) line.faults = CLEAN;
     Object.assign(conditions, GOOD_CONDITIONS);
     for (const { disk } of gateways) {
       disk.syncMs = 0;
@@ -97,7 +133,9 @@ export class SiteFaults {
     clock.alarm((-Math.log(1 - random.unit()) * EVERY_MS[kind]) / many, () => {
       if (!this.#running) return;
       this.count += 1;
-      this.#do(kind);
+      if (OF_COPIES.has(kind)) this.#doToSite(kind);
+      else if (OF_LINES.has(kind)) this.#doToLine(kind);
+      else this.#do(kind);
       this.#arm(kind);
     });
   }
@@ -109,10 +147,10 @@ export class SiteFaults {
   }
 
   #do(kind: SiteFault): void {
-    const { random, conditions, note, crash, boards, gateways, network, syncMs } = this.#target;
+    const { random, conditions, note, crash, boards, gateways, syncMs } = this.#target;
     const lastsMs = 200 + random.unit() * 6_000;
     const gateway = gateways[random.below(gateways.length)] as SimulatedGateway;
-    const board = boards[random.below(boards.length)] as SimulatedBoard;
+    const board = boards[random.below(boards.length)] as SiteBoard;
     const change = (changed: Partial<BrokerConditions>, back: Partial<BrokerConditions>): void => {
       Object.assign(conditions, changed);
       this.#after(lastsMs, () => Object.assign(conditions, back));
@@ -174,21 +212,65 @@ export class SiteFaults {
         note(kind, gateway.name);
         gateway.disk.failSyncs(1);
         return;
+    }
+  }
+
+  #doToLine(kind: SiteFault): void {
+    const { random, note } = this.#target;
+    const { id, line } = this.#wired[random.below(this.#wired.length)] as SiteBoard;
+    if (line === undefined) return;
+    note(kind, id);
+    if (kind === "unplug") {
+      line.unplug();
+      this.#after(random.unit() * 3_000, () => line.plug());
+      return;
+    }
+    line.faults = { lost: random.unit() * 0.01, corrupted: random.unit() * 0.01 };
+    this.#after(200 + random.unit() * 6_000, () => {
+      line.faults = CLEAN;
+    });
+  }
+
+  #doToSite(kind: SiteFault): void {
+    const { random, note, crash, gateways, network } = this.#target;
+    if (network === undefined) return;
+    const one = 1 + random.below(gateways.length);
+    const gateway = gateways[one - 1] as SimulatedGateway;
+    switch (kind) {
       case "cut-gateways": {
-        const [one, other] = [1 + random.below(gateways.length), 1 + random.below(gateways.length)];
+        const all = gateways.map((_, index) => index + 1).filter((other) => other !== one);
+        const others = random.chance(0.25) ? all : [1 + random.below(gateways.length)];
         const isBoth = random.chance(0.5);
-        note(kind, `${one} ${isBoth ? "and" : "to"} ${other}`);
-        network?.cut(one, other);
-        if (isBoth) network?.cut(other, one);
-        this.#after(random.unit() * 20_000, () => network?.heal());
+        note(kind, `${one} ${isBoth ? "and" : "to"} ${others.join(", ")}`);
+        for (const other of others) {
+          network.cut(one, other);
+          if (isBoth) network.cut(other, one);
+        }
+        this.#after(random.unit() * 20_000, () => network.heal());
         return;
       }
+      case "lossy-gateways":
+        note(kind, "messages are lost, doubled and overtaken");
+        network.conditions = { ...GOOD_LINK, loss: random.unit() * 0.3, duplication: 0.1, delayMsMax: 50 };
+        this.#after(random.unit() * 6_000, () => {
+          network.conditions = GOOD_LINK;
+        });
+        return;
       case "lost-disk":
         // What was told with one copy, and said so, may be lost with that copy: no fault of anybody.
-        if (!gateways.every(({ isCopied }) => isCopied)) return;
+        if (!gateway.mayLoseDisk) return;
         note(kind, gateway.name);
         crash(gateway, "disk");
         return;
+      case "version":
+        gateway.version = this.#someVersion();
+        note(kind, `${gateway.name} to ${gateway.version}`);
+        if (gateway.isUp) void gateway.stop().then((isStopped) => isStopped && crash(gateway, "kill"));
+        return;
     }
+  }
+
+  #someVersion(): number {
+    return this.#oldestVersion + this.#target.random.below(LATER_VERSION - this.#oldestVersion + 1);
   }
 }

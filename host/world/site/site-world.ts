@@ -8,18 +8,23 @@
  * ```
  * Checked: no gateway ends but for what its disk does to it; once all is healed every board gets rid of what
  * it holds; and then each message that a board ever numbered stands in its gateway's log once, as it was
- * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost;
- * and each counts a reading once.
+ * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost:
+ * "durable" means two disks, all hold the same, each counts a reading once, and it was forwarded once.
  */
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { crc32 } from "../../../protocols/crc.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash } from "../disk.ts";
 import { seededRandom } from "../random.ts";
+import { BoardLedger } from "./board-ledger.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
+import { EmulatedPico } from "./emulated-pico.ts";
 import { SharedSite } from "./shared-site.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
 import { type BrokerConditions, brokerUnder, type Death, SimulatedGateway } from "./simulated-gateway.ts";
+import type { SiteBoard } from "./site-board.ts";
+import { checkForwarded, checkGateway, checkSame, type FinalState } from "./site-checks.ts";
 import { GOOD_CONDITIONS, type SiteFault, SiteFaults } from "./site-faults.ts";
 
 export interface SiteWorldOptions {
@@ -29,6 +34,10 @@ export interface SiteWorldOptions {
   readonly gateways: number;
   /** Dealt out among the gateways. */
   readonly boards: number;
+  /** So many of them hang at serial ports. */
+  readonly serial?: number;
+  /** So many others of them are emulated Picos with this flash image, at serial ports too. */
+  readonly picos?: { readonly count: number; readonly flash: Uint8Array };
   /** The gateways share the boards, and copy each other's logs. */
   readonly copies?: boolean;
   readonly faults: readonly SiteFault[];
@@ -49,27 +58,42 @@ export interface SiteWorldReport {
   /** Stored at the end, once each. */
   readonly messages: number;
   readonly readings: number;
+  readonly disksLost: number;
+  /** Messages that the site's forwarder delivered. */
+  readonly forwarded: number;
+  /** Records of a later version in each log. */
+  readonly laterRecords: number;
   readonly digest: string;
 }
 
 const RESTART_MS = 4_000;
 const DRAIN_MS = 180_000;
-const CATCH_UP_MS = 20_000;
+/** All has arrived when it has looked so for this long. */
+const QUIET_MS = 3_000;
+const LOOK_MS = 100;
 const CLOCK_DRIFT = 0.01;
 
 export async function runSiteWorld(options: SiteWorldOptions): Promise<SiteWorldReport> {
+  const wired = (options.serial ?? 0) + (options.picos?.count ?? 0);
+  if (wired > options.boards)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${wired} serial boards and Picos are more than the site's ${options.boards} boards.`,
+    );
+  if (options.copies === true && options.gateways < 2)
+    throw new TardigradeError("ARGUMENT", "Copies need two gateways at least.");
   return new SiteWorld(options).run();
 }
 
 class SiteWorld {
   readonly #options: SiteWorldOptions;
-  readonly #clock = new SimulatedClock();
+  readonly #clock = new SimulatedClock({ isPure: true });
   readonly #random;
   readonly #conditions: BrokerConditions = { ...GOOD_CONDITIONS };
   readonly #gateways: SimulatedGateway[] = [];
-  readonly #boards: SimulatedBoard[] = [];
+  readonly #boards: SiteBoard[] = [];
   readonly #shared: SharedSite | undefined;
-  readonly #homes = new Map<SimulatedGateway, SimulatedBoard[]>();
+  readonly #homes = new Map<SimulatedGateway, SiteBoard[]>();
   readonly #faults: SiteFaults;
   #violation: { readonly atMs: number; readonly what: string } | undefined;
   #crashes = 0;
@@ -80,7 +104,8 @@ class SiteWorld {
     this.#random = seededRandom(options.seed);
     const [clock, random] = [this.#clock, this.#random];
     const syncMs = random.unit() * 20;
-    const names = Array.from({ length: options.boards }, (_, index) => `board-${index + 1}`);
+    const atBroker = options.boards - (options.serial ?? 0) - (options.picos?.count ?? 0);
+    const names = Array.from({ length: atBroker }, (_, index) => `board-${index + 1}`);
     if (options.copies === true)
       this.#shared = new SharedSite({
         ...{ clock, random: random.fork("site"), gateways: options.gateways, boards: names },
@@ -100,7 +125,7 @@ class SiteWorld {
         ...(this.#shared === undefined ? {} : { shared: this.#shared }),
         clockRate: 1 + (own.unit() - 0.5) * 2 * CLOCK_DRIFT,
         onUp: () => {
-          for (const board of this.#homes.get(gateway) ?? []) board.connect();
+          for (const board of this.#homes.get(gateway) ?? []) board.connect?.();
         },
         onEnd: (error) => this.#ended(gateway, error),
       });
@@ -109,10 +134,7 @@ class SiteWorld {
     }
     for (let number = 1; number <= options.boards; number += 1) {
       const gateway = this.#gateways[number % this.#gateways.length] as SimulatedGateway;
-      const board = new SimulatedBoard({
-        ...{ id: `board-${number}`, system: options.system, image: options.image, clock, gateway },
-        random: random.fork(`board ${number}`),
-      });
+      const board = this.#newBoard(number, gateway, number > atBroker);
       this.#boards.push(board);
       this.#homes.get(gateway)?.push(board);
     }
@@ -127,32 +149,34 @@ class SiteWorld {
     );
   }
 
+  #newBoard(number: number, gateway: SimulatedGateway, isWired: boolean): SiteBoard {
+    const { system, image, boards, picos } = this.#options;
+    const id = `board-${number}`;
+    const ledger = new BoardLedger(id, (message) =>
+      this.#violated(this.#shared?.disks.judgeDurable(id, message)),
+    );
+    const parts = { id, ledger, clock: this.#clock, random: this.#random.fork(`board ${number}`) };
+    if (picos !== undefined && number > boards - picos.count)
+      return new EmulatedPico({ ...parts, flash: picos.flash, line: gateway.plug(id) });
+    return new SimulatedBoard({
+      ...parts,
+      system,
+      image,
+      gateway,
+      line: isWired ? gateway.plug(id) : undefined,
+    });
+  }
+
   async run(): Promise<SiteWorldReport> {
+    this.#faults.start();
     for (const gateway of this.#gateways) void gateway.start();
     for (const board of this.#boards) board.start();
-    this.#faults.start();
     await this.#until(() => false, this.#options.forMs);
     if (this.#violation === undefined) await this.#heal();
-    let [messages, readings] = [0, 0];
-    if (this.#violation === undefined) {
-      const isCopied = this.#shared !== undefined;
-      for (const gateway of this.#gateways) {
-        const boards = isCopied ? this.#boards : (this.#homes.get(gateway) ?? []);
-        await this.#settled(gateway.settled());
-        const counted = new Map(boards.map(({ id }) => [id, gateway.countsOf(id).readings]));
-        const records = await this.#settled(gateway.records());
-        for (const board of boards) {
-          const account = new DeliveryRecord(records, board.id);
-          messages += account.messages;
-          readings += account.readingsOnce;
-          this.#violated(board.judge(account, { isCopied }));
-          if (counted.get(board.id) !== account.readingsOnce)
-            this.#violated(
-              `${gateway.name} counts ${counted.get(board.id)} readings of ${board.id}, and its log has ${account.readingsOnce}`,
-            );
-        }
-      }
-    }
+    const ends = this.#violation === undefined ? await this.#check() : [];
+    const accounts = ends.flatMap(({ boards }) => boards.map(({ account }) => account));
+    const messages = accounts.reduce((sum, account) => sum + account.messages, 0);
+    const readings = accounts.reduce((sum, account) => sum + account.readingsOnce, 0);
     this.#note(`${messages} messages, ${readings} readings`);
     return {
       seed: this.#options.seed,
@@ -160,29 +184,63 @@ class SiteWorld {
       virtualMs: Math.round(this.#clock.monotonicMs()),
       faults: this.#faults.count,
       crashes: this.#crashes,
+      disksLost: this.#shared?.disks.lostCount ?? 0,
+      forwarded: this.#shared?.receiver.messages.size ?? 0,
+      laterRecords: ends[0]?.records.filter(({ body }) => body.type === "unknown").length ?? 0,
       ...{ messages, readings, digest: (this.#digest >>> 0).toString(16) },
     };
   }
 
+  /** Closes the gateways, and reads their logs. */
+  async #check(): Promise<readonly FinalState[]> {
+    const shared = this.#shared;
+    const end = async (gateway: SimulatedGateway): Promise<FinalState> => {
+      const own = shared === undefined ? (this.#homes.get(gateway) ?? []) : this.#boards;
+      await gateway.settled();
+      const counts = own.map((board) => ({ board, ...gateway.countsOf(board.id) }));
+      const records = await gateway.records();
+      const boards = counts.map((one) => ({ ...one, account: new DeliveryRecord(records, one.board.id) }));
+      return { name: gateway.name, records, boards };
+    };
+    const ends = (await this.#settled(Promise.all(this.#gateways.map(end)))) ?? [];
+    const checks = ends.map((one) => checkGateway(one, shared !== undefined));
+    if (shared !== undefined)
+      checks.push(checkSame(ends), ...ends.map((one) => checkForwarded(one, shared.receiver)));
+    for (const [first] of checks) this.#violated(first);
+    return ends;
+  }
+
   async #until(condition: () => boolean, limitMs: number): Promise<boolean> {
     const untilMs = this.#clock.monotonicMs() + limitMs;
-    const isOver = (): boolean =>
-      this.#violation !== undefined || condition() || this.#clock.monotonicMs() >= untilMs;
-    // Time goes on to the limit even where nothing else is set.
-    this.#clock.alarm(limitMs, () => undefined);
-    await this.#clock.runUntil(isOver, { limitMs: limitMs + 1 });
-    return condition();
+    while (this.#violation === undefined && this.#clock.monotonicMs() < untilMs) {
+      if (condition()) return true;
+      await this.#clock.advance(LOOK_MS);
+    }
+    return false;
+  }
+
+  /** Time goes on until nothing has been lacking for QUIET_MS. */
+  async #progress(lacking: () => string | undefined): Promise<void> {
+    let last = { what: "", atMs: this.#clock.monotonicMs() };
+    const isQuiet = (): boolean => {
+      const [what, atMs] = [lacking(), this.#clock.monotonicMs()];
+      if (what !== undefined) last = { what, atMs };
+      return atMs - last.atMs >= QUIET_MS;
+    };
+    if (!(await this.#until(isQuiet, DRAIN_MS)))
+      this.#violated(`progress: ${last.what} ${DRAIN_MS} ms after all was healed`);
   }
 
   /** Time goes on until the promise is settled. */
-  async #settled<T>(promise: Promise<T>): Promise<T> {
+  async #settled<T>(promise: Promise<T>): Promise<T | undefined> {
     let isDone = false;
     const mark = (): void => {
       isDone = true;
     };
     promise.then(mark, mark);
-    await this.#until(() => isDone, DRAIN_MS);
-    return promise;
+    if (await this.#until(() => isDone, DRAIN_MS)) return promise;
+    this.#violated("progress: a gateway does not close");
+    return undefined;
   }
 
   #note(what: string): void {
@@ -201,7 +259,7 @@ class SiteWorld {
     this.#crashes += 1;
     gateway.crash(kind);
     // Their broker went with it.
-    if (this.#shared === undefined) for (const board of this.#homes.get(gateway) ?? []) board.disconnect();
+    if (this.#shared === undefined) for (const board of this.#homes.get(gateway) ?? []) board.disconnect?.();
     const { life } = gateway;
     this.#clock.alarm(50 + this.#random.unit() * RESTART_MS, () => {
       if (gateway.life === life) void gateway.start();
@@ -220,22 +278,23 @@ class SiteWorld {
   async #heal(): Promise<void> {
     this.#faults.heal();
     this.#note("healed");
+    for (const gateway of this.#gateways) gateway.isQuiet = true;
     for (const gateway of this.#gateways) if (!gateway.isUp) void gateway.start();
+    await this.#progress(() => this.#undelivered());
+    for (const { id, failure } of this.#boards)
+      if (failure !== undefined) this.#violated(`${id}: ${failure}`);
+  }
+
+  #undelivered(): string | undefined {
     // A board whose power is off just now has its app stopped when it is back.
-    const isDone = (): boolean => {
-      for (const board of this.#boards) board.stopApp();
-      return this.#boards.every(({ isDrained }) => isDrained);
-    };
-    const isLevel = (): boolean =>
-      this.#shared === undefined || this.#gateways.every((gateway) => gateway.isCopied);
-    if (!(await this.#until(() => isDone() && isLevel(), DRAIN_MS)) && this.#violation === undefined) {
-      const held = this.#boards.filter(({ isDrained }) => !isDrained).map(({ id }) => id);
-      const what = held.length > 0 ? `${held.join(", ")} still held messages` : "the gateways were not level";
-      this.#violated(`progress: ${what} ${DRAIN_MS} ms after all was healed`);
-    }
-    // What a new disk lacks of older runs.
-    if (this.#shared !== undefined && this.#violation === undefined)
-      await this.#until(() => false, CATCH_UP_MS);
-    for (const board of this.#boards) if (board.traps > 0) this.#violated(`${board.id}: its app trapped`);
+    for (const board of this.#boards) board.stopApp();
+    const held = this.#boards.filter(({ isDrained }) => !isDrained).map(({ id }) => id);
+    if (held.length > 0) return `${held.join(", ")} still held messages`;
+    if (!this.#gateways.every(({ isUp }) => isUp)) return "a gateway was down";
+    if (this.#shared === undefined) return undefined;
+    if (!this.#shared.disks.isLevel || !this.#gateways.every(({ isCopied }) => isCopied))
+      return "the gateways were not level";
+    const isForwarded = this.#gateways.some(({ host }) => host?.queries.info().forwarder?.backlogBytes === 0);
+    return isForwarded ? undefined : "the forwarder was behind";
   }
 }

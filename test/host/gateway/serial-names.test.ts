@@ -7,10 +7,10 @@ import { REOPEN } from "../../../host/gateway/links/serial-link.ts";
 import { ANSWER_MS, ASKED_MS, SerialNames } from "../../../host/gateway/links/serial-names.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
+import { type SimulatedLine, SimulatedSerial } from "../../../host/world/serial.ts";
 import { openTestCore } from "../../support/core.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
 import { accountOf, streamBoard } from "../../support/serial-world.ts";
-import { type SimulatedLine, SimulatedSerial } from "../../support/world/serial.ts";
 
 const PORTS = ["/dev/ttyACM0", "/dev/ttyACM1"] as const;
 const DEVICES = ["north", "south"] as const;

@@ -8,9 +8,9 @@
  *   another ── ports(): list, open ──┘
  */
 
-import type { ByteStream, Clock, Dispose, SerialPortInfo, SerialPorts } from "../../../host/io/seams.ts";
-import type { SeededRandom } from "../../../host/world/random.ts";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import type { ByteStream, Clock, Dispose, SerialPortInfo, SerialPorts } from "../io/seams.ts";
+import type { SeededRandom } from "./random.ts";
 
 /**
  * Waiting for the wire, on the host's side: write() says false above the first, the port breaks at the
@@ -29,7 +29,7 @@ export interface LineFaults {
   /** Probability that a byte has a bit changed. */
   readonly corrupted: number;
 }
-const CLEAN: LineFaults = { lost: 0, corrupted: 0 };
+export const CLEAN: LineFaults = { lost: 0, corrupted: 0 };
 
 /** The device's end. It stays when the cable is pulled: a board may have a supply of its own. */
 export interface SimulatedLine {

@@ -2,8 +2,8 @@
  * The broker that a site forwards to, as far as QoS 2 goes: it delivers what comes under a packet id that is
  * not open, once; a later connection of the same client ends the one before.
  */
-import type { Clock, ExactlyOnceLink, OutgoingPacket, PacketStore } from "../../host/io/seams.ts";
-import type { SeededRandom } from "../../host/world/random.ts";
+import type { Clock, ExactlyOnceLink, OutgoingPacket, PacketStore } from "../../io/seams.ts";
+import type { SeededRandom } from "../random.ts";
 
 const NOTHING = new Uint8Array(0);
 
@@ -14,6 +14,8 @@ export class SiteReceiver {
   #connection = 0;
   /** Values of readings as often as they came, by device. */
   readonly delivered = new Map<string, number[]>();
+  /** How often each message came, by "device boot seq". */
+  readonly messages = new Map<string, number>();
 
   constructor(clock: Clock, random: SeededRandom) {
     this.#clock = clock;
@@ -77,10 +79,22 @@ export class SiteReceiver {
   #take({ messageId, payload }: OutgoingPacket): void {
     if (this.#open.has(messageId)) return;
     this.#open.add(messageId);
-    const { device, readings = [] } = JSON.parse(new TextDecoder().decode(payload)) as {
+    const {
+      type,
+      device,
+      boot,
+      seq,
+      readings = [],
+    } = JSON.parse(new TextDecoder().decode(payload)) as {
+      readonly type: string;
       readonly device: string;
+      readonly boot?: number;
+      readonly seq?: number;
       readonly readings?: readonly { readonly value: number }[];
     };
+    if (type === "drop") return;
+    const key = `${device} ${boot} ${seq}`;
+    if (seq !== undefined) this.messages.set(key, (this.messages.get(key) ?? 0) + 1);
     const values = this.delivered.get(device) ?? [];
     values.push(...readings.map(({ value }) => value));
     this.delivered.set(device, values);

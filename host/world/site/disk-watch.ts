@@ -1,0 +1,129 @@
+/**
+ * Knows which disks of a copied site have synced what. So "durable" is checked at the moment when a board
+ * hears it, and a disk is destroyed whenever the site has promised to survive that, not only when it is calm.
+ */
+import { every } from "../../gateway/every.ts";
+import type { Feature, GatewayHost } from "../../gateway/features/feature.ts";
+import { isStored } from "../../gateway/state/stored-numbers.ts";
+import type { Clock } from "../../io/seams.ts";
+import type { MessageId } from "./board-ledger.ts";
+
+/** ONE_COPY lasts longer. */
+const LOOK_MS = 400;
+/** An acknowledgement is on its way for so long at most. */
+const UNDER_WAY_MS = 5_000;
+
+interface WatchedDisk {
+  /** The last process on it. */
+  host: GatewayHost;
+  /** "device boot seq" of what was synced. */
+  readonly messages: Set<string>;
+  /** The last synced place of each run. */
+  readonly places: Map<number, number>;
+  /** Places that it may be the only one to have, through nobody's fault. */
+  single: ReadonlyMap<number, number>;
+  aloneMs: number;
+}
+
+export class DiskWatch {
+  readonly #clock: Clock;
+  readonly #gateways: number;
+  readonly #disks = new Map<number, WatchedDisk>();
+  readonly #lost: WatchedDisk[] = [];
+  readonly #running = new Set<number>();
+
+  constructor(clock: Clock, gateways: number) {
+    this.#clock = clock;
+    this.#gateways = gateways;
+    every(LOOK_MS, clock, () => this.#look());
+  }
+
+  get lostCount(): number {
+    return this.#lost.length;
+  }
+
+  /** For one life of a gateway. */
+  feature(gateway: number, isAlive: () => boolean): Feature {
+    return (host) => {
+      if (!isAlive()) return { name: "disk watch" };
+      const disk: WatchedDisk = this.#disks.get(gateway) ?? {
+        ...{ host, messages: new Set(), places: new Map(), single: new Map() },
+        aloneMs: Number.NEGATIVE_INFINITY,
+      };
+      disk.host = host;
+      this.#disks.set(gateway, disk);
+      this.#running.add(gateway);
+      host.appender.onDurable((entries) => {
+        for (const { device, body, origin } of entries) {
+          if (origin !== undefined) disk.places.set(origin.run, origin.place);
+          if (body.type === "message" && "seq" in body.message)
+            disk.messages.add(`${device} ${body.message.boot} ${body.message.seq}`);
+        }
+      });
+      return { name: "disk watch" };
+    };
+  }
+
+  died(gateway: number, { isDiskLost }: { readonly isDiskLost: boolean }): void {
+    this.#look();
+    this.#running.delete(gateway);
+    const disk = this.#disks.get(gateway);
+    if (!isDiskLost || disk === undefined) return;
+    this.#disks.delete(gateway);
+    this.#lost.push(disk);
+    for (const other of this.#disks.values()) other.single = new Map(placesOf(other));
+  }
+
+  /** What is wrong with a board's being told now that this message is durable. */
+  judgeDurable(device: string, message: MessageId): string | undefined {
+    const key = `${device} ${message.boot} ${message.seq}`;
+    const holders = [...this.#disks.values(), ...this.#lost].filter(
+      // What a killed process had written is synced at the next start, and then in the state.
+      ({ messages, host }) => messages.has(key) || isStored(host.row(device)?.numbers ?? [], message),
+    );
+    if (holders.length >= 2) return undefined;
+    this.#look();
+    if (holders.some(({ aloneMs }) => this.#clock.monotonicMs() - aloneMs < UNDER_WAY_MS)) return undefined;
+    return `${device}: message ${message.seq} of boot ${message.boot} is told durable on ${holders.length} disks, without ONE_COPY`;
+  }
+
+  /** False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk. */
+  mayLose(gateway: number): boolean {
+    this.#look();
+    const disk = this.#disks.get(gateway);
+    if (disk === undefined || disk.host.copies?.isAlone === true || !this.#areJoined) return false;
+    return [...this.#disks.values()].some((other) => other !== disk && hasAll(other, disk.single));
+  }
+
+  /** Each disk has what any has. */
+  get isLevel(): boolean {
+    const disks = [...this.#disks.values()];
+    return this.#areJoined && disks.every((one) => disks.every((other) => hasAll(one, placesOf(other))));
+  }
+
+  get #areJoined(): boolean {
+    const joined = [...this.#disks.values()].filter(({ host }) => host.projection.runs.isJoined);
+    return joined.length === this.#gateways;
+  }
+
+  #look(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [gateway, disk] of this.#disks) {
+      if (!this.#running.has(gateway)) continue;
+      if (disk.host.copies?.isAlone === true) disk.aloneMs = nowMs;
+      // Also what it took between the last look and the alert's end.
+      if (nowMs - disk.aloneMs <= 2 * LOOK_MS) disk.single = new Map(placesOf(disk));
+    }
+  }
+}
+
+function placesOf({ host, places }: WatchedDisk): ReadonlyMap<number, number> {
+  for (const { run, place } of host.projection.runs.all)
+    places.set(run, Math.max(place, places.get(run) ?? -1));
+  return places;
+}
+
+function hasAll(disk: WatchedDisk, wanted: ReadonlyMap<number, number>): boolean {
+  const places = placesOf(disk);
+  return [...wanted].every(([run, place]) => (places.get(run) ?? -1) >= place);
+}

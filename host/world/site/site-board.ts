@@ -1,0 +1,32 @@
+/** A board of a simulated site as its faults and checks see it, virtual or emulated. */
+import type { SimulatedClock } from "../clock.ts";
+import type { SeededRandom } from "../random.ts";
+import type { SimulatedLine } from "../serial.ts";
+import type { BoardLedger } from "./board-ledger.ts";
+
+export interface SiteBoardOptions {
+  readonly id: string;
+  readonly clock: SimulatedClock;
+  readonly random: SeededRandom;
+  readonly ledger: BoardLedger;
+}
+
+export interface SiteBoard {
+  readonly id: string;
+  readonly ledger: BoardLedger;
+  /** Its cable; undefined for one that speaks MQTT. */
+  readonly line: SimulatedLine | undefined;
+  readonly isDrained: boolean;
+  /** What went wrong in its firmware or app. */
+  readonly failure: string | undefined;
+  start(): void;
+  /** Its broker is there, or has died. */
+  connect?(): void;
+  disconnect?(): void;
+  /** Takes its network away, or pulls its cable. */
+  cutOff(isCutOff: boolean): void;
+  reset(): void;
+  powerCut(offMs: number): void;
+  /** No new readings; what is held is still sent. To be called until it is drained. */
+  stopApp(): void;
+}
