@@ -164,7 +164,9 @@ class SharedForwarding {
       const { runs, forwarded } = projection;
       const { token: term } = office;
       const parts = partsOf(this.#options, this.#host);
-      const confirm = (): Promise<void> => this.#confirm(office);
+      // The term builds on records that may be on this disk alone, and must outlive it.
+      const mirrored = new Promise<void>((resolve) => copies?.whenMirrored(resolve));
+      const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
       this.forwarder = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
       await over;
     } finally {

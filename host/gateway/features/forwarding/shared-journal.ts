@@ -65,6 +65,8 @@ export class SharedJournal extends FlowBook {
   /** Packets whose content no record gives again. */
   readonly #whole = new Set<number>();
   #pending: Pending[] = [];
+  /** Records that the log has not taken yet, in their order. */
+  readonly #queue: { readonly json: string; readonly done: Done | undefined }[] = [];
   #writing = 0;
   #idle: (() => void)[] = [];
   #again: Dispose | undefined;
@@ -180,24 +182,35 @@ export class SharedJournal extends FlowBook {
   }
 
   #append(record: Omit<ForwardRecord, "term">, done?: Done): void {
-    const { appender, clock, term } = this.#parts;
+    const { term } = this.#parts;
     const seen = [...this.#seen];
     const json = JSON.stringify({ term, ...record, ...(seen.length === 0 ? {} : { seen }) });
-    let offset: number;
-    try {
-      offset = appender.append({ type: "forward", json }, { device: "" });
-    } catch {
-      // The log is full or behind: all that follows waits, too.
-      this.#again = clock.alarm(AGAIN_MS, () => this.#append(record, done));
-      return;
-    }
     this.#writing += 1;
+    if (this.#queue.push({ json, done }) === 1) this.#drain();
+  }
+
+  /** None may overtake another: a term that begins without its cut makes all before it void. */
+  #drain(): void {
+    const { appender, clock } = this.#parts;
+    for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
+      try {
+        this.#whenDurable(appender.append({ type: "forward", json: next.json }, { device: "" }), next.done);
+      } catch {
+        // The log is full or behind.
+        this.#again = clock.alarm(AGAIN_MS, () => this.#drain());
+        return;
+      }
+      this.#queue.shift();
+    }
+  }
+
+  #whenDurable(offset: number, done: Done | undefined): void {
     const written = (error?: Error): void => {
       this.#writing -= 1;
       if (!this.#isClosed) done?.(error);
       if (this.#writing === 0 && this.#pending.length === 0) for (const call of this.#idle.splice(0)) call();
     };
-    appender
+    this.#parts.appender
       .durable(offset)
       .then(() => this.#parts.confirm())
       .then(
