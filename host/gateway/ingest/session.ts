@@ -220,7 +220,9 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
     return { kind: "accept", ...before, replaced, gaps };
   }
   const gaps: Gap[] = [];
-  const lost = lostGap(session, hello);
+  // A hello may have been copied without the messages below its watermark, whose only disk then died.
+  const stored = shared?.storedThrough?.({ boot: session.boot, seq: 0 });
+  const lost = lostGap(stored !== undefined && isAfter(session, stored) ? stored : session, hello);
   if (lost !== undefined) gaps.push(lost);
   const { boot, seq } = shared?.storedThrough?.(before) ?? session;
   if (oldestBoot < boot || (oldestBoot === boot && before.seq <= seq))
