@@ -25,6 +25,7 @@ const { inputs } = await bundle(
     protocol: "host/exports/protocol.ts",
     virtual: "host/exports/virtual.ts",
     gateway: "host/exports/gateway.ts",
+    replica: "host/exports/replica.ts",
     sim: "host/exports/sim.ts",
   },
   DIST,

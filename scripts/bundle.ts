@@ -89,7 +89,13 @@ export async function buildPrograms(folder: string): Promise<void> {
 function sourcesHash(): string {
   const hash = createHash("sha256");
   const sources = globSync("{boards,host,protocols}/**/*.ts", { cwd: ROOT }).sort();
-  const built = ["build/core.wasm", "build/shared.wasm", "scripts/bundle.ts", "package-lock.json"];
+  const built = [
+    "build/core.wasm",
+    "build/shared.wasm",
+    "build/replica.wasm",
+    "scripts/bundle.ts",
+    "package-lock.json",
+  ];
   for (const path of [...sources, ...built])
     hash
       .update(path)

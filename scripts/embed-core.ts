@@ -7,9 +7,12 @@ import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 import { ROOT } from "./run-steps.ts";
 
-export type CoreName = "core" | "shared";
-/** host/core/core-bytes.ts and shared-bytes.ts. */
-export const BYTES_MODULE = /[\\/]host[\\/]core[\\/](core|shared)-bytes\.ts$/;
+const READERS = { core: "readCoreBytes", shared: "readSharedBytes", replica: "readReplicaBytes" } as const;
+type ModuleName = keyof typeof READERS;
+/** Those that tardigrade-core carries. */
+export type CoreName = Exclude<ModuleName, "replica">;
+/** host/core/core-bytes.ts and its like. */
+export const BYTES_MODULE = /[\\/]host[\\/]core[\\/](core|shared|replica)-bytes\.ts$/;
 
 export function embedCore(): Plugin {
   return {
@@ -25,8 +28,8 @@ export function embedCore(): Plugin {
 }
 
 /** What such a module is within a bundle. */
-export function bytesModule(path: string, textOf: (name: CoreName) => string): string {
-  const name: CoreName = BYTES_MODULE.exec(path)?.[1] === "shared" ? "shared" : "core";
+export function bytesModule(path: string, textOf: (name: ModuleName) => string): string {
+  const name = (BYTES_MODULE.exec(path)?.[1] ?? "core") as ModuleName;
   return `import { embeddedBytes } from "./embedded-bytes.ts";
-export const ${name === "core" ? "readCoreBytes" : "readSharedBytes"} = () => embeddedBytes(${JSON.stringify(textOf(name))});`;
+export const ${READERS[name]} = () => embeddedBytes(${JSON.stringify(textOf(name))});`;
 }

@@ -125,7 +125,7 @@ describe("in an empty folder", () => {
     expect(ran).toMatchObject({ code: 0, stdout: "true\ntrue\ntrue\n" });
   });
   test("require(), and the types of every entry point without the DOM library", async () => {
-    const names = ["policy", "hash", "stats", "clock", "trace", "lockfree", "cluster", "protocol"];
+    const names = ["policy", "hash", "stats", "clock", "trace", "lockfree", "cluster", "protocol", "replica"];
     const entries = [...names, "virtual", "gateway", "sim"].map((name) => `tardigrade/${name}`);
     const required = `console.log(${names.map((name) => `typeof require("tardigrade/${name}")`).join(", ")})`;
     const ran = await run(process.execPath, ["--input-type=commonjs", "-e", required], { cwd: folder });

@@ -29,8 +29,9 @@ export function instrumentAssembly(root: string): Instrumented {
   for (const path of globSync("assembly/**/*.ts", { cwd: root }).sort()) {
     // plugin/ is linked into plugins, not into the core: test/host/gateway/plugin.test.ts runs it in
     // components of its own. lockfree/ may have no memory of its own for counters; test/interleavings runs it
-    // access by access.
-    if (path.endsWith(".generated.ts") || /^assembly\/(plugin\/|lockfree\/|shared\.ts)/.test(path)) continue;
+    // access by access. replica/ is a module of its own, whose memory is all the caller's.
+    if (path.endsWith(".generated.ts") || /^assembly\/(plugin\/|lockfree\/|replica\/|shared\.ts)/.test(path))
+      continue;
     const text = readFileSync(join(root, path), "utf8");
     const up = "../".repeat(path.split("/").length - 2) || "./";
     const counted = instrument(text, (line) => counters.push({ path, line }) - 1);
