@@ -28,6 +28,7 @@ import { type DeviceRow, sessionOf } from "./state/device-row.ts";
 import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
 import { Projection } from "./state/projection.ts";
+import { StampFloors } from "./state/stamp-floors.ts";
 import { storedThrough } from "./state/stored-numbers.ts";
 
 export type Layers = ReturnType<typeof layersOf>;
@@ -70,6 +71,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
   const appender: LogAppender = new LogAppender({
     ...{ log, stamps, clock },
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
+    floors: new StampFloors(row, options.random),
     onStep: (stepMs) => {
       logger.warn("the wall clock was set; readings of this run move with it", { stepMs });
       ingest.clockSet(stepMs);
@@ -92,7 +94,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     heard: (device) => presence.heard(device),
     opened: (device) => features.greeted(device),
     commandResult: (device, result) => features.commandResult(device, result),
-    reported: (device) => row(device)?.reported,
+    reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });

@@ -169,6 +169,10 @@ export class Copies implements Cover {
     return end;
   }
 
+  get hearsAll(): boolean {
+    return this.#options.peers()?.every((id) => this.#peers.get(id)?.isHeard) ?? false;
+  }
+
   /** No other gateway keeps copies now. */
   get isAlone(): boolean {
     return this.#isAlone;

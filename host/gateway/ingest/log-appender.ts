@@ -27,6 +27,11 @@ export interface Introducer {
   recordFor(device: string, base: number, stamp: bigint): Uint8Array | undefined;
 }
 
+/** Gives a record a higher stamp than the clock's where it needs one: state/stamp-floors.ts. */
+export interface Floors {
+  raise(device: string, body: RecordBody, stamp: bigint): bigint | undefined;
+}
+
 /** Other disks that keep what this log has. */
 export interface Cover {
   /** Own records below this offset may be called durable as soon as they are on this disk. */
@@ -57,6 +62,7 @@ export class LogAppender {
   /** Offset of the last record that told of a step. */
   #stepOffset = -1;
   readonly #introductions: Introducer;
+  readonly #floors: Floors | undefined;
   /** The record that is being written. */
   #record: Uint8Array | undefined;
   #cover: Cover | undefined;
@@ -69,12 +75,14 @@ export class LogAppender {
     readonly stamps: Stamps;
     readonly clock: Clock;
     readonly introductions: Introducer;
+    readonly floors?: Floors;
     /** The wall clock was set by so much. */
     readonly onStep: (stepMs: number) => void;
   }) {
     this.#steps = new WallSteps(options.clock);
     this.#onStep = options.onStep;
     this.#introductions = options.introductions;
+    this.#floors = options.floors;
     this.log = options.log;
     this.#stamps = options.stamps;
     this.#clock = options.clock;
@@ -159,19 +167,21 @@ export class LogAppender {
     options: { readonly device: string; readonly raw?: Uint8Array; readonly session?: Session },
   ): number {
     this.#mustHaveRoom();
+    const stamp = this.#stamps.next();
+    const raised = this.#floors?.raise(options.device, body, stamp);
     const record: LogRecord = {
       device: options.device,
-      stamp: this.#stamps.next(),
+      stamp: raised ?? stamp,
       wallMs: this.#clock.wallMs(),
       body,
     };
     const bytes = encodeRecord(record, options.raw);
-    const offset = this.#write(bytes, record.device);
+    const offset = this.#write(bytes, record.device, raised !== undefined);
     this.#cover?.appended(offset, bytes);
     this.#tail.push({
       device: record.device,
       // An introduction may have taken the first one.
-      stamp: this.#stamps.last(),
+      stamp: raised ?? this.#stamps.last(),
       wallMs: record.wallMs,
       body,
       offset,
@@ -225,9 +235,8 @@ export class LogAppender {
     return first;
   }
 
-  /** A copy keeps its stamp. */
-  #write(payload: Uint8Array, device: string, isCopy = false): number {
-    this.#record = isCopy ? undefined : payload;
+  #write(payload: Uint8Array, device: string, keepsStamp: boolean): number {
+    this.#record = keepsStamp ? undefined : payload;
     try {
       return this.log.append(payload, device);
     } catch (error) {

@@ -58,6 +58,8 @@ export interface DeviceEdit {
   readonly tags?: readonly string[];
   readonly place?: string;
   readonly isRemoved?: true;
+  /** The desired shadow as a CRDT (state/desired-replica.ts). */
+  readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
 }
 
 /** What a record says beside whom and when. */

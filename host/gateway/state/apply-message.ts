@@ -14,6 +14,7 @@ import {
   entriesOf,
   isNewest,
   readingsOf,
+  stampText,
 } from "./device-row.ts";
 import type { Histograms } from "./histograms.ts";
 
@@ -27,7 +28,7 @@ export type Positioned = LogRecord & {
 /** What a record did, told after its transaction is committed. */
 export type Applied =
   | {
-      readonly type: "hello" | "reported" | "desired" | "pins";
+      readonly type: "hello" | "reported" | "desired" | "replica" | "pins";
       readonly offset: number;
       readonly row: DeviceRow;
     }
@@ -95,6 +96,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   error: applyWords,
   shadow: (row, { version, entries }, { offset, source, stamp }, effects) => {
     if (source !== undefined && !isNewest(row, "reported", stamp)) return;
+    if (stampText(stamp) > (row.stamps?.hello ?? "")) delete row.isReportStale;
     row.reported = { version, entries: entriesOf(entries) };
     effects.applied.push({ type: "reported", offset, row });
   },

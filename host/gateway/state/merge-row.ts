@@ -3,6 +3,7 @@
  * log any more. Of each part the newer one counts, so the order of merges and records does not matter.
  */
 import { originBy } from "./boot-clocks.ts";
+import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
 import { addNumbers } from "./stored-numbers.ts";
 
@@ -64,6 +65,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }
+  takeReplica(row, told.replica);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
   if (told.forwarded === undefined) return;
   row.forwarded ??= [];

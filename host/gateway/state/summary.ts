@@ -1,6 +1,7 @@
 /** What the gateway shows of a device, from its row. */
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { DeviceState, DeviceSummary, MetricSummary } from "../service.ts";
+import { conflictsOf } from "./desired-replica.ts";
 import type { DeviceRow } from "./device-row.ts";
 
 export function summaryOf(
@@ -64,6 +65,7 @@ export function stateJson(row: DeviceRow, state: DeviceState): string {
     metrics: row.values,
     desired: row.desired.entries,
     reported: row.reported.entries,
+    ...conflictsOf(row),
     desiredVersion: row.desired.version,
     reportedVersion: row.reported.version,
     boot: row.boot,
