@@ -124,6 +124,13 @@ export const Histograms = list(
 );
 
 const Values = Type.Record(Type.String(), ShadowValue);
+const ShadowConflict = Type.Object({
+  key: Type.String(),
+  writes: Type.Array(
+    Type.Object({ gateway: Type.Optional(Type.String()), value: Type.Optional(ShadowValue) }),
+    { description: "The first is desired; one without a value is a removal" },
+  ),
+});
 export const Shadow = Type.Object(
   {
     device: Type.String(),
@@ -134,6 +141,11 @@ export const Shadow = Type.Object(
     reportedVersion: Count,
     readOnly: Type.Optional(
       Type.Array(Type.String(), { description: "Reported entries that nobody can change" }),
+    ),
+    conflicts: Type.Optional(
+      Type.Array(ShadowConflict, {
+        description: "Keys that were changed on both sides of a cut, until they are written again",
+      }),
     ),
   },
   { title: "Shadow" },

@@ -170,4 +170,12 @@ function printShadow(shadow: ShadowView, options: FleetOptions): void {
       ? "Nothing is desired or reported yet."
       : table(["key", "desired", "reported", ""], rows),
   );
+  for (const { key, writes } of shadow.conflicts ?? []) {
+    const [first, ...others] = writes.map(
+      ({ gateway, value = "removed" }) => `${value}${gateway ? ` at ${gateway}` : ""}`,
+    );
+    print(
+      `${red("conflict")}  ${key}: ${first} counts, not ${others.join(" or ")}. Set it again to resolve that.`,
+    );
+  }
 }

@@ -21,6 +21,7 @@ export type {
   GroupRun,
   HealthView,
   HistoryPoint,
+  ShadowConflict,
   ShadowView,
 } from "../gateway/service.ts";
 export type {

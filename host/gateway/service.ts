@@ -89,6 +89,20 @@ export interface ShadowView {
   readonly reportedVersion: number;
   /** Reported entries that nobody can change, such as a door's contact; absent when there are none. */
   readonly readOnly?: readonly string[];
+  /** Absent when there are none. */
+  readonly conflicts?: readonly ShadowConflict[];
+}
+
+/** A key that gateways changed without knowing of each other. Writing it again resolves that. */
+export interface ShadowConflict {
+  readonly key: string;
+  /** The first is the one that is desired. */
+  readonly writes: readonly {
+    /** Absent for a write of the whole shadow, and for a removal because the merged shadow was full. */
+    readonly gateway?: string;
+    /** Absent for a removal. */
+    readonly value?: Value;
+  }[];
 }
 
 export interface CommandView {

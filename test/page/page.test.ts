@@ -363,6 +363,26 @@ describe("a site of three boxes", () => {
     device: { hash: "/device/gh-1", says: "It cannot move: it hangs at a serial port of attic." },
   };
 
+  test("shows a conflict of a shadow, and a click resolves it", async () => {
+    await using rig = await apiRig();
+    const { shadow } = rig.service;
+    const { version } = await rig.service.setDesired("gh-1", { fanOnC: 30 });
+    const writes = [{ gateway: "barn", value: 30 }, { gateway: "attic", value: 26 }, { gateway: "cellar" }];
+    rig.service.shadow = (id) => ({
+      ...shadow(id),
+      ...(shadow(id).version === version && { conflicts: [{ key: "fanOnC", writes }] }),
+    });
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${rig.api.port}/#/device/gh-1`);
+    const conflict = page.locator('[data-conflict="fanOnC"]');
+    await conflict.waitFor(WAIT);
+    await page.screenshot({ path: join(SHOTS, "shadow-conflict.png"), fullPage: true });
+    await conflict.getByRole("button", { name: "Take 26 from attic" }).click();
+    await conflict.waitFor({ ...WAIT, state: "detached" });
+    expect(shadow("gh-1").desired.fanOnC).toBe(26);
+    await page.close();
+  });
+
   test("says in a sentence how it is, and shows each box, on phones and in the dark, too", async () => {
     const more = { attic: { oneCopySinceMs: Date.now() - 60_000 } };
     const boxes = siteBoxes({ silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more });

@@ -1,6 +1,7 @@
 /** What a device should be and what it says it is, side by side; who may sets the one. */
 import { useEffect, useState } from "preact/hooks";
-import type { ShadowView } from "../../gateway/service.ts";
+import type { Value } from "../../../protocols/messages.generated.ts";
+import type { ShadowConflict, ShadowView } from "../../gateway/service.ts";
 import { parseValue } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store, useStore } from "./store.ts";
@@ -18,8 +19,7 @@ export function Shadow({ id }: { readonly id: string }) {
       })
       .catch(() => undefined);
   }, [id, model]);
-  const save = async (key: string, text: string): Promise<void> => {
-    const value = text.trim() === "" ? null : parseValue(text);
+  const write = async (key: string, value: Value | undefined): Promise<void> => {
     try {
       setStatus(`Saving ${key} …`);
       const view = await ask<ShadowView>(`api/devices/${id}/shadow`, {
@@ -34,6 +34,8 @@ export function Shadow({ id }: { readonly id: string }) {
       setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
     }
   };
+  const save = (key: string, text: string): Promise<void> =>
+    write(key, text.trim() === "" ? undefined : parseValue(text));
   const keys = [
     ...new Set([...Object.keys(shadow?.desired ?? {}), ...Object.keys(shadow?.reported ?? {})]),
   ].sort();
@@ -41,6 +43,14 @@ export function Shadow({ id }: { readonly id: string }) {
     <section aria-labelledby="shadow">
       <h2 id="shadow">Shadow</h2>
       {refusal === undefined ? null : <p class="refusal">{refusal}</p>}
+      {shadow?.conflicts?.map((conflict) => (
+        <Conflict
+          key={conflict.key}
+          conflict={conflict}
+          disabled={refusal !== undefined}
+          onChoose={(value) => write(conflict.key, value)}
+        />
+      ))}
       {keys.length === 0 ? <p class="quiet">Nothing is desired or reported yet.</p> : null}
       {keys.length === 0 ? null : (
         <table class="plain">
@@ -70,6 +80,28 @@ export function Shadow({ id }: { readonly id: string }) {
         {status}
       </p>
     </section>
+  );
+}
+
+interface ConflictProps {
+  readonly conflict: ShadowConflict;
+  readonly disabled: boolean;
+  readonly onChoose: (value: Value | undefined) => void;
+}
+
+function Conflict({ conflict: { key, writes }, disabled, onChoose }: ConflictProps) {
+  return (
+    <div class="conflict" data-conflict={key}>
+      <p class="warned">
+        Conflict: <strong>{key}</strong> was changed while boxes could not hear each other.
+      </p>
+      {writes.map(({ gateway, value }, index) => (
+        <button key={gateway} type="button" disabled={disabled} onClick={() => onChoose(value)}>
+          {index === 0 ? "Keep" : "Take"} {String(value ?? "the removal")}
+          {gateway === undefined ? "" : ` from ${gateway}`}
+        </button>
+      ))}
+    </div>
   );
 }
 

@@ -1,16 +1,27 @@
 /**
  * Shadows: what a device should be (desired), what it says it is (reported), and the difference. A change of
  * desired is in the log before it is sent; it is sent whole, after each hello and each change, and again
- * until the device reports its version.
+ * until the device reports its version. In a site with copies changes merge by key (desired-replica.ts).
  */
-import { TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import type { Message, Shadow, Value } from "../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
+import { FIRST_VERSION } from "../copies/versions.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import { type Patch, problemOf } from "../outside-values.ts";
 import type { ShadowView } from "../service.ts";
+import type { Applied } from "../state/apply-message.ts";
+import {
+  contentOf,
+  type DesiredKeys,
+  fitKeys,
+  mergeKeys,
+  NO_KEYS,
+  writeKeys,
+} from "../state/desired-keys.ts";
+import { conflictsOf, isMergeDue, keysOf, writeWhole } from "../state/desired-replica.ts";
 import type { DeviceRow, Reported } from "../state/device-row.ts";
 import { entriesOf } from "../state/device-row.ts";
 import { numberHint } from "./commands/command-arguments.ts";
@@ -23,29 +34,43 @@ const STAMP_BYTES = 10;
 
 /** Shadows of a gateway's devices. */
 export function shadows(host: GatewayHost): OpenFeature {
-  const { appender, clock, ownership, events } = host;
+  const { appender, clock, ownership, events, copies, projection } = host;
   const open = new Shadows({
     appender,
     clock,
     row: (device) => host.row(device),
     send: (device, message) => host.send(device, message),
     isOpen: (device) => host.session(device) !== undefined,
-    takesText: (device) => host.isProxied(device),
+    isProxied: (device) => host.isProxied(device),
+    applied: () => projection.applied,
+    copies,
+    serves: (device) => ownership.serves(device),
+    node: () =>
+      (copies?.siteVersion ?? FIRST_VERSION) > FIRST_VERSION ? ownership.state()?.gateway : undefined,
     versionFloor: () => (ownership.isShared ? sharedVersion(clock.wallMs()) : 0),
   });
   const view = (device: string): ShadowView => {
     const readOnly = host.readOnly(device);
     return { ...open.view(device), ...(readOnly.length === 0 ? {} : { readOnly }) };
   };
+  const changed = (applied: readonly Applied[]): void => {
+    for (const { type, offset, row } of applied) {
+      if (type === "replica") open.merge(row);
+      if (type !== "hello" && type !== "desired" && type !== "reported") continue;
+      open.reconcile(row.id);
+      if (type !== "hello") events.emit({ type: "shadow", offset, shadow: view(row.id) });
+    }
+  };
+  /** Also for devices that are away, and after the site's last box was upgraded. */
+  const mergeAll = (): void => {
+    if (copies !== undefined) for (const row of projection.rows.values()) open.merge(row);
+  };
   return {
     name: "shadows",
-    applied: (applied) => {
-      for (const { type, offset, row } of applied) {
-        if (type !== "hello" && type !== "desired" && type !== "reported") continue;
-        open.reconcile(row.id);
-        if (type !== "hello") events.emit({ type: "shadow", offset, shadow: view(row.id) });
-      }
-    },
+    applied: changed,
+    copied: changed,
+    ownershipGained: mergeAll,
+    tick: mergeAll,
     answers: {
       shadow: view,
       setDesired: async (device, patch, options) => {
@@ -65,18 +90,29 @@ export interface ShadowsOptions {
   /** True when the device has a session, so that sending makes sense. */
   readonly isOpen: (device: string) => boolean;
   /** False for boards, whose apps know numbers and booleans. */
-  readonly takesText: (device: string) => boolean;
+  readonly isProxied: (device: string) => boolean;
   /**
    * Versions are above it: where another gateway may have set the device's state meanwhile, sharedVersion()
    * of the wall clock, which this one has in common with it. 0 for one that is alone.
    */
   readonly versionFloor: () => number;
+  /** Offset of the last record that the rows have. */
+  readonly applied: () => number;
+  readonly copies: { readonly hearsAll: boolean } | undefined;
+  readonly serves: (device: string) => boolean;
+  /** This gateway's name where shadows merge by key; undefined where they are written whole. */
+  readonly node: () => string | undefined;
+}
+
+interface Written extends Reported {
+  readonly offset: number;
+  readonly keys: DesiredKeys | undefined;
 }
 
 export class Shadows {
   readonly #options: ShadowsOptions;
-  /** Desired that is in the log but not yet on disk; a further change builds on it. */
-  readonly #accepted = new Map<string, Reported>();
+  /** Desired that is in the log but perhaps not yet in the row; a further change builds on it. */
+  readonly #written = new Map<string, Written>();
   /** Devices whose reported version is behind, and when desired was last sent to them. */
   readonly #behind = new Map<string, number>();
   #timer: Dispose | undefined;
@@ -98,6 +134,7 @@ export class Shadows {
       delta,
       version: row.desired.version,
       reportedVersion: row.reported.version,
+      ...conflictsOf(row),
     };
   }
 
@@ -111,7 +148,7 @@ export class Shadows {
     options: { readonly ifVersion?: number } = {},
   ): Promise<ShadowView> {
     const row = this.#row(device);
-    const before = this.#accepted.get(device) ?? row.desired;
+    const before = this.#pending(device) ?? row.desired;
     if (options.ifVersion !== undefined && options.ifVersion !== before.version) {
       throw new TardigradeError(
         "SHADOW_VERSION",
@@ -119,34 +156,82 @@ export class Shadows {
         { context: { component: "shadows", device } },
       );
     }
-    if (!this.#options.takesText(device)) refuseTexts(patch, row);
-    const entries = patched(before.entries, patch, device);
-    const shadow: Shadow = {
-      kind: "shadow",
-      role: 0,
-      version: Math.max(before.version, row.reported.version, this.#options.versionFloor()) + 1,
-      entries: Object.entries(entries).map(([key, value]) => ({ key, value })),
-    };
-    const offset = this.#options.appender.append({ type: "desired", shadow }, { device });
-    const accepted: Reported = { version: shadow.version, entries };
-    this.#accepted.set(device, accepted);
+    if (!this.#options.isProxied(device)) refuseTexts(patch, row);
+    const written = this.#write(row, patch);
+    await this.#options.appender.durable(written.offset);
+    // The row may not have it yet.
+    const { conflicts: _, ...view } = this.view(device);
+    const { conflicts } = contentOf(written.keys ?? NO_KEYS);
+    return { ...view, ...viewOf(written, row), ...(conflicts.length === 0 ? {} : { conflicts }) };
+  }
+
+  /** Writes the merged shadow where that is due, and this gateway's to do. True until the row has it. */
+  merge(row: DeviceRow): boolean {
+    const { serves, node } = this.#options;
+    if (!isMergeDue(row) || !serves(row.id) || node() === undefined) return false;
     try {
-      await this.#options.appender.durable(offset);
-    } finally {
-      if (this.#accepted.get(device) === accepted) this.#accepted.delete(device);
+      if (this.#pending(row.id) === undefined) this.#write(row, {});
+    } catch (error) {
+      // The next tick tries again.
+      if (!isTardigradeError(error) || error.code !== "QUEUE_FULL") throw error;
     }
-    return { ...this.view(device), ...viewOf(accepted, row) };
+    return true;
+  }
+
+  #write(row: DeviceRow, patch: Patch): Written {
+    const { appender, versionFloor } = this.#options;
+    const { id: device, desired, reported, replica } = row;
+    const pending = this.#pending(device);
+    const before = pending ?? desired;
+    const version =
+      Math.max(before.version, desired.version, reported.version, replica?.versionMax ?? 0, versionFloor()) +
+      1;
+    const node = this.#options.node();
+    let entries: Reported["entries"];
+    let keys: DesiredKeys | undefined;
+    if (node === undefined) entries = patched(before.entries, patch, device);
+    else {
+      const base = fitKeys(baseOf(row, pending), before.entries, version);
+      entries = patched(contentOf(base).entries, patch, device);
+      keys = writeKeys(base, patch, { node, version });
+      appender.append({ type: "edit", edit: { replica: { ...keys, version } } }, { device });
+    }
+    const offset = appender.append({ type: "desired", shadow: messageOf({ version, entries }) }, { device });
+    const written = { version, entries, keys, offset };
+    this.#written.set(device, written);
+    return written;
+  }
+
+  #pending(device: string): Written | undefined {
+    const written = this.#written.get(device);
+    if (written !== undefined && written.offset > this.#options.applied()) return written;
+    this.#written.delete(device);
+    return undefined;
   }
 
   /** After a hello, a change of desired, or a report of the device. */
   reconcile(device: string): void {
     const row = this.#options.row(device);
-    if (row === undefined || row.desired.version <= row.reported.version || row.desired.version === 0) {
+    // One side's shadow would undo the other's changes for a moment.
+    if (row !== undefined && this.merge(row)) return;
+    if (row === undefined || !this.#isBehind(row)) {
       this.#behind.delete(device);
       return;
     }
-    this.#send(row);
+    if (row.desired.version > row.reported.version) this.#send(row);
+    // Its report, or the record of its version, is most likely on its way.
+    else this.#behind.set(device, this.#options.clock.monotonicMs());
     this.#arm();
+  }
+
+  /**
+   * Also a board that has booted, whose one report of that may be lost; and in a site one that has a version
+   * which no gateway knows, since the disk that had it died.
+   */
+  #isBehind({ id, desired, reported, isReportStale = false }: DeviceRow): boolean {
+    if (desired.version > reported.version) return true;
+    const isAhead = reported.version > desired.version && this.#options.copies !== undefined;
+    return (isReportStale || isAhead) && desired.version > 0 && !this.#options.isProxied(id);
   }
 
   close(): void {
@@ -157,12 +242,10 @@ export class Shadows {
   #send(row: DeviceRow): void {
     this.#behind.set(row.id, this.#options.clock.monotonicMs());
     if (!this.#options.isOpen(row.id)) return;
-    const shadow: Shadow = {
-      kind: "shadow",
-      role: 0,
-      version: row.desired.version,
-      entries: Object.entries(row.desired.entries).map(([key, value]) => ({ key, value })),
-    };
+    // The gateway that is not heard may know the device's version: its change is not to be undone.
+    const isAhead = row.reported.version > row.desired.version;
+    if (isAhead && this.#options.copies?.hearsAll !== true) return;
+    const shadow = messageOf(row.desired);
     // At or above the stamp of its record. A shadow of sixteen of the longest names and texts has no room for
     // it.
     const hasRoom = encodeMessage(shadow).length + STAMP_BYTES <= LIMITS.MESSAGE_BYTES_MAX;
@@ -186,7 +269,7 @@ export class Shadows {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [device, sentMs] of this.#behind) {
       const row = this.#options.row(device);
-      if (row === undefined || row.desired.version <= row.reported.version) this.#behind.delete(device);
+      if (row === undefined || !this.#isBehind(row)) this.#behind.delete(device);
       else if (nowMs - sentMs >= REPEAT_MS) this.#send(row);
     }
   }
@@ -198,6 +281,21 @@ export class Shadows {
       context: { component: "shadows", device },
     });
   }
+}
+
+function baseOf(row: DeviceRow, pending: Written | undefined): DesiredKeys {
+  if (pending === undefined) return keysOf(row);
+  if (pending.keys === undefined) return writeWhole(row.replica ?? NO_KEYS, pending);
+  return mergeKeys(pending.keys, row.replica ?? NO_KEYS);
+}
+
+function messageOf({ version, entries }: Reported): Shadow {
+  return {
+    kind: "shadow",
+    role: 0,
+    version,
+    entries: Object.entries(entries).map(([key, value]) => ({ key, value })),
+  };
 }
 
 function viewOf(desired: Reported, row: DeviceRow): Pick<ShadowView, "desired" | "delta" | "version"> {

@@ -1,5 +1,6 @@
 /** What one record of the log does to its device's row. */
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
+import { replicaOf, takeReplica } from "./desired-replica.ts";
 import {
   applyCommand,
   applyEdit,
@@ -11,6 +12,7 @@ import {
   isNewest,
   mapBoot,
   type Stamped,
+  stampText,
 } from "./device-row.ts";
 
 /** Of what a site's gateways tell in another order than it was said, the newest counts. */
@@ -29,10 +31,13 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       else mapBoot(row, body, record);
       effects.applied.push({ type: "hello", offset, row });
       return;
-    case "edit":
+    case "edit": {
+      const { replica } = body.edit;
       applyEdit(row, body.edit, isNews);
-      effects.applied.push({ type: "edited", offset, row });
+      takeReplica(row, replica && replicaOf(replica, stampText(stamp)));
+      effects.applied.push({ type: replica === undefined ? "edited" : "replica", offset, row });
       return;
+    }
     case "gap":
       return applyGap(row, body.gap);
     case "desired":

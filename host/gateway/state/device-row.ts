@@ -8,6 +8,7 @@ import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import type { DeclaredArgument } from "../service.ts";
 import { BOOTS_MAX, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
+import type { DesiredReplica } from "./desired-replica.ts";
 import { expectNumbers, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
 
 /** A device's clock may be ahead of the gateway's by so much. */
@@ -70,7 +71,11 @@ export interface DeviceRow {
   /** Newest reading by metric. */
   values: Record<string, { readonly value: number; readonly timeMs: number; readonly unit: string }>;
   desired: Reported;
+  /** Who wrote which key of it, where a site's gateways merge them. */
+  replica?: DesiredReplica;
   reported: Reported;
+  /** It has booted since, and may have forgotten its shadow. */
+  isReportStale?: true;
   pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
   lastCommandId: number;
   counts: {
@@ -87,10 +92,15 @@ export type Stamped = "hello" | "desired" | "reported" | "pins" | "edit" | "tags
 
 /** Notes the stamp. False when something newer of its kind was told before. */
 export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean {
-  const text = stamp.toString(16).padStart(16, "0");
+  const text = stampText(stamp);
   if ((row.stamps?.[kind] ?? "") > text) return false;
   row.stamps = { ...row.stamps, [kind]: text };
   return true;
+}
+
+/** Texts compare as their stamps do. */
+export function stampText(stamp: bigint): string {
+  return stamp.toString(16).padStart(16, "0");
 }
 
 const EMPTY: Reported = { version: 0, entries: {} };
@@ -178,6 +188,7 @@ export function applyHelloRecord(
     hello.boot === row.helloBoot && !record.replaced
       ? Math.max(row.uptimeUs, hello.uptimeUs)
       : hello.uptimeUs;
+  if (row.reported.version > 0 && (hello.boot !== row.helloBoot || record.replaced)) row.isReportStale = true;
   row.helloBoot = hello.boot;
   row.boot = record.boot;
   row.seq = record.seq;

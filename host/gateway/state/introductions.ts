@@ -5,6 +5,7 @@
  */
 
 import { encodeRecord } from "../ingest/record.ts";
+import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { missingOf } from "./stored-numbers.ts";
 
@@ -42,11 +43,15 @@ export class Introductions {
 
 /** To a device of which nothing is known: the log before it is gone. `isCopy`: another gateway says it. */
 export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
-  const { values, lastSeenMs, counts } = row;
+  const { values, lastSeenMs, counts, replica, desired, stamps } = row;
   const told = parseRow(json);
   // What the other gateway had stored may still come here, and counts then.
   const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : {};
   Object.assign(row, told, { values, lastSeenMs }, stored);
+  // Changes of the shadow may have come before any hello, in another gateway's run.
+  takeReplica(row, replica);
+  if ((stamps?.desired ?? "") > (row.stamps?.desired ?? ""))
+    Object.assign(row, { desired, stamps: { ...row.stamps, desired: stamps?.desired } });
 }
 
 /**
@@ -55,6 +60,7 @@ export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
  */
 export function takeNotes(row: DeviceRow, json: string): boolean {
   const told = parseRow(json);
+  takeReplica(row, told.replica);
   const news = (["tags", "place"] as const).filter(
     (kind) =>
       told[kind] !== undefined &&
