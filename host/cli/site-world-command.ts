@@ -57,6 +57,8 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
       ...(copies
         ? ([
             ["messages forwarded", sum(({ forwarded }) => forwarded)],
+            ["changes of shadows", sum(({ shadowChanges }) => shadowChanges)],
+            ["  conflicts shown", sum(({ shadowConflicts }) => shadowConflicts)],
             ["disks lost", sum(({ disksLost }) => disksLost)],
             ["records of a later version", sum(({ laterRecords }) => laterRecords)],
           ] as const)

@@ -22,8 +22,8 @@ export class BoardLedger {
   readonly #durable = new Set<string>();
   #session = -1;
   #isWelcome = false;
-  /** The board's last report, whether or not it arrived. */
-  shadow: Shadow | undefined;
+  /** The last that reached it since it started. */
+  desired: Shadow | undefined;
   /** Codes of its error records. */
   readonly errors: number[] = [];
 
@@ -42,8 +42,7 @@ export class BoardLedger {
     const decoded = decodeMessage(bytes);
     if (!decoded.ok) return;
     const { message } = decoded;
-    if (message.kind === "shadow") this.shadow = message;
-    else if (message.kind === "hello") {
+    if (message.kind === "hello") {
       this.#session = message.session;
       this.#isWelcome = false;
       this.#closeThrough({ boot: message.oldestBoot, seq: message.oldestSeq - 1 });
@@ -62,6 +61,7 @@ export class BoardLedger {
     const decoded = decodeMessage(bytes);
     if (!decoded.ok) return;
     const { message } = decoded;
+    if (message.kind === "shadow") this.desired = message;
     if (message.kind === "welcome" && message.code === 0 && message.session === this.#session)
       this.#isWelcome = true;
     else if (message.kind !== "durableAck" || !this.#isWelcome) return;
@@ -86,7 +86,7 @@ export class BoardLedger {
   restarted(): void {
     this.#isWelcome = false;
     this.#session = -1;
-    this.shadow = undefined;
+    this.desired = undefined;
   }
 
   /**

@@ -28,6 +28,7 @@ export const SITE_FAULTS = [
   "unplug",
   // Where the gateways copy each other's logs:
   "cut-gateways",
+  "isolated-owner",
   "lossy-gateways",
   "lost-disk",
   "version",
@@ -52,6 +53,7 @@ const EVERY_MS: Readonly<Record<SiteFault, number>> = {
   "full-disk": 40_000,
   "failed-sync": 40_000,
   "cut-gateways": 20_000,
+  "isolated-owner": 150_000,
   "lossy-gateways": 60_000,
   "lost-disk": 40_000,
   version: 40_000,
@@ -60,6 +62,7 @@ const EVERY_MS: Readonly<Record<SiteFault, number>> = {
 };
 const OF_COPIES: ReadonlySet<SiteFault> = new Set<SiteFault>([
   "cut-gateways",
+  "isolated-owner",
   "lossy-gateways",
   "lost-disk",
   "version",
@@ -93,6 +96,8 @@ export class SiteFaults {
   /** Half of the sites never go back to the first version, which keeps all that is newer from being written. */
   readonly #oldestVersion: number;
   #running = false;
+  /** No cut heals meanwhile. */
+  #isIsolating = false;
   count = 0;
 
   constructor(target: SiteFaultTarget, kinds: readonly SiteFault[]) {
@@ -238,17 +243,17 @@ export class SiteFaults {
     const gateway = gateways[one - 1] as SimulatedGateway;
     switch (kind) {
       case "cut-gateways": {
-        const all = gateways.map((_, index) => index + 1).filter((other) => other !== one);
-        const others = random.chance(0.25) ? all : [1 + random.below(gateways.length)];
+        const other = 1 + random.below(gateways.length);
         const isBoth = random.chance(0.5);
-        note(kind, `${one} ${isBoth ? "and" : "to"} ${others.join(", ")}`);
-        for (const other of others) {
-          network.cut(one, other);
-          if (isBoth) network.cut(other, one);
-        }
-        this.#after(random.unit() * 20_000, () => network.heal());
+        note(kind, `${one} ${isBoth ? "and" : "to"} ${other}`);
+        network.cut(one, other);
+        if (isBoth) network.cut(other, one);
+        this.#after(random.unit() * 20_000, () => this.#isIsolating || network.heal());
         return;
       }
+      case "isolated-owner":
+        this.#isolateOwner(network);
+        return;
       case "lossy-gateways":
         note(kind, "messages are lost, doubled and overtaken");
         network.conditions = { ...GOOD_LINK, loss: random.unit() * 0.3, duplication: 0.1, delayMsMax: 50 };
@@ -268,6 +273,24 @@ export class SiteFaults {
         if (gateway.isUp) void gateway.stop().then((isStopped) => isStopped && crash(gateway, "kill"));
         return;
     }
+  }
+
+  /** For longer than a lease, so that both sides serve the first board, one after the other. */
+  #isolateOwner(network: PeerNetwork): void {
+    const { random, note, gateways, boards } = this.#target;
+    const owner = 1 + gateways.findIndex(({ host }) => host?.ownership.serves(boards[0]?.id ?? ""));
+    if (owner === 0 || this.#isIsolating) return;
+    note("isolated-owner", `${owner}`);
+    this.#isIsolating = true;
+    network.heal();
+    for (let other = 1; other <= gateways.length; other += 1) {
+      network.cut(owner, other);
+      network.cut(other, owner);
+    }
+    this.#after(8_000 + random.unit() * 8_000, () => {
+      this.#isIsolating = false;
+      network.heal();
+    });
   }
 
   #someVersion(): number {

@@ -20,6 +20,7 @@ import { seededRandom } from "../random.ts";
 import { BoardLedger } from "./board-ledger.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
 import { EmulatedPico } from "./emulated-pico.ts";
+import { ShadowWriter } from "./shadow-writer.ts";
 import { SharedSite } from "./shared-site.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
 import { type BrokerConditions, brokerUnder, type Death, SimulatedGateway } from "./simulated-gateway.ts";
@@ -63,6 +64,9 @@ export interface SiteWorldReport {
   readonly forwarded: number;
   /** Records of a later version in each log. */
   readonly laterRecords: number;
+  /** Acknowledged changes of desired shadows, and the conflicts that were shown. */
+  readonly shadowChanges: number;
+  readonly shadowConflicts: number;
   readonly digest: string;
 }
 
@@ -95,6 +99,7 @@ class SiteWorld {
   readonly #shared: SharedSite | undefined;
   readonly #homes = new Map<SimulatedGateway, SiteBoard[]>();
   readonly #faults: SiteFaults;
+  readonly #shadows: ShadowWriter;
   #violation: { readonly atMs: number; readonly what: string } | undefined;
   #crashes = 0;
   #digest = 0;
@@ -138,6 +143,10 @@ class SiteWorld {
       this.#boards.push(board);
       this.#homes.get(gateway)?.push(board);
     }
+    this.#shadows = new ShadowWriter({
+      ...{ clock, random: random.fork("shadows"), gateways: this.#gateways, boards: this.#boards },
+      note: (what) => this.#note(what),
+    });
     this.#faults = new SiteFaults(
       {
         ...{ clock, random: random.fork("faults"), conditions: this.#conditions, syncMs },
@@ -171,6 +180,7 @@ class SiteWorld {
     this.#faults.start();
     for (const gateway of this.#gateways) void gateway.start();
     for (const board of this.#boards) board.start();
+    if (this.#shared !== undefined) this.#shadows.start();
     await this.#until(() => false, this.#options.forMs);
     if (this.#violation === undefined) await this.#heal();
     const ends = this.#violation === undefined ? await this.#check() : [];
@@ -184,6 +194,8 @@ class SiteWorld {
       virtualMs: Math.round(this.#clock.monotonicMs()),
       faults: this.#faults.count,
       crashes: this.#crashes,
+      shadowChanges: this.#shadows.changes,
+      shadowConflicts: this.#shadows.conflicts,
       disksLost: this.#shared?.disks.lostCount ?? 0,
       forwarded: this.#shared?.receiver.messages.size ?? 0,
       laterRecords: ends[0]?.records.filter(({ body }) => body.type === "unknown").length ?? 0,
@@ -277,10 +289,13 @@ class SiteWorld {
 
   async #heal(): Promise<void> {
     this.#faults.heal();
+    this.#shadows.stop();
     this.#note("healed");
     for (const gateway of this.#gateways) gateway.isQuiet = true;
     for (const gateway of this.#gateways) if (!gateway.isUp) void gateway.start();
-    await this.#progress(() => this.#undelivered());
+    // Shadows first: a Pico that is stopped takes none.
+    if (this.#shared !== undefined) await this.#progress(() => this.#shadows.unsettled());
+    await this.#progress(() => this.#undelivered() ?? this.#shadows.unsettled());
     for (const { id, failure } of this.#boards)
       if (failure !== undefined) this.#violated(`${id}: ${failure}`);
   }
