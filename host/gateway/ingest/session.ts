@@ -324,6 +324,11 @@ export function applyHello(
   session.open = true;
   session.boot = verdict.boot;
   session.seq = verdict.seq;
+  // A copied hello may have claimed messages whose only disk has died since: the device must keep them.
+  if (isAfter({ boot: session.durableBoot, seq: session.durableSeq }, verdict)) {
+    session.durableBoot = verdict.boot;
+    session.durableSeq = verdict.seq;
+  }
   // The durable watermark follows when the record is on disk: a device stops stating what a power cut took as
   // soon as it is told of anything durable in its new boot.
   session.uptimeUs =
