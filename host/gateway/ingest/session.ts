@@ -220,7 +220,9 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
     return { kind: "accept", ...before, replaced, gaps };
   }
   const gaps: Gap[] = [];
-  const lost = lostGap(session, hello);
+  // A hello may have been copied without the messages below its watermark, whose only disk then died.
+  const stored = shared?.storedThrough?.({ boot: session.boot, seq: 0 });
+  const lost = lostGap(stored !== undefined && isAfter(session, stored) ? stored : session, hello);
   if (lost !== undefined) gaps.push(lost);
   const { boot, seq } = shared?.storedThrough?.(before) ?? session;
   if (oldestBoot < boot || (oldestBoot === boot && before.seq <= seq))
@@ -322,6 +324,11 @@ export function applyHello(
   session.open = true;
   session.boot = verdict.boot;
   session.seq = verdict.seq;
+  // A copied hello may have claimed messages whose only disk has died since: the device must keep them.
+  if (isAfter({ boot: session.durableBoot, seq: session.durableSeq }, verdict)) {
+    session.durableBoot = verdict.boot;
+    session.durableSeq = verdict.seq;
+  }
   // The durable watermark follows when the record is on disk: a device stops stating what a power cut took as
   // soon as it is told of anything durable in its new boot.
   session.uptimeUs =
