@@ -20,7 +20,8 @@ import type { Dispose, Random } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
 import type { Cover, Entry, LogAppender } from "../ingest/log-appender.ts";
-import { originOf } from "../ingest/record.ts";
+import { originOf, type RecordBody } from "../ingest/record.ts";
+import { isWaitedFor } from "../state/gathering.ts";
 import { pastOf, type SiteRuns } from "../state/site-runs.ts";
 import { Backfill, type BackfillParts } from "./backfill.ts";
 import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
@@ -205,9 +206,10 @@ export class Copies implements Cover {
     }, 0);
   }
 
-  appended(offset: number, record: Uint8Array): void {
+  appended(offset: number, record: Uint8Array, body: RecordBody): void {
     this.#held.set(this.#run, offset);
     this.#fanout.add(offset, record);
+    if (isWaitedFor({ body })) this.#fanout.flush();
   }
 
   synced(entries: readonly Entry[]): void {

@@ -37,7 +37,7 @@ export interface Cover {
   /** Own records below this offset may be called durable as soon as they are on this disk. */
   readonly end: number;
   /** This gateway has written a record. */
-  appended(offset: number, record: Uint8Array): void;
+  appended(offset: number, record: Uint8Array, body: RecordBody): void;
   /** These are on this disk, and nobody else has heard of it yet. */
   synced(entries: readonly Entry[]): void;
 }
@@ -177,7 +177,7 @@ export class LogAppender {
     };
     const bytes = encodeRecord(record, options.raw);
     const offset = this.#write(bytes, record.device, raised !== undefined);
-    this.#cover?.appended(offset, bytes);
+    this.#cover?.appended(offset, bytes, body);
     this.#tail.push({
       device: record.device,
       // An introduction may have taken the first one.
