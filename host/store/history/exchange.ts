@@ -12,6 +12,8 @@ import { keepFull } from "./write.ts";
 
 /** A slice ends with the minute or hour in which it has so many. */
 const SLICE_ENTRIES = 4_000;
+/** Sums of the same readings in another order differ by less. */
+const ROUNDING = 1e-9;
 
 export interface SlicePlace {
   readonly device: string;
@@ -79,7 +81,10 @@ function missingReadings(own: SeriesReader, slice: HistorySlice): readonly RawEn
   const held = [...own.raw(slice)].map(({ timeMs, value }) => ({ at: Math.floor(timeMs) - startMs, value }));
   const heldByMinute = Map.groupBy(held, ({ at }) => minuteOf(at));
   return [...Map.groupBy(rawEntries(slice.chunk), ({ at }) => minuteOf(at))].flatMap(([minute, told]) => {
-    const known = heldByMinute.get(minute) ?? [];
+    const all = heldByMinute.get(minute) ?? [];
+    if (all.length === told.length && all.every(({ value }, at) => Object.is(value, told[at]?.value)))
+      return [];
+    const known = all.filter(({ at }) => at <= (told.at(-1)?.at ?? 0));
     if (known.length >= told.length) return [];
     const nameOf = ({ at, value }: RawEntry): string => `${at} ${value}`;
     const unmatched = Map.groupBy(known, nameOf);
@@ -89,18 +94,27 @@ function missingReadings(own: SeriesReader, slice: HistorySlice): readonly RawEn
   });
 }
 
-/** What this store has of a minute or hour is taken for a part of what the other has. */
+/** What this store has of a minute or hour, up to the other's last reading, is taken for a part of that. */
 function missingRollups(
   own: SeriesReader,
   resolution: "minute" | "hour",
   slice: HistorySlice,
 ): readonly Rollup[] {
-  const first = startOf(slice) / STREAM_OF[resolution].unitMs;
+  const { unitMs } = STREAM_OF[resolution];
+  const first = startOf(slice) / unitMs;
   const held = new Map(own.units(resolution, slice).map((rollup) => [rollup.at - first, rollup]));
   return rollupEntries(slice.chunk).flatMap((told) => {
     const known = held.get(told.at);
     if (known === undefined) return [told];
-    const [count, sum] = [told.count - known.count, told.sum - known.sum];
+    let [count, sum] = [told.count - known.count, told.sum - known.sum];
+    if (count === 0 && Math.abs(sum) <= ROUNDING * Math.abs(told.sum)) return [];
+    const fromMs = (first + told.at) * unitMs;
+    // The device has gone on since the slice was read.
+    const later =
+      known.lastMs > told.lastMs
+        ? [...own.raw({ fromMs: fromMs + told.lastMs + 1, toMs: fromMs + unitMs })]
+        : [];
+    for (const { value } of later) if (Number.isFinite(value)) [count, sum] = [count + 1, sum + value];
     if (count !== 1) return count > 0 ? [{ ...told, count, sum }] : [];
     // A roll-up of one reading keeps that value alone, which need not be the last of its minute.
     const isLast = told.lastMs > known.lastMs;

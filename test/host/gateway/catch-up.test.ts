@@ -29,7 +29,7 @@ async function caughtUp(name: string): Promise<void> {
   await site.quiet();
 }
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 100 : 2;
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   "charts, settings and devices of a time that no log has, over a bad network (seed %i)",

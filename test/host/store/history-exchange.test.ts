@@ -73,9 +73,16 @@ test.each([
   },
 );
 
-test("readings that the other has timed a little apart are not doubled", async () => {
+test("what came here after the other's slice was read hides nothing that is missing", async () => {
+  const points = [1, 2, 4, 8, 16].map((value) => ({ timeMs: START_MS + value * 1000, value }));
+  const own = await storeOf(points.slice(2));
+  await fill(own, await storeOf(points.slice(0, 3)));
+  expect(allOf(own)).toEqual(allOf(await storeOf(points)));
+});
+
+test.each([3, -3])("readings that the other has timed %i ms apart are not doubled", async (apartMs) => {
   const points = [10_000, 20_000].map((ms) => ({ timeMs: START_MS + ms, value: 1 }));
   const own = await storeOf(points);
-  await fill(own, await storeOf(points.map((point) => ({ ...point, timeMs: point.timeMs + 3 }))));
+  await fill(own, await storeOf(points.map((point) => ({ ...point, timeMs: point.timeMs + apartMs }))));
   expect(allOf(own)).toEqual(allOf(await storeOf(points)));
 });
