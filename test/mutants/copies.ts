@@ -1,6 +1,7 @@
 /** Rules of a site whose gateways copy each other's logs, each left out: rows of table.ts. */
 const SEARCH = "test/host/gateway/copies-search.test.ts";
 const COPIES = "test/host/gateway/copies.test.ts";
+const CATCH_UP = "test/host/gateway/catch-up.test.ts";
 
 export const COPY_MUTANTS = [
   {
@@ -37,5 +38,33 @@ export const COPY_MUTANTS = [
     find: '    if (body.type === "forward")\n',
     replace: '    if (body.type === "forward" && effects.isCopy) return;\n    if (body.type === "forward")\n',
     test: SEARCH,
+  },
+  {
+    name: "a hole in a run is passed in silence",
+    file: "host/gateway/copies/log-pass.ts",
+    find: "    if (offset < log.start) this.#holes.add(run);\n",
+    replace: "",
+    test: CATCH_UP,
+  },
+  {
+    name: "a box that catches up forwards",
+    file: "host/gateway/features/forwarding/forwarding.ts",
+    find: "?.isBehind === true) return;",
+    replace: " === null) return;",
+    test: CATCH_UP,
+  },
+  {
+    name: "catching up has no budget",
+    file: "host/gateway/copies/peer.ts",
+    find: "      this.budget.spend(page.bytes);\n",
+    replace: "",
+    test: CATCH_UP,
+  },
+  {
+    name: "behind a hole a run keeps the boots that it knew",
+    file: "host/gateway/state/projection.ts",
+    find: "      if (effects.isCopy) this.holes.resume(row, effects.run, body.json);\n",
+    replace: "",
+    test: CATCH_UP,
   },
 ];

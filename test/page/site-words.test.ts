@@ -33,6 +33,7 @@ describe("the sentence on top", () => {
       { witness: "cellar", silent: ["cellar"] },
     ],
     ["plain", "Three boxes; behind, and catching up: barn 3 MB.", { behindBytes: { barn: 3_000_000 } }],
+    ["plain", "Three boxes; older history is still on its way to barn.", { lacksHistory: "barn" }],
     ["warned", "No answer from barn: look there before another dies.", { silent: ["barn"] }],
     [
       "warned",

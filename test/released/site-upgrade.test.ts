@@ -42,6 +42,6 @@ describe.runIf(DEEP)("a site under load", () => {
     expect(await upgrade("4fdfc94", [])).toMatchObject(whole);
   });
   test("whose gateways copy each other's logs is upgraded, and taken back", OPTIONS, async () => {
-    expect(await upgrade("127841d", ["copies", "back"])).toMatchObject(whole);
+    expect(await upgrade("2708bba", ["copies", "back"])).toMatchObject(whole);
   });
 });

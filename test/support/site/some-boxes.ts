@@ -10,6 +10,7 @@ export interface BoxesGiven {
   /** They do not answer, and nobody hears their copies. */
   readonly silent?: readonly string[];
   readonly behindBytes?: Readonly<Record<string, number>>;
+  readonly lacksHistory?: string;
   readonly more?: Readonly<Record<string, Partial<GatewayStatus>>>;
   readonly leader?: string | null;
   readonly witness?: string;
@@ -34,6 +35,7 @@ export function siteBoxes(given: BoxesGiven = {}): SiteBoxes {
           gateway,
           isHeard: !silent.includes(gateway),
           behindBytes: behindBytes[gateway] ?? 0,
+          ...(gateway === given.lacksHistory ? { lacksHistory: true } : {}),
         })),
       ...more[own],
     },
