@@ -175,6 +175,13 @@ export interface Delivery {
    * ask.
    */
   readonly hold?: (stored: Promise<void>) => void;
+  /**
+   * For a message with readings: whether this gateway serves their device. Linked brokers deliver it again
+   * while none does.
+   */
+  readonly served?: (isServed: boolean) => void;
+  /** Newer messages of its sender may have come before it. */
+  readonly isRedelivered?: boolean;
 }
 
 /** A publish that a broker refused on behalf of the gateway's topic rules. */

@@ -92,7 +92,8 @@ export class PlainSource implements ProxySource {
     stop();
   }
 
-  #heard(decoder: Decoder, { topic, payload, retain, isLate = false, hold }: Delivery): void {
+  #heard(decoder: Decoder, delivery: Delivery): void {
+    const { topic, payload, hold } = delivery;
     if (topic.startsWith("tardi/")) return;
     const bytesMax = decoder.bytesMax?.(topic) ?? PAYLOAD_BYTES_MAX;
     if (bytesMax === 0) return;
@@ -100,18 +101,17 @@ export class PlainSource implements ProxySource {
       const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes; ${bytesMax} are read.`;
       return this.#refuse(topic, "PAYLOAD_OVERSIZE", message);
     }
-    const how = { retained: retain, isLate };
     try {
       if (decoder.isSlow !== true) {
         const said = decoder.decode(topic, payload) as Decoded | BridgeGone | undefined;
-        const device = this.#take(decoder, said, how);
+        const device = this.#take(decoder, said, delivery);
         if (device !== undefined) hold?.(device.port.stored());
         return;
       }
       const stored = Promise.withResolvers<void>();
       this.#queueOf(decoder).push(payload.length, async () => {
         try {
-          const device = this.#take(decoder, await decoder.decode(topic, payload), how);
+          const device = this.#take(decoder, await decoder.decode(topic, payload), delivery);
           if (device === undefined) stored.resolve();
           else device.port.stored().then(stored.resolve);
         } catch (error) {
@@ -139,7 +139,7 @@ export class PlainSource implements ProxySource {
   #take(
     decoder: Decoder,
     decoded: Decoded | BridgeGone | undefined,
-    { retained, isLate }: { readonly retained: boolean; readonly isLate: boolean },
+    { retain: retained, isLate = false, isRedelivered = false, served }: Delivery,
   ): PlainDevice | undefined {
     if (decoded === undefined) return undefined;
     if ("bridge" in decoded) {
@@ -147,7 +147,10 @@ export class PlainSource implements ProxySource {
       return undefined;
     }
     const id = this.#names.idOf(decoded.app, { name: decoded.name, plain: decoded.device });
-    if (id === "" || !this.#host.serves(id)) return undefined;
+    if (id === "") return undefined;
+    const isServed = this.#host.serves(id);
+    if (decoded.readings.length > 0) served?.(isServed);
+    if (!isServed) return undefined;
     const { presence } = decoded;
     const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
     if (device === undefined) {
@@ -163,7 +166,7 @@ export class PlainSource implements ProxySource {
       device.port.heard();
       this.#measured(device, decoded, isLate);
     }
-    this.#reported(device, decoded);
+    if (!isRedelivered) this.#reported(device, decoded);
     return !retained && decoded.readings.length > 0 ? device : undefined;
   }
 
