@@ -49,6 +49,11 @@ export function bridgeTopic(site: string, path: string): string {
   return `${TOPIC_ROOT}/${site}/${BRIDGE}/${path}`;
 }
 
+/** Retained, where each box has a broker: their URLs, as a list in JSON. */
+export function brokersTopic(site: string): string {
+  return bridgeTopic(site, "brokers");
+}
+
 /** Undefined for anything that is not a device's topic, the bridge's included. */
 export function parseDeviceTopic(topic: string): DeviceTopic | undefined {
   const [root, site, device, channel, ...rest] = topic.split("/", 6);

@@ -10,11 +10,12 @@
  *   | <device>, /telemetry             |                | read   | read            |
  *   | <device>/set                     |                |        | write           |
  *   | <device>/get                     |                | write  | write           |
+ *   | bridge/brokers                   | read           | read   | read            |
  *   | bridge/request/<verb that reads> |                | write  | write           |
  *   | bridge/request/<other verbs>     |                |        | write           |
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
-import { BRIDGE, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
+import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
 import { topicMatcher } from "../../io/mqtt-match.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { READING_VERBS } from "../bridge-verbs.ts";
@@ -84,6 +85,7 @@ export function topicRules(site: string): BrokerRules<Principal> {
     subscribe: ({ principal }, filter) => {
       if (principal.kind === "anonymous") return undefined;
       if (principal.kind === "device") {
+        if (filter === brokersTopic(site)) return undefined;
         const own = ["down", "availability"].some(
           (channel) => filter === `${prefix}${principal.device}/${channel}`,
         );
