@@ -120,6 +120,15 @@ export const METRICS: readonly MetricRow[] = [
   ),
   counter("tardigrade_broker_client_errors_total", "MQTT connections ended by an error."),
   gauge("tardigrade_broker_clients", "MQTT clients connected to the embedded broker."),
+  gauge("tardigrade_broker_links", "Other boxes whose brokers this one reaches."),
+  counter(
+    "tardigrade_broker_link_dropped_total",
+    "Publishes dropped for another box: over 10,000, 16 MB or a minute of them waited.",
+  ),
+  counter(
+    "tardigrade_broker_unserved_total",
+    "Messages of plain devices acknowledged and not stored: no gateway served them for a minute.",
+  ),
 
   // Serial links; the devices are those of the configuration, so they are few.
   counter(
