@@ -3,7 +3,7 @@
  */
 import type { Clock } from "../io/seams.ts";
 import type { Journal, JournalEntry } from "./journal.ts";
-import { bytesOf, type Message } from "./message.ts";
+import { bytesOf, type Message, type Stamp } from "./message.ts";
 import type { Will } from "./packets.ts";
 import type { Entry, Session, SessionStore, Subscription } from "./session.ts";
 import { type ClockTimes, journalEntry } from "./stored-state.ts";
@@ -68,11 +68,12 @@ export class BrokerStore implements SessionStore {
   unsubscribed({ clientId }: Session, text: string): void {
     this.#add(journalEntry.unsubscribed(clientId, text));
   }
-  retained(message: Message): void {
-    if (this.#journal !== undefined) this.#add(journalEntry.retained(message, this.times), bytesOf(message));
+  retained(message: Message, stamp?: Stamp): void {
+    if (this.#journal !== undefined)
+      this.#add(journalEntry.retained(message, this.times, stamp), bytesOf(message));
   }
-  unretained(topic: string): void {
-    this.#add(journalEntry.unretained(topic));
+  unretained(topic: string, stamp?: Stamp): void {
+    this.#add(journalEntry.unretained(topic, stamp));
   }
   will(clientId: string, will: Will, sender: string): void {
     this.#add(journalEntry.will(clientId, will, sender), ENTRY_BYTES + will.payload.length);

@@ -155,7 +155,7 @@ export class Connection {
   /**
    * Ends it for a reason that MQTT 5 clients are told [MQTT-3.14.0-1]. `how`: whether its will is published.
    */
-  close(reason: number, how: "lost" | "stopped" = "lost"): void {
+  close(reason: number, how: "left" | "lost" | "stopped" = "lost"): void {
     if (this.#isClosed) return;
     if (this.#client !== undefined && this.#connect?.version === 5) writeDisconnect(this.#outbox, reason);
     this.#outbox.flush();

@@ -91,7 +91,14 @@ export const DEFAULT_LIMITS: EmbeddedBrokerLimits = {
 /** Between two looks at who is silent and whose session is over. */
 const LOOK_MS = 500;
 
-export interface EmbeddedBroker<P = unknown> extends Broker {
+/** What links to other brokers need of this one. */
+export interface LinkableBroker {
+  readonly router: Router;
+  /** The client has connected to another: its connection and session here end, and its will is void. */
+  evict(clientId: string): void;
+}
+
+export interface EmbeddedBroker<P = unknown> extends Broker, LinkableBroker {
   readonly port: number;
   /** Something of what was stored could not be read. */
   readonly isDamaged: boolean;
@@ -172,6 +179,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   }
 
   begin(): void {
+    this.router.relay?.begin();
     const held = this.#waiting ?? [];
     this.#waiting = undefined;
     for (const socket of held) if (!socket.destroyed) this.#serve(socket);
@@ -192,12 +200,25 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     return over.length;
   }
 
+  evict(clientId: string): void {
+    const { sessions, wills } = this.router;
+    this.#byClient.get(clientId)?.close(REASON.takenOver, "left");
+    wills.returned(clientId);
+    const session = sessions.get(clientId);
+    if (session === undefined) return;
+    if (session.openCount > 0)
+      this.meter.count("tardigrade_broker_dropped_total", undefined, session.openCount);
+    sessions.end(session);
+  }
+
   publish(...[topic, payload, { qos = 0, retain = false } = {}]: Parameters<Broker["publish"]>): void {
     const packet = {
       ...{ topic, payload: toBuffer(payload), qos, retain },
       ...{ expiryS: undefined, properties: undefined },
     };
-    this.router.route(packet, undefined, true);
+    const { router } = this;
+    if (router.relay === undefined) router.route(packet, undefined, true);
+    else router.relay.publish(packet, undefined);
   }
 
   async subscribe(filter: string, handler: (delivery: Delivery) => void): Promise<Dispose> {
@@ -220,12 +241,14 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     for (const socket of this.#waiting ?? []) socket.destroy();
     for (const connection of [...this.#connections]) connection.close(REASON.shuttingDown, "stopped");
     this.router.wills.close();
+    this.router.relay?.close();
     await Promise.all([closed, this.router.store.close()]);
   }
 
   /** Something came to the disk. */
   go(): void {
     for (const connection of this.#connections) connection.go();
+    this.router.relay?.durable();
   }
 
   authenticate(login: BrokerLogin): unknown {
@@ -244,6 +267,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     const id = connection.clientId;
     this.#byClient.get(id)?.close(REASON.takenOver);
     this.#byClient.set(id, connection);
+    this.router.relay?.connected(id);
     this.meter.gauge("tardigrade_broker_clients", this.#byClient.size);
   }
 

@@ -1,6 +1,9 @@
 /** A message on its way through the broker, shared by all queues that keep it. */
 import type { Qos } from "./packets.ts";
 
+/** Orders what happens at linked brokers (mesh/stamps.ts). */
+export type Stamp = readonly [time: number, box: string];
+
 export interface Message {
   readonly topic: string;
   /** The topic as UTF-8. */

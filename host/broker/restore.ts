@@ -65,8 +65,9 @@ function restore(router: Router, state: StoredState): void {
     const message = messageOf(stored, true, times);
     messages.set(message.order, message);
     router.seen(message.order);
-    retained.put(message, { isStored: true });
+    retained.put(message, { isStored: true, stamp: state.stamps.get(message.topic) });
   }
+  for (const [topic, stamp] of state.stamps) if (!state.retained.has(topic)) retained.remove(topic, stamp);
   const awaySince = ({ awaySince = times.wallMs }: StoredSession): number =>
     Math.min(awaySince, times.wallMs);
   const byAge = [...state.sessions].sort(([, one], [, other]) => awaySince(one) - awaySince(other));
@@ -106,7 +107,9 @@ function restoreKept(
 /** All that is alive, for a journal that is written anew. */
 function* entriesOf(router: Router): Generator<JournalEntry> {
   const { store, retained, sessions, wills } = router;
-  for (const message of retained.stored()) yield journalEntry.retained(message, store.times);
+  for (const { message, stamp } of retained.stored())
+    yield journalEntry.retained(message, store.times, stamp);
+  for (const [topic, stamp] of retained.tombstones) yield journalEntry.unretained(topic, stamp);
   for (const session of sessions.all()) {
     if (!session.isStored) continue;
     yield journalEntry.session(session, store.times);

@@ -1,6 +1,6 @@
 /** Retained messages (MQTT, section 3.3.1.3): the last of each topic, bounded in number and bytes. */
 import type { BrokerStore } from "./broker-store.ts";
-import { bytesOf, type HeldMessages, type Message } from "./message.ts";
+import { bytesOf, type HeldMessages, type Message, type Stamp } from "./message.ts";
 import { RetainedTree } from "./retained-tree.ts";
 
 export interface RetainedLimits {
@@ -8,13 +8,22 @@ export interface RetainedLimits {
   readonly retainedBytesMax: number;
 }
 
+/** Beyond it the oldest is forgotten, and a box that was away since then brings that message back. */
+const TOMBSTONES_MAX = 10_000;
+const TOMBSTONE_CHARS_MAX = 2 ** 21;
+
 interface Kept {
   readonly message: Message;
   /** What the gateway says itself it says again at each start. */
   readonly isStored: boolean;
+  /** Present where brokers are linked. */
+  readonly stamp?: Stamp | undefined;
 }
 
 export class Retained {
+  /** Removed topics, where brokers are linked; the oldest first. */
+  readonly tombstones = new Map<string, Stamp>();
+  #tombstoneChars = 0;
   readonly #tree = new RetainedTree<Kept>();
   readonly #store: BrokerStore;
   readonly #heldMessages: HeldMessages;
@@ -35,12 +44,22 @@ export class Retained {
     return this.#tree.size;
   }
 
+  get(topic: string): Kept | undefined {
+    return this.#tree.get(topic);
+  }
+
+  /** Removed ones too. */
+  *topics(): Generator<string> {
+    for (const { message } of this.#tree.values()) yield message.topic;
+    yield* this.tombstones.keys();
+  }
+
   /** False when there is no room for another. An empty payload removes [MQTT-3.3.1-6]. */
-  put(message: Message, { isStored }: { readonly isStored: boolean }): boolean {
+  put(message: Message, { isStored, stamp }: Omit<Kept, "message">): boolean {
     const { topic } = message;
     const before = this.#tree.get(topic);
     if (message.payload.length === 0) {
-      this.remove(topic);
+      this.remove(topic, stamp);
       return true;
     }
     const { retainedMessagesMax, retainedBytesMax } = this.#limits;
@@ -56,18 +75,20 @@ export class Retained {
     if (before !== undefined) this.#heldMessages.release(before.message);
     this.#bytes = bytes;
     const isNoted = isStored || before?.isStored === true;
-    this.#tree.set(topic, { message, isStored: isNoted });
-    if (isNoted) this.#store.retained(message);
+    this.#tree.set(topic, { message, isStored: isNoted, stamp });
+    if (this.tombstones.size > 0) this.#dropTombstone(topic);
+    if (isNoted) this.#store.retained(message, stamp);
     return true;
   }
 
-  remove(topic: string): void {
+  remove(topic: string, stamp?: Stamp): void {
+    if (stamp !== undefined) this.#addTombstone(topic, stamp);
     const before = this.#tree.get(topic);
     if (before === undefined) return;
     this.#tree.delete(topic);
     this.#heldMessages.release(before.message);
     this.#bytes -= bytesOf(before.message);
-    if (before.isStored) this.#store.unretained(topic);
+    if (before.isStored && stamp === undefined) this.#store.unretained(topic);
   }
 
   isCurrent(message: Message): boolean {
@@ -77,14 +98,29 @@ export class Retained {
   /** Matching messages; expired ones are removed [MQTT-3.3.2-5]. */
   match(filter: string, nowMs: number): Message[] {
     const found: Message[] = [];
-    for (const { message } of this.#tree.match(filter)) {
-      if (message.expiresMs !== undefined && message.expiresMs <= nowMs) this.remove(message.topic);
+    for (const { message, stamp } of this.#tree.match(filter)) {
+      if (message.expiresMs !== undefined && message.expiresMs <= nowMs) this.remove(message.topic, stamp);
       else found.push(message);
     }
     return found;
   }
 
-  *stored(): Generator<Message> {
-    for (const { message, isStored } of this.#tree.values()) if (isStored) yield message;
+  *stored(): Generator<Kept> {
+    for (const kept of this.#tree.values()) if (kept.isStored) yield kept;
+  }
+
+  #addTombstone(topic: string, stamp: Stamp): void {
+    this.#dropTombstone(topic);
+    this.tombstones.set(topic, stamp);
+    this.#tombstoneChars += topic.length;
+    this.#store.unretained(topic, stamp);
+    for (const oldest of this.tombstones.keys()) {
+      if (this.tombstones.size <= TOMBSTONES_MAX && this.#tombstoneChars <= TOMBSTONE_CHARS_MAX) return;
+      this.#dropTombstone(oldest);
+    }
+  }
+
+  #dropTombstone(topic: string): void {
+    if (this.tombstones.delete(topic)) this.#tombstoneChars -= topic.length;
   }
 }

@@ -9,7 +9,7 @@ import type { BrokerRules, Clock, Delivery, Dispose, Logger, Meter } from "../io
 import { BrokerStore } from "./broker-store.ts";
 import { FilterIndex } from "./filter-index.ts";
 import type { Identity } from "./identity.ts";
-import { HeldMessages, type Message } from "./message.ts";
+import { HeldMessages, type Message, type Stamp } from "./message.ts";
 import type { Qos, Will } from "./packets.ts";
 import { Retained, type RetainedLimits } from "./retained.ts";
 import type { Entry, Session, SessionLimits, Subscription } from "./session.ts";
@@ -42,6 +42,35 @@ export interface Published {
   readonly properties: Buffer | undefined;
 }
 
+/** The client that publishes, and what the rules say of its message. */
+export interface Origin {
+  readonly who: Identity;
+  readonly decision: "take" | "route";
+  readonly session: Session | undefined;
+  readonly isWill: boolean;
+}
+
+/** Links to other brokers (mesh/mesh.ts). */
+export interface Relay {
+  /** Passes a message on, here and there; without an origin it is the gateway's. Returns a ticket. */
+  publish(packet: Published, origin: Origin | undefined): number;
+  subscribed(filter: string, change: 1 | -1): void;
+  connected(clientId: string): void;
+  /** Something came to the disk. */
+  durable(): void;
+  begin(): void;
+  close(): void;
+}
+
+/** What linked brokers add to a message. */
+export interface Scope {
+  readonly stamp: Stamp | undefined;
+  /** False for a shared subscription that another broker serves. */
+  readonly hasGroup: (key: string) => boolean;
+  /** Sessions that began later do not get it: their clients may have had it elsewhere. */
+  readonly publishedMs?: number | undefined;
+}
+
 const NOT_HOLDING = {};
 
 type Handler = (delivery: Delivery) => void;
@@ -60,6 +89,7 @@ export class Router {
   held: Promise<void>[] = [];
   /** Somebody subscribes to what accept() took last. */
   isHeard = false;
+  relay: Relay | undefined;
   readonly #options: RouterOptions;
   readonly #handlers = new FilterIndex<Handler, readonly Handler[]>((_topic, handlers) => handlers);
   readonly #holding = { hold: (stored: Promise<void>): void => void this.held.push(stored) };
@@ -77,6 +107,7 @@ export class Router {
       ...{ store, heldMessages, clock, logger, limits },
       onShared: (entries) => this.#share(entries),
       onEnded: ({ clientId }) => this.wills.ended(clientId),
+      onSubscribed: (filter, change) => this.relay?.subscribed(filter, change),
     });
   }
 
@@ -101,6 +132,12 @@ export class Router {
       address: who.address,
       ...(packet.qos > 0 ? this.#holding : NOT_HOLDING),
     };
+    if (this.relay !== undefined) {
+      if (decision === "route" && who.principal !== undefined)
+        this.#options.onRouted?.(delivery, who.principal);
+      this.isHeard = false;
+      return this.relay.publish(packet, { who, decision, session: from, isWill: from === undefined });
+    }
     const handlers = this.#handlers.match(topic);
     for (const handler of handlers) handler(delivery);
     this.isHeard = handlers.length > 0;
@@ -109,8 +146,16 @@ export class Router {
     return this.route(packet, from);
   }
 
+  /** Passes a message on to the gateway's handlers. */
+  notify(delivery: Delivery): void {
+    for (const handler of this.#handlers.match(delivery.topic)) {
+      this.isHeard = true;
+      handler(delivery);
+    }
+  }
+
   /** Passes a message on to subscribed clients. */
-  route(packet: Published, from: Session | undefined, isOwn = false): number {
+  route(packet: Published, from: Session | undefined, isOwn = false, scope?: Scope): number {
     const { store } = this;
     const { topic, payload, qos, retain, expiryS, properties } = packet;
     const nowMs = this.#options.clock.monotonicMs();
@@ -124,12 +169,14 @@ export class Router {
     };
     this.#order += 1;
     store.ticket = 0;
-    if (retain && !this.retained.put(message, { isStored: !isOwn })) this.#dropped();
+    if (retain && !this.retained.put(message, { isStored: !isOwn, stamp: scope?.stamp })) this.#dropped();
     for (const target of targets) {
+      if (scope?.publishedMs !== undefined && target.session.beganMs > scope.publishedMs) continue;
       const wanted = target.session === from ? withoutEcho(target) : target;
       if (wanted !== undefined) this.#deliver(message, wanted, nowMs);
     }
     for (const group of groups) {
+      if (scope?.hasGroup(group.key) === false) continue;
       const member = group.pick((session) => this.mayReceive(session, topic));
       if (member !== undefined) this.#deliverShared(message, member, nowMs);
     }
@@ -152,9 +199,15 @@ export class Router {
   /** Retained messages come to the handler at once, as another broker would send them. */
   handle(filter: string, handler: Handler): Dispose {
     this.#handlers.add(filter, handler);
+    this.relay?.subscribed(filter, 1);
     for (const { topic, payload } of this.retained.match(filter, this.#options.clock.monotonicMs()))
       handler({ topic, payload, retain: true });
-    return () => this.#handlers.delete(filter, handler);
+    let isOpen = true;
+    return () => {
+      if (isOpen) this.relay?.subscribed(filter, -1);
+      isOpen = false;
+      this.#handlers.delete(filter, handler);
+    };
   }
 
   /** Sends retained messages until the client does not read; says how far it came. */

@@ -82,6 +82,8 @@ export class Session {
   expiryS = 0;
   /** What outlives a connection outlives the process. */
   isStored = false;
+  /** On the monotonic clock; a restored session began before it. */
+  beganMs = Number.NEGATIVE_INFINITY;
   /** Time of disconnection on the monotonic clock; undefined while connected. */
   awaySinceMs: number | undefined;
   /** Identity of the client, connected or last seen; unknown after a start. */

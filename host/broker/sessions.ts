@@ -17,6 +17,7 @@ export interface SessionsOptions {
   readonly onShared: (entries: readonly Entry[]) => void;
   /** The session is over, and with it the wait for its will [MQTT-3.1.2-8]. */
   readonly onEnded: (session: Session) => void;
+  readonly onSubscribed: (filter: string, change: 1 | -1) => void;
 }
 
 export class Sessions {
@@ -64,6 +65,7 @@ export class Sessions {
     const isPresent = before !== undefined && !isClean && before.owner === owner;
     if (before !== undefined && !isPresent) this.end(before);
     const session = isPresent ? before : this.#create(clientId, owner);
+    if (!isPresent) session.beganMs = this.#options.clock.monotonicMs();
     this.#away.delete(session);
     session.expiryS = expiryS;
     session.awaySinceMs = undefined;
@@ -125,6 +127,7 @@ export class Sessions {
     session.subscriptions.set(text, subscription);
     this.#subscriptions.add(filter, subscription);
     this.#subscriptionCount += 1;
+    this.#options.onSubscribed(text, 1);
     if (session.isStored) this.#options.store.subscribed(subscription);
     return before === undefined;
   }
@@ -171,6 +174,7 @@ export class Sessions {
     const { filter, group } = subscription;
     this.#subscriptions.delete(filter, subscription);
     this.#subscriptionCount -= 1;
+    this.#options.onSubscribed(subscription.text, -1);
     group?.delete(subscription);
     if (group?.size === 0) this.#groups.delete(group.key);
   }

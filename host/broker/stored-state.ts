@@ -1,6 +1,6 @@
 /** State of the broker in its journal: entries as they are written, and what a start reads out of them. */
 import type { JournalEntry } from "./journal.ts";
-import type { Message } from "./message.ts";
+import type { Message, Stamp } from "./message.ts";
 import type { Qos, Will } from "./packets.ts";
 import type { Entry, Session, Subscription } from "./session.ts";
 
@@ -39,11 +39,13 @@ export function messageOf(stored: StoredMessage, retain: boolean, times: ClockTi
 }
 
 export const journalEntry = {
-  retained: (message: Message, times: ClockTimes): JournalEntry => [
+  retained: (message: Message, times: ClockTimes, stamp?: Stamp): JournalEntry => [
     "retained",
     storedMessage(message, times),
+    ...(stamp === undefined ? [] : [stamp]),
   ],
-  unretained: (topic: string): JournalEntry => ["unretained", topic],
+  unretained: (topic: string, stamp?: Stamp): JournalEntry =>
+    stamp === undefined ? ["unretained", topic] : ["unretained", topic, stamp],
   session: (
     { clientId, owner, expiryS, awaySinceMs }: Session,
     { nowMs, wallMs }: ClockTimes,
@@ -113,6 +115,8 @@ export interface StoredWill {
 
 export class StoredState {
   readonly retained = new Map<string, StoredMessage>();
+  /** By topic, removed ones too, where brokers are linked. */
+  readonly stamps = new Map<string, Stamp>();
   readonly sessions = new Map<string, StoredSession>();
   readonly wills = new Map<string, StoredWill>();
 
@@ -124,10 +128,12 @@ export class StoredState {
       case "retained": {
         const message = rest[0] as StoredMessage;
         this.retained.set(message[0], message);
+        this.#takeStamp(message[0], values);
         break;
       }
       case "unretained":
         this.retained.delete(name);
+        this.#takeStamp(name, values);
         break;
       case "session":
         this.#takeSession(name, values);
@@ -145,6 +151,11 @@ export class StoredState {
         // What follows a session that is gone was written again and is older than its end.
         if (session !== undefined) takeOf(session, kind, values);
     }
+  }
+
+  #takeStamp(topic: string, [stamp]: readonly unknown[]): void {
+    this.stamps.delete(topic);
+    if (stamp !== undefined) this.stamps.set(topic, stamp as Stamp);
   }
 
   #takeSession(name: string, [owner, expiryS, away]: readonly unknown[]): void {

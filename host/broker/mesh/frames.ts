@@ -1,0 +1,47 @@
+/**
+ * What linked brokers say to each other. A broker dials each other one and sends on that connection; only
+ * answers come back on it. Kinds and fields that a later version adds are passed over.
+ */
+import type { Stamp } from "../message.ts";
+import type { Published } from "../router.ts";
+
+/** The client as the broker that checked its log-in and the topic rules knows it. */
+export interface Publisher {
+  readonly clientId: string;
+  readonly sender: string;
+  readonly address: string;
+}
+
+export interface Envelope {
+  readonly packet: Published;
+  readonly isForGateway: boolean;
+  readonly isForClients: boolean;
+  /** Absent where a gateway published it. */
+  readonly publisher?: Publisher | undefined;
+  /** Present on a retained message. */
+  readonly stamp?: Stamp | undefined;
+  /** Present on a will: when its connection began. */
+  readonly connected?: Stamp | undefined;
+  /** Shared subscriptions for which the receiver was chosen. */
+  readonly groups?: readonly string[];
+  readonly isRedelivered?: boolean;
+}
+
+/** Whether a gateway serves the device whose readings a message has; undefined where it has none. */
+export type Served = boolean | undefined;
+
+export type Frame =
+  /** `run` differs from start to start; sequence numbers count within it. */
+  | readonly ["hello", from: string, to: string, run: string, filters: readonly string[]]
+  | readonly ["heartbeat", time: number, url: string | undefined]
+  | readonly ["subscribe", filter: string]
+  | readonly ["unsubscribe", filter: string]
+  | readonly ["connected", clientId: string, stamp: Stamp]
+  /** Sequence number 0 is neither acknowledged nor repeated. */
+  | readonly ["publish", sequence: number, ageMs: number, envelope: Envelope]
+  | readonly ["have", topics: readonly (readonly [topic: string, stamp: Stamp])[]]
+  | readonly ["retained", packet: Published, stamp: Stamp, isStored: boolean]
+  // Answers.
+  | readonly ["alive"]
+  | readonly ["ack", sequence: number, served: Served]
+  | readonly ["want", topics: readonly string[]];

@@ -1,0 +1,81 @@
+/** Gives what other boxes send to this box's gateway and clients, and never to a third box: no loops. */
+import type { Clock } from "../../io/seams.ts";
+import type { Stamp } from "../message.ts";
+import type { Router } from "../router.ts";
+import type { Envelope, Served } from "./frames.ts";
+import type { RetainedSync } from "./retained-sync.ts";
+import { isNewer, type Stamps } from "./stamps.ts";
+
+/** The gateway does not take the time of arrival for that of an older message. */
+const LATE_MS = 1000;
+
+export interface InboundOptions {
+  readonly router: Router;
+  readonly clock: Clock;
+  readonly stamps: Stamps;
+  readonly retained: RetainedSync;
+  /** When each client connected last, at any box. */
+  readonly connections: ReadonlyMap<string, Stamp>;
+}
+
+export class Inbound {
+  readonly #options: InboundOptions;
+  /** In the order of their tickets. */
+  readonly #waiting: { readonly ticket: number; readonly resolve: () => void }[] = [];
+
+  constructor(options: InboundOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when all that it caused is on the disk. */
+  async take(envelope: Envelope, ageMs: number): Promise<Served> {
+    const { router, clock, stamps, retained } = this.#options;
+    const { packet, publisher, stamp, groups = [] } = envelope;
+    const expiryS = packet.expiryS === undefined ? undefined : packet.expiryS - ageMs / 1000;
+    const current = stamp && retained.stampOf(packet.topic);
+    if (stamp !== undefined) stamps.seen(stamp[0]);
+    const isReplaced = current !== undefined && isNewer(current, stamp);
+    if (isReplaced || (expiryS ?? 0) < 0 || this.#isStaleWill(envelope)) return undefined;
+    let ticket = 0;
+    if (envelope.isForClients && (stamp === undefined || isNewer(stamp, current)))
+      ticket = router.route({ ...packet, expiryS }, undefined, publisher === undefined, {
+        stamp,
+        hasGroup: (key) => groups.includes(key),
+        publishedMs: stamp === undefined ? clock.monotonicMs() - ageMs : undefined,
+      });
+    const served = envelope.isForGateway ? this.toGateway(envelope, ageMs) : undefined;
+    if (packet.qos > 0 && !router.store.isDurable(ticket))
+      await new Promise<void>((resolve) => this.#waiting.push({ ticket, resolve }));
+    return served;
+  }
+
+  /** Resolves when the gateway has stored what it took. */
+  async toGateway({ packet, publisher, isRedelivered = false }: Envelope, ageMs: number): Promise<Served> {
+    const { topic, payload, qos } = packet;
+    const held: Promise<void>[] = [];
+    let served: Served;
+    this.#options.router.notify({
+      ...{ topic, payload, retain: false, ...publisher },
+      ...{ isRedelivered, isLate: isRedelivered || ageMs > LATE_MS },
+      ...(qos > 0 ? { hold: (stored: Promise<void>): void => void held.push(stored) } : {}),
+      served: (isServed) => {
+        served ||= isServed;
+      },
+    });
+    if (held.length > 0) await Promise.allSettled(held);
+    return served;
+  }
+
+  /** Something came to the disk. */
+  durable(): void {
+    const { store } = this.#options.router;
+    while (this.#waiting[0] !== undefined && store.isDurable(this.#waiting[0].ticket))
+      this.#waiting.shift()?.resolve();
+  }
+
+  /** Its client has connected again since. */
+  #isStaleWill({ connected, publisher }: Envelope): boolean {
+    const latest = connected && publisher && this.#options.connections.get(publisher.clientId);
+    return latest !== undefined && isNewer(latest, connected);
+  }
+}

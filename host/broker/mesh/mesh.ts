@@ -1,0 +1,307 @@
+/**
+ * Links the brokers of a site's boxes, each with each, so that a client may connect to any.
+ *
+ * ```
+ *   client ─► log-in, topic rules ─► mesh ─┬─► this box's clients and gateway
+ *                                          └─► sender ═► peer ─► inbound ─► that box's clients and gateway
+ * ```
+ * A message goes to the boxes where somebody subscribes to it, a retained one to all. Its publisher hears
+ * that it was taken when those that can be reached have it on their disks. A client id has one connection in
+ * the site: the newer ends the older, without its will. No majority is needed for any of it.
+ *
+ * Sessions and wills stay at their box: a client that moves begins a new session, and the will of one that
+ * dies with its box is published only when that box is back. A subscription counts at another box when word
+ * of it has come there, which is before whatever its client publishes next.
+ */
+import type { ByteStream, Clock, Dispose, Logger, Meter, Random } from "../../io/seams.ts";
+import type { LinkableBroker } from "../embedded-broker.ts";
+import type { Stamp } from "../message.ts";
+import type { Origin, Published, Relay, Router } from "../router.ts";
+import type { Envelope, Frame, Served } from "./frames.ts";
+import { Inbound } from "./inbound.ts";
+import { Peer } from "./peer.ts";
+import { Redelivery } from "./redelivery.ts";
+import { RetainedSync } from "./retained-sync.ts";
+import { isNewer, Stamps } from "./stamps.ts";
+import { TICK_MS, Wire } from "./wire.ts";
+
+/** Retained messages are compared each minute: a third box may have what a cut keeps from this one. */
+const COMPARE_TICKS = 120;
+const REDELIVERY_TICKS = 2;
+/** Beyond it the oldest is forgotten, and yields to any other connection of its client. */
+const CONNECTIONS_MAX = 20_000;
+
+export interface MeshOptions {
+  readonly box: string;
+  /** The other boxes; asked again and again. */
+  readonly others: () => readonly string[];
+  /** Both ends of these connections, and of those given to accept(), are proven members. */
+  readonly connect: (box: string) => Promise<ByteStream>;
+  /** Where clients reach this broker. */
+  readonly url: () => string | undefined;
+  /** Holds the URLs of all brokers, as a list in JSON. */
+  readonly urlsTopic: string;
+  /** Better lost than late: such a message is never queued for another box. */
+  readonly isUrgent: (topic: string) => boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly meter: Meter;
+  readonly logger: Logger;
+}
+
+export class Mesh implements Relay {
+  readonly #options: MeshOptions;
+  readonly #broker: LinkableBroker;
+  readonly #router: Router;
+  readonly #run: string;
+  readonly #stamps: Stamps;
+  readonly #retained: RetainedSync;
+  readonly #inbound: Inbound;
+  readonly #redelivery: Redelivery;
+  readonly #peers = new Map<string, Peer>();
+  readonly #accepted = new Set<Wire>();
+  /** Subscriptions here, counted by filter. */
+  readonly #filters = new Map<string, number>();
+  readonly #connections = new Map<string, Stamp>();
+  #urls = "";
+  #ticks = 0;
+  #turn = 0;
+  #stop: Dispose | undefined;
+
+  /** Before the gateway subscribes or publishes. */
+  constructor(broker: LinkableBroker, options: MeshOptions) {
+    const { box, clock, random, urlsTopic } = options;
+    const { router } = broker;
+    this.#options = options;
+    this.#broker = broker;
+    this.#router = router;
+    this.#run = Buffer.from(random.bytes(8)).toString("hex");
+    this.#stamps = new Stamps(clock, box);
+    const parts = { router, clock, stamps: this.#stamps };
+    const isLocal = (topic: string): boolean => topic.startsWith("$") || topic === urlsTopic;
+    this.#retained = new RetainedSync({ ...parts, box, isLocal });
+    this.#inbound = new Inbound({ ...parts, retained: this.#retained, connections: this.#connections });
+    this.#redelivery = new Redelivery({ ...options, offer: (envelope) => this.#offer(envelope) });
+    for (const session of router.sessions.all())
+      for (const filter of session.subscriptions.keys()) this.subscribed(filter, 1);
+    router.relay = this;
+  }
+
+  /** When the gateway has subscribed: what came sooner would be acknowledged unheard. */
+  begin(): void {
+    this.#tick();
+  }
+
+  accept(stream: ByteStream): void {
+    if (this.#stop === undefined) return stream.close();
+    const { box, logger } = this.#options;
+    let peer: Peer | undefined;
+    const wire: Wire = new Wire(stream, {
+      onFrame: (frame) => {
+        if (frame[0] === "hello" && frame[2] === box) peer = this.#peers.get(frame[1]);
+        if (peer === undefined) wire.close();
+        else peer.take(frame, wire);
+      },
+      onClose: (error) => {
+        this.#accepted.delete(wire);
+        if (error !== undefined) logger.warn("a box's broker sent what cannot be read", { error });
+      },
+    });
+    this.#accepted.add(wire);
+  }
+
+  /** After the broker is closed, or its clients would hear that what waits here was taken. */
+  close(): void {
+    this.#stop?.();
+    this.#stop = undefined;
+    for (const peer of this.#peers.values()) peer.close();
+    for (const wire of this.#accepted) wire.close();
+  }
+
+  publish(packet: Published, origin: Origin | undefined): number {
+    const router = this.#router;
+    const envelope = this.#envelopeOf(packet, origin);
+    const { topic } = packet;
+    const { stamp, isForClients } = envelope;
+    // What is for gateways alone, devices repeat until it is durable.
+    const isQueued = packet.qos > 0 && isForClients && !this.#options.isUrgent(topic);
+    const chosen = isForClients ? this.#chooseGroups(topic) : new Map<string, Peer>();
+    const answers: Promise<Served>[] = [];
+    for (const peer of this.#peers.values()) {
+      const { sender, interest } = peer;
+      const groups = [...chosen.keys()].filter((key) => chosen.get(key) === peer);
+      const isWanted = interest.match(topic).isWanted || groups.length > 0;
+      const needsCopy = stamp !== undefined && origin !== undefined && !sender.isAway;
+      router.isHeard ||= isWanted;
+      if (isQueued && (isWanted || needsCopy)) answers.push(sender.enqueue({ ...envelope, groups }));
+      else if (isWanted) sender.sendOnce({ ...envelope, groups });
+      else if (stamp !== undefined) queueMicrotask(() => sender.mark(topic));
+    }
+    const scope = { stamp, hasGroup: (key: string): boolean => !chosen.has(key) };
+    const ticket = isForClients ? router.route(packet, origin?.session, origin === undefined, scope) : 0;
+    if (origin === undefined) return ticket;
+    // The gateway last: what it publishes in answer has a newer stamp, and must not be overwritten.
+    answers.push(this.#inbound.toGateway(envelope, 0));
+    if (isQueued) router.held.push(this.#redelivery.settle(envelope, answers));
+    return ticket;
+  }
+
+  subscribed(filter: string, change: 1 | -1): void {
+    const before = this.#filters.get(filter);
+    // The others hear of an end at the next tick, so that subscribing anew leaves no gap.
+    this.#filters.set(filter, (before ?? 0) + change);
+    if (before === undefined) this.#tell(["subscribe", filter]);
+  }
+
+  connected(clientId: string): void {
+    const stamp = this.#stamps.next();
+    this.#remember(clientId, stamp);
+    this.#tell(["connected", clientId, stamp]);
+  }
+
+  durable(): void {
+    this.#inbound.durable();
+  }
+
+  #envelopeOf(packet: Published, origin: Origin | undefined): Envelope {
+    const { topic, qos, retain, expiryS, properties } = packet;
+    const { who, isWill = false, decision = "route" } = origin ?? {};
+    const isForClients = decision === "route";
+    // A few queued bytes must not keep a socket's chunk alive.
+    const payload = qos > 0 && isForClients ? Buffer.from(packet.payload) : packet.payload;
+    const connected = isWill && who !== undefined ? this.#connectedAt(who.id) : undefined;
+    return {
+      packet: { topic, payload, qos, retain, expiryS, properties },
+      ...{ isForGateway: true, isForClients, connected },
+      publisher: who && { clientId: who.id, sender: who.sender, address: who.address },
+      stamp: retain && isForClients ? this.#stampFor(topic, connected) : undefined,
+    };
+  }
+
+  /**
+   * A will only just outdates what this box knows. The box may be cut off, and what the client has said at
+   * another since must stand.
+   */
+  #stampFor(topic: string, connected: Stamp | undefined): Stamp {
+    if (connected === undefined) return this.#stamps.next();
+    const time = Math.max(connected[0], this.#retained.stampOf(topic)?.[0] ?? 0) + 1;
+    this.#stamps.seen(time);
+    return [time, this.#options.box];
+  }
+
+  #connectedAt(clientId: string): Stamp {
+    return this.#connections.get(clientId) ?? [0, this.#options.box];
+  }
+
+  /** One member of a shared subscription gets a message: one here if there is one, else the boxes in turn. */
+  #chooseGroups(topic: string): Map<string, Peer> {
+    const candidates = new Map<string, Peer[]>();
+    for (const peer of this.#peers.values())
+      for (const key of peer.interest.match(topic).groups)
+        candidates.set(key, [...(candidates.get(key) ?? []), peer]);
+    const chosen = new Map<string, Peer>();
+    if (candidates.size > 0) this.#turn += 1;
+    for (const [key, all] of candidates) {
+      const local = this.#router.sessions.route(topic).groups.find((group) => group.key === key);
+      const linked = all.filter(({ sender }) => sender.isUp);
+      if (local !== undefined && (local.hasLinked || linked.length === 0)) continue;
+      const peers = linked.length > 0 ? linked : all;
+      chosen.set(key, peers[this.#turn % peers.length] as Peer);
+    }
+    return chosen;
+  }
+
+  #offer(envelope: Envelope): Promise<Served>[] {
+    const linked = [...this.#peers.values()].filter(({ sender }) => sender.isUp);
+    return [this.#inbound.toGateway(envelope, 0), ...linked.map(({ sender }) => sender.enqueue(envelope))];
+  }
+
+  #connectedElsewhere(clientId: string, stamp: Stamp): void {
+    this.#stamps.seen(stamp[0]);
+    if (!isNewer(stamp, this.#connections.get(clientId))) return;
+    this.#remember(clientId, stamp);
+    this.#broker.evict(clientId);
+  }
+
+  #remember(clientId: string, stamp: Stamp): void {
+    const connections = this.#connections;
+    connections.delete(clientId);
+    connections.set(clientId, stamp);
+    if (connections.size > CONNECTIONS_MAX) connections.delete(connections.keys().next().value ?? "");
+  }
+
+  #tell(frame: Frame): void {
+    for (const { sender } of this.#peers.values()) sender.tell(frame);
+  }
+
+  *#greeting(to: string): Generator<Frame> {
+    yield ["hello", this.#options.box, to, this.#run, [...this.#filters.keys()]];
+    yield this.#heartbeat();
+    for (const { clientId, link } of this.#router.sessions.all())
+      if (link !== undefined) yield ["connected", clientId, this.#connectedAt(clientId)];
+  }
+
+  #heartbeat(): Frame {
+    return ["heartbeat", this.#stamps.next()[0], this.#options.url()];
+  }
+
+  #compareRetained(): void {
+    for (const { sender } of this.#peers.values()) sender.compareRetained();
+  }
+
+  #tick(): void {
+    const { clock, meter } = this.#options;
+    this.#stop = clock.alarm(TICK_MS, () => this.#tick(), { background: true });
+    this.#ticks += 1;
+    this.#followMembers();
+    for (const [filter, count] of this.#filters) {
+      if (count > 0) continue;
+      this.#filters.delete(filter);
+      this.#tell(["unsubscribe", filter]);
+    }
+    this.#tell(this.#heartbeat());
+    for (const wire of this.#accepted) {
+      wire.tick();
+      wire.send(["alive"]);
+    }
+    const senders = [...this.#peers.values()].map(({ sender }) => sender);
+    for (const sender of senders) sender.tick();
+    if (this.#ticks % REDELIVERY_TICKS === 0) this.#redelivery.nextRound();
+    if (this.#ticks % COMPARE_TICKS === 0) this.#compareRetained();
+    meter.gauge("tardigrade_broker_links", senders.filter(({ isUp }) => isUp).length);
+    this.#publishUrls();
+  }
+
+  #followMembers(): void {
+    const { others, connect, clock, meter, logger } = this.#options;
+    const boxes = others();
+    for (const [box, peer] of this.#peers) {
+      if (boxes.includes(box)) continue;
+      peer.close();
+      this.#peers.delete(box);
+    }
+    for (const box of boxes.filter((name) => !this.#peers.has(name))) {
+      const peer = new Peer({
+        ...{ box, clock, meter, logger },
+        ...{ inbound: this.#inbound, retained: this.#retained, stamps: this.#stamps },
+        connect: () => connect(box),
+        greeting: () => this.#greeting(box),
+        // Its last words may have reached only some.
+        onAway: () => this.#compareRetained(),
+        onConnected: (clientId, stamp) => this.#connectedElsewhere(clientId, stamp),
+        isBusy: () => this.#router.store.isBusy,
+      });
+      this.#peers.set(box, peer);
+    }
+  }
+
+  #publishUrls(): void {
+    const { url, urlsTopic: topic } = this.#options;
+    const all = [url(), ...[...this.#peers.values()].map((peer) => peer.url)];
+    const urls = JSON.stringify(all.filter((one) => one !== undefined).sort());
+    if (urls === this.#urls) return;
+    this.#urls = urls;
+    const packet = { topic, payload: Buffer.from(urls), expiryS: undefined, properties: undefined };
+    this.#router.route({ ...packet, qos: 1, retain: true }, undefined, true);
+  }
+}
