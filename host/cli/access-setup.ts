@@ -2,6 +2,7 @@
  * Wires who may use a gateway: the file of users, tokens and devices, the limiters of the core, the audit
  * log.
  */
+
 import { join, resolve } from "node:path";
 import { ERRORS } from "../../protocols/table.ts";
 import type { Core } from "../core/core.ts";
@@ -26,6 +27,7 @@ import type { Clock, Logger, Secrets } from "../io/seams.ts";
 import { systemSecrets } from "../io/secrets.ts";
 import { redact } from "../observe/logger.ts";
 import type { Config, Known } from "./config.ts";
+import { isMember } from "./site/membership-file.ts";
 
 /** Failures that may come at once, and how often one more is forgiven. */
 const FAILURES = { limit: 6, periodMs: 60_000, burst: 5 } as const;
@@ -79,7 +81,8 @@ export function knownIn(data: string): Known {
   const access = readAccess(data) ?? EMPTY_ACCESS;
   const noted = readAuthentication(data);
   const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
-  return { people: asks("http"), clients: asks("mqtt") };
+  // A new box gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
+  return { people: asks("http"), clients: asks("mqtt") || isMember(data) };
 }
 
 /** Throws ACCESS_INVALID, FILE_UNREADABLE. */

@@ -81,6 +81,10 @@ export async function openBroker(
     meter,
     logger,
   });
+  if (parts.shared?.brokers !== undefined) {
+    const { linkBroker } = await import("./site/broker-links.ts");
+    await linkBroker(broker, config, parts.shared.brokers, parts);
+  }
   // A connection outlives the credential it was opened with; so it is looked at again.
   const look = (): void => {
     // Notes that it asks, also while no device comes.

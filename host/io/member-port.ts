@@ -23,6 +23,7 @@ export const MEMBER_PROTOCOLS = [
   "tardigrade-store",
   "tardigrade-copies",
   "tardigrade-status",
+  "tardigrade-brokers",
 ] as const;
 export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
 /** Of a box that is none yet. */

@@ -33,7 +33,7 @@ export interface BoxOptions {
   readonly port?: number;
 }
 
-/** Throws CONFIG_INVALID, NOT_RUNNING, TIMED_OUT. */
+/** Throws CONFIG_INVALID, REQUEST_INVALID, TIMED_OUT. */
 export async function inviteCommand(options: BoxOptions & { readonly json?: boolean }): Promise<void> {
   const { config } = configOf(options.config, options.data);
   const before = readMembership(config.data);
@@ -41,11 +41,6 @@ export async function inviteCommand(options: BoxOptions & { readonly json?: bool
     throw new TardigradeError(
       "REQUEST_INVALID",
       "A witness takes nobody in: invite on a box with a gateway.",
-    );
-  if (config.mqtt.mode !== "external")
-    throw new TardigradeError(
-      "CONFIG_INVALID",
-      "The boxes of a site share devices at one broker: let one run beside the gateway, such as mosquitto, and set mqtt.mode external and mqtt.url.",
     );
   await mustRun(config.data);
   const membership = before ?? (await begin(config.data, config.site, options));

@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -24,7 +25,9 @@ export async function joinCommand(
   line: string,
   options: BoxOptions & { readonly announce?: boolean; readonly run?: boolean },
 ): Promise<number> {
-  configure(await takeUp(line, options), options.config);
+  const admission = await takeUp(line, options);
+  configure(admission, options.config);
+  checkBroker(admission, options);
   return options.run === false ? 0 : gatewayCommand(options);
 }
 
@@ -62,6 +65,21 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     ...kind,
   });
   return admission;
+}
+
+/** Throws CONFIG_INVALID where this box would not hear the devices that it is given. */
+function checkBroker({ settings }: Admission, options: BoxOptions): void {
+  const { mqtt } = configOf(options.config, options.data).config;
+  const { mode } = settings.mqtt as { readonly mode: string };
+  if (mqtt.mode !== mode)
+    throw new TardigradeError(
+      "CONFIG_INVALID",
+      `This box has joined, but the site's boxes have mqtt.mode ${mode}: set that here too, then run \`tardi gateway run\`.`,
+    );
+  if (mode === "embedded" && isLoopback(mqtt.host))
+    note(
+      "Only this machine reaches this box's broker: for devices set mqtt.host, and mqtt.tls if they use it.",
+    );
 }
 
 /** A configuration that is there stays as it is. */

@@ -1,4 +1,5 @@
 /** What all boxes of a site have alike in their tardigrade.yaml. */
+import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { Config } from "../config.ts";
@@ -16,11 +17,22 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
   const hasPlain = families.length + rules.length > 0;
   return withoutEmpty({
     site,
-    mqtt: { mode, url: reachable(url, host), username, password },
+    mqtt: {
+      mode,
+      ...(mode === "external" ? { url: reachable(url, host) } : listener(mqtt)),
+      username,
+      password,
+    },
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     homeAssistant,
     forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
   });
+}
+
+/** A certificate is one machine's: until the new box has its own, its broker stays on loopback. */
+function listener({ host, port, tls }: Config["mqtt"]): Pick<Config["mqtt"], "host" | "port"> {
+  if (tls !== undefined || isLoopback(host)) return { host: "127.0.0.1", port };
+  return { host: host.includes(":") ? "::" : "0.0.0.0", port };
 }
 
 /** A broker on this machine, as another one reaches it. */

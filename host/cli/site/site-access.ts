@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openClient, openEtcdStore } from "../../cluster/client/open-client.ts";
 import type { SharedStore } from "../../cluster/client/shared-store.ts";
+import type { Member } from "../../cluster/members/member.ts";
 import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
 import { nodeNetwork } from "../../io/network.ts";
@@ -19,6 +20,12 @@ export interface CopiesAccess {
   readonly address?: string;
 }
 
+export interface BrokersAccess {
+  readonly network: Network;
+  readonly own: () => Member;
+  readonly others: () => readonly Member[];
+}
+
 export interface SiteAccess {
   readonly gateway: string;
   readonly weight: number;
@@ -27,6 +34,8 @@ export interface SiteAccess {
   readonly openKv: () => SharedStore;
   /** Without it each gateway has its own readings alone. */
   readonly copies?: CopiesAccess;
+  /** The way to the embedded brokers of the other boxes. */
+  readonly brokers?: BrokersAccess;
   /** What the other boxes are shown of this gateway when they ask. */
   readonly show?: (status: () => Pick<BoxStatus, "gateway">) => void;
   /** Asks them all. */

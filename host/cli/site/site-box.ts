@@ -35,7 +35,8 @@ export interface SiteBoxParts {
   readonly onFatal: (error: Error) => void;
 }
 
-export interface SiteBox extends Required<Pick<SiteAccess, "openKv" | "copies" | "show" | "boxes">> {
+export interface SiteBox
+  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "show" | "boxes">> {
   close(): Promise<void>;
 }
 
@@ -121,6 +122,7 @@ export async function openSiteBox(
           // Without a network it still knows itself.
           member.gateway === gateway ? status() : askBox(member, statuses),
         ),
+      brokers: { network: port.network("tardigrade-brokers"), own, others },
       copies: { network: port.network("tardigrade-copies"), listen, address: own().address },
       close,
     };

@@ -21,8 +21,6 @@ export async function openMember(
     throw wrong(`This folder is that of a witness of site ${site}: run \`tardi cluster witness\`.`);
   if (site !== config.site)
     throw wrong(`This gateway is a box of site ${site}, but its configuration says site: ${config.site}.`);
-  if (config.mqtt.mode !== "external")
-    throw wrong("The boxes of a site share devices at one broker: set mqtt.mode external and mqtt.url.");
   if (config.cluster !== undefined)
     throw wrong(
       "This gateway has joined its site's boxes: take the section cluster out of its configuration.",

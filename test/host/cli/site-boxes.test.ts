@@ -40,7 +40,7 @@ test(
         ]
       : [];
     const said = await live(steps, false);
-    expect(said[1]).toEqual({ what: "a stranger", closed: 4, said: "INVITATION_INVALID" });
+    expect(said[1]).toEqual({ what: "a stranger", closed: 5, said: "INVITATION_INVALID" });
     expect(said[2]).toEqual({
       what: "barn is asked for all",
       leader: "attic",
