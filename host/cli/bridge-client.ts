@@ -3,6 +3,7 @@
  * `bridge/response/<verb>`.
  */
 import type { MqttClient } from "mqtt";
+import { followBrokers } from "../../boards/simulators/virtual/broker-failover.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
@@ -59,6 +60,7 @@ export class BridgeClient {
       client.on("error", () => {
         // Requests time out with their own error.
       });
+      if (reconnect) followBrokers(client, options.site, () => systemRandom().unit());
       const bridge = new BridgeClient(client, options.site);
       await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 });
       return bridge;

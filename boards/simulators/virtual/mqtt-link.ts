@@ -5,6 +5,7 @@
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
 import { deviceTopic } from "../../../protocols/topic.ts";
 import type { BoardLink } from "./board.ts";
+import { followBrokers } from "./broker-failover.ts";
 
 export interface MqttLinkOptions {
   readonly url: string;
@@ -39,10 +40,11 @@ export class MqttLink implements BoardLink {
     this.#options = options;
   }
 
-  /** Connects, and reconnects by itself until closed. */
+  /** Connects, and reconnects by itself until closed: to another box where the site has several brokers. */
   open(board: LinkedBoard): void {
     const { url, site, device } = this.#options;
     const availability = deviceTopic(site, device, "availability");
+    const down = deviceTopic(site, device, "down");
     const options: IClientOptions = {
       clientId: device,
       clean: true,
@@ -60,12 +62,15 @@ export class MqttLink implements BoardLink {
       this.#connection += 1;
       this.#inFlight = 0;
       client.publish(availability, "online", { qos: 1, retain: true });
-      client.subscribe(deviceTopic(site, device, "down"), { qos: 1 }, (error) => {
+      client.subscribe(down, { qos: 1 }, (error) => {
         if (!error && client.connected) board.setLink(true);
       });
     });
     client.on("close", () => board.setLink(false));
-    client.on("message", (_topic, payload) => board.receive(payload));
+    client.on("message", (topic, payload) => {
+      if (topic === down) board.receive(payload);
+    });
+    followBrokers(client, site, this.#options.unit);
     client.on("error", () => {
       // The client reconnects by itself; `close` tells the board.
     });

@@ -1,0 +1,71 @@
+/**
+ * Moves an MQTT client to another broker of its site when its own is gone. It learns them from the broker at
+ * which it has logged in, on a topic that only gateways may publish on.
+ */
+import type { MqttClient } from "mqtt";
+import { brokersTopic } from "../../../protocols/topic.ts";
+
+const BROKERS_MAX = 16;
+/** A box without power closes no connection. Where there is another, waiting long is not worth it. */
+const KEEPALIVE_S = 5;
+const CONNECT_MS = 5000;
+
+interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** `unit` is uniform in [0, 1): it spreads a fleet over the brokers that are left. */
+export function followBrokers(client: MqttClient, site: string, unit: () => number): void {
+  const { options } = client;
+  const topic = brokersTopic(site);
+  // It stays among them: it may be a name or a virtual address that outlives theirs.
+  const first: Endpoint = { host: options.hostname ?? options.host ?? "", port: Number(options.port) };
+  let known: readonly Endpoint[] = [first];
+  let untried: Endpoint[] = [];
+  let current = first;
+  const subscribe = (): void => {
+    untried = [];
+    // A broker that refuses it has no others to tell of.
+    client.subscribe(topic, { qos: 0 }, () => undefined);
+  };
+  if (client.connected) subscribe();
+  client.on("connect", subscribe);
+  client.on("message", (heard, payload) => {
+    if (heard !== topic) return;
+    known = [
+      first,
+      ...endpointsOf(payload.toString(), options.protocol).filter((one) => !isSame(one, first)),
+    ];
+    if (known.length === 1) return;
+    Object.assign(options, { keepalive: KEEPALIVE_S, connectTimeout: CONNECT_MS });
+    // A box that has just joined may not know the password yet.
+    options.reconnectOnConnackError = true;
+    client.keepaliveManager?.setKeepalive(KEEPALIVE_S);
+    client.keepaliveManager?.reschedule();
+  });
+  client.on("close", () => {
+    if (untried.length === 0) untried = known.filter((one) => !isSame(one, current));
+    const [next] = untried.splice(Math.floor(unit() * untried.length), 1);
+    if (next === undefined) return;
+    current = next;
+    Object.assign(options, { ...next, hostname: next.host, servername: undefined });
+  });
+}
+
+/** Only those of the client's own scheme: a password that went by TLS never goes without. */
+export function endpointsOf(json: string, scheme: string | undefined): readonly Endpoint[] {
+  try {
+    return (JSON.parse(json) as readonly string[])
+      .slice(0, BROKERS_MAX)
+      .map((url) => new URL(url))
+      .filter(({ protocol, port }) => protocol === `${scheme}:` && port !== "")
+      .map(({ hostname, port }) => ({ host: hostname.replace(/^\[(.*)\]$/, "$1"), port: Number(port) }));
+  } catch {
+    return [];
+  }
+}
+
+function isSame(one: Endpoint, other: Endpoint): boolean {
+  return one.host === other.host && one.port === other.port;
+}

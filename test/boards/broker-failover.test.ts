@@ -1,0 +1,38 @@
+/** A virtual board learns the brokers of its site, and moves when its own is gone. */
+import { expect, onTestFinished, test } from "vitest";
+import { endpointsOf } from "../../boards/simulators/virtual/broker-failover.ts";
+import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
+import { LinkedBrokers } from "../support/linked-brokers.ts";
+import { until } from "../support/until.ts";
+
+test("told of one broker, it finds the last that lives", async () => {
+  const site = await LinkedBrokers.open();
+  const { a, b, c } = site.boxes;
+  const link = new MqttLink({
+    url: `mqtt://127.0.0.1:${a.broker.port}`,
+    site: "home",
+    device: "dev-1",
+    unit: () => 0,
+  });
+  onTestFinished(async () => {
+    await site.close();
+    await link.close();
+  });
+  const received: number[] = [];
+  link.open({ setLink: () => undefined, receive: (bytes) => received.push(...bytes) });
+  await until("it subscribes", () => a.broker.router.sessions.subscriptionCount === 2);
+  c.broker.publish("tardi/home/dev-1/down", Uint8Array.of(1));
+  await until("it hears another box", () => received.length > 0);
+  await Promise.all([a.broker.close(), b.broker.close()]);
+  await until("it has moved", () => c.broker.router.sessions.subscriptionCount === 2);
+  c.broker.publish("tardi/home/dev-1/down", Uint8Array.of(2));
+  await until("it hears its new box", () => received.length > 1);
+  expect(received).toEqual([1, 2]);
+});
+
+test("it never leaves TLS, and learns nothing from what is no list of URLs", () => {
+  expect(endpointsOf('["mqtt://a:1883","mqtts://[::1]:8883"]', "mqtts")).toEqual([
+    { host: "::1", port: 8883 },
+  ]);
+  for (const json of ["", "null", "{}", '"x"', "[1]"]) expect(endpointsOf(json, "mqtt")).toEqual([]);
+});
