@@ -84,6 +84,12 @@ function addStart(program: Command): void {
         .choices(["store", "etcd"])
         .default("store"),
     )
+    .addOption(
+      new Option(
+        "--own-brokers",
+        "a broker in each of 3 or more gateways, killed with it, in the place of one for all",
+      ).conflicts("coordination"),
+    )
     .option("--kill-gateway <seconds>", "kill -9 a gateway on that beat and start it again", seconds)
     .option("--app <file>", "firmware", "firmware/apps/greenhouse/app.ts")
     .option("--csv <file>", "series to replay, with a header line")

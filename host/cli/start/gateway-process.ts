@@ -62,7 +62,8 @@ export class GatewayProcess {
     return this.#bridge;
   }
 
-  async open(): Promise<void> {
+  /** `prepare` runs when its configuration is written, before it starts. */
+  async open(prepare?: () => Promise<void>): Promise<void> {
     const { site, httpPort, config } = this.#options;
     const text = [
       `site: ${site}`,
@@ -72,6 +73,7 @@ export class GatewayProcess {
       ...config,
     ];
     await writeFile(this.#configPath, `${text.join("\n")}\n`);
+    await prepare?.();
     await this.#start();
   }
 
@@ -117,12 +119,19 @@ export class GatewayProcess {
   }
 
   /** As when its machine loses power, and comes back; with `isDiskLost` it comes back with an empty disk. */
-  async kill({ isDiskLost = false }: { readonly isDiskLost?: boolean } = {}): Promise<void> {
+  async kill({
+    isDiskLost = false,
+    prepare,
+  }: {
+    readonly isDiskLost?: boolean;
+    readonly prepare?: () => Promise<void>;
+  } = {}): Promise<void> {
     this.#measure();
     const child = this.#child;
     child?.process.kill("SIGKILL");
     await child?.exited;
     if (isDiskLost) await rm(this.data, { recursive: true, force: true });
+    await prepare?.();
     this.restarts += 1;
     await this.#start();
   }

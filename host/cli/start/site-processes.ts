@@ -1,20 +1,23 @@
 /**
  * A site of several gateways on this machine: each a process that copies its log to the others, three nodes
  * of the replicated store, or of etcd, that say who serves what, and one broker for all devices, which is
- * never killed.
+ * never killed. With `ownBrokers` each gateway has its node and a broker inside, and nothing else runs.
  *
  *   boards ──► broker ──► gateway-1 ◄─┐
  *                    ├──► gateway-2 ◄─┼─ copies of each other's logs
  *                    └──► gateway-3 ◄─┘
  */
-import { join } from "node:path";
+import { mkdir } from "node:fs/promises";
+import { resolve as absolute, join } from "node:path";
 import type { EmbeddedBroker } from "../../broker/embedded-broker.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { BridgeClient } from "../bridge-client.ts";
+import { isMember } from "../site/membership-file.ts";
 import { freePorts } from "./boards.ts";
 import { type Child, endChild, startChild } from "./child.ts";
 import { startEtcd } from "./etcd-processes.ts";
 import { GatewayProcess } from "./gateway-process.ts";
+import { joinBox, type LocalBox, replaceBox, untilAllVote } from "./joined-boxes.ts";
 import { openPlainBroker } from "./plain-broker.ts";
 
 const NODES = 3;
@@ -24,6 +27,7 @@ export interface SiteProcessesOptions {
   readonly site: string;
   readonly gateways: number;
   readonly coordination: "store" | "etcd";
+  readonly ownBrokers: boolean;
   readonly port: number;
   /** Of the first gateway; the others have the next ones. */
   readonly httpPort: number;
@@ -40,6 +44,7 @@ export class SiteProcesses {
   #broker: EmbeddedBroker<object> | undefined;
   #nodes: readonly Pick<Child, "process" | "exited">[] = [];
   #gateways: readonly GatewayProcess[] = [];
+  #boxes: readonly LocalBox[] = [];
   #kills = 0;
 
   constructor(options: SiteProcessesOptions) {
@@ -79,6 +84,7 @@ export class SiteProcesses {
   }
 
   async open(): Promise<void> {
+    if (this.#options.ownBrokers) return this.#openBoxes();
     const { clock, site, gateways, port, httpPort, folder, portsConfig, config, onFailure } = this.#options;
     this.#broker = await openPlainBroker(port);
     const endpoints = await (this.#options.coordination === "etcd" ? this.#openEtcd() : this.#openNodes());
@@ -95,6 +101,28 @@ export class SiteProcesses {
       });
     });
     await Promise.all(this.#gateways.map((gateway) => gateway.open()));
+  }
+
+  /** Boards are told the first broker alone, and learn the others. */
+  async #openBoxes(): Promise<void> {
+    const { clock, site, gateways, httpPort, folder, portsConfig, config, onFailure } = this.#options;
+    const free = await freePorts(2 * gateways);
+    this.#boxes = free.slice(gateways).map((memberPort, index) => {
+      const name = `gateway-${index + 1}`;
+      return { name, memberPort, folder: absolute(folder, name), httpPort: httpPort + index };
+    });
+    const [host] = this.#boxes as [LocalBox];
+    for (const [index, box] of this.#boxes.entries()) {
+      const port = box === host ? this.#options.port : (free[index] as number);
+      const gateway = new GatewayProcess({
+        ...{ clock, site, port, onFailure, folder: box.folder, httpPort: box.httpPort },
+        config: ["mqtt:", `  port: ${port}`, ...config, ...(box === host ? portsConfig : [])],
+      });
+      this.#gateways = [...this.#gateways, gateway];
+      await mkdir(box.folder, { recursive: true });
+      await gateway.open(box === host || isMember(gateway.data) ? undefined : () => joinBox(box, { host }));
+    }
+    await untilAllVote(this.#first.data, clock);
   }
 
   async #openNodes(): Promise<readonly string[]> {
@@ -144,8 +172,15 @@ export class SiteProcesses {
   /** One after the other; every second one loses its disk. */
   async kill(): Promise<void> {
     const gateway = this.#gateways[this.#kills % this.#gateways.length];
+    const [box, host] = [0, 1].map((next) => this.#boxes[(this.#kills + next) % this.#gateways.length]);
     this.#kills += 1;
-    await gateway?.kill({ isDiskLost: this.#kills % 2 === 0 });
+    const isDiskLost = this.#kills % 2 === 0;
+    if (!isDiskLost || box === undefined || host === undefined) return gateway?.kill({ isDiskLost });
+    await gateway?.kill({ isDiskLost, prepare: () => replaceBox(box, { host }) });
+    await untilAllVote(
+      (this.#gateways[this.#boxes.indexOf(host)] as GatewayProcess).data,
+      this.#options.clock,
+    );
   }
 
   async close(): Promise<void> {

@@ -10,6 +10,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { systemClock } from "../../io/clock.ts";
 import { deviceName } from "../boards-run.ts";
 import { LiveTable } from "../live-table.ts";
@@ -76,7 +77,7 @@ class StartRun {
     this.#prepared = prepared;
     this.#options = options;
     this.#downstream = downstream;
-    const { site, port, httpPort, gateways, coordination } = options;
+    const { site, port, httpPort, gateways, coordination, ownBrokers = false } = options;
     const parts = {
       ...{ clock: this.#clock, site, port, httpPort, folder },
       onFailure: (error: unknown) => this.#failed(error),
@@ -89,7 +90,14 @@ class StartRun {
             ...parts,
             config: ["mqtt:", "  mode: embedded", `  port: ${port}`, ...forward, ...ports],
           })
-        : new SiteProcesses({ ...parts, gateways, coordination, portsConfig: ports, config: forward });
+        : new SiteProcesses({
+            ...parts,
+            gateways,
+            coordination,
+            ownBrokers,
+            portsConfig: ports,
+            config: forward,
+          });
   }
 
   #failed(error: unknown): void {
@@ -312,6 +320,11 @@ class StartRun {
 
 /** Resolves with the exit code: 1 when a reading was lost or came twice. */
 export async function startCommand(options: StartOptions): Promise<number> {
+  if (options.ownBrokers === true && options.gateways < 3)
+    throw new TardigradeError(
+      "ARGUMENT",
+      "--own-brokers needs boxes that outlive the loss of one: add --gateways 3.",
+    );
   const data = options.data ?? (await mkdtemp(join(tmpdir(), "tardigrade-")));
   const boards = await prepareBoards(options, data);
   const downstream = await openDownstream(options.site);

@@ -1,0 +1,60 @@
+/**
+ * Gateways with a broker each, made a site by the commands that a user runs: `cluster invite`, `join`, and
+ * `remove` for one that lost its disk. All of it stays on loopback.
+ */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { votersOf } from "../../cluster/members/voters.ts";
+import type { Clock } from "../../io/seams.ts";
+import { openMemberClient } from "../site/member-client.ts";
+import { type Membership, readMembership } from "../site/membership-file.ts";
+
+const SETTLE_MS = 60_000;
+const LOOK_MS = 250;
+
+export interface LocalBox {
+  readonly name: string;
+  /** Has its tardigrade.yaml. */
+  readonly folder: string;
+  readonly memberPort: number;
+  readonly httpPort: number;
+}
+
+/** `host` runs, `box` does not yet. */
+export async function joinBox(box: LocalBox, { host }: { readonly host: LocalBox }): Promise<void> {
+  const said = await cluster(host, ["invite", "--json", ...placeOf(host)]);
+  const { invitation } = JSON.parse(said) as { readonly invitation: string };
+  await cluster(box, ["join", invitation, "--no-run", ...placeOf(box)]);
+}
+
+export async function replaceBox(box: LocalBox, { host }: { readonly host: LocalBox }): Promise<void> {
+  await cluster(host, ["remove", box.name]);
+  await joinBox(box, { host });
+}
+
+/** A new box votes only when it has caught up; until then the site may not outlive the loss of another. */
+export async function untilAllVote(data: string, clock: Clock): Promise<void> {
+  const kv = await openMemberClient(data, readMembership(data) as Membership);
+  try {
+    const endMs = clock.monotonicMs() + SETTLE_MS;
+    while (clock.monotonicMs() < endMs) {
+      const { members } = await kv.status();
+      if (members.filter(({ role }) => role === "voter").length === votersOf(members.length)) return;
+      await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
+    }
+  } finally {
+    kv.close();
+  }
+  const message = `The boxes did not all vote within ${SETTLE_MS / 1000} s; their last words stand above.`;
+  throw new TardigradeError("TIMED_OUT", message);
+}
+
+function placeOf({ name, memberPort }: LocalBox): string[] {
+  return ["--name", name, "--host", "127.0.0.1", "--port", String(memberPort)];
+}
+
+async function cluster({ folder }: LocalBox, args: readonly string[]): Promise<string> {
+  const command = [process.argv[1] as string, "cluster", ...args];
+  return (await promisify(execFile)(process.execPath, command, { cwd: folder })).stdout;
+}
