@@ -68,7 +68,7 @@ export class Retained {
       (before !== undefined || this.#tree.size < retainedMessagesMax) && bytes <= retainedBytesMax;
     // The older one is not what is so any more.
     if (!hasRoom) {
-      this.remove(topic);
+      this.remove(topic, stamp);
       return false;
     }
     this.#heldMessages.hold(message);
