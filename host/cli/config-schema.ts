@@ -9,6 +9,7 @@ import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
 import { FAMILIES } from "../gateway/links/plain/families.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
+import { Discovery, VirtualAddress } from "./config-box-schema.ts";
 
 /** Shorter ones can be guessed. */
 export const TOKEN_CHARS_MIN = 16;
@@ -440,6 +441,8 @@ export const ConfigSchema = Type.Object(
     homeAssistant: Type.Optional(HomeAssistant),
     forward: Type.Optional(Forward),
     cluster: Type.Optional(Cluster),
+    discovery: Type.Optional(Discovery),
+    virtualAddress: Type.Optional(VirtualAddress),
     limits: Limits,
     alerts: Alerts,
     audit: AuditKept,

@@ -81,6 +81,12 @@ export function loadLayers(
   fileName: string,
   { environment = {}, knownIn = nobody, overrides = {} }: LoadOptions,
 ): Loaded {
+  // Every way to change settings ends here, and none of them may come to run a program.
+  if (Object.keys(overrides).some((key) => pathOfKey(key)[0] === "virtualAddress"))
+    throw new TardigradeError(
+      "CONFIG_INVALID",
+      "virtualAddress names a program to run, so it is set only in each box's own tardigrade.yaml: edit that, and restart the gateway.",
+    );
   const lines = new LineCounter();
   if (text.length > CONFIG_CHARS_MAX) {
     throw failure(fileName, lines, [

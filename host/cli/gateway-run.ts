@@ -285,6 +285,12 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       logger,
     });
     closers.unshift(() => api.close());
+    if (config.virtualAddress !== undefined) {
+      const { openVirtualAddress } = await import("./site/virtual-address-setup.ts");
+      closers.unshift(
+        openVirtualAddress(config.virtualAddress.hook, { site: config.site, shared, core, clock, logger }),
+      );
+    }
     return {
       gateway,
       apply: ({ log, alerts }) => {
