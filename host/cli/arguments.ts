@@ -17,6 +17,12 @@ export function brokerUrl(text: string): string {
   return text.includes("://") ? text : `mqtt://${text}`;
 }
 
+export const SEED_HELP = "look there instead of by mDNS: HOST[:PORT] or an SRV name; commas between several";
+
+export function commaList(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, ...text.split(",")];
+}
+
 /** `90`, `90s`, `10m`, `1h`: seconds. */
 export function duration(text: string): number {
   const found = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text);

@@ -1,7 +1,7 @@
 /** What `tardi cluster` takes. */
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { integer } from "./arguments.ts";
+import { commaList, integer, SEED_HELP } from "./arguments.ts";
 import { becomeSmall } from "./small-process.ts";
 
 /** `1=127.0.0.1:7101/127.0.0.1:7201`: id, address for nodes, address for clients. */
@@ -98,6 +98,14 @@ export function addCluster(program: Command): void {
     .option("--config <file>", "tardigrade.yaml")
     .option("--data <folder>", "data folder; the configuration's without")
     .action(async (options) => (await import("./site/alone-command.ts")).aloneCommand(options));
+  cluster
+    .command("find")
+    .description("list the boxes on this network, with their brokers and fingerprints")
+    .option("--seed <names>", SEED_HELP, commaList)
+    .option("--json", "JSON on standard output")
+    .action(async (options) => {
+      process.exitCode = await (await import("./site/find-boxes.ts")).findCommand(options);
+    });
   reach(cluster.command("status").description("who leads, and how far each node is")).action(
     async (options) => {
       process.exitCode = await (await commands()).statusCommand(options);

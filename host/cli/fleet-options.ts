@@ -1,7 +1,7 @@
 /** What the commands take that ask a running gateway. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { isGroup } from "../gateway/tags.ts";
-import { brokerUrl, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
+import { brokerUrl, commaList, MQTT_PORT, SEED_HELP, seconds, withPassword } from "./arguments.ts";
 
 export function addFleet(program: Command): void {
   const commands = () => import("./fleet-commands.ts");
@@ -75,9 +75,28 @@ function addDevice(program: Command): void {
   );
 }
 
+async function findUrl(command: Command): Promise<void> {
+  const { find, seed } = command.opts<{ find?: readonly string[]; seed?: readonly string[] }>();
+  if (find === undefined) {
+    if (seed !== undefined)
+      command.error("error: --seed says where to look; add --find, which says for whom.");
+    return;
+  }
+  const { url, site } = await (await import("./site/find-boxes.ts")).findBroker(find, seed);
+  command.setOptionValue("url", url);
+  if (command.getOptionValueSource("site") === "default") command.setOptionValue("site", site);
+}
+
 function fleet(command: Command): Command {
   return command
     .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
+    .addOption(
+      new Option("--find <fingerprints>", "use the broker of one of these boxes, wherever it is")
+        .argParser(commaList)
+        .conflicts("url"),
+    )
+    .option("--seed <names>", SEED_HELP, commaList)
+    .hook("preAction", findUrl)
     .option("--site <name>", "site", "home")
     .option("--username <name>", "for the broker; the password comes from TARDIGRADE_MQTT_PASSWORD")
     .option("--json", "JSON on standard output");

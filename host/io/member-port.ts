@@ -28,7 +28,10 @@ export const MEMBER_PROTOCOLS = [
 export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
 /** Of a box that is none yet. */
 export const JOIN_PROTOCOL = "tardigrade-join";
+/** For anybody: a line that says who the box is. */
+export const CARD_PROTOCOL = "tardigrade-card";
 
+const LOOPBACK = /^127\.|^::1$/;
 const HANDSHAKE_MS = 10_000;
 const CONNECTIONS_MAX = 512;
 /** Strangers are told of once each, and of so many. */
@@ -37,8 +40,8 @@ const STRANGERS_MAX = 100;
 export interface Known {
   readonly identity: Identity;
   readonly isMember: (fingerprint: string) => boolean;
-  /** Told of each connection, and of this machine's address in it. */
-  readonly onConnected?: (localHost: string) => void;
+  /** Told of each connection that was dialled. */
+  readonly onConnected?: (socket: TLSSocket) => void;
 }
 
 export interface Guest {
@@ -48,6 +51,9 @@ export interface Guest {
 }
 
 type Address = { readonly host: string; readonly port: number };
+
+/** With a fingerprint, no other member will do. */
+type Connect = (address: Address, fingerprint?: string) => Promise<ByteStream>;
 
 /** Reaches members, and listens nowhere: for commands. */
 export function memberNetwork(known: Known, protocol: MemberProtocol): Network {
@@ -93,7 +99,7 @@ export function dial(
       }
       socket.off("error", failed);
       socket.setTimeout(0);
-      if (socket.localAddress !== undefined) onConnected?.(plain(socket.localAddress));
+      onConnected?.(socket);
       resolve(streamOf(socket));
     });
   });
@@ -104,10 +110,16 @@ export class MemberPort {
   readonly #logger: Logger | undefined;
   readonly #server: Server;
   readonly #sockets = new Map<TLSSocket, string>();
+  readonly #dialled = new Map<TLSSocket, string>();
   readonly #listeners = new Map<MemberProtocol, (stream: ByteStream) => void>();
   readonly #strangers = new Set<string>();
   /** This machine's address, as the other boxes saw it last; undefined until it has reached one. */
   localHost: string | undefined;
+  /** By fingerprint, the address from which each member called last. */
+  readonly callers = new Map<string, string>();
+  /** Turns the address that is asked for into the one that is dialled. */
+  locate = (address: Address, connect: Connect): Promise<ByteStream> => connect(address);
+  card = (): string => "{}";
   #onGuest: ((stream: ByteStream, guest: Guest) => void) | undefined;
 
   private constructor(known: Known, logger: Logger | undefined) {
@@ -117,7 +129,10 @@ export class MemberPort {
     this.#server = createServer(
       {
         ...{ cert, key, requestCert: true, rejectUnauthorized: false, minVersion: "TLSv1.3" },
-        ...{ ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL], handshakeTimeout: HANDSHAKE_MS },
+        ...{
+          ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, CARD_PROTOCOL],
+          handshakeTimeout: HANDSHAKE_MS,
+        },
       },
       (socket) => this.#take(socket),
     );
@@ -144,8 +159,16 @@ export class MemberPort {
 
   /** Whoever listens there listens on this port, whatever address it names. */
   network(protocol: MemberProtocol): Network {
+    const { identity, isMember } = this.#known;
+    const connectTo: Connect = (address, fingerprint) =>
+      dial(address, {
+        ...{ identity, protocol },
+        isMember: (shown) => isMember(shown) && shown === (fingerprint ?? shown),
+        onConnected: (socket) => this.#reached(socket),
+      });
     return {
-      ...memberNetwork({ ...this.#known, onConnected: (host) => this.#reached(host) }, protocol),
+      isProven: true,
+      connect: (address) => this.locate(address, connectTo),
       listen: async (_, onConnection) => {
         this.#listeners.set(protocol, onConnection);
         return { port: this.port, close: async () => void this.#listeners.delete(protocol) };
@@ -164,6 +187,20 @@ export class MemberPort {
       if (!this.#known.isMember(fingerprint)) socket.destroy();
   }
 
+  /** Ends connections with other machines; TCP takes minutes to notice that an address is gone. */
+  endWhere(
+    isStale: (ends: {
+      readonly fingerprint: string;
+      readonly local: string;
+      readonly remote: string;
+    }) => boolean,
+  ): void {
+    for (const [socket, fingerprint] of [...this.#sockets, ...this.#dialled]) {
+      const [local, remote] = [plain(socket.localAddress ?? ""), plain(socket.remoteAddress ?? "")];
+      if (!LOOPBACK.test(local) && isStale({ fingerprint, local, remote })) socket.destroy();
+    }
+  }
+
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
@@ -171,15 +208,23 @@ export class MemberPort {
     });
   }
 
-  #reached(host: string): void {
+  #reached(socket: TLSSocket): void {
+    const host = plain(socket.localAddress ?? "::1");
     // To itself.
-    if (!/^127\.|^::1$/.test(host)) this.localHost = host;
+    if (LOOPBACK.test(host)) return;
+    this.localHost = host;
+    this.#dialled.set(socket, shownBy(socket));
+    socket.once("close", () => this.#dialled.delete(socket));
   }
 
   #take(socket: TLSSocket): void {
     const fingerprint = shownBy(socket);
     const host = plain(socket.remoteAddress ?? "");
     socket.on("error", () => undefined);
+    if (socket.alpnProtocol === CARD_PROTOCOL) {
+      socket.end(`${this.card()}\n`, () => socket.destroy());
+      return;
+    }
     if (socket.alpnProtocol === JOIN_PROTOCOL) {
       if (this.#onGuest === undefined || fingerprint === "") socket.destroy();
       else this.#onGuest(streamOf(socket), { fingerprint, host });
@@ -191,6 +236,7 @@ export class MemberPort {
       socket.destroy();
       return;
     }
+    this.callers.set(fingerprint, host);
     this.#sockets.set(socket, fingerprint);
     socket.once("close", () => this.#sockets.delete(socket));
     listener(streamOf(socket));

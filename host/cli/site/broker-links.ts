@@ -1,14 +1,12 @@
 /** Links a box's embedded broker with those of the other boxes, over the members' port. */
 import { bridgeTopic, brokersTopic } from "../../../protocols/topic.ts";
-import { isLoopback } from "../../api/access.ts";
 import type { LinkableBroker } from "../../broker/embedded-broker.ts";
 import { Mesh } from "../../broker/mesh/mesh.ts";
 import { parseAddress } from "../../cluster/address.ts";
-import type { Member } from "../../cluster/members/member.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
 import type { Config } from "../config.ts";
-import { addressAt } from "./own-address.ts";
+import { embeddedUrl } from "./embedded-url.ts";
 import type { BrokersAccess } from "./site-access.ts";
 
 /** The links begin and end with the broker. */
@@ -29,12 +27,4 @@ export async function linkBroker(
     isUrgent: (topic) => topic.startsWith(requests),
   });
   await network.listen(parseAddress(own().address), (stream) => mesh.accept(stream));
-}
-
-/** Undefined for a broker that the other boxes' clients cannot reach. */
-export function embeddedUrl({ host, port, tls }: Config["mqtt"], own: Member): string | undefined {
-  const boxHost = parseAddress(own.address).host;
-  if (isLoopback(host) && !isLoopback(boxHost)) return undefined;
-  const isAny = host === "0.0.0.0" || host === "::";
-  return `${tls === undefined ? "mqtt" : "mqtts"}://${addressAt(isAny ? boxHost : host, port)}`;
 }

@@ -9,7 +9,7 @@ const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
 
 /** With its secrets: only who was invited gets it. */
 export function settingsFor(config: Config, own: Member): Readonly<Record<string, unknown>> {
-  const { site, mqtt, plain, homeAssistant, forward } = config;
+  const { site, mqtt, plain, homeAssistant, forward, discovery } = config;
   const { mode, url = "", username, password } = mqtt;
   const { host } = parseAddress(own.address);
   // Plugins are files of this machine.
@@ -25,6 +25,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     },
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     homeAssistant,
+    discovery,
     forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
   });
 }

@@ -17,6 +17,8 @@ import { openClusterNode } from "../cluster-run.ts";
 import { shareSettings } from "../settings/site-settings.ts";
 import { admit } from "./admission.ts";
 import { askBox, askBoxes } from "./ask-boxes.ts";
+import { openDiscovery } from "./discovery.ts";
+import type { HintSources } from "./hints.ts";
 import { type Membership, memberFolder, openIdentity, writeMembership } from "./membership-file.ts";
 import { tellMoves } from "./moved-box.ts";
 import { shareUsers } from "./shared-users.ts";
@@ -31,6 +33,9 @@ export interface SiteBoxParts {
   readonly logger: Logger;
   /** What a new box needs to know of the site; a witness does not know it, and takes nobody in. */
   readonly settings?: (own: Member) => Readonly<Record<string, unknown>>;
+  readonly discovery?: HintSources | undefined;
+  /** Where clients reach its embedded broker. */
+  readonly brokerUrl?: (own: Member) => string | undefined;
   /** The node's log or state cannot be trusted any more. */
   readonly onFatal: (error: Error) => void;
 }
@@ -43,7 +48,7 @@ export interface SiteBox
 export async function openSiteBox(
   data: string,
   membership: Membership,
-  { core, clock, logger, settings, onFatal }: SiteBoxParts,
+  { core, clock, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
 ): Promise<SiteBox> {
   const { site, gateway, node: id } = membership;
   const identity = await openIdentity(data, gateway);
@@ -57,6 +62,13 @@ export async function openSiteBox(
     for (const closer of closers.splice(0).reverse()) await closer();
   };
   try {
+    closers.push(
+      await openDiscovery(port, {
+        ...{ site, identity, own, clock, logger, sources: discovery },
+        members: () => members,
+        brokerUrl: () => brokerUrl?.(own()),
+      }),
+    );
     const stores = port.network("tardigrade-store");
     const running = await openClusterNode({
       ...{ ...NODE, id, logger, data: memberFolder(data), cluster: `boxes of ${site}` },

@@ -1,6 +1,7 @@
 /** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its boxes. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../config.ts";
+import { embeddedUrl } from "./embedded-url.ts";
 import { readMembership } from "./membership-file.ts";
 import { settingsFor } from "./settings.ts";
 import type { SiteAccess } from "./site-access.ts";
@@ -28,6 +29,8 @@ export async function openMember(
   const box = await openSiteBox(config.data, membership, {
     ...parts,
     settings: (own) => settingsFor(config, own),
+    discovery: config.discovery,
+    brokerUrl: (own) => (config.mqtt.mode === "embedded" ? embeddedUrl(config.mqtt, own) : undefined),
   });
   const { close, ...reached } = box;
   return { access: { gateway, weight: 1, leaseSeconds: LEASE_SECONDS, ...reached }, close };

@@ -37,6 +37,7 @@ export async function witnessCommand(
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => ended.resolve(undefined));
   const box = await openSiteBox(config.data, membership, {
     ...{ core: openCore(readCoreBytes()), clock, onFatal: failed.resolve },
+    discovery: config.discovery,
     logger: createLogger({ level: config.log.level, clock }),
   });
   if (options.announce) process.stdout.write(`${JSON.stringify({ type: "ready" })}\n`);
