@@ -2,6 +2,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { endpointsOf } from "../../boards/simulators/virtual/broker-failover.ts";
 import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
+import { topicRules } from "../../host/gateway/access/acl.ts";
+import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
 import { LinkedBrokers } from "../support/linked-brokers.ts";
 import { until } from "../support/until.ts";
 
@@ -28,6 +30,13 @@ test("told of one broker, it finds the last that lives", async () => {
   c.broker.publish("tardi/home/dev-1/down", Uint8Array.of(2));
   await until("it hears its new box", () => received.length > 1);
   expect(received).toEqual([1, 2]);
+});
+
+test("a device may read the list, and no client may write it", () => {
+  const [rules, topic] = [topicRules("home"), "tardi/home/bridge/brokers"];
+  const principal = { kind: "device", device: "dev-1", topics: [], credential: "" } as const;
+  expect(rules.subscribe({ id: "dev-1", principal }, topic)).toBeUndefined();
+  expect(rules.publish({ id: "dev-1", principal: ANONYMOUS }, topic)).toBe("TOPIC_FOREIGN");
 });
 
 test("it never leaves TLS, and learns nothing from what is no list of URLs", () => {

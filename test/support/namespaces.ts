@@ -57,6 +57,40 @@ export async function startApart(
   return child;
 }
 
+/** Hosts on one switch in this namespace, for what no router passes on: ARP and multicast. */
+export const lanAddress = (id: number): string => `10.78.0.${id}`;
+
+/** This namespace is host 1. */
+export function becomeSwitch(): void {
+  must("ip", "link", "set", "lo", "up");
+  must("ip", "link", "add", "lan", "address", "02:00:00:00:00:01", "type", "bridge", "mcast_snooping", "0");
+  must("ip", "addr", "add", `${lanAddress(1)}/24`, "dev", "lan");
+  must("ip", "link", "set", "lan", "up");
+  must("ip", "route", "add", "default", "dev", "lan");
+}
+
+/** A namespace with `eth0` on the switch, which lasts as long as this process. */
+export async function plugIn(id: number): Promise<ChildProcess> {
+  const host = spawn("unshare", ["--net", "cat"], { stdio: ["pipe", "ignore", "inherit"] });
+  const pid = String(host.pid);
+  await isApart(pid);
+  must("ip", "link", "add", `port${id}`, "type", "veth", "peer", "name", "eth0", "netns", pid);
+  must("ip", "link", "set", `port${id}`, "master", "lan", "up");
+  for (const link of ["lo", "eth0"]) await within(host, ["ip", "link", "set", link, "up"]);
+  await readdress(host, id);
+  return host;
+}
+
+export async function readdress(host: ChildProcess, id: number): Promise<void> {
+  await within(host, ["ip", "-4", "addr", "flush", "dev", "eth0"]);
+  await within(host, ["ip", "addr", "add", `${lanAddress(id)}/24`, "dev", "eth0"]);
+  await within(host, ["ip", "route", "replace", "default", "dev", "eth0"]);
+}
+
+export function setCable(id: number, state: "up" | "down"): void {
+  must("ip", "link", "set", `port${id}`, state);
+}
+
 /** Runs in the namespace of a process that startApart() gave, to its end; gives what it printed. */
 export function within(
   child: ChildProcess,
