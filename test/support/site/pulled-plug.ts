@@ -105,20 +105,20 @@ await during(async () => {
   return boxes;
 });
 // The client keeps its connection this time, while some of its meters have no gateway.
+const second = await holder();
+const third = boxes.find((box) => box !== first && box !== second) as LanBox;
 await during(async () => {
-  const second = await holder();
-  const third = boxes.find((box) => box !== first && box !== second) as LanBox;
   await third.kill();
   const until = said + 8;
   await step("the meters have spoken to a dead box", () => said >= until);
-  return [first, second];
+  return boxes.filter((box) => box !== third);
 });
 // No hook runs and the machine lives on: the address must expire before another box takes it.
 await during(async () => {
-  const second = await holder();
-  await boxes.find((box) => box !== first && box !== second)?.start();
-  await second.kill();
-  await holder(second);
-  return boxes.filter((box) => box !== second);
+  await third.start();
+  const last = await holder();
+  await last.kill();
+  await holder(last);
+  return boxes.filter((box) => box !== last);
 });
 process.exit(0);
