@@ -18,6 +18,7 @@ for (const user of ["north", "south", "collector"])
 // In a user namespace there is no other user to become.
 writeFileSync(join(folder, "mosquitto.conf"), "user root\n", { flag: "a" });
 Object.assign(process.env, { HOME: folder, FORWARD_PASSWORD: PASSWORD, INFLUXDB_REPORTING_DISABLED: "true" });
+for (const part of ["META", "DATA", "DATA_WAL"]) process.env[`INFLUXDB_${part}_DIR`] = join(folder, part);
 const INFLUXD = ["influxd", "run", "-config", "/dev/null"];
 const influx = background(INFLUXD);
 background(["mosquitto", "-c", "mosquitto.conf"]);
