@@ -220,7 +220,7 @@ export class Shadows {
     }
     if (row.desired.version > row.reported.version) this.#send(row);
     // Its report, or the record of its version, is most likely on its way.
-    else this.#behind.set(device, this.#options.clock.monotonicMs());
+    else if (!this.#behind.has(device)) this.#behind.set(device, this.#options.clock.monotonicMs());
     this.#arm();
   }
 
@@ -228,7 +228,7 @@ export class Shadows {
    * Also a board that has booted, whose one report of that may be lost; and in a site one that has a version
    * which no gateway knows, since the disk that had it died.
    */
-  #isBehind({ id, desired, reported, isReportStale = false }: DeviceRow): boolean {
+  #isBehind({ id, desired, reported, isReportStale }: DeviceRow): boolean {
     if (desired.version > reported.version) return true;
     const isAhead = reported.version > desired.version && this.#options.copies !== undefined;
     return (isReportStale || isAhead) && desired.version > 0 && !this.#options.isProxied(id);

@@ -84,7 +84,7 @@ export class ShadowWriter {
       if (view === undefined || texts.size > 1)
         return `the shadows of ${id} differed: ${[...texts].join(" ")}`;
       if (view.version > 0 && !isSame(ledger.desired?.entries, view.desired))
-        return `${id} lacked its desired shadow`;
+        return `${id} had version ${ledger.desired?.version} of its shadow, not ${[...texts]}`;
       if (this.#whole.has(id) || hosts.some((host) => host?.copies?.siteVersion === FIRST_VERSION)) continue;
       const lost = writes.find(
         (write) =>

@@ -157,6 +157,7 @@ test("a device gets its shadow after a boot whose report was lost", async () => 
 });
 
 test("a device keeps a change while its box is away, and loses it with that box's disk", async () => {
+  await report();
   cutAttic();
   const { version } = await set("attic", { fan: 2 });
   await serve("barn");
