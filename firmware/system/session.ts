@@ -193,11 +193,12 @@ export function sessionWelcome(
 
 export function sessionAcknowledged(ackBoot: u32, ackSequence: u32, resend: bool): void {
   const forgotten = forget(ackBoot, ackSequence);
+  // While it is held or greets, its alarm is for the next hello and must stay.
+  if (state != OPEN) return;
   if (forgotten > 0) {
     resends = 0;
     wakeAt = outboxInFlight() > 0 ? hal_now_us() + RESEND_US : NEVER;
   }
-  if (state != OPEN) return;
   clockSet();
   if (resend) outboxRewind();
 }
