@@ -30,6 +30,7 @@ import { subscribe } from "./subscribe.ts";
 export type { Gateway, GatewayLimits, GatewayOptions } from "./options.ts";
 
 const TICK_MS = 10_000;
+const CLOCK_STEP_MS = 1_000;
 
 /** In the order in which they hear of what happens; they close in reverse. */
 function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Layers): readonly Feature[] {
@@ -91,7 +92,10 @@ async function start(
   const { ownership, links, proxies, features, copies } = layers;
   await projection.restore();
   // That may have taken a while, in which a machine without a battery has learnt the time.
+  const beforeMs = clock.wallMs();
   await layers.stamps.renew();
+  // Or it learnt it just now, and the new bound is passed already.
+  if (clock.wallMs() - beforeMs > CLOCK_STEP_MS) await layers.stamps.renew();
   copies?.begin(projection.applied);
   appender.append({ type: "clock" }, { device: "" });
   /** As the state knows the devices that are not served here. */
