@@ -125,5 +125,10 @@ function placesOf({ host, places }: WatchedDisk): ReadonlyMap<number, number> {
 
 function hasAll(disk: WatchedDisk, wanted: ReadonlyMap<number, number>): boolean {
   const places = placesOf(disk);
-  return [...wanted].every(([run, place]) => (places.get(run) ?? -1) >= place);
+  const { runs } = disk.host.projection;
+  const current = [...runs.all].filter(({ isOwn }) => isOwn).sort((a, b) => b.end - a.end)[0]?.run;
+  // The state does not count introductions at the end of the run that goes on, which the others copy.
+  const has = (run: number): number =>
+    run === current ? disk.host.log.syncedEnd - 1 : (places.get(run) ?? -1);
+  return [...wanted].every(([run, place]) => has(run) >= place);
 }

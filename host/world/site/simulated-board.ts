@@ -28,6 +28,7 @@ export class SimulatedBoard implements SiteBoard {
   readonly #board: VirtualBoard;
   #client: SimulatedClient | undefined;
   #isCutOff = false;
+  readonly #written: number[] = [];
 
   constructor(options: SimulatedBoardOptions) {
     const { id, system, image, clock, random, ledger, line } = options;
@@ -45,7 +46,6 @@ export class SimulatedBoard implements SiteBoard {
       ledger.stream("received", bytes);
       this.#board.receive(bytes);
     });
-    line?.onReady(() => this.#board.linkReady());
     // A UART is always up: nothing tells it whether anybody listens.
     if (line !== undefined) this.#board.setLink(true);
   }
@@ -57,14 +57,21 @@ export class SimulatedBoard implements SiteBoard {
 
   #send(bytes: Uint8Array): boolean {
     if (this.line !== undefined) {
-      const isTaken = this.line.send(bytes);
-      if (isTaken) this.ledger.stream("sent", bytes);
-      return isTaken;
+      // The firmware writes a frame in many small pieces, each of which would cost the world two alarms.
+      if (this.#written.length === 0) queueMicrotask(() => this.#flush());
+      this.#written.push(...bytes);
+      this.ledger.stream("sent", bytes);
+      return true;
     }
     if (this.#client === undefined) return false;
     this.ledger.sent(bytes);
     this.#client.publish(deviceTopic(this.#options.gateway.site, this.id, "up"), bytes, { qos: 1 });
     return true;
+  }
+
+  /** What the line has no room for is lost, and sent again by the link. */
+  #flush(): void {
+    this.line?.send(Uint8Array.from(this.#written.splice(0)));
   }
 
   /** Now, when there is somebody to connect to, or as soon as there is. */

@@ -6,8 +6,10 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
+import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { SITE_FAULTS } from "../../../host/world/site/site-faults.ts";
 import { runSiteWorld } from "../../../host/world/site/site-world.ts";
+import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 
 const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 2_000 : 20;
@@ -47,19 +49,72 @@ describe("all faults", () => {
 });
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
-  const COPIED_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 1_000 : 8;
+  const COPIED_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 8;
+  /** Beyond the first eight, which need no ARM toolchain; boards/native/site-world.test.ts has one always. */
+  const PICO_EVERY = 20;
   test.each(Array.from({ length: COPIED_SEEDS / 8 }, (_, at) => at * 8 + 1))(
     "seeds from %i on",
     { timeout: 300_000 },
     async (from) => {
       for (let seed = from; seed < from + 8; seed += 1) {
-        const options = { seed, forMs: 60_000, gateways: 3, boards: 6, copies: true, system, image };
-        const { violation, readings } = await runSiteWorld({ ...options, faults: SITE_FAULTS });
+        const options = {
+          seed,
+          forMs: 60_000,
+          gateways: 3,
+          boards: 6,
+          serial: 2,
+          copies: true,
+          system,
+          image,
+        };
+        const native =
+          seed % PICO_EVERY === 0 ? await nativeBuild("firmware/apps/greenhouse/app.ts") : undefined;
+        const picos = native && { picos: { count: 1, flash: flashOf(PICO, native) } };
+        const { violation, readings, forwarded } = await runSiteWorld({
+          ...options,
+          ...picos,
+          faults: SITE_FAULTS,
+        });
         expect(violation, `seed ${seed}`).toBeUndefined();
         expect(readings).toBeGreaterThan(1_000);
+        expect(forwarded).toBeGreaterThan(100);
       }
     },
   );
+
+  test.each([
+    ["isolated-owner", "shadowConflicts"],
+    ["version", "laterRecords"],
+    ["lost-disk", "disksLost"],
+  ] as const)("%s by itself leads to %s", { timeout: 300_000 }, async (fault, figure) => {
+    const enough = process.env.TARDIGRADE_DEEP === "1" ? 200 : 1;
+    const options = { forMs: 60_000, gateways: 3, boards: 1, copies: true, system, image, faults: [fault] };
+    let count = 0;
+    for (let seed = 1; seed <= 10 * enough && count < enough; seed += 1) {
+      const report = await runSiteWorld({ ...options, seed });
+      expect(report.violation, `seed ${seed}`).toBeUndefined();
+      count += report[figure];
+    }
+    expect(count).toBeGreaterThanOrEqual(enough);
+  });
+
+  test("a seed is a world there, too", async () => {
+    const options = {
+      seed: 3,
+      forMs: 15_000,
+      gateways: 3,
+      boards: 2,
+      serial: 1,
+      copies: true,
+      system,
+      image,
+    };
+    const play = () => runSiteWorld({ ...options, faults: SITE_FAULTS });
+    expect(await play()).toEqual(await play());
+    await expect(runSiteWorld({ ...options, serial: 3, faults: [] })).rejects.toThrow(
+      /more than the site's 2/,
+    );
+  });
 });
 
 test("a calm site stores all that is measured", async () => {

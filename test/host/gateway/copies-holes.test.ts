@@ -1,0 +1,58 @@
+/** A box's new run is copied and the end of the run before is not; then its disk dies. Found by worlds. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
+import { LIMITS } from "../../../protocols/table.ts";
+import type { DeviceModel } from "../../support/device-model.ts";
+import { SiteRig } from "../../support/site-rig.ts";
+
+let rig: SiteRig;
+let one: DeviceModel;
+const pass = (ms: number): Promise<void> => rig.world.clock.advance(ms);
+
+async function serve(name: string): Promise<void> {
+  await rig.world.settle(rig.table.give(["one"], name));
+  await pass(100);
+  one.connect();
+  await pass(500);
+}
+
+beforeEach(async () => {
+  rig = new SiteRig(5, ["attic", "barn", "cellar"]);
+  rig.office.isAble = (name) => name === "attic";
+  for (const { name } of rig.boxes) await rig.open(name);
+  one = await rig.world.device("one");
+  await serve("attic");
+  let lostRun: number | undefined;
+  rig.network.observer = {
+    sent: (from, _, message) => {
+      const frame = decodeFrame(message);
+      if (from !== 1 || frame?.kind !== "records") return;
+      lostRun ??= frame.run;
+      if (frame.run === lostRun) message.fill(0xff);
+    },
+    delivered: () => undefined,
+  };
+  one.telemetry([7]);
+  await pass(200);
+  await rig.kill("attic");
+  await rig.open("attic");
+  await serve("attic");
+  await rig.kill("attic", { isDiskLost: true });
+  rig.network.observer = undefined;
+  rig.office.isAble = () => true;
+  await pass(3_000);
+  rig.office.look();
+});
+afterEach(() => rig.close());
+
+test("the device keeps the message, and it is stored and forwarded once", async () => {
+  await serve("barn");
+  expect(rig.values("barn", "one").map(([, value]) => value)).toEqual([7]);
+  expect(rig.receiver.delivered.get("one")).toEqual([7]);
+});
+
+test("where the device loses power, too, the message is part of the gap", async () => {
+  one.powerCut();
+  await serve("barn");
+  expect(rig.box("barn").gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
+});
