@@ -245,7 +245,7 @@ export class Copies implements Cover {
     const [fromMs, untilMs] = [clock.monotonicMs(), clock.monotonicMs() + limitMs];
     this.#sayAll(true);
     for (;;) {
-      const heard = this.#heard().filter(({ heardMs }) => heardMs > fromMs);
+      const heard = this.#heard().filter(({ toldAllMs }) => toldAllMs > fromMs);
       const { length: count = Number.POSITIVE_INFINITY } = this.#options.peers() ?? {};
       const isWhole = heard.every(({ have }) => isLevel(this.#held, have));
       const joined = heard.filter(({ isJoined }) => isJoined).length;

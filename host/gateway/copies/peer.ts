@@ -43,6 +43,8 @@ export class CopyPeer {
   isJoined = false;
   /** Its state lacks what no log had any more. */
   hasHoles = false;
+  /** When it last told of all runs. A receipt names only those that it has just copied, and never its own. */
+  toldAllMs = Number.NEGATIVE_INFINITY;
   version = FIRST_VERSION;
   heardMs = Number.NEGATIVE_INFINITY;
   /** On its disk, by run. */
@@ -87,6 +89,7 @@ export class CopyPeer {
     this.version = version;
     this.heardMs = this.#parts.clock.monotonicMs();
     for (const [one, place] of places) this.have.set(one, place);
+    if (places.has(run) || places.size === 0) this.toldAllMs = this.heardMs;
     this.#sent ??= this.placeOf(this.#parts.run);
     this.#onHave?.();
   }
