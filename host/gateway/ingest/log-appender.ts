@@ -115,7 +115,8 @@ export class LogAppender {
     body: RecordBody,
     options: { readonly device: string; readonly raw?: Uint8Array; readonly session?: Session },
   ): number {
-    this.#lookAtClock();
+    // Before its first record a step would belong to the last run, whose end the others know already.
+    if (body.type !== "run") this.#lookAtClock();
     return this.#append(body, options);
   }
 
