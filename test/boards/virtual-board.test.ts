@@ -85,6 +85,18 @@ describe("session", () => {
     expect(numbers).toEqual(numbers.map((_, index) => index + 1));
   });
 
+  test("greets after a hold also when its last message is acknowledged meanwhile", async () => {
+    const rig = await boardRig(GREENHOUSE, { analog: mild });
+    rig.acknowledge = false;
+    rig.board.powerOn();
+    rig.board.setLink(true);
+    await rig.clock.advance(2_500);
+    rig.send({ kind: "hold", ms: 4_000 });
+    rig.send({ kind: "durableAck", boot: 1, seq: rig.board.figures().nextSequence - 1 });
+    await rig.clock.advance(5_000);
+    expect(rig.of("hello")).toHaveLength(2);
+  });
+
   test("backs off while nobody answers and greets again when asked", async () => {
     const rig = await boardRig(BLINK);
     rig.capacity = 0;
