@@ -57,6 +57,7 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
       ...(copies
         ? ([
             ["messages forwarded", sum(({ forwarded }) => forwarded)],
+            ["  again, after ONE_COPY", sum(({ forwardedAgain }) => forwardedAgain)],
             ["changes of shadows", sum(({ shadowChanges }) => shadowChanges)],
             ["  conflicts shown", sum(({ shadowConflicts }) => shadowConflicts)],
             ["disks lost", sum(({ disksLost }) => disksLost)],

@@ -74,6 +74,11 @@ export class DiskWatch {
     for (const other of this.#disks.values()) other.single = new Map(placesOf(other));
   }
 
+  /** It says ONE_COPY. */
+  isAlone(gateway: number): boolean {
+    return this.#disks.get(gateway)?.host.copies?.isAlone === true;
+  }
+
   /** What is wrong with a board's being told now that this message is durable. */
   judgeDurable(device: string, message: MessageId): string | undefined {
     const key = `${device} ${message.boot} ${message.seq}`;
@@ -91,7 +96,7 @@ export class DiskWatch {
   mayLose(gateway: number): boolean {
     this.#look();
     const disk = this.#disks.get(gateway);
-    if (disk === undefined || disk.host.copies?.isAlone === true || !this.#areJoined) return false;
+    if (disk === undefined || this.isAlone(gateway) || !this.#areJoined) return false;
     return [...this.#disks.values()].some((other) => other !== disk && hasAll(other, disk.single));
   }
 

@@ -66,7 +66,7 @@ export class SharedSite {
       share: this.#table.shareOf(name),
       forwarder: {
         target: "receiver",
-        link: (store) => this.receiver.link(store, isAlive),
+        link: (store) => this.receiver.link(store, isAlive, () => this.disks.isAlone(number)),
         elect: (signal) => (isAlive() ? this.#office.elect(name, signal) : new Promise(() => undefined)),
         reach: async () => {
           if (!this.#office.isAble(name)) throw new Error("There is no majority.");

@@ -48,6 +48,8 @@ export function* checkForwarded({ boards }: FinalState, receiver: SiteReceiver):
   for (const { board, account } of boards)
     for (const key of account.keys) {
       const times = receiver.messages.get(`${board.id} ${key}`) ?? 0;
+      // A successor that does not hear that forwarder cannot know what it sent. The report counts these.
+      if (times > 1 && receiver.withOneCopy.has(`${board.id} ${key}`)) continue;
       if (times !== 1) yield `message ${board.id} ${key} was forwarded ${times} times`;
     }
 }

@@ -10,12 +10,15 @@ const NOTHING = new Uint8Array(0);
 export class SiteReceiver {
   readonly #clock: Clock;
   readonly #random: SeededRandom;
-  readonly #open = new Set<number>();
+  /** The message under each open packet id. */
+  readonly #open = new Map<number, string>();
   #connection = 0;
   /** Values of readings as often as they came, by device. */
   readonly delivered = new Map<string, number[]>();
   /** How often each message came, by "device boot seq". */
   readonly messages = new Map<string, number>();
+  /** Those of them that a forwarder began or ended while its journal had one copy. */
+  readonly withOneCopy = new Set<string>();
 
   constructor(clock: Clock, random: SeededRandom) {
     this.#clock = clock;
@@ -27,7 +30,7 @@ export class SiteReceiver {
   }
 
   /** `isAlive` is false once the gateway's process has died. */
-  link(store: PacketStore, isAlive: () => boolean): ExactlyOnceLink {
+  link(store: PacketStore, isAlive: () => boolean, isAlone = (): boolean => false): ExactlyOnceLink {
     this.#connection += 1;
     const connection = this.#connection;
     const isOpen = (): boolean => isAlive() && connection === this.#connection && !isClosed;
@@ -39,14 +42,23 @@ export class SiteReceiver {
         there();
         this.#later(() => (isOpen() ? back() : undefined));
       });
+    const mark = (id: number): void => {
+      if (isAlone()) this.withOneCopy.add(this.#open.get(id) ?? "");
+    };
     const release = (id: number): void =>
       way(
-        () => this.#open.delete(id),
+        () => {
+          mark(id);
+          this.#open.delete(id);
+        },
         () => store.remove(id),
       );
     const publish = (packet: OutgoingPacket): void =>
       way(
-        () => this.#take(packet),
+        () => {
+          this.#take(packet);
+          mark(packet.messageId);
+        },
         () =>
           store.put(
             { state: "pubrel", messageId: packet.messageId, topic: "", payload: NOTHING },
@@ -78,7 +90,6 @@ export class SiteReceiver {
 
   #take({ messageId, payload }: OutgoingPacket): void {
     if (this.#open.has(messageId)) return;
-    this.#open.add(messageId);
     const {
       type,
       device,
@@ -92,8 +103,9 @@ export class SiteReceiver {
       readonly seq?: number;
       readonly readings?: readonly { readonly value: number }[];
     };
-    if (type === "drop") return;
     const key = `${device} ${boot} ${seq}`;
+    this.#open.set(messageId, key);
+    if (type === "drop") return;
     if (seq !== undefined) this.messages.set(key, (this.messages.get(key) ?? 0) + 1);
     const values = this.delivered.get(device) ?? [];
     values.push(...readings.map(({ value }) => value));

@@ -62,6 +62,8 @@ export interface SiteWorldReport {
   readonly disksLost: number;
   /** Messages that the site's forwarder delivered. */
   readonly forwarded: number;
+  /** Delivered twice, after a forwarder that said ONE_COPY. */
+  readonly forwardedAgain: number;
   /** Records of a later version in each log. */
   readonly laterRecords: number;
   /** Acknowledged changes of desired shadows, and the conflicts that were shown. */
@@ -198,6 +200,8 @@ class SiteWorld {
       shadowConflicts: this.#shadows.conflicts,
       disksLost: this.#shared?.disks.lostCount ?? 0,
       forwarded: this.#shared?.receiver.messages.size ?? 0,
+      forwardedAgain: [...(this.#shared?.receiver.messages.values() ?? [])].filter((times) => times > 1)
+        .length,
       laterRecords: ends[0]?.records.filter(({ body }) => body.type === "unknown").length ?? 0,
       ...{ messages, readings, digest: (this.#digest >>> 0).toString(16) },
     };
