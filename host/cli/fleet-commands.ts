@@ -154,7 +154,7 @@ export async function shadowSetCommand(
   );
 }
 
-function printShadow(shadow: ShadowView, options: FleetOptions): void {
+export function printShadow(shadow: ShadowView, options: Pick<FleetOptions, "json">): void {
   if (options.json) return printJson(shadow);
   const keys = [...new Set([...Object.keys(shadow.desired), ...Object.keys(shadow.reported)])].sort();
   const show = (value: Value | undefined) => (value === undefined ? dim("–") : String(value));

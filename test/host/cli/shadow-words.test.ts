@@ -1,0 +1,16 @@
+/** What `tardi shadow get` says of a conflict. */
+import { expect, test, vi } from "vitest";
+import { printShadow } from "../../../host/cli/fleet-commands.ts";
+
+test("a conflict names each side, and the way out", () => {
+  using write = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  const desired = { fan: false };
+  const conflicts = [{ key: "fan", writes: [{ gateway: "barn", value: false }, { gateway: "attic" }] }];
+  printShadow(
+    { device: "one", desired, reported: desired, delta: {}, version: 2, reportedVersion: 2, conflicts },
+    {},
+  );
+  expect(write.mock.calls.join("")).toContain(
+    "fan: false at barn counts, not removed at attic. Set it again",
+  );
+});
