@@ -30,11 +30,18 @@ type Begun = readonly [device: string, boot: number, seq: number];
 /** Where the last record of a term stands that counts. */
 export type Cut = readonly [term: number, run: number, place: number];
 
+export interface TermCut {
+  readonly term: number;
+  readonly before: Cut | null;
+}
+
 export interface ForwardRecord {
   /** Token of the forwarder's office: a later one has a higher. */
   readonly term: number;
   /** Of a term's first record: the newest that it knows. */
   readonly cut?: Cut;
+  /** With it, the cuts of the terms before: runs are copied in any order, so those may not have come yet. */
+  readonly cuts?: readonly TermCut[];
   /** Of a term's first record: all that is on its way. */
   readonly flows?: readonly SharedFlow[];
   readonly changed?: readonly SharedFlow[];
@@ -60,7 +67,7 @@ interface Head {
   unique?: string;
   seen: Record<string, number>;
   /** Of each term, oldest first: what came before it and counts. */
-  cuts: { readonly term: number; readonly before: Cut | null }[];
+  cuts: TermCut[];
   /** The newest record. */
   last: Cut | null;
 }
@@ -104,6 +111,9 @@ export class Forwarded {
   /** Messages that were begun besides those of the devices' rows. */
   get recent(): readonly Begun[] {
     return this.#recent.flatMap(({ begun = [] }) => begun);
+  }
+  get cuts(): readonly TermCut[] {
+    return this.#head.cuts;
   }
   /** Where the newest record stands. */
   get last(): Cut | undefined {
@@ -159,10 +169,10 @@ export class Forwarded {
     this.#isChanged = true;
   }
 
-  #begin({ term, cut }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
+  #begin({ term, cut, cuts }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
     const head = this.#head;
     head.term = term;
-    head.cuts.push({ term, before: cut ?? null });
+    head.cuts = [...(cuts ?? head.cuts), { term, before: cut ?? null }];
     if (head.cuts.length > CUTS_MAX) head.cuts.shift();
     this.#endFlows();
     for (const recent of this.#takeOldest(this.#recent.length))

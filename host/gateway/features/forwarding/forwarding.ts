@@ -1,6 +1,7 @@
 /** Stored readings go on to another MQTT broker, where one is configured. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
+import { ALONE_MS } from "../../copies/copies.ts";
 import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
 import { type Forwarder, type ForwarderOptions, openForwarder } from "./forwarder.ts";
 import { openSharedForwarder } from "./shared-forwarder.ts";
@@ -149,6 +150,22 @@ class SharedForwarding {
     if (!office.isHeld) throw new TardigradeError("LINK_DOWN", "Another gateway forwards for the site now.");
   }
 
+  /**
+   * A term builds on the last one's records, which may be on this disk alone: whoever gets its first record
+   * must be able to get those. Waits ALONE_MS at most for them, since a box may be the only one left.
+   */
+  async #predecessorMirrored(): Promise<void> {
+    const { copies, projection, clock } = this.#host;
+    await projection.idle();
+    for (let last: unknown; last !== projection.forwarded.last; await projection.idle()) {
+      last = projection.forwarded.last;
+      await new Promise<void>((resolve) => {
+        clock.alarm(ALONE_MS, resolve, { background: true });
+        copies?.whenMirrored(resolve);
+      });
+    }
+  }
+
   /** Until the office is lost or the gateway closes. */
   async #serve(office: Lock): Promise<void> {
     const { copies, projection, appender } = this.#host;
@@ -159,12 +176,12 @@ class SharedForwarding {
     try {
       // A box that still catches up would send days again: it leaves the office to the next in line.
       if ((await copies?.level(LEVEL_MS))?.isBehind === true) return;
-      await projection.idle();
+      await Promise.race([this.#predecessorMirrored(), over]);
       if (!office.isHeld || signal.aborted) return;
       const { runs, forwarded } = projection;
       const { token: term } = office;
       const parts = partsOf(this.#options, this.#host);
-      // The term builds on records that may be on this disk alone, and must outlive it.
+      // Where that took too long, at least nothing goes out before.
       const mirrored = new Promise<void>((resolve) => copies?.whenMirrored(resolve));
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
       this.forwarder = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });

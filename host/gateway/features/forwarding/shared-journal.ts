@@ -78,7 +78,11 @@ export class SharedJournal extends FlowBook {
     const { forwarded } = parts;
     this.#parts = parts;
     this.#looked = new Map(forwarded.seen);
-    for (const [device, boot, seq] of forwarded.recent)
+    // Said again: another gateway may lack the record that began them, or take it as void.
+    const begun = flows.flatMap(({ source: { device, boot, seq } }) =>
+      seq > 0 ? [[device, boot, seq] as const] : [],
+    );
+    for (const [device, boot, seq] of [...forwarded.recent, ...begun])
       storeNumbers(this.#numbersOf(device), boot, [seq, seq]);
     this.#session = forwarded.session;
     this.unique = forwarded.unique ?? parts.unique;
@@ -86,8 +90,8 @@ export class SharedJournal extends FlowBook {
       this.#sources.set(offset, source);
       if (isWhole) this.#whole.add(messageId);
     }
-    const cut = forwarded.last === undefined ? {} : { cut: forwarded.last };
-    this.#append({ ...cut, flows: flows.map((flow) => this.#shared(flow)), unique: this.unique });
+    const cut = forwarded.last === undefined ? {} : { cut: forwarded.last, cuts: forwarded.cuts };
+    this.#append({ ...cut, begun, flows: flows.map((flow) => this.#shared(flow)), unique: this.unique });
   }
 
   get session(): string | undefined {

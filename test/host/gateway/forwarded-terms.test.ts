@@ -1,0 +1,53 @@
+/** The terms of a site's forwarder, where worlds found messages lost or sent twice. */
+import { expect, test } from "vitest";
+import {
+  SharedJournal,
+  type SharedJournalParts,
+} from "../../../host/gateway/features/forwarding/shared-journal.ts";
+import { newRow } from "../../../host/gateway/state/device-row.ts";
+import { Forwarded } from "../../../host/gateway/state/forwarded.ts";
+import { SiteRuns } from "../../../host/gateway/state/site-runs.ts";
+import { SimulatedClock } from "../../../host/world/clock.ts";
+
+/** A term on a log that refuses so many records at first. */
+function begin(term: number, forwarded: Forwarded, refusals = 0) {
+  const clock = new SimulatedClock();
+  const written: string[] = [];
+  let left = refusals;
+  const append = ({ json }: { readonly json: string }): number => {
+    left -= 1;
+    if (left >= 0) throw new Error("The log is full.");
+    return written.push(json);
+  };
+  const done = async (): Promise<void> => undefined;
+  const parts = {
+    clock,
+    term,
+    forwarded,
+    runs: new SiteRuns(),
+    log: { start: 0, syncedEnd: 0 },
+    appender: { append, durable: done },
+    confirm: done,
+    row: newRow,
+  };
+  return { clock, written, journal: new SharedJournal(parts as unknown as SharedJournalParts, []) };
+}
+
+test("a first record that the log refused is not overtaken", async () => {
+  const { clock, written, journal } = begin(1, new Forwarded(), 1);
+  journal.setSession("client", () => undefined);
+  await clock.advance(1_000);
+  expect(written.map((json) => JSON.parse(json))).toMatchObject([{ flows: [] }, { session: "client" }]);
+});
+
+test("what was never sent stays void at a box that hears of the third term before the second", () => {
+  const [level, late, row] = [new Forwarded(), new Forwarded(), newRow("one")];
+  const apply = (to: Forwarded, [run, place]: readonly [number, number], json = ""): void =>
+    to.apply(json, { run, place, wallMs: 0 }, () => (to === late ? row : newRow("one")));
+  const begun = (seq: number): string => JSON.stringify({ term: 1, begun: [["one", 1, seq]] });
+  for (const box of [level, late]) apply(box, [1, 10], begun(1));
+  apply(late, [1, 20], begun(2));
+  apply(level, [2, 10], begin(2, level).written[0]);
+  apply(late, [3, 10], begin(3, level).written[0]);
+  expect(row.forwarded).toEqual([{ boot: 1, to: 1 }]);
+});
