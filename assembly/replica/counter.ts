@@ -1,6 +1,6 @@
 /**
- * Grow-only counters, one for each key (table.ts): a cell's counter is what its node has added. A counter that
- * goes up and down (PN-counter) is the difference of two keys.
+ * Grow-only counters, one for each key (table.ts): a cell's counter is what its node has added. A counter
+ * that goes up and down (PN-counter) is the difference of two keys.
  */
 import { ARGUMENT } from "../errors/codes.generated";
 import {

@@ -1,6 +1,6 @@
 /**
- * Observed-remove set: an element is a key (table.ts), added by a write to its register, and there while one of
- * its cells is not replaced. A removal replaces the cells that it sees, so a concurrent addition wins.
+ * Observed-remove set: an element is a key (table.ts), added by a write to its register, and there while one
+ * of its cells is not replaced. A removal replaces the cells that it sees, so a concurrent addition wins.
  */
 import { POOL_FULL } from "../errors/codes.generated";
 import { compareKeys, firstCell, nextCell, tableAppend, tableBegin, tableEnd } from "./table";

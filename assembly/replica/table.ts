@@ -7,9 +7,9 @@
  *   cell   +0 counter u64   +8 value bytes u16   +10 key bytes u8   +11 node bytes u8   +12 replaced u8
  *          +13 key, node, value                                  a replaced cell has no value
  *
- * A merge keeps the greater of two cells by one total order, so it is commutative, associative and idempotent,
- * and equal states are equal bytes. No function changes a table: each writes a new one to `out`, which has
- * room for `capacity` bytes, and returns 0 or -POOL_FULL.
+ * A merge keeps the greater of two cells by one total order, so it is commutative, associative and
+ * idempotent, and equal states are equal bytes. No function changes a table: each writes a new one to `out`,
+ * which has room for `capacity` bytes, and returns 0 or -POOL_FULL.
  */
 import { ARGUMENT, POOL_FULL } from "../errors/codes.generated";
 

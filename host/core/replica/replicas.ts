@@ -1,4 +1,6 @@
-/** Registers, maps, counters and sets for programs: each holds a table (table.ts) and the name of its node. */
+/**
+ * Registers, maps, counters and sets for programs: each holds a table (table.ts) and the name of its node.
+ */
 import { wantedBytes } from "../wanted-bytes.ts";
 import {
   type Cell,
@@ -12,7 +14,10 @@ import {
 } from "./table.ts";
 
 export interface ReplicaOptions {
-  /** 1 to 255 bytes, and no other replica's. After a restart merge its last `bytes()` first, or take a new name. */
+  /**
+   * 1 to 255 bytes, and no other replica's. After a restart merge its last `bytes()` first, or take a new
+   * name.
+   */
   readonly node: string;
   /** Whole numbers that rank concurrent writes, the highest first. Default: the wall clock's milliseconds. */
   readonly now?: () => number;

@@ -75,8 +75,8 @@ export function mergeKeys(one: DesiredKeys, other: DesiredKeys): DesiredKeys {
 }
 
 /**
- * Both sides together may have more keys than a device takes. Those beyond, of the ones that `kept` lacks, get
- * a concurrent removal: they are not desired, and show as conflicts.
+ * Both sides together may have more keys than a device takes. Those beyond, of the ones that `kept` lacks,
+ * get a concurrent removal: they are not desired, and show as conflicts.
  */
 export function fitKeys(keys: DesiredKeys, kept: DesiredContent["entries"], version: number): DesiredKeys {
   const isKept = (key: string): number => Number(Object.hasOwn(kept, key));

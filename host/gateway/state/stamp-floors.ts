@@ -1,7 +1,8 @@
 /**
- * Of a device's shadows, notes and hellos the one with the highest stamp counts. A gateway whose clock was ahead
- * leaves stamps that the others' clocks refuse to follow, and what they write later would lose until their time
- * has caught up. So such a record is stamped above all that its device's row has, whatever the clock says.
+ * Of a device's shadows, notes and hellos the one with the highest stamp counts. A gateway whose clock was
+ * ahead leaves stamps that the others' clocks refuse to follow, and what they write later would lose until
+ * their time has caught up. So such a record is stamped above all that its device's row has, whatever the
+ * clock says.
  */
 
 import type { Random } from "../../io/seams.ts";

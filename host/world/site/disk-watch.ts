@@ -92,7 +92,9 @@ export class DiskWatch {
     return `${device}: message ${message.seq} of boot ${message.boot} is told durable on ${holders.length} disks, without ONE_COPY`;
   }
 
-  /** False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk. */
+  /**
+   * False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk.
+   */
   mayLose(gateway: number): boolean {
     this.#look();
     const disk = this.#disks.get(gateway);

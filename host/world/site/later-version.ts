@@ -1,4 +1,6 @@
-/** A gateway of the version after ours, as far as its site can tell: it writes records that we do not know. */
+/**
+ * A gateway of the version after ours, as far as its site can tell: it writes records that we do not know.
+ */
 import { FIRST_VERSION, NEWEST_VERSION } from "../../gateway/copies/versions.ts";
 import { every } from "../../gateway/every.ts";
 import type { GatewayHost, OpenFeature } from "../../gateway/features/feature.ts";

@@ -1,6 +1,7 @@
 /**
- * Somebody who changes desired shadows all the time, at whichever gateway serves the board, and knows what must
- * come of it: all gateways agree, the board has it, and no change that was acknowledged vanishes in silence.
+ * Somebody who changes desired shadows all the time, at whichever gateway serves the board, and knows what
+ * must come of it: all gateways agree, the board has it, and no change that was acknowledged vanishes in
+ * silence.
  */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { FIRST_VERSION } from "../../gateway/copies/versions.ts";

@@ -93,7 +93,9 @@ export class SiteFaults {
   readonly #target: SiteFaultTarget;
   readonly #kinds: readonly SiteFault[];
   readonly #wired: readonly SiteBoard[];
-  /** Half of the sites never go back to the first version, which keeps all that is newer from being written. */
+  /**
+   * Half of the sites never go back to the first version, which keeps all that is newer from being written.
+   */
   readonly #oldestVersion: number;
   #running = false;
   /** No cut heals meanwhile. */
