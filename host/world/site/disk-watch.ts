@@ -74,6 +74,11 @@ export class DiskWatch {
     for (const other of this.#disks.values()) other.single = new Map(placesOf(other));
   }
 
+  /** It says ONE_COPY. */
+  isAlone(gateway: number): boolean {
+    return this.#disks.get(gateway)?.host.copies?.isAlone === true;
+  }
+
   /** What is wrong with a board's being told now that this message is durable. */
   judgeDurable(device: string, message: MessageId): string | undefined {
     const key = `${device} ${message.boot} ${message.seq}`;
@@ -87,11 +92,13 @@ export class DiskWatch {
     return `${device}: message ${message.seq} of boot ${message.boot} is told durable on ${holders.length} disks, without ONE_COPY`;
   }
 
-  /** False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk. */
+  /**
+   * False while it may have the only copy of something: after ONE_COPY, or after the loss of another disk.
+   */
   mayLose(gateway: number): boolean {
     this.#look();
     const disk = this.#disks.get(gateway);
-    if (disk === undefined || disk.host.copies?.isAlone === true || !this.#areJoined) return false;
+    if (disk === undefined || this.isAlone(gateway) || !this.#areJoined) return false;
     return [...this.#disks.values()].some((other) => other !== disk && hasAll(other, disk.single));
   }
 
@@ -125,5 +132,10 @@ function placesOf({ host, places }: WatchedDisk): ReadonlyMap<number, number> {
 
 function hasAll(disk: WatchedDisk, wanted: ReadonlyMap<number, number>): boolean {
   const places = placesOf(disk);
-  return [...wanted].every(([run, place]) => (places.get(run) ?? -1) >= place);
+  const { runs } = disk.host.projection;
+  const current = [...runs.all].filter(({ isOwn }) => isOwn).sort((a, b) => b.end - a.end)[0]?.run;
+  // The state does not count introductions at the end of the run that goes on, which the others copy.
+  const has = (run: number): number =>
+    run === current ? disk.host.log.syncedEnd - 1 : (places.get(run) ?? -1);
+  return [...wanted].every(([run, place]) => has(run) >= place);
 }

@@ -1,6 +1,7 @@
 /**
- * Somebody who changes desired shadows all the time, at whichever gateway serves the board, and knows what must
- * come of it: all gateways agree, the board has it, and no change that was acknowledged vanishes in silence.
+ * Somebody who changes desired shadows all the time, at whichever gateway serves the board, and knows what
+ * must come of it: all gateways agree, the board has it, and no change that was acknowledged vanishes in
+ * silence.
  */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { FIRST_VERSION } from "../../gateway/copies/versions.ts";
@@ -84,7 +85,7 @@ export class ShadowWriter {
       if (view === undefined || texts.size > 1)
         return `the shadows of ${id} differed: ${[...texts].join(" ")}`;
       if (view.version > 0 && !isSame(ledger.desired?.entries, view.desired))
-        return `${id} lacked its desired shadow`;
+        return `${id} had version ${ledger.desired?.version} of its shadow, not ${[...texts]}`;
       if (this.#whole.has(id) || hosts.some((host) => host?.copies?.siteVersion === FIRST_VERSION)) continue;
       const lost = writes.find(
         (write) =>
