@@ -28,6 +28,8 @@ export interface IncomingOptions {
   readonly meter: Meter | undefined;
   readonly logger: Logger | undefined;
   readonly onMessage: (from: number, message: Uint8Array) => void;
+  /** A peer has dialled again while its last connection looked alive. */
+  readonly onReturn: (from: number) => void;
 }
 
 interface Link {
@@ -127,7 +129,9 @@ export class IncomingLinks {
 
   #welcome(link: Link, from: number): void {
     // It would not dial twice: the older connection is dead, and nobody told us.
-    for (const other of [...this.#links]) if (other.from === from) this.#end(other, "LINK_DOWN");
+    const dead = [...this.#links].filter((other) => other.from === from);
+    for (const other of dead) this.#end(other, "LINK_DOWN");
+    if (dead.length > 0) this.#options.onReturn(from);
     link.from = from;
     link.stream.write(encodeAnswer({ code: 0, nodeId: this.#options.id }));
   }

@@ -105,6 +105,15 @@ export class OutgoingLink {
     return true;
   }
 
+  /**
+   * The peer's own connection died in silence, as after a pulled plug, and TCP may take minutes to say the
+   * same of this one. A young connection stays, or two nodes would make each other dial for ever.
+   */
+  doubt(): void {
+    const { clock, stableMs } = this.#options;
+    if (this.isUp && clock.monotonicMs() - this.#upSinceMs >= stableMs) this.#failed("LINK_DOWN");
+  }
+
   close(): void {
     this.#release("closed");
   }

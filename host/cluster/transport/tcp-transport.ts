@@ -100,6 +100,7 @@ class StreamTransport implements TcpTransport {
     this.#outgoing = all;
     this.#incoming = new IncomingLinks({
       ...all,
+      onReturn: (from) => this.#links.get(from)?.doubt(),
       onMessage: (from, message) => {
         for (const listener of this.#messageListeners) listener(from, message);
       },

@@ -363,6 +363,15 @@ describe("strangers", () => {
     expect(one.got).toEqual(["2:room"]);
   });
 
+  test("a node that comes back without having left is dialled anew, once", async () => {
+    const world = new TransportWorld();
+    const [one] = (await world.cluster(2)) as Two;
+    await world.clock.advance(15_000);
+    await stranger(world, 1, hello(2));
+    await world.clock.advance(60_000);
+    expect(one.peers).toEqual(["2 up", "2 down", "2 up"]);
+  });
+
   test("a node that dials again takes the place of its old connection", async () => {
     const world = new TransportWorld();
     const one = await world.start(1);
