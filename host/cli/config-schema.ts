@@ -370,6 +370,14 @@ const Limits = section(
     mqttClients: whole("MQTT connections at most", { minimum: 1, maximum: 100_000, default: 5000 }),
     mqttPacketBytes: whole("Largest MQTT packet", { minimum: 2048, maximum: 1_048_576, default: 1_048_576 }),
     pendingMb: whole("Received and not yet on disk", { minimum: 1, maximum: 1024, default: 16 }),
+    catchUpKbPerSecond: Type.Optional(
+      Type.Integer({
+        minimum: 64,
+        maximum: 1_000_000,
+        description:
+          "What this box reads and sends for each box that catches up; 4000 without. Keep it above what the site stores",
+      }),
+    ),
   },
   "Bounds; beyond them the gateway refuses with a code",
 );

@@ -7,7 +7,7 @@ import type { SiteAccess } from "./site-access.ts";
 import type { SiteBoxParts } from "./site-box.ts";
 
 export async function siteOptions(
-  { site }: Config,
+  { site, limits }: Config,
   access: SiteAccess | undefined,
   parts: ShareParts,
   { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
@@ -17,8 +17,15 @@ export async function siteOptions(
   const share = shareOf(site, access, parts);
   if (access.copies === undefined) return { share };
   const { openCopies } = await import("../copies-setup.ts");
-  const { copies, elect, reach, close } = await openCopies(site, { ...access, copies: access.copies }, parts);
+  const {
+    copies: way,
+    elect,
+    reach,
+    close,
+  } = await openCopies(site, { ...access, copies: access.copies }, parts);
   closers.unshift(close);
+  const { catchUpKbPerSecond: budget } = limits;
+  const copies = budget === undefined ? way : { ...way, catchUpBytesPerSecond: budget * 1000 };
   return { share, copies, ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }) };
 }
 
