@@ -44,7 +44,7 @@ const CLOGGED_BYTES = 128 * 1024;
  * they know that they are connected.
  */
 export const GREETING_MS = 20;
-const SUBSCRIPTIONS_MAX = 10_000;
+export const SUBSCRIPTIONS_MAX = 10_000;
 /** Success, with a remark (section 2.4). */
 const NOBODY_HEARS = 0x10;
 const NO_SUBSCRIPTION = 0x11;

@@ -37,7 +37,7 @@ const UNREAD_BYTES_MAX = 1024 * 1024;
 const SLOW_READER_MS = 5000;
 const CLIENT_ID_BYTES_MAX = 256;
 /** A session waits so long for its client at most; MQTT 5 clients are told. */
-const SESSION_EXPIRY_S_MAX = 30 * 86_400;
+export const SESSION_EXPIRY_S_MAX = 30 * 86_400;
 /** CONNACK of MQTT 3.1.1 (table 3.1). */
 const OLD_CODES: Readonly<Record<number, number>> = {
   [REASON.versionUnsupported]: 1,

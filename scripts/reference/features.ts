@@ -167,14 +167,26 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "boards/stamps.test.ts",
     ]),
     none("5.4.1", "Leader-follower replication: sync, async, semi-sync"),
-    none("5.4.2", "Multi-leader replication, CRDTs; shadows across gateways"),
+    part(
+      "5.4.2",
+      "Multi-leader replication, CRDTs; shadows across gateways",
+      "simulated",
+      ["host/exports/replica.test.ts", "host/gateway/shadow-merge.test.ts"],
+      "a user's own merge",
+    ),
     none("5.4.3", "Leaderless quorums, hinted handoff, read repair"),
     done("5.5", "Consistent hashing in four ways; which gateway owns which device", "emulated", [
       "assembly/placement.test.ts",
       "boards/native/placement.test.ts",
       "host/cluster/ownership/ownership-world.test.ts",
     ]),
-    none("5.6", "Distributed locks with fencing tokens"),
+    part(
+      "5.6",
+      "Distributed locks with fencing tokens",
+      "",
+      ["conform/coordination.test.ts"],
+      "Redis, ZooKeeper, Redlock; locks for your own programs",
+    ),
   ],
   "Concurrency models": [
     none("6.1", "Actors with supervision, across threads"),
@@ -190,7 +202,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     ),
   ],
   "Service patterns": [
-    none("7.1", "Service discovery: mDNS, seed list, announcement"),
+    done("7.1", "Service discovery: mDNS, seed list, announcement", "", [
+      "host/cli/own-brokers.test.ts",
+      "host/cluster/locator.test.ts",
+    ]),
     part(
       "7.2",
       "API gateway: routing, limits, authentication, roles",
@@ -273,17 +288,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ["boards/virtual-board.test.ts", "host/world/site-world.test.ts"],
       "micro:bit; emulated boards and serial links in such a world",
     ),
-    part(
-      "11.5",
-      "Store and forward without loss or duplicate, across crashes and failover",
-      "simulated",
-      [
-        "host/gateway/no-loss.test.ts",
-        "host/store/log-crash.test.ts",
-        "host/gateway/forwarder-exactly-once.test.ts",
-      ],
-      "copies of the log on other gateways",
-    ),
+    done("11.5", "Store and forward without loss or duplicate, across crashes and failover", "simulated", [
+      "host/gateway/no-loss.test.ts",
+      "host/store/log-crash.test.ts",
+      "host/gateway/forwarder-exactly-once.test.ts",
+      "host/gateway/copies.test.ts",
+      "host/gateway/catch-up.test.ts",
+    ]),
     part(
       "11.6",
       "Shadows, commands with progress, groups",

@@ -6,8 +6,10 @@ import { familyPage } from "./device-families.ts";
 import { errorPage } from "./errors.ts";
 import { httpPage } from "./http.ts";
 import { libraryPage, policyPage } from "./library-api.ts";
+import { limitsPage } from "./limits.ts";
 import { messagePage } from "./messages.ts";
 import { metricPage } from "./metrics.ts";
+import { requestsPage } from "./requests.ts";
 import { statusPage } from "./status.ts";
 
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
@@ -19,10 +21,12 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/firmware.md", firmwarePage()],
     ["docs/reference/http.md", await httpPage()],
     ["docs/reference/library.md", libraryPage()],
+    ["docs/reference/limits.md", limitsPage()],
     ["docs/reference/messages.md", messagePage()],
     ["docs/reference/metrics.md", metricPage()],
     ["docs/reference/plugin.md", pluginPage()],
     ["docs/reference/policies.md", policyPage()],
+    ["docs/reference/requests.md", requestsPage()],
     ["docs/status.md", statusPage()],
   ]);
 }

@@ -7,6 +7,8 @@ import { configService } from "../../host/cli/settings/service.ts";
 import { apiRig } from "../support/api-rig.ts";
 import { launchBrowser } from "../support/browser.ts";
 
+const WAIT = { timeout: 30_000 };
+
 test("one is set, shown with its origin, and taken back", async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-page-settings-"));
   const config = join(folder, "site.yaml");

@@ -10,7 +10,7 @@ import { Wire } from "./wire.ts";
 
 /** Beyond any of the three the oldest message is dropped and counted. */
 export const QUEUE_MESSAGES_MAX = 10_000;
-const QUEUE_BYTES_MAX = 16 * 2 ** 20;
+export const QUEUE_BYTES_MAX = 16 * 2 ** 20;
 export const QUEUE_MS = 60_000;
 /** Publishers wait so long for a silent box: longer than its connection lasts, shorter than its lease. */
 export const AWAY_TICKS = 12;

@@ -43,7 +43,7 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
   }
 }
 
-/** Only when this log has all that the other's has: what is stored there counts as stored here from now on. */
+/** Only when this log has all that the other has: what is stored there counts as stored here. */
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
   const isSameDevice = told.helloBoot <= row.helloBoot || isNewer(row, told, "hello");
   takeNewer(row, told);

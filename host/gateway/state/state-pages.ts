@@ -1,4 +1,4 @@
-/** A gateway's state in pages, for another that lacks some of it: devices first, then history, coarse to fine. */
+/** A gateway's state in pages, for another that lacks some: devices, then history from coarse to fine. */
 import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
 import { HOUR_MS, type Resolution } from "../../store/history/streams.ts";
 import type { StateReader } from "../../store/state-store.ts";

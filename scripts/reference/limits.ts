@@ -1,0 +1,72 @@
+/** docs/reference/limits.md: the fixed bounds of broker and cluster, from the constants that hold them. */
+import { RECEIVE_MAX, SUBSCRIPTIONS_MAX } from "../../host/broker/client.ts";
+import { SESSION_EXPIRY_S_MAX } from "../../host/broker/connection.ts";
+import { DEFAULT_LIMITS as BROKER } from "../../host/broker/embedded-broker.ts";
+import { REDELIVERY_MS } from "../../host/broker/mesh/redelivery.ts";
+import { AWAY_TICKS, QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../host/broker/mesh/sender.ts";
+import { TICK_MS } from "../../host/broker/mesh/wire.ts";
+import { DRIVER_DEFAULTS } from "../../host/cluster/driver/options.ts";
+import { KEY_BYTES_MAX, KV_LIMITS, VALUE_BYTES_MAX } from "../../host/cluster/kv/limits.ts";
+import { MEMBERS_MAX } from "../../host/cluster/ownership/membership.ts";
+import { page, table } from "./markdown.ts";
+
+type Limit = readonly [what: string, most: string, beyond: string];
+
+const count = (value: number): string => value.toLocaleString("en");
+const mib = (bytes: number): string => `${count(bytes / 2 ** 20)} MiB`;
+const seconds = (ms: number): string => `${ms / 1000} s`;
+
+const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
+  Broker: [
+    [
+      "a client that is away",
+      `${count(BROKER.sessionMessagesMax)} messages, ${mib(BROKER.clientQueueBytesMax)}, ${SESSION_EXPIRY_S_MAX / 86_400} days`,
+      "newer ones are dropped",
+    ],
+    ["clients that are away", `${count(BROKER.sessionsMax)} sessions`, "the oldest is forgotten"],
+    [
+      "retained messages",
+      `${count(BROKER.retainedMessagesMax)}, ${mib(BROKER.retainedBytesMax)}`,
+      "passed on, not kept",
+    ],
+    ["all that is kept", mib(BROKER.keptBytesMax), "nothing more is queued"],
+    ["a client that does not read", seconds(BROKER.drainTimeoutMs), "its connection ends"],
+    ["a client's subscriptions", count(SUBSCRIPTIONS_MAX), "refused"],
+    ["a client's open QoS 2 messages", count(RECEIVE_MAX), "its connection ends"],
+  ],
+  "Linked brokers": [
+    ["a publisher's wait for a silent box", seconds(AWAY_TICKS * TICK_MS), "acknowledged without that box"],
+    [
+      "QoS 1 and 2 in memory for a silent box, except `bridge/request`",
+      `${count(QUEUE_MESSAGES_MAX)} messages, ${mib(QUEUE_BYTES_MAX)}, ${seconds(QUEUE_MS)}`,
+      "the oldest are dropped and counted",
+    ],
+    [
+      "a plain device's reading that no gateway serves",
+      seconds(REDELIVERY_MS),
+      "acknowledged, lost and counted",
+    ],
+  ],
+  "Replicated store": [
+    ["gateways that share a site", count(MEMBERS_MAX), "refused"],
+    ["a key, a value", `${KEY_BYTES_MAX} bytes, ${count(VALUE_BYTES_MAX)} bytes`, "refused"],
+    ["all keys", `${count(KV_LIMITS.keys)}, ${mib(KV_LIMITS.bytes)}`, "refused"],
+    ["sessions, leases", `${count(KV_LIMITS.sessions)}, ${count(KV_LIMITS.leases)}`, ""],
+    [
+      "state sent to another node, in memory on both sides",
+      mib(DRIVER_DEFAULTS.snapshotBytesMax),
+      "that node cannot catch up",
+    ],
+  ],
+};
+
+export function limitsPage(): string {
+  const columns = ["for", "at most", "beyond it"].map((title, at) => ({
+    title,
+    of: (row: Limit) => row[at] ?? "",
+  }));
+  return page("scripts/reference/limits.ts", "Limits", [
+    "Those that can be set are keys of [tardigrade.yaml](configuration.md).",
+    ...Object.entries(SECTIONS).flatMap(([title, rows]) => [`## ${title}`, table(rows, columns)]),
+  ]);
+}

@@ -1,0 +1,31 @@
+/** docs/reference/requests.md: what may be asked over MQTT. The compiler misses a verb that has no row. */
+import { READING_VERBS, VERBS } from "../../host/gateway/bridge-verbs.ts";
+import { code, page, table } from "./markdown.ts";
+
+const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string, optional?: string]>> = {
+  health: [],
+  info: [],
+  devices: [],
+  errors: [],
+  alerts: [],
+  device: ["`device`"],
+  "device/note": ["`device`", "`label`, `place`, `tags` (all it has from now on), `addTags`, `removeTags`"],
+  "device/rename": ["`device`, `label`"],
+  "device/remove": ["`device`"],
+  history: ["`device`, `metric`", "`fromMs`, `toMs`, `resolution`, `limit`"],
+  "shadow/get": ["`device`"],
+  "shadow/set": ["`device` or `tag`, `desired`", "`ifVersion`"],
+  command: ["`device` or `tag`, `name`", "`args`, `timeoutMs`, `idempotencyKey`"],
+};
+
+export function requestsPage(): string {
+  return page("scripts/reference/requests.ts", "Requests over MQTT", [
+    "Published on `tardi/<site>/bridge/request/<verb>`, as the [protocol](../protocol.md#topics-in-json) shows.",
+    table(VERBS, [
+      { title: "verb", of: code },
+      { title: "needs", of: (verb) => FIELDS[verb][0] ?? "" },
+      { title: "may have", of: (verb) => FIELDS[verb][1] ?? "" },
+      { title: "role", of: (verb) => (READING_VERBS.some((one) => one === verb) ? "viewer" : "operator") },
+    ]),
+  ]);
+}
