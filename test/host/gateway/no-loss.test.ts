@@ -75,7 +75,7 @@ describe("nothing is lost and nothing is stored twice", () => {
         const where = `device ${index} boot ${boot} seq ${seq}`;
         assert.ok(copies.length <= 1, `${where} is stored once at most`);
         if (copies.length === 1) {
-          assert.ok(copies[0] > reading, `${where} is whole`);
+          assert.ok((copies[0] ?? 0) > reading, `${where} is whole`);
           assert.equal(account.isStated(boot, seq), false, `${where} is stored and stated as missing`);
         } else assert.equal(account.isStated(boot, seq), true, `${where} is lost without a word`);
       }
