@@ -285,8 +285,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "11.4",
       "Simulation: thousands of boards, emulated processors, whole worlds from one seed",
       "simulated",
-      ["boards/virtual-board.test.ts", "host/world/site-world.test.ts"],
-      "micro:bit; emulated boards and serial links in such a world",
+      ["boards/virtual-board.test.ts", "host/world/site-world.test.ts", "boards/native/site-world.test.ts"],
+      "micro:bit",
     ),
     done("11.5", "Store and forward without loss or duplicate, across crashes and failover", "simulated", [
       "host/gateway/no-loss.test.ts",

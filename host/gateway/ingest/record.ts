@@ -352,7 +352,7 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
         type,
         run: view.getFloat64(at, true),
         gateway: decoder.decode(bytes.subarray(at + 8)),
-        isAfterHole: (view.getUint8(3) & AFTER_HOLE) !== 0,
+        ...((view.getUint8(3) & AFTER_HOLE) === 0 ? {} : { isAfterHole: true }),
       };
     case undefined:
       return { type: "unknown", number: view.getUint8(1), bytes: bytes.subarray(at) };

@@ -86,7 +86,11 @@ describe("records", () => {
     expect(codeOf(Uint8Array.from(bytes, (byte, at) => (at === 0 ? 9 : byte)))).toBe("FORMAT_VERSION");
     expect(codeOf(bytes.slice(0, -1))).toBe("LOG_CORRUPT");
     expect(codeOf(bytes.slice(0, 5))).toBe("LOG_CORRUPT");
-    expect(codeOf(Uint8Array.from(bytes, (byte, at) => (at === 1 ? 99 : byte)))).toBe("LOG_CORRUPT");
+    expect(codeOf(Uint8Array.from(bytes, (byte, at) => (at === 1 ? 0 : byte)))).toBe("LOG_CORRUPT");
+    // A type of a later version is kept byte for byte.
+    const later = bytes.with(1, 99);
+    expect(decodeRecord(later).body.type).toBe("unknown");
+    expect(encodeRecord(decodeRecord(later))).toEqual(later);
     expect(codeOf(Uint8Array.from(bytes, (byte, at) => (at === 1 ? 5 : byte)))).toBe("LOG_CORRUPT");
   });
 });
