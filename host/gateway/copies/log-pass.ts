@@ -95,8 +95,13 @@ export class LogPass {
 
   #take(record: Uint8Array, origin: Origin, parts: Map<number, RunPart>): void {
     const { run, place } = origin;
-    if (isOwnIntroduction(record))
-      this.#introductions.set(deviceOf(record), { record: record.slice(), runs: new Set([run]) });
+    if (isOwnIntroduction(record)) {
+      // The log writes these by itself. Behind a run's last record one would put others ahead of its writer.
+      const isInRun = place <= (this.#parts.runs.get(run)?.place ?? BEGINNING);
+      const runs = new Set(isInRun ? [run] : []);
+      this.#introductions.set(deviceOf(record), { record: record.slice(), runs });
+      if (!isInRun) return;
+    }
     const after = Math.max(this.#sent.get(run) ?? Number.POSITIVE_INFINITY, this.#parts.placeOf(run));
     if (place <= after) return;
     const part = parts.get(run) ?? { run, after, last: after, records: this.#opening(origin, after) };

@@ -141,6 +141,18 @@ describe("three gateways", () => {
     expect(one.held).toBe(0);
   });
 
+  test("a gateway that only copied takes over at once after a new disk has read its log", async () => {
+    await say(20);
+    await rig.kill("attic", { isDiskLost: true });
+    await rig.open("attic");
+    await pass(3_000);
+    await rig.table.give(["one"], "cellar");
+    await pass(200);
+    one.hello();
+    await pass(200);
+    expect(one.open).toBe(true);
+  });
+
   test("the third disk gets many records at a time", async () => {
     const frames = [0, 0];
     rig.network.observer = {
