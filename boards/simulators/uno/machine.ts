@@ -70,6 +70,7 @@ export class UnoMachine {
     };
     this.#usart = new AVRUSART(cpu, usart0Config, CLOCK_HZ);
     (this.#usart as unknown as { UDRE: { constant: boolean } }).UDRE.constant = true;
+    this.#keepReceived(cpu);
     this.#usart.onByteTransmit = onSerial;
     this.#usart.onRxComplete = () => this.#feed();
     this.#usart.onConfigurationChange = () => this.#feed();
@@ -129,6 +130,23 @@ export class UnoMachine {
     const next = this.#receiving[0];
     // True when the byte is on the wire; it calls again when it has arrived.
     if (next !== undefined && this.#usart.writeByte(next) === true) this.#receiving.shift();
+  }
+
+  /**
+   * avr8js forgets an unread byte at each write of UCSRB, and the Arduino core writes it whenever it sends.
+   * Silicon forgets it only when the receiver is switched off.
+   */
+  #keepReceived(cpu: CPU): void {
+    const { RXC: received } = this.#usart as unknown as {
+      readonly RXC: Parameters<CPU["setInterruptFlag"]>[0];
+    };
+    const write = cpu.writeHooks[usart0Config.UCSRB];
+    cpu.writeHooks[usart0Config.UCSRB] = (...access) => {
+      const isUnread = ((cpu.data[received.flagRegister] ?? 0) & received.flagMask) !== 0;
+      write?.(...access);
+      if (isUnread && this.#usart.rxEnable) cpu.setInterruptFlag(received);
+      return true;
+    };
   }
 
   #openAdc(cpu: CPU): void {

@@ -61,6 +61,22 @@ describe("an Uno with StandardFirmata", () => {
     expect(sent.slice(sent.indexOf(0x90), sent.indexOf(0x90) + 2)).toEqual([0x90, 4]);
   });
 
+  test("hears every byte while it is sending", () => {
+    const { uno, outputs } = booted();
+    uno.receive(Uint8Array.of(SET_PIN_MODE, LED, 1));
+    uno.advance(10_000);
+    outputs.length = 0;
+    const commands = 600;
+    for (let command = 1; command <= commands; command += 1) {
+      // Each command meets the answer a microsecond later than the one before.
+      uno.receive(Uint8Array.of(REPORT_VERSION));
+      uno.advance(200 + command);
+      uno.receive(Uint8Array.of(DIGITAL_PORT_1, (command & 1) << 5, 0));
+      uno.advance(1000);
+    }
+    expect(outputs).toHaveLength(commands);
+  });
+
   test("what comes before the receiver is on waits; beyond the bound it is lost and counted", () => {
     const sent: number[] = [];
     const uno = new UnoMachine({ flash: standardFirmata(), onSerial: (byte) => sent.push(byte) });
