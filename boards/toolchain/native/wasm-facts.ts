@@ -42,13 +42,14 @@ export async function wasmFacts(wasm: Uint8Array): Promise<WasmFacts> {
 function constantOf(type: string, value: string): string {
   if (type === "i32") return `${BigInt.asUintN(32, BigInt(value))}u`;
   if (type === "i64") return `${BigInt.asUintN(64, BigInt(value))}ull`;
-  const number = Number(value);
-  if (!Number.isFinite(number) && !/^0x/.test(value))
-    throw new TardigradeError(
-      "BUILD_FAILED",
-      `A global begins as ${value}, which the toolchain cannot write in C.`,
-    );
-  return type === "f32" ? `${value}f` : value;
+  const [, sign, name, payload] = /^(-?)(inf|nan)(?::(\w+))?$/.exec(value) ?? [];
+  if (name === undefined) return type === "f32" ? `${value}f` : value;
+  // C has no literal for these.
+  const [bits, fractionBits] = type === "f32" ? [32n, 23n] : [64n, 52n];
+  const signBit = 1n << (bits - 1n);
+  const fraction = name === "inf" ? 0n : BigInt(payload ?? 1n << (fractionBits - 1n));
+  const pattern = (sign === "" ? 0n : signBit) | (signBit - (1n << fractionBits)) | fraction;
+  return `${type}_reinterpret_i${bits}(${pattern}ull)`;
 }
 
 function dataOf(text: string): WasmFacts["data"] {
