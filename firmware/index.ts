@@ -1,5 +1,24 @@
 /** `tardigrade/firmware`: what an app imports. docs/firmware.md teaches it. */
-export { ARGUMENT, COMMAND_FAILED, OUTPUT_TRIPPED, SENSOR_RANGE } from "../assembly/errors/codes.generated";
+export {
+  ARGUMENT,
+  BUS_STUCK,
+  BUS_TIMEOUT,
+  CAPABILITY_DENIED,
+  COMMAND_FAILED,
+  INPUT_LOST,
+  JOURNAL_FAILED,
+  NOT_SUPPORTED,
+  OUTPUT_TRIPPED,
+  PART_BUSY,
+  PART_DATA,
+  PART_MISSING,
+  PART_REFUSED,
+  PART_WRONG,
+  PIN_INVALID,
+  POOL_FULL,
+  SENSOR_RANGE,
+} from "../assembly/errors/codes.generated";
+export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";
 export { AnomalyMonitor, FALLEN, RISEN, Seasonal, SPIKE } from "./sdk/anomaly";
 export {
   AFTER,
@@ -11,10 +30,16 @@ export {
   VectorClock,
   Versions,
 } from "./sdk/clocks";
-export { Args, commandArgument, onCommand } from "./sdk/command";
+export { Args, commandArgument, commandText, onCommand } from "./sdk/command";
 export { Cusum, Detector, Hampel } from "./sdk/detectors";
+export { Driver, reported, Steps } from "./sdk/driver";
+export { EdgeListener, Edges } from "./sdk/edges";
+export { Fade } from "./sdk/fade";
+export { I2c } from "./sdk/i2c";
 export { FixedWindow, Gcra, SlidingCounter, SlidingLog, TokenBucket } from "./sdk/limiters";
-export { Analog, HIGH, Input, LOW, Output, PULL_DOWN, PULL_UP, Pwm, RELEASED } from "./sdk/pins";
+export { LocalTime, wallMs } from "./sdk/local-time";
+export { OneWire } from "./sdk/one-wire";
+export { Analog, HIGH, Input, LOW, Output, Pin, PULL_DOWN, PULL_UP, Pwm, RELEASED } from "./sdk/pins";
 export { HashRing, hashOf, jumpBucket, Maglev, Nodes, Rendezvous } from "./sdk/placement";
 export {
   AdaptiveLimit,
@@ -32,9 +57,21 @@ export {
   Timeout,
   TimerWheel,
 } from "./sdk/policies";
+export { Pulses } from "./sdk/pulses";
 export { AdaptiveSampler, RateSampler, RatioSampler } from "./sdk/sampler";
-export { onShadow, ShadowBool, ShadowNumber, shadowBool, shadowNumber } from "./sdk/shadow";
+export {
+  onShadow,
+  ShadowBool,
+  ShadowNumber,
+  ShadowText,
+  shadowBool,
+  shadowNumber,
+  shadowText,
+} from "./sdk/shadow";
+export { Sleep } from "./sdk/sleep";
+export { Spi } from "./sdk/spi";
 export { Histogram, Quantile, Summary } from "./sdk/statistics";
+export { Stored, stored } from "./sdk/storage";
 export {
   CRITICAL,
   ERROR,
@@ -50,4 +87,6 @@ export {
   sendBatch,
   WARNING,
 } from "./sdk/telemetry";
+export { Text } from "./sdk/text-buffer";
 export { every, exactNow, now, random } from "./sdk/timer";
+export { UART_8E1, UART_8N1, UART_8N2, UART_8O1, Uart } from "./sdk/uart";

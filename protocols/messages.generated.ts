@@ -83,6 +83,8 @@ export interface Hello {
     /** Largest value. */
     readonly high: number;
   }[];
+  /** Bit set of the arguments that are texts; low and high count their bytes. */
+  readonly textArguments?: number;
 }
 
 /** Answers hello: what is durable already, and how many messages may be in flight. (down) */

@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 8;
+export const PROTOCOL_MINOR = 9;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -56,6 +56,17 @@ export const LIMITS = {
   DEVICE_ID_BYTES_MAX: 31,
   /** Sequence numbers that one write of the flash journal reserves. */
   SEQUENCE_RESERVE: 1024,
+  /** Keys of an app's shadow that are texts. */
+  SHADOW_TEXTS_MAX: 4,
+  /** Numbers that an app keeps in flash. */
+  STORED_MAX: 16,
+  /** Writes of all of them together. Four sectors of 100,000 erases take 21,000 a day for ten years. */
+  STORED_WRITES_A_DAY_MAX: 10_000,
+  /** Longest transfer on a bus, and each ring of the app's UART. */
+  TRANSFER_BYTES_MAX: 256,
+  /** Edges that wait between interrupt and app. */
+  EDGES_MAX: 512,
+  STRIP_PIXELS_MAX: 1024,
 } as const;
 
 /** What an app may declare that it uses; bit positions of hello's `capabilities`. */
@@ -67,6 +78,13 @@ export const CAPABILITIES = {
   commands: 4,
   pins: 5,
   adc: 6,
+  i2c: 7,
+  spi: 8,
+  uart: 9,
+  onewire: 10,
+  pulses: 11,
+  storage: 12,
+  sleep: 13,
 } as const;
 
 export type Capability = keyof typeof CAPABILITIES;
@@ -302,6 +320,40 @@ export const ERRORS = {
     "warning",
     "ignore",
     "A command came after its time, or was for the boot before; the device has not begun it.",
+  ),
+  NOT_SUPPORTED: device(
+    221,
+    "error",
+    "ignore",
+    "This board lacks the bus or peripheral; take another board.",
+  ),
+  PART_MISSING: device(222, "error", "retry", "A part does not answer. Check its wires, supply and address."),
+  PART_REFUSED: device(223, "error", "retry", "A part refused a byte or a request; see its data sheet."),
+  PART_WRONG: device(224, "error", "ignore", "The part that answers is of another type than its driver's."),
+  PART_DATA: device(
+    225,
+    "error",
+    "retry",
+    "A part's answer fails its checksum, or is no measurement. Check cable, pull-up and supply.",
+  ),
+  PART_BUSY: device(
+    226,
+    "warning",
+    "retry",
+    "The last request to a part is still under way; ask less often.",
+  ),
+  BUS_STUCK: device(
+    227,
+    "error",
+    "retry",
+    "A line of a bus stays low: a short circuit, or a part without supply.",
+  ),
+  BUS_TIMEOUT: device(228, "error", "retry", "A part held the clock for longer than the bus's time-out."),
+  INPUT_LOST: device(
+    229,
+    "warning",
+    "degrade",
+    "Edges or bytes came garbled, or faster than the app took them. Check the baud rate; shorten callbacks.",
   ),
 
   SESSION_UNKNOWN: gateway(
@@ -971,6 +1023,15 @@ export const MESSAGES = [
             { key: 3, name: "high", type: "float", doc: "Largest value." },
           ],
           "Arguments that the app declares. A command that has some takes no others; absent where none has, or the hello is full.",
+        ),
+      ),
+      later(
+        9,
+        uint(
+          21,
+          "textArguments",
+          255,
+          "Bit set of the arguments that are texts; low and high count their bytes.",
         ),
       ),
     ],

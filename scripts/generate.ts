@@ -52,10 +52,17 @@ function codeFiles(): ReadonlyMap<string, string> {
   return new Map([
     ["protocols/messages.generated.ts", typescript()],
     ["assembly/errors/codes.generated.ts", codes()],
-    ["assembly/codec/limits.generated.ts", limits()],
+    ["assembly/codec/limits.generated.ts", `${limits()}\n${capabilities()}`],
     ["assembly/codec/schema.generated.ts", schema()],
     ["firmware/port/common/table.generated.h", cHeader()],
   ]);
+}
+
+/** Beside the limits, which apps import too: the schema's file would cost each of them its rows. */
+function capabilities(): string {
+  return Object.entries(CAPABILITIES)
+    .map(([name, bit]) => `export const CAPABILITY_${name.toUpperCase()}: u32 = 1 << ${bit};\n`)
+    .join("");
 }
 
 /** What the C of the ports needs: statuses and kinds of trap. */
@@ -68,6 +75,9 @@ function cHeader(): string {
     BANNER.trimEnd(),
     "#pragma once",
     ...errors.map(([name, row]) => `#define ERROR_${name} ${row.number}`),
+    ...(["STORED_MAX", "EDGES_MAX", "TRANSFER_BYTES_MAX"] as const).map(
+      (name) => `#define ${name} ${LIMITS[name]}`,
+    ),
     ...TRAP_KINDS.map((kind, number) => `#define TRAP_${upper(kind)} ${number}`),
     "",
   ].join("\n");
@@ -202,9 +212,6 @@ function schema(): string {
         `export const KIND_${row.name.replace(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}: u32 = ${row.kind};\n`,
     )
     .join("");
-  const capabilities = Object.entries(CAPABILITIES)
-    .map(([name, bit]) => `export const CAPABILITY_${name.toUpperCase()}: u32 = 1 << ${bit};\n`)
-    .join("");
   return `${BANNER}
 export * from "./limits.generated";
 
@@ -212,7 +219,6 @@ export const PROTOCOL_MAJOR: u32 = ${PROTOCOL_MAJOR};
 export const PROTOCOL_MINOR: u32 = ${PROTOCOL_MINOR};
 
 ${kindNames}
-${capabilities}
 /*
  * Schema rows, two u32 a field, since each device has them in flash and in RAM:
  *   word 0   key (bits 0-7) | type (8-15) | optional (16) | max is 2^53 - 1 (17) |

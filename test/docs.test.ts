@@ -236,7 +236,7 @@ describe("protocols/wit/firmware.wit", () => {
   const interfaces = new Map([...wit.matchAll(INTERFACE)].map(([, name, body]) => [name, body as string]));
   /** name(types): result, as core WebAssembly has them. */
   const functionsOf = (name: string, prefix = "") =>
-    [...(interfaces.get(name) ?? "").matchAll(/^ {2}([a-z-]+): func\((.*)\)(?: -> ([a-z0-9-]+))?;/gm)]
+    [...(interfaces.get(name) ?? "").matchAll(/^ {2}([a-z0-9-]+): func\((.*)\)(?: -> ([a-z0-9-]+))?;/gm)]
       .map(([, id, parameters, result]) => {
         const types = [...(parameters as string).matchAll(/: ([a-z0-9-]+)/g)].map(([, type]) => coreOf(type));
         return `${prefix}${(id as string).replaceAll("-", "_")}(${types}): ${coreOf(result)}`;

@@ -3,7 +3,7 @@
 export * from "./limits.generated";
 
 export const PROTOCOL_MAJOR: u32 = 1;
-export const PROTOCOL_MINOR: u32 = 8;
+export const PROTOCOL_MINOR: u32 = 9;
 
 export const KIND_HELLO: u32 = 1;
 export const KIND_WELCOME: u32 = 2;
@@ -20,14 +20,6 @@ export const KIND_COMMAND_RESULT: u32 = 12;
 export const KIND_DURABLE_ACK: u32 = 13;
 export const KIND_LINK_RECEIPT: u32 = 14;
 export const KIND_HOLD: u32 = 18;
-
-export const CAPABILITY_TELEMETRY: u32 = 1 << 0;
-export const CAPABILITY_EVENTS: u32 = 1 << 1;
-export const CAPABILITY_LOG: u32 = 1 << 2;
-export const CAPABILITY_SHADOW: u32 = 1 << 3;
-export const CAPABILITY_COMMANDS: u32 = 1 << 4;
-export const CAPABILITY_PINS: u32 = 1 << 5;
-export const CAPABILITY_ADC: u32 = 1 << 6;
 
 /*
  * Schema rows, two u32 a field, since each device has them in flash and in RAM:
@@ -64,6 +56,7 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x10312, 0x0,
   0x10613, 0x60,
   0x4010914, 0x30008,
+  0x10115, 0xff,
   0x101, 0xffffffff,
   0x102, 0xffff,
   0x103, 0xffffffff,
@@ -79,7 +72,7 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x101, 0xffffffff,
   0x102, 0xffffffff,
   0x20103, 0x0,
-  0x3000904, 0x240020,
+  0x3000904, 0x250020,
   0x10105, 0xf,
   0x10706, 0x200,
   0x1030b, 0x0,
@@ -112,7 +105,7 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x109, 0xffffffff,
   0x1070a, 0x10,
   0x1030b, 0x0,
-  0x501090c, 0x3b000c,
+  0x501090c, 0x3c000c,
   0x101, 0xffffffff,
   0x102, 0xffffffff,
   0x20103, 0x0,
@@ -124,18 +117,18 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x102, 0xffff,
   0x101, 0xffffffff,
   0x20103, 0x0,
-  0x3000904, 0x520020,
+  0x3000904, 0x530020,
   0x600, 0x18,
   0x801, 0x0,
   0x101, 0x1,
   0x102, 0xffffffff,
-  0x2000903, 0x580010,
+  0x2000903, 0x590010,
   0x1030b, 0x0,
   0x600, 0x18,
   0x801, 0x0,
   0x101, 0xffffffff,
   0x602, 0x18,
-  0x2000903, 0x5e0008,
+  0x2000903, 0x5f0008,
   0x10104, 0xffffffff,
   0x30105, 0x0,
   0x30106, 0x0,
@@ -157,6 +150,6 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
 export const SCHEMA_KIND_COUNT: i32 = 15;
 
 export const SCHEMA_KINDS: usize = memory.data<u32>([
-  0x140701, 0x81b02, 0x12303, 0x72704, 0x72e05, 0x63506, 0xc4007, 0x64c08,
-  0x35509, 0x45a0a, 0x7600b, 0x4670c, 0x46b0d, 0x36f0e, 0x17212,
+  0x150701, 0x81c02, 0x12403, 0x72804, 0x72f05, 0x63606, 0xc4107, 0x64d08,
+  0x35609, 0x45b0a, 0x7610b, 0x4680c, 0x46c0d, 0x3700e, 0x17312,
 ]);

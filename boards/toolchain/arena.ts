@@ -5,6 +5,7 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import { functionIn, HungApp, TURN, TURNS_MAX } from "../simulators/virtual/hung-app.ts";
+import type { StoredNumber } from "./wear.ts";
 
 const ALIGN = 8;
 /** Each look at the clock takes so long, so that one that waits for it ends. */
@@ -25,11 +26,25 @@ export interface ArenaOptions {
   readonly shown: string;
 }
 
-export async function arenaBytesOf({ watched, listing, names, shown }: ArenaOptions): Promise<number> {
+export interface MeasuredSetup {
+  readonly arenaBytes: number;
+  readonly stored: readonly StoredNumber[];
+}
+
+export async function measureSetup({ watched, listing, names, shown }: ArenaOptions): Promise<MeasuredSetup> {
   const module = await WebAssembly.compile(watched);
   let turns = 0;
   let us = 0n;
-  const answers = new Map<string, () => number | bigint | undefined>([
+  const stored: StoredNumber[] = [];
+  const answers = new Map<string, (...values: number[]) => number | bigint | undefined>([
+    [
+      "stored_declare",
+      (name, length, writesADay) => {
+        const bytes = new Uint8Array(app.memory.buffer, name, length);
+        return stored.push({ name: new TextDecoder().decode(bytes), writesADay: writesADay >>> 0 }) - 1;
+      },
+    ],
+    ["stored_read", (_index, initial) => initial],
     ["now_us", () => 0n],
     [
       "exact_us",
@@ -55,6 +70,7 @@ export async function arenaBytesOf({ watched, listing, names, shown }: ArenaOpti
   }
   const instance = await WebAssembly.instantiate(module, imports as WebAssembly.Imports);
   const app = instance.exports as unknown as {
+    readonly memory: WebAssembly.Memory;
     readonly heap_end?: WebAssembly.Global<"i32">;
     start(): void;
     setup(): void;
@@ -83,7 +99,7 @@ export async function arenaBytesOf({ watched, listing, names, shown }: ArenaOpti
     /\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)\)\)/.exec(listing)?.[1] ?? 0,
   );
   const end = Math.max(heapBase, app.heap_end?.value ?? 0);
-  return Math.ceil(end / ALIGN) * ALIGN;
+  return { arenaBytes: Math.ceil(end / ALIGN) * ALIGN, stored };
 }
 
 function trapAdvice(cause: unknown): string {

@@ -4,11 +4,12 @@ import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
-import { arenaBytesOf } from "./arena.ts";
+import { measureSetup } from "./arena.ts";
 import { allocationPath, lateDeclarationPath } from "./call-graph.ts";
 import { compile, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
+import { checkWear } from "./wear.ts";
 
 export interface BuiltApp {
   readonly board: BoardName;
@@ -45,6 +46,14 @@ const NEEDS: Readonly<Record<string, Capability>> = {
   pin_write: "pins",
   pin_read: "pins",
   adc_read: "adc",
+  i2c_transfer: "i2c",
+  spi_transfer: "spi",
+  uart_open: "uart",
+  onewire_reset: "onewire",
+  pulses_read: "pulses",
+  strip_write: "pulses",
+  stored_declare: "storage",
+  sleep: "sleep",
 };
 
 /** Throws BUILD_* with a message that says what to write instead. */
@@ -69,7 +78,8 @@ export async function buildApp(options: {
   const { wasm, watched, names, listing } = await compileApp(path, options.path);
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
-  const arenaBytes = await arenaBytesOf({ watched, listing, names, shown: options.path });
+  const { arenaBytes, stored } = await measureSetup({ watched, listing, names, shown: options.path });
+  checkWear(stored, options.path);
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
   return {

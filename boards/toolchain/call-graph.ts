@@ -17,7 +17,8 @@ interface Graph {
 }
 
 /** Calls of the system that answer SETUP_ONLY once set-up is over. */
-const SETUP_ONLY = /sdk\/tardi\/(every|metric|command|command_argument|shadow_declare)$/;
+const SETUP_ONLY =
+  /sdk\/tardi\/(every|metric|command|command_argument|command_text_argument|shadow_declare|stored_declare|pin_claim)$/;
 
 /** The shortest way from a callback to the allocator, by function names; undefined when there is none. */
 export function allocationPath(text: string): readonly string[] | undefined {

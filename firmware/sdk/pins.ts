@@ -1,10 +1,12 @@
 /** Pins and ADC, by the board's numbers. */
+import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import * as tardi from "./tardi";
 
 const MODE_INPUT: u32 = 1;
 /** Added to an input's mode. */
 const PULLED_UP: u32 = 4;
 const MODE_OUTPUT: u32 = 2;
+const MODE_OUTPUT_HIGH: u32 = 6;
 const MODE_PWM: u32 = 3;
 
 /**
@@ -68,9 +70,31 @@ export class Input {
   }
 }
 
+/** A pin that changes its direction at run time. It floats until the first call; each gives 0 or -PIN_INVALID. */
+export class Pin {
+  constructor(readonly pin: u32) {}
+  /** Makes it an output that has this level from the first moment. */
+  drive(level: bool): i32 {
+    return tardi.pin_mode(this.pin, level ? MODE_OUTPUT_HIGH : MODE_OUTPUT);
+  }
+  /** Makes it an input. */
+  release(pull: u32 = PULL_UP): i32 {
+    return tardi.pin_mode(this.pin, pull == PULL_UP ? MODE_INPUT + PULLED_UP : MODE_INPUT);
+  }
+  /** Drives it low, or releases it: others on the wire may still hold it low. */
+  openDrain(level: bool): i32 {
+    return level ? this.release() : this.drive(false);
+  }
+  read(): bool {
+    return tardi.pin_read(this.pin) > 0;
+  }
+}
+
 /** An output with a duty cycle; its levels and its time are an Output's. */
 export class Pwm {
   readonly status: i32;
+  private duty: u32 = 0;
+  private hz: u32 = 0;
   constructor(
     readonly pin: u32,
     private readonly off: u32 = RELEASED,
@@ -80,7 +104,23 @@ export class Pwm {
   }
   /** Share of full scale, 0 to 65535: how much of the time it is on. */
   write(duty: u32): i32 {
+    if (duty <= 65535) this.duty = duty;
     return tardi.pin_write(this.pin, this.off == HIGH ? 65535 - duty : duty);
+  }
+  /**
+   * 10 to 1,000,000 Hz instead of 1,907; the duty stays. An even pin and the next share one frequency, also
+   * 16 pins on: -PIN_INVALID where it would change another Pwm's. -ARGUMENT, -NOT_SUPPORTED.
+   */
+  setFrequency(hz: u32): i32 {
+    const status = tardi.pwm_frequency(this.pin, hz);
+    if (status < 0) return status;
+    this.hz = hz;
+    return this.write(this.duty);
+  }
+  /** How long it is on in each period. -ARGUMENT before `setFrequency()`, and for more than a period. */
+  writeMicroseconds(us: f64): i32 {
+    const share = (us * <f64>this.hz) / 1_000_000;
+    return this.hz != 0 && share >= 0 && share <= 1 ? this.write(<u32>(share * 65535 + 0.5)) : -ARGUMENT;
   }
 }
 

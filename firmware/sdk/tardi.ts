@@ -24,3 +24,35 @@ export declare function pin_output(pin: u32, mode: u32, off: u32, maxOnMs: u32):
 export declare function pin_write(pin: u32, value: u32): i32;
 export declare function pin_read(pin: u32): i32;
 export declare function adc_read(channel: u32): i32;
+export declare function alarm(atUs: u64): void;
+export declare function wall_ms(): f64;
+export declare function sleep(isAsleep: u32): i32;
+export declare function stored_declare(name: usize, length: i32, writesADay: u32): i32;
+export declare function stored_read(index: u32, initial: f64): f64;
+export declare function stored_write(index: u32, value: f64): i32;
+export declare function shadow_text(slot: u32, ptr: usize): i32;
+export declare function shadow_report_text(slot: u32, ptr: usize, length: u32): i32;
+export declare function command_text_argument(declared: usize): i32;
+export declare function command_text(index: u32, ptr: usize): i32;
+export declare function pwm_frequency(pin: u32, hz: u32): i32;
+export declare function edge_watch(pin: u32): i32;
+export declare function edge(): u64;
+export declare function pin_claim(pin: u32, capability: u32): i32;
+export declare function i2c_transfer(
+  pins: u32,
+  hz: u32,
+  timeoutUs: u32,
+  address: u32,
+  ptr: usize,
+  writes: u32,
+  reads: u32,
+): i32;
+export declare function spi_transfer(pins: u32, hz: u32, mode: u32, ptr: usize, length: u32): i32;
+export declare function onewire_reset(pin: u32): i32;
+export declare function onewire_bits(pin: u32, bits: u32, count: u32): i32;
+export declare function uart_open(tx: u32, rx: u32, baud: u32, format: u32): i32;
+export declare function uart_write(ptr: usize, length: u32): i32;
+export declare function uart_read(ptr: usize, capacity: u32): i32;
+export declare function uart_flush(): i32;
+export declare function pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: u32): i32;
+export declare function strip_write(pin: u32, ptr: usize, pixels: u32): i32;

@@ -1,7 +1,16 @@
 /** Readings, events, errors and the log. */
 import { Histogram } from "./statistics";
 import * as tardi from "./tardi";
-import { textAppend, textAppendInt, textAppendNumber, textLength, textPtr, textStart } from "./text";
+import {
+  textAppend,
+  textAppendBytes,
+  textAppendInt,
+  textAppendNumber,
+  textLength,
+  textPtr,
+  textStart,
+} from "./text";
+import { Text } from "./text-buffer";
 
 /** Severities of events and errors. */
 export const INFO: u32 = 0;
@@ -80,6 +89,10 @@ export function reportError(code: u32, component: string, detail: i64 = 0, sever
 export class Line {
   text(piece: string): Line {
     textAppend(piece);
+    return this;
+  }
+  append(piece: Text): Line {
+    textAppendBytes(changetype<usize>(piece.bytes), piece.length);
     return this;
   }
   int(value: i64): Line {

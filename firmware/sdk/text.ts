@@ -3,9 +3,28 @@
  * numbers are formatted into it. What does not fit is cut, at a character's boundary.
  */
 const TEXT_BYTES: i32 = 160;
-const buffer: usize = memory.data(160);
+const shared: usize = memory.data(160);
 const digits: usize = memory.data(24);
+let buffer: usize = shared;
+let capacity: i32 = TEXT_BYTES;
 let length: i32 = 0;
+let sharedLength: i32 = 0;
+
+/** Appends to another buffer until textLeave(); a line of the log that is half built stays. */
+export function textEnter(ptr: usize, bytes: i32, used: i32): void {
+  sharedLength = length;
+  buffer = ptr;
+  capacity = bytes;
+  length = used;
+}
+/** Returns the other buffer's length. */
+export function textLeave(): i32 {
+  const used = length;
+  buffer = shared;
+  capacity = TEXT_BYTES;
+  length = sharedLength;
+  return used;
+}
 
 export function textStart(): void {
   length = 0;
@@ -28,14 +47,14 @@ export function textAppend(text: string): void {
   for (let unit = 0; unit < units; unit += 1) {
     const point = <u32>load<u16>(from + ((<usize>unit) << 1));
     if (point < 0x80) {
-      if (length + 1 > TEXT_BYTES) return;
+      if (length + 1 > capacity) return;
       put(point);
     } else if (point < 0x800) {
-      if (length + 2 > TEXT_BYTES) return;
+      if (length + 2 > capacity) return;
       put(0xc0 | (point >> 6));
       put(0x80 | (point & 63));
     } else if ((point & 0xf800) == 0xd800) {
-      if (length + 4 > TEXT_BYTES || unit + 1 >= units) return;
+      if (length + 4 > capacity || unit + 1 >= units) return;
       unit += 1;
       const low = <u32>load<u16>(from + ((<usize>unit) << 1));
       const whole = 0x10000 + ((point & 0x3ff) << 10) + (low & 0x3ff);
@@ -44,12 +63,19 @@ export function textAppend(text: string): void {
       put(0x80 | ((whole >> 6) & 63));
       put(0x80 | (whole & 63));
     } else {
-      if (length + 3 > TEXT_BYTES) return;
+      if (length + 3 > capacity) return;
       put(0xe0 | (point >> 12));
       put(0x80 | ((point >> 6) & 63));
       put(0x80 | (point & 63));
     }
   }
+}
+
+export function textAppendBytes(from: usize, bytes: i32): void {
+  let count = min(bytes, capacity - length);
+  while (count > 0 && count < bytes && (load<u8>(from + count) & 0xc0) == 0x80) count -= 1;
+  memory.copy(buffer + length, from, count);
+  length += count;
 }
 
 export function textAppendInt(value: i64): void {
@@ -60,7 +86,7 @@ export function textAppendInt(value: i64): void {
     rest /= 10;
     count += 1;
   } while (rest != 0);
-  if (length + count + 1 > TEXT_BYTES) return;
+  if (length + count + i32(value < 0) > capacity) return;
   if (value < 0) put(0x2d);
   while (count > 0) {
     count -= 1;
@@ -77,9 +103,9 @@ export function textAppendNumber(value: f64, decimals: i32): void {
   if (Math.abs(value) > 9_000_000_000_000) return textAppend(value < 0 ? "-large" : "large");
   const scaled = <i64>(value * <f64>scale + (value < 0 ? -0.5 : 0.5));
   const positive = scaled < 0 ? -scaled : scaled;
-  if (scaled < 0 && length < TEXT_BYTES) put(0x2d);
+  if (scaled < 0 && length < capacity) put(0x2d);
   textAppendInt(positive / scale);
-  if (places == 0 || length + 1 + places > TEXT_BYTES) return;
+  if (places == 0 || length + 1 + places > capacity) return;
   put(0x2e);
   let rest = positive % scale;
   for (let place = 0; place < places; place += 1) {

@@ -1,8 +1,10 @@
 /** Time: callbacks on a period, and the clock that they share on every board. */
 import * as tardi from "./tardi";
 
-const TIMERS_MAX: i32 = 8;
-const callbacks = new StaticArray<() => void>(TIMERS_MAX);
+/** Ids behind those of the eight timers. */
+export const CALLBACK_ALARM: i32 = 8;
+export const CALLBACK_EDGE: i32 = 9;
+const callbacks = new StaticArray<() => void>(CALLBACK_EDGE + 1);
 
 /**
  * Calls `callback` each `periodMs` (1 ms to 7 days), first one period from now. In setup() only; at most
@@ -27,6 +29,10 @@ export function exactNow(): u64 {
 /** 32 random bits. */
 export function random(): u32 {
   return tardi.random();
+}
+
+export function setCallback(id: i32, callback: () => void): void {
+  callbacks[id] = callback;
 }
 
 export function callTimer(id: u32): void {

@@ -10,6 +10,8 @@ import {
   CAPABILITY_LOG,
   CAPABILITY_PINS,
   CAPABILITY_SHADOW,
+  CAPABILITY_SLEEP,
+  CAPABILITY_STORAGE,
   CAPABILITY_TELEMETRY,
 } from "../../assembly/codec/schema.generated";
 import {
@@ -18,12 +20,21 @@ import {
   SETUP_ONLY,
   SEVERITY_ERROR,
 } from "../../assembly/errors/codes.generated";
-import { commandAdd, commandArgument, commandResult, commandsClear } from "./commands";
+import { clockWallMs } from "./clock";
+import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { failSafeRestart } from "./fail-safe";
 import { hal_capabilities, hal_now_us, hal_random } from "./hal";
-import { reserve } from "./memory";
 import { adcRead, pinMode, pinOutput, pinRead, pinWrite } from "./pins";
-import { shadowClear, shadowDeclare, shadowReport, shadowValue } from "./shadow";
+import {
+  shadowClear,
+  shadowDeclare,
+  shadowReport,
+  shadowReportText,
+  shadowText,
+  shadowValue,
+} from "./shadow";
+import { sleepBegin, sleepEnd } from "./sleep";
+import { storageClear, storageDeclare, storageRead, storageWrite } from "./storage";
 import {
   batchClose,
   errorAdd,
@@ -36,7 +47,7 @@ import {
   readingAdd,
   telemetryClear,
 } from "./telemetry";
-import { timerAdd, timersClear } from "./timers";
+import { timerAdd, timerAlarm, timersClear } from "./timers";
 
 const PERIOD_MIN_US: u64 = 1_000;
 const PERIOD_MAX_US: u64 = 7 * 24 * 3600 * 1_000_000;
@@ -45,9 +56,8 @@ const COMPONENT_APP: usize = memory.data<u8>([0x61, 0x70, 0x70]);
 let inSetup: bool = false;
 /** Time of the callback that runs: its deadline, so that boards agree. */
 let now: u64 = 0;
+/** Capabilities whose refusal was told: one record each says it all. */
 let denied: u32 = 0;
-/** Counts refused calls of an app by capability, so that one record a capability says it all. */
-const refusals: usize = reserve(8 * 4);
 
 /** What the app is doing, as an error record names it: length, then the text. */
 export const IN_SETUP: usize = memory.data<u8>([0x05, 0x73, 0x65, 0x74, 0x75, 0x70]);
@@ -66,6 +76,7 @@ export function appEnter(at: u64, operation: usize): void {
   timersClear();
   shadowClear();
   commandsClear();
+  storageClear();
   failSafeRestart();
 }
 export function appLeave(): void {
@@ -73,10 +84,8 @@ export function appLeave(): void {
   errorOperation(0);
 }
 
-function allowed(capability: u32): bool {
+export function allowed(capability: u32): bool {
   if ((hal_capabilities() & capability) != 0) return true;
-  const at = refusals + <usize>(ctz(capability) & 7) * 4;
-  store<u32>(at, load<u32>(at) + 1);
   if ((denied & capability) == 0) {
     denied |= capability;
     errorAdd(CAPABILITY_DENIED, SEVERITY_ERROR, COMPONENT_APP, 3, <i64>ctz(capability), now);
@@ -84,7 +93,7 @@ function allowed(capability: u32): bool {
   return false;
 }
 
-function setupStatus(capability: u32): i32 {
+export function setupStatus(capability: u32): i32 {
   if (!inSetup) return -SETUP_ONLY;
   return allowed(capability) ? 0 : -CAPABILITY_DENIED;
 }
@@ -102,6 +111,21 @@ export function now_us(): u64 {
 /** Exact time, for measuring how long something took. */
 export function exact_us(): u64 {
   return hal_now_us();
+}
+export function alarm(atUs: u64): void {
+  timerAlarm(atUs);
+}
+export function wall_ms(): f64 {
+  return <f64>clockWallMs(now);
+}
+export function sleep(isAsleep: u32): i32 {
+  if (!allowed(CAPABILITY_SLEEP)) return -CAPABILITY_DENIED;
+  if (isAsleep == 0) sleepEnd(now);
+  else {
+    batchClose();
+    sleepBegin(now);
+  }
+  return 0;
 }
 export function random(): u32 {
   return hal_random();
@@ -146,13 +170,37 @@ export function shadow_value(slot: u32): f64 {
 export function shadow_report(slot: u32, value: f64): i32 {
   return allowed(CAPABILITY_SHADOW) ? shadowReport(slot, value) : -CAPABILITY_DENIED;
 }
+export function shadow_text(slot: u32, ptr: usize): i32 {
+  return shadowText(slot, ptr);
+}
+export function shadow_report_text(slot: u32, ptr: usize, length: u32): i32 {
+  return shadowReportText(slot, ptr, length);
+}
+
+/** The toolchain adds up the writes a day, and the SDK keeps to them. */
+export function stored_declare(name: usize, length: i32, _writesADay: u32): i32 {
+  const status = setupStatus(CAPABILITY_STORAGE);
+  return status < 0 ? status : storageDeclare(name, length);
+}
+export function stored_read(index: u32, initial: f64): f64 {
+  return storageRead(index, initial);
+}
+export function stored_write(index: u32, value: f64): i32 {
+  return storageWrite(index, value, !inSetup);
+}
 
 export function command(name: usize, length: i32, inbox: usize): i32 {
   const status = setupStatus(CAPABILITY_COMMANDS);
   return status < 0 ? status : commandAdd(name, length, inbox);
 }
 export function command_argument(declared: usize): i32 {
-  return inSetup ? commandArgument(declared) : -SETUP_ONLY;
+  return inSetup ? commandArgument(declared, false) : -SETUP_ONLY;
+}
+export function command_text_argument(declared: usize): i32 {
+  return inSetup ? commandArgument(declared, true) : -SETUP_ONLY;
+}
+export function command_text(index: u32, ptr: usize): i32 {
+  return commandText(index, ptr);
 }
 export function command_result(type: u32, value: f64): void {
   commandResult(type, value);

@@ -36,6 +36,7 @@ let needed: i32 = 0;
 export const VALUE_NONE: u32 = 0;
 export const VALUE_BOOL: u32 = 1;
 export const VALUE_NUMBER: u32 = 2;
+export const VALUE_TEXT: u32 = 3;
 
 function put(type: u8, key: u8, length: u32, value: u64): void {
   if (count >= TOKENS_MAX) unreachable();

@@ -31,6 +31,11 @@ function wallMs(): u64 {
   return (originUs + hal_now_us()) / 1000;
 }
 
+/** Milliseconds since 1970 at an uptime, 0 until the time is told. */
+export function clockWallMs(uptimeUs: u64): u64 {
+  return originUs == 0 ? 0 : (originUs + uptimeUs) / 1000;
+}
+
 /**
  * Takes the gateway's wall clock from the parsed welcome or durableAck, if it is told. Only of a session that
  * is ours: an old one tells an old time.

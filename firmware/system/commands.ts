@@ -32,6 +32,7 @@ import {
   buildValue,
   built,
   VALUE_NONE,
+  VALUE_TEXT,
 } from "./build";
 import { clockStamp } from "./clock";
 import { hal_app_command, hal_app_read, hal_app_write, hal_now_us } from "./hal";
@@ -69,6 +70,7 @@ let forgottenUs: u64 = 0;
 /**
  * What the app gets: +0 command u32, +4 argument count u32, then each argument in 40 bytes:
  * +0 value f64, +8 type u32, +12 name length u32, +16 name.
+ * A text has type 0, since released apps take every other for a number, and its address and length as value.
  */
 const ARGUMENT_BYTES: usize = 40;
 /**
@@ -78,8 +80,12 @@ const ARGUMENT_BYTES: usize = 40;
 const DECLARED_BYTES: usize = 48;
 const declared: usize = reserve(<usize>DECLARED_ARGS_MAX * 4);
 let declaredCount: u32 = 0;
+/** Bit set of those that are texts. */
+let declaredTexts: u32 = 0;
 /** Holds either; a call with all its arguments is the shorter one. */
 const call: usize = reserve(DECLARED_BYTES * <usize>DECLARED_ARGS_MAX);
+/** Arguments of the call that runs. */
+let callCount: u32 = 0;
 let inbox: usize = 0;
 let resultType: u32 = VALUE_NONE;
 let resultValue: f64 = 0;
@@ -87,6 +93,7 @@ let resultValue: f64 = 0;
 export function commandsClear(): void {
   commandCount = 0;
   declaredCount = 0;
+  declaredTexts = 0;
   inbox = 0;
 }
 
@@ -112,9 +119,10 @@ export function helloCommands(): void {
 }
 
 /** The app vouches for what is in it: a hello that it does not fit goes without all of them. */
-export function commandArgument(argument: usize): i32 {
+export function commandArgument(argument: usize, isText: bool): i32 {
   if (declaredCount == DECLARED_ARGS_MAX) return -POOL_FULL;
   store<u32>(declared + <usize>declaredCount * 4, <u32>argument);
+  declaredTexts |= (<u32>isText) << declaredCount;
   declaredCount += 1;
   return 0;
 }
@@ -141,6 +149,7 @@ export function helloArguments(): void {
     buildFloat(2, load<f64>(at));
     buildFloat(3, load<f64>(at, 8));
   }
+  if (declaredTexts != 0) buildUint(21, declaredTexts);
 }
 
 /**
@@ -148,17 +157,28 @@ export function helloArguments(): void {
  * fallback for a text: gateways refuse that sooner, and the self-test of a board fills long frames with it.
  */
 function isDeclared(command: u32, name: i32): bool {
-  const value = parseValue(name + 1);
+  const isText = parseValueType(name + 1) == VALUE_TEXT;
+  const value = isText ? <f64>parseLength(name + 1) : parseValue(name + 1);
   let isFree = true;
   for (let index: u32 = 0; index < declaredCount; index += 1) {
     const at = call + <usize>index * DECLARED_BYTES;
     if (load<u32>(at, 16) != command) continue;
     const length = parseLength(name);
     if (load<u32>(at, 20) == length && memory.compare(at + 24, parsePointer(name), length) == 0)
-      return parseValueType(name + 1) != VALUE_NONE && value >= load<f64>(at) && value <= load<f64>(at, 8);
+      return (
+        u32(isText) == ((declaredTexts >> index) & 1) && value >= load<f64>(at) && value <= load<f64>(at, 8)
+      );
     isFree = false;
   }
   return isFree;
+}
+
+/** Copies a text argument of the running command to the app; its length. */
+export function commandText(index: u32, app: usize): i32 {
+  const at = call + 8 + <usize>index * ARGUMENT_BYTES;
+  if (index >= callCount || load<u32>(at, 8) != VALUE_NONE) return -ARGUMENT;
+  const status = hal_app_write(app, load<u32>(at), load<u32>(at, 4));
+  return status < 0 ? status : load<i32>(at, 4);
 }
 
 /** The app's result of the command it is running. */
@@ -218,6 +238,7 @@ export function commandRun(stopped: u32): i32 {
   resultType = VALUE_NONE;
   let status = stopped != 0 ? -(<i32>stopped) : index < 0 ? -COMMAND_UNKNOWN : copyCall(<u32>index);
   if (status >= 0) status = hal_app_command(inbox, status);
+  callCount = 0;
   answer(id, status);
   return status;
 }
@@ -258,13 +279,18 @@ function copyCall(index: u32): i32 {
   readDeclared();
   for (let argument = 0; argument < count; argument += 1)
     if (!isDeclared(index, list + argument * 3 + 2)) return -ARGUMENT;
+  callCount = count;
   store<u32>(call, index);
   store<u32>(call, <u32>count, 4);
   for (let argument = 0; argument < count; argument += 1) {
     const name = list + argument * 3 + 2;
     const at = call + 8 + <usize>argument * ARGUMENT_BYTES;
-    store<f64>(at, parseValue(name + 1));
-    store<u32>(at, parseValueType(name + 1), 8);
+    const type = parseValueType(name + 1);
+    if (type == VALUE_TEXT) {
+      store<u32>(at, <u32>parsePointer(name + 1));
+      store<u32>(at, parseLength(name + 1), 4);
+    } else store<f64>(at, parseValue(name + 1));
+    store<u32>(at, type == VALUE_TEXT ? VALUE_NONE : type, 8);
     store<u32>(at, parseLength(name), 12);
     memory.copy(at + 16, parsePointer(name), parseLength(name));
   }

@@ -33,7 +33,7 @@ import {
 } from "../../assembly/errors/monitor";
 import { bootNumber } from "./boot";
 import { buildElement, buildInt, buildList, buildText, buildUint } from "./build";
-import { hal_now_us, hal_reset_reason } from "./hal";
+import { hal_reset_reason } from "./hal";
 import { MONITOR } from "./outbox";
 import { errorAdd, sequencedEnd, sequencedStart } from "./telemetry";
 
@@ -65,7 +65,7 @@ export function crashLogReport(kept: bool): void {
   monitorCrashesSet(MONITOR, crashes);
   if (damaged == 0 || (!found && !kept)) return;
   const lost = found ? damaged : <i32>(MONITOR_ROWS + MONITOR_LAST);
-  errorAdd(CRASH_LOG_DAMAGED, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, lost, hal_now_us());
+  errorAdd(CRASH_LOG_DAMAGED, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, lost, 0);
 }
 
 /** Boots in a row that ended in a crash before they were healthy. */
@@ -80,7 +80,7 @@ export function crashLogHealthy(now: u64): void {
 }
 
 function report(reason: u32, crashes: u32, found: bool): void {
-  sequencedStart(KIND_ERROR, hal_now_us());
+  sequencedStart(KIND_ERROR, 0);
   buildUint(4, RESTARTED);
   buildUint(5, crashes > 0 ? SEVERITY_CRITICAL : SEVERITY_INFO);
   buildText(6, SYSTEM, SYSTEM_BYTES);

@@ -67,3 +67,18 @@ export declare function hal_pin_write(pin: u32, value: u32): i32;
 export declare function hal_pin_read(pin: u32): i32;
 /** Share of full scale, 0 to 65535, or the negative of a code. */
 export declare function hal_adc_read(channel: u32): i32;
+
+// Peripherals, as firmware/port/common/peripherals.h describes them. NOT_SUPPORTED where a board lacks one.
+export declare function hal_peripherals_reset(): void;
+export declare function hal_line(pin: u32, drive: u32, holdNs: u32): i32;
+export declare function hal_line_pulse(pin: u32, lowUs: u32, sampleUs: u32): i32;
+export declare function hal_pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: u32): i32;
+export declare function hal_strip_write(pin: u32, app: usize, pixels: u32): i32;
+export declare function hal_pwm_frequency(pin: u32, hz: u32): i32;
+export declare function hal_edge_watch(pin: u32): i32;
+export declare function hal_edge_take(): u64;
+export declare function hal_uart_open(tx: u32, rx: u32, baud: u32, format: u32): i32;
+export declare function hal_uart_write(ptr: usize, length: u32): i32;
+export declare function hal_uart_read(ptr: usize, capacity: u32): i32;
+export declare function hal_uart_flush(): i32;
+export declare function hal_sleep(isAsleep: u32): void;

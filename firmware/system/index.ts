@@ -1,7 +1,7 @@
 /**
  * The resident base's brain: what a board's thin port drives. A port calls `boot` once, feeds `link_*`, and
  * calls `poll` whenever something came in or the deadline that `poll` returned has come; in between it may
- * sleep. The rest is the app's import module `tardi` (app.ts).
+ * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
 import {
   KIND_COMMAND,
@@ -16,6 +16,7 @@ import {
   APP_TRAP,
   BOARD_PANIC,
   CBOR_RANGE,
+  INPUT_LOST,
   MESSAGE_KIND,
   SEVERITY_CRITICAL,
   SEVERITY_WARNING,
@@ -32,6 +33,7 @@ import {
   commandsSend,
 } from "./commands";
 import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } from "./crash-log";
+import { edgeTake, edgeTime } from "./edges";
 import { failSafeDeadline } from "./fail-safe";
 import { hal_app_shadow, hal_app_timer, hal_link_kind, hal_now_us, hal_panic } from "./hal";
 import {
@@ -65,15 +67,19 @@ import {
   sessionWelcome,
 } from "./session";
 import { shadowAnnounce, shadowApply, shadowSend } from "./shadow";
+import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { batchRecover, errorAdd, errorSeldom, readingsBatched, readingsProduced } from "./telemetry";
-import { timerDeadline, timerDue, timerTake } from "./timers";
+import { CALLBACK_EDGE, timerDeadline, timerFirst, timerTake } from "./timers";
 
 export {
   adc_read,
+  alarm,
   command,
   command_argument,
   command_result,
+  command_text,
+  command_text_argument,
   error,
   event,
   every,
@@ -91,8 +97,31 @@ export {
   send_batch,
   shadow_declare,
   shadow_report,
+  shadow_report_text,
+  shadow_text,
   shadow_value,
+  sleep,
+  stored_declare,
+  stored_read,
+  stored_write,
+  wall_ms,
 } from "./app";
+export {
+  edge,
+  edge_watch,
+  i2c_transfer,
+  onewire_bits,
+  onewire_reset,
+  pin_claim,
+  pulses_read,
+  pwm_frequency,
+  spi_transfer,
+  strip_write,
+  uart_flush,
+  uart_open,
+  uart_read,
+  uart_write,
+} from "./app-peripherals";
 
 /** Callbacks run in one poll at most, so that the link is served however busy the app is. */
 const CALLBACKS_A_POLL: i32 = 16;
@@ -147,7 +176,7 @@ export function link_down(): void {
 
 /** Takes what the port put into the receive buffer: one message, or bytes of the stream. */
 export function link_receive(length: i32): void {
-  if (length < 0 || length > linkCapacity()) return;
+  if (length < 0 || length > linkCapacity() || sleepIsQuiet()) return;
   if (hal_link_kind() == 0) return dispatch(linkBuffer(), length);
   linkFilled(length);
   for (let message = linkNext(); message > 0; message = linkNext()) dispatch(linkMessage(), message);
@@ -213,19 +242,37 @@ function runCommand(): void {
 export function poll(): u64 {
   const now = hal_now_us();
   crashLogHealthy(now);
-  for (let runs = 0; runs < CALLBACKS_A_POLL; runs += 1) {
-    const id = timerDue(now);
-    if (id < 0) break;
-    appEnter(timerTake(id, now), IN_TIMER);
-    afterCallback(hal_app_timer(<u32>id));
-  }
+  let runs = 0;
+  while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
   pinsTrip(now);
+  let deadline = min(
+    min(timerDeadline(timerFirst()), edgeTime()),
+    min(failSafeDeadline(now), sleepPoll(now)),
+  );
+  if (sleepIsQuiet()) return deadline;
+  if (sleepHasEnded()) sessionHelloRequested();
   if (linkIsUp()) serveLink(now);
-  let deadline = min(timerDeadline(), failSafeDeadline(now));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
   if (sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();
   return deadline;
+}
+
+/** Runs the earliest timer or edge; false when none is due. */
+function runCallback(now: u64): bool {
+  let id = timerFirst();
+  let at = timerDeadline(id);
+  const edgeAt = edgeTime();
+  if (min(at, edgeAt) > now) return false;
+  if (edgeAt < at) {
+    id = CALLBACK_EDGE;
+    // Whole milliseconds, so that an interrupt's latency does not show in what the app says.
+    at = edgeAt - (edgeAt % 1000);
+    if (edgeTake()) errorSeldom(INPUT_LOST, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, at);
+  } else timerTake(id, now);
+  appEnter(at, IN_TIMER);
+  afterCallback(hal_app_timer(id));
+  return true;
 }
 
 function serveLink(now: u64): void {

@@ -14,7 +14,7 @@ import {
   tokenType,
   tokenValue,
 } from "../../assembly/codec/token";
-import { VALUE_BOOL, VALUE_NONE, VALUE_NUMBER } from "./build";
+import { VALUE_BOOL, VALUE_NUMBER, VALUE_TEXT } from "./build";
 import { STAMP_KEY, tokens } from "./tokens";
 
 let count: i32 = 0;
@@ -56,10 +56,10 @@ export function parseLength(index: i32): u32 {
 export function parsePointer(index: i32): usize {
   return tokenPointer(at(index));
 }
-/** Type of a `value` token as an app sees it, which knows no texts: shadows and arguments are numbers. */
+/** Type of a `value` token as an app sees it. */
 export function parseValueType(index: i32): u32 {
   const type = tokenType(at(index));
-  if (type == TYPE_TEXT) return VALUE_NONE;
+  if (type == TYPE_TEXT) return VALUE_TEXT;
   return type == TYPE_BOOL ? VALUE_BOOL : VALUE_NUMBER;
 }
 export function parseValue(index: i32): f64 {

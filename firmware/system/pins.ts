@@ -4,9 +4,16 @@
  * (fail-safe.ts).
  */
 import { KIND_PIN_STATUS, PINS_MAX } from "../../assembly/codec/schema.generated";
-import { ARGUMENT, OUTPUT_TRIPPED, POOL_FULL, SEVERITY_ERROR } from "../../assembly/errors/codes.generated";
+import {
+  ARGUMENT,
+  OUTPUT_TRIPPED,
+  PIN_INVALID,
+  POOL_FULL,
+  SEVERITY_ERROR,
+} from "../../assembly/errors/codes.generated";
 import { bootNumber } from "./boot";
 import { buildElement, buildEnd, buildList, buildStart, buildUint, built } from "./build";
+import { LINE_RELEASED } from "./buses/line";
 import { SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import {
   failSafeDeclare,
@@ -19,7 +26,7 @@ import {
   NO_OUTPUT,
   RELEASED,
 } from "./fail-safe";
-import { hal_adc_read, hal_pin_mode, hal_pin_read, hal_pin_write } from "./hal";
+import { hal_adc_read, hal_line, hal_pin_mode, hal_pin_read, hal_pin_write } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { errorAdd } from "./telemetry";
@@ -27,18 +34,22 @@ import { NEVER } from "./timers";
 
 const STATUS_US: u64 = 1_000_000;
 const MODE_OFF: u32 = 0;
+const MODE_INPUT: u32 = 1;
 const MODE_OUTPUT: u32 = 2;
 const MODE_PWM: u32 = 3;
 const MODE_ANALOG: u32 = 4;
 /** Added to a mode for the board: the output begins high, without having been low; an input is pulled up. */
 const BEGINS_HIGH: u32 = 4;
-const MODE_PULLED_UP: u32 = 1 + BEGINS_HIGH;
+const MODE_PULLED_UP: u32 = MODE_INPUT + BEGINS_HIGH;
+const MODE_OUTPUT_HIGH: u32 = MODE_OUTPUT + BEGINS_HIGH;
 const FULL: u32 = 65535;
 /** Pin numbers of ADC channels in the status, apart from the digital ones. */
 const ANALOG_BASE: u32 = 128;
 
 /** Each pin in use: +0 pin u8, +1 mode u8, +2 value u16. */
 const table: usize = reserve(<usize>PINS_MAX * 4);
+/** For each entry the number of the capability whose bus has the pin, else 0. */
+const claims: usize = reserve(PINS_MAX);
 let count: u32 = 0;
 let changed: bool = false;
 let statusAt: u64 = 0;
@@ -49,6 +60,9 @@ function entry(index: u32): usize {
 function find(pin: u32): usize {
   for (let index: u32 = 0; index < count; index += 1) if (load<u8>(entry(index)) == pin) return entry(index);
   return 0;
+}
+function claimOf(at: usize): usize {
+  return claims + ((at - table) >> 2);
 }
 function note(at: usize, value: u32): void {
   if (load<u16>(at, 2) == value) return;
@@ -70,7 +84,7 @@ function use(pin: u32, mode: u32, value: u32): i32 {
 
 /** What an output's value is while it is off; an input's is that of its pull. */
 function offValue(pin: u32, mode: u32): u32 {
-  if (mode == MODE_PULLED_UP) return 1;
+  if (mode > BEGINS_HIGH) return 1;
   if (mode < MODE_OUTPUT || !failSafeIsHigh(pin)) return 0;
   return mode == MODE_PWM ? FULL : 1;
 }
@@ -91,6 +105,7 @@ export function pinsOpen(kept: bool): void {
 }
 /** The app is gone: its pins are as at power-on, or off at the level that it declared. */
 export function pinsRelease(): void {
+  memory.fill(claims, 0, PINS_MAX);
   for (let index: u32 = 0; index < count; index += 1) {
     const pin = <u32>load<u8>(entry(index));
     if (pin >= ANALOG_BASE) use(pin, MODE_OFF, 0);
@@ -119,9 +134,32 @@ function drives(mode: u32): bool {
   return mode == MODE_OUTPUT || mode == MODE_PWM;
 }
 function declare(pin: u32, mode: u32, off: u32, maxOnMs: u32): i32 {
-  if (pin >= ANALOG_BASE || (mode > MODE_PWM && mode != MODE_PULLED_UP)) return -ARGUMENT;
+  if (pin >= ANALOG_BASE || mode == MODE_ANALOG || mode > MODE_OUTPUT_HIGH) return -ARGUMENT;
+  const at = find(pin);
+  if (at != 0 && load<u8>(claimOf(at)) != 0) return -PIN_INVALID;
   const status = failSafeDeclare(pin, off, maxOnMs);
   return status == 0 ? setMode(pin, mode) : status;
+}
+
+/** Gives a free pin to a kind of bus. Buses of one kind may share it, as parts share SPI's clock. */
+export function pinClaim(pin: u32, capability: u32): i32 {
+  if (pinIsClaimed(pin, capability)) return 0;
+  const at = find(pin);
+  if (at != 0 && load<u8>(at, 1) != MODE_OFF) return -PIN_INVALID;
+  let status = pinMode(pin, MODE_PULLED_UP);
+  if (status < 0) return status;
+  status = hal_line(pin, LINE_RELEASED, 0);
+  if (status < 0) setMode(pin, MODE_OFF);
+  else store<u8>(claimOf(find(pin)), <u8>ctz(capability));
+  return min(status, 0);
+}
+export function pinIsClaimed(pin: u32, capability: u32): bool {
+  const at = find(pin);
+  return at != 0 && (<u32>1) << load<u8>(claimOf(at)) == capability;
+}
+export function pinIsInput(pin: u32): bool {
+  const at = find(pin);
+  return at != 0 && load<u8>(at, 1) == MODE_INPUT && load<u8>(claimOf(at)) == 0;
 }
 
 /** Level 0 or 1; with MODE_PWM a share of full scale, 0 to 65535. */

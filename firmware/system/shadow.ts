@@ -4,46 +4,66 @@
  * the desired version. Keys the app does not declare and values of another type are left alone, so the
  * gateway's delta shows them.
  */
-import { KIND_SHADOW, NAME_BYTES_MAX, SHADOW_ENTRIES_MAX } from "../../assembly/codec/schema.generated";
+
+import { utf8Status } from "../../assembly/codec/cbor";
+import {
+  KIND_SHADOW,
+  NAME_BYTES_MAX,
+  SHADOW_ENTRIES_MAX,
+  SHADOW_TEXTS_MAX,
+  TEXT_VALUE_BYTES_MAX,
+} from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import {
   buildElement,
   buildEnd,
   buildList,
+  buildSpare,
   buildStart,
   buildText,
   buildUint,
   buildValue,
   built,
   VALUE_BOOL,
-  VALUE_NUMBER,
+  VALUE_TEXT,
 } from "./build";
 import { clockStamp } from "./clock";
-import { hal_app_read } from "./hal";
+import { hal_app_read, hal_app_write } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
 
-/** Each slot: +0 value f64, +8 type u32, +12 name length u32, +16 name. */
+/**
+ * Each slot: +0 value f64, or a text's address u32 and length u32, +8 type u32, +12 name length u32,
+ * +16 name.
+ */
 const SLOT_BYTES: usize = 40;
 const slots: usize = reserve(<usize>SHADOW_ENTRIES_MAX * SLOT_BYTES);
 let slotCount: u32 = 0;
+const texts: usize = reserve(<usize>SHADOW_TEXTS_MAX * TEXT_VALUE_BYTES_MAX);
+let textCount: u32 = 0;
 let version: u32 = 0;
 let unreported: bool = true;
 
 export function shadowClear(): void {
   slotCount = 0;
+  textCount = 0;
   unreported = true;
 }
 
-/** Slot of a new key. Type: VALUE_BOOL or VALUE_NUMBER. */
+/** Slot of a new key. A text begins empty. */
 export function shadowDeclare(name: usize, length: i32, type: u32, value: f64): i32 {
-  if (length < 1 || length > NAME_BYTES_MAX || (type != VALUE_BOOL && type != VALUE_NUMBER)) return -ARGUMENT;
+  if (length < 1 || length > NAME_BYTES_MAX || type < VALUE_BOOL || type > VALUE_TEXT) return -ARGUMENT;
   if (slotCount == SHADOW_ENTRIES_MAX) return -POOL_FULL;
   const at = slots + <usize>slotCount * SLOT_BYTES;
   const status = hal_app_read(name, at + 16, length);
   if (status != 0) return status;
   store<f64>(at, value);
+  if (type == VALUE_TEXT) {
+    if (textCount == SHADOW_TEXTS_MAX) return -POOL_FULL;
+    store<u64>(at, texts + textCount * TEXT_VALUE_BYTES_MAX);
+    textCount += 1;
+  }
   store<u32>(at, type, 8);
   store<u32>(at, <u32>length, 12);
   slotCount += 1;
@@ -55,12 +75,43 @@ export function shadowValue(slot: u32): f64 {
 }
 
 export function shadowReport(slot: u32, value: f64): i32 {
-  if (slot >= slotCount) return -ARGUMENT;
+  if (slot >= slotCount || textSlot(slot) != 0) return -ARGUMENT;
   const at = slots + <usize>slot * SLOT_BYTES;
   if (load<f64>(at) == value) return 0;
   store<f64>(at, value);
   unreported = true;
   return 0;
+}
+
+function textSlot(slot: u32): usize {
+  const at = slots + <usize>slot * SLOT_BYTES;
+  return slot < slotCount && load<u32>(at, 8) == VALUE_TEXT ? at : 0;
+}
+
+/** Copies a text to the app; its length. */
+export function shadowText(slot: u32, app: usize): i32 {
+  const at = textSlot(slot);
+  const status = at == 0 ? -ARGUMENT : hal_app_write(app, load<u32>(at), load<u32>(at, 4));
+  return status < 0 ? status : load<i32>(at, 4);
+}
+
+export function shadowReportText(slot: u32, app: usize, length: u32): i32 {
+  const at = textSlot(slot);
+  if (at == 0 || length > <u32>TEXT_VALUE_BYTES_MAX) return -ARGUMENT;
+  const status = hal_app_read(app, buildSpare(), length);
+  if (status != 0) return status;
+  // It would keep the whole shadow from being encoded.
+  if (utf8Status(buildSpare(), length) != 0) return -ARGUMENT;
+  if (setText(at, buildSpare(), length)) unreported = true;
+  return 0;
+}
+
+/** True when it changed. */
+function setText(slot: usize, text: usize, length: u32): bool {
+  if (load<u32>(slot, 4) == length && memory.compare(load<u32>(slot), text, length) == 0) return false;
+  memory.copy(load<u32>(slot), text, length);
+  store<u32>(slot, length, 4);
+  return true;
 }
 
 /** Applies a parsed desired state. True when a slot changed. */
@@ -73,6 +124,10 @@ export function shadowApply(): bool {
     const name = list + entry * 3 + 2;
     const slot = find(parsePointer(name), parseLength(name));
     if (slot == 0 || load<u32>(slot, 8) != parseValueType(name + 1)) continue;
+    if (load<u32>(slot, 8) == VALUE_TEXT) {
+      if (setText(slot, parsePointer(name + 1), parseLength(name + 1))) changed = true;
+      continue;
+    }
     const value = parseValue(name + 1);
     if (load<f64>(slot) == value) continue;
     store<f64>(slot, value);
@@ -106,7 +161,8 @@ export function shadowSend(): void {
     const at = slots + <usize>index * SLOT_BYTES;
     buildElement();
     buildText(0, at + 16, <i32>load<u32>(at, 12));
-    buildValue(1, load<u32>(at, 8), load<f64>(at));
+    if (load<u32>(at, 8) == VALUE_TEXT) buildText(1, load<u32>(at), load<i32>(at, 4));
+    else buildValue(1, load<u32>(at, 8), load<f64>(at));
   }
   clockStamp();
   const length = buildEnd();

@@ -24,9 +24,11 @@ import {
 import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/errors/recovery";
 import { appEnter, appLeave, IN_SETUP } from "./app";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
-import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
+import { edgesClear } from "./edges";
+import { hal_app_setup, hal_app_trap, hal_now_us, hal_peripherals_reset } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
+import { sleepEnd } from "./sleep";
 import { batchClose, errorAdd } from "./telemetry";
 import { timersClear } from "./timers";
 
@@ -58,7 +60,7 @@ export function appBegin(): void {
 export function appRestart(): void {
   crashesForget();
   recoveryReset(ladder);
-  pinsRelease();
+  release();
   start(hal_now_us());
 }
 
@@ -69,6 +71,13 @@ export function appTrapped(): void {
   if (recoveryNext(ladder, RECOVERY_RESTART, TRAPS_MAX, TRAPS_PERIOD_US, now) == RECOVERY_RESTART)
     return start(now);
   isolate(<i64>hal_app_trap());
+}
+
+function release(): void {
+  pinsRelease();
+  hal_peripherals_reset();
+  edgesClear();
+  sleepEnd(0);
 }
 
 function start(at: u64): void {
@@ -83,7 +92,7 @@ function start(at: u64): void {
 
 /** The pins first: what follows may take a write to flash. */
 function report(): void {
-  pinsRelease();
+  release();
   traps += 1;
   // What was recorded before comes before.
   batchClose();

@@ -7,11 +7,16 @@ import { POOL_FULL } from "../../assembly/errors/codes.generated";
 import { reserve } from "./memory";
 
 export const TIMERS_MAX: u32 = 8;
+/** Ids of the app's `on_timer` behind those of its timers. */
+const CALLBACK_ALARM: u32 = TIMERS_MAX;
+export const CALLBACK_EDGE: u32 = TIMERS_MAX + 1;
 export const NEVER: u64 = u64.MAX_VALUE;
 
 /** Each timer: +0 period u64, +8 deadline u64. */
 const table: usize = reserve(<usize>TIMERS_MAX * 16);
 let count: u32 = 0;
+let alarmAt: u64 = NEVER;
+let isPaused: bool = false;
 
 export function timerAdd(periodUs: u64, now: u64): i32 {
   if (count == TIMERS_MAX) return -POOL_FULL;
@@ -25,38 +30,42 @@ export function timerAdd(periodUs: u64, now: u64): i32 {
 /** Forgets all timers: the app starts again. */
 export function timersClear(): void {
   count = 0;
+  alarmAt = NEVER;
 }
 
-/** Earliest deadline. */
-export function timerDeadline(): u64 {
-  let earliest = NEVER;
-  for (let id: u32 = 0; id < count; id += 1) {
-    const deadline = load<u64>(table + <usize>id * 16, 8);
-    if (deadline < earliest) earliest = deadline;
-  }
-  return earliest;
+/** Sets the one alarm, on which the SDK keeps all of its own; NEVER for none. */
+export function timerAlarm(at: u64): void {
+  alarmAt = at;
 }
 
-/** Id of a timer whose deadline has come, earliest first, lowest id first; -1 when none has. */
-export function timerDue(now: u64): i32 {
-  let due = -1;
-  let earliest = NEVER;
-  for (let id: u32 = 0; id < count; id += 1) {
-    const deadline = load<u64>(table + <usize>id * 16, 8);
-    if (deadline <= now && deadline < earliest) {
-      earliest = deadline;
-      due = <i32>id;
-    }
-  }
-  return due;
+/** Periodic timers rest; the alarm goes on. */
+export function timersPause(): void {
+  isPaused = true;
+}
+/** Each is due one period from now. */
+export function timersResume(now: u64): void {
+  isPaused = false;
+  for (let at = table; at < table + <usize>count * 16; at += 16) store<u64>(at, now + load<u64>(at), 8);
 }
 
-/** Takes the deadline of a due timer and sets its next. */
-export function timerTake(id: i32, now: u64): u64 {
+/** Id of the timer that is due first. Of equals it is the lowest, and the alarm last. */
+export function timerFirst(): u32 {
+  let first = CALLBACK_ALARM;
+  for (let id = isPaused ? -1 : <i32>count - 1; id >= 0; id -= 1)
+    if (timerDeadline(id) <= timerDeadline(first)) first = id;
+  return first;
+}
+
+export function timerDeadline(id: u32): u64 {
+  return id == CALLBACK_ALARM ? alarmAt : load<u64>(table + <usize>id * 16, 8);
+}
+
+/** Sets the next deadline of a timer that is due. */
+export function timerTake(id: u32, now: u64): void {
+  if (id == CALLBACK_ALARM) return timerAlarm(NEVER);
   const at = table + <usize>id * 16;
   const period = load<u64>(at);
   const deadline = load<u64>(at, 8);
   const next = deadline + period;
   store<u64>(at, next + period > now ? next : now + period, 8);
-  return deadline;
 }

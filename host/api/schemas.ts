@@ -33,8 +33,14 @@ export const Device = Type.Object(
     commands: Type.Array(Type.String()),
     arguments: Type.Optional(
       Type.Array(
-        Type.Object({ command: Type.String(), name: Type.String(), low: Type.Number(), high: Type.Number() }),
-        { description: "Numbers that commands take, where the app declares them" },
+        Type.Object({
+          command: Type.String(),
+          name: Type.String(),
+          low: Type.Number(),
+          high: Type.Number(),
+          text: Type.Optional(Type.Boolean({ description: "A text; low and high count its bytes" })),
+        }),
+        { description: "What commands take, where the app declares them" },
       ),
     ),
     stopped: Type.Optional(Type.String({ description: "Code why the app is left stopped" })),

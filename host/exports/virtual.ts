@@ -1,4 +1,6 @@
 /** tardigrade/virtual: virtual boards for tests of firmware, in real or simulated time. */
+
+export { Circuit, type Part } from "../../boards/parts/circuit.ts";
 export {
   type BoardClock,
   type BoardFigures,

@@ -23,6 +23,8 @@ export interface DeclaredArgument {
   readonly name: string;
   readonly low: number;
   readonly high: number;
+  /** A text, whose bytes `low` and `high` count. */
+  readonly text?: boolean;
 }
 
 export interface DeviceSummary {

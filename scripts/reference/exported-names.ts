@@ -233,7 +233,8 @@ function isHidden(member: ts.ClassElement): boolean {
     (ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Private) !== 0 ||
     (member.name !== undefined && ts.isPrivateIdentifier(member.name));
   const name = member.name !== undefined && ts.isIdentifier(member.name) ? member.name.text : "";
-  return isPrivate || name === "at" || name === "status";
+  const isInternal = member.getFullText().includes("@internal");
+  return isPrivate || isInternal || (name === "at" && !ts.isMethodDeclaration(member)) || name === "status";
 }
 
 function callOf(call: ts.SignatureDeclaration, source: ts.SourceFile): string {

@@ -9,6 +9,7 @@
  *                                   boot ROM's flash functions --> NOR flash (torn when the power goes)
  */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { Circuit } from "../../parts/circuit.ts";
 import type { AnalogSource } from "../virtual/pins.ts";
 import { RAM_BYTES } from "./bus.ts";
 import { type FlashCut, type FlashOperation, NorFlash } from "./flash.ts";
@@ -18,6 +19,7 @@ import { PicoPins } from "./pins.ts";
 import { HAD_POWER_ON, HAD_RUN_PIN } from "./resets.ts";
 import { REASON_FORCE, REASON_TIMER, type WatchdogState } from "./ticks.ts";
 import { FaultSignal, type OnViolation, type ViolationKind, Violations } from "./violation.ts";
+import { Wiring } from "./wiring.ts";
 
 export interface PicoBoardOptions {
   /** Image from the start of flash; the rest is erased. Flash survives resets and power cuts. */
@@ -27,6 +29,8 @@ export interface PicoBoardOptions {
    * error bit.
    */
   readonly analog?: AnalogSource;
+  /** Parts at its pins. */
+  readonly circuit?: Circuit;
   /** What firmware sent, gathered over one `advance`, in order; a byte counts when its last bit has left. */
   readonly onUart?: (uart: 0 | 1, bytes: Uint8Array) => void;
   /** True: violations throw. False: they are counted, and the board goes on as well as it can. */
@@ -69,7 +73,9 @@ const HARD_FAULT = 3;
 const NMI = 2;
 
 export class PicoBoard {
-  readonly pins = new PicoPins();
+  readonly pins: PicoPins;
+  readonly circuit: Circuit;
+  readonly #wiring: Wiring;
   readonly #options: PicoBoardOptions;
   readonly #violations: Violations;
   readonly #flash: NorFlash;
@@ -92,6 +98,9 @@ export class PicoBoard {
 
   constructor(options: PicoBoardOptions) {
     this.#options = options;
+    this.circuit = options.circuit ?? new Circuit();
+    this.pins = new PicoPins(this.circuit);
+    this.#wiring = new Wiring(this.circuit, () => this.#timeNanos);
     this.#seed = options.seed ?? 1;
     const on: OnViolation = options.strict === false ? "count" : options.deliverFaults ? "deliver" : "throw";
     this.#violations = new Violations(on);
@@ -123,6 +132,10 @@ export class PicoBoard {
   }
   get instructions(): number {
     return this.#instructions;
+  }
+  /** What the chip's timer says: the firmware's uptime. */
+  get uptimeUs(): number {
+    return this.#machine?.uptimeUs ?? 0;
   }
   /** Boots so far, by power or reset. */
   get boots(): number {
@@ -160,6 +173,7 @@ export class PicoBoard {
     this.#watchdog.reason = 0;
     this.#watchdog.scratch.fill(0);
     this.#chipReset = HAD_POWER_ON;
+    this.circuit.supplyChanged();
     this.#boot();
     if (options.bootsel) this.#enterUsbBoot(undefined);
   }
@@ -169,6 +183,7 @@ export class PicoBoard {
     const machine = this.#machine;
     if (machine !== undefined) this.#flash.tear(machine.clock.nanos);
     this.#leave("off");
+    this.circuit.supplyChanged();
   }
 
   /**
@@ -242,6 +257,7 @@ export class PicoBoard {
     this.#state = "running";
     this.#machine = new Machine({
       nanos: this.#nanos,
+      time: this.circuit.time,
       flash: this.#flash,
       ram: this.#ram,
       watchdog: this.#watchdog,
@@ -256,6 +272,7 @@ export class PicoBoard {
       usbBoot: (noBoot) => this.#ask({ kind: "usb-boot", reason: noBoot ? 1 : 0 }),
       reset: (reason) => this.#ask({ kind: "reset", reason }),
     });
+    this.#wiring.attach(this.#machine);
     this.pins.attach(this.#machine);
   }
 
@@ -270,6 +287,7 @@ export class PicoBoard {
     this.#request = undefined;
     this.#failure = undefined;
     this.#state = state;
+    this.#wiring.attach(undefined);
     this.pins.attach(undefined);
   }
   #restart(): void {
@@ -308,6 +326,7 @@ export class PicoBoard {
     const machine = this.#machine;
     if (machine === undefined) {
       this.#nanos = limitNanos;
+      this.circuit.time.run(limitNanos);
       return;
     }
     const { clock } = machine;

@@ -4,6 +4,7 @@
  * belongs to the board.
  */
 import { RP2040 } from "rp2040js";
+import type { Timeline } from "../../parts/timeline.ts";
 import type { AnalogSource } from "../virtual/pins.ts";
 import { bootRom } from "./bootrom.ts";
 import { type BusPeripheral, installBus } from "./bus.ts";
@@ -12,6 +13,7 @@ import { CheckedClocks, Crystal, Pll, ROSC_HZ, ringOscillator } from "./clocks.t
 import { installCore, strictLogger, wakes } from "./core.ts";
 import type { FlashCut, FlashOperation, NorFlash } from "./flash.ts";
 import { FlashRom } from "./flash-rom.ts";
+import { TimedPio } from "./pio.ts";
 import { Pwm } from "./pwm.ts";
 import { RegisterBlock } from "./registers.ts";
 import { chipReset, Resets } from "./resets.ts";
@@ -23,6 +25,7 @@ import { Xip } from "./xip.ts";
 
 export interface MachineOptions {
   readonly nanos: number;
+  readonly time: Timeline;
   readonly flash: NorFlash;
   readonly ram: Uint8Array;
   readonly watchdog: WatchdogState;
@@ -42,11 +45,11 @@ export interface MachineOptions {
 const ROM = bootRom();
 const IRQ_PWM = 4;
 const IRQ_UART0 = 20;
-const FUNCTION_UART = 2;
+export const FUNCTION_UART = 2;
 /**
  * Pins a UART can have (RP2040 datasheet 1.4.3): the first of each four-pin group sends, the next receives.
  */
-const UART_PINS = {
+export const UART_PINS = {
   transmit: [
     [0, 12, 16, 28],
     [4, 8, 20, 24],
@@ -84,6 +87,7 @@ export class Machine {
   readonly clock: VirtualClock;
   readonly uarts: readonly [Uart, Uart];
   readonly flashRom: FlashRom;
+  readonly pio: TimedPio;
   nanosPerCycle: number;
   /** Common instructions in a row; undefined where they are executed one by one. */
   thumb: Thumb | undefined;
@@ -151,6 +155,7 @@ export class Machine {
       crystalRuns: () => this.#crystal.hz > 0,
     });
     this.nanosPerCycle = 1e9 / ROSC_HZ;
+    this.pio = new TimedPio(chip, options.time, () => this.nanosPerCycle);
     this.#install();
   }
 
@@ -167,6 +172,12 @@ export class Machine {
   /** Frequency at which flash is read. */
   get flashHz(): number {
     return this.#xip.hz;
+  }
+  get uptimeUs(): number {
+    return this.#timer.now;
+  }
+  pwmHz(pin: number): number {
+    return this.#pwm.hz(pin);
   }
   duty(pin: number): number {
     return this.#pwm.duty(pin);
@@ -202,6 +213,7 @@ export class Machine {
       [0x40058, this.#watchdog.registers],
       [0x40060, ringOscillator(this.#options.seed, this.clock, violations)],
       [0x40064, chipReset(this.#options.chipReset, violations)],
+      [0x50200, this.pio],
     ]);
     // Assigned, not constructed: rp2040js builds its own, and its clock tree and pins look these up by name.
     Object.assign(chip, {
@@ -350,6 +362,7 @@ export class Machine {
     if (bits & (1 << 22)) this.uarts[0].reset();
     if (bits & (1 << 23)) this.uarts[1].reset();
     if (bits & (1 << 21)) this.#timer.reset();
+    if (bits & (1 << 10)) this.pio.reset();
     if (bits & (1 << 14)) this.#pwm.reset();
     if (bits & (1 << 12)) this.#plls[0].reset();
     if (bits & (1 << 13)) this.#plls[1].reset();

@@ -1,9 +1,10 @@
 /**
  * Pins of the emulated board as the outside sees them, in the terms of ../virtual/pins.ts. rp2040js does not
  * lead a driven pin back to its input; here an input reads the pad: what the pin itself drives, else what
- * drives it from outside, else its pull.
+ * drives it from outside, else its pull. Where parts are wired to it, the wire decides.
  */
 import type { GPIOPin, RP2040 } from "rp2040js";
+import type { Circuit } from "../../parts/circuit.ts";
 import type { PinMode } from "../virtual/pins.ts";
 
 export const PIN_COUNT = 30;
@@ -19,11 +20,22 @@ const LEVEL_LOW = 1;
 export interface PinMachine {
   readonly chip: RP2040;
   duty(pin: number): number;
+  pwmHz(pin: number): number;
 }
 
 export class PicoPins {
   readonly #driven: (0 | 1 | undefined)[] = new Array(PIN_COUNT).fill(undefined);
+  readonly #circuit: Circuit;
   #machine: PinMachine | undefined;
+
+  constructor(circuit: Circuit) {
+    this.#circuit = circuit;
+    circuit.board.changed = (pin) => this.#refresh(pin);
+    circuit.board.pwm = (pin) =>
+      this.#machine !== undefined && this.mode(pin) === "pwm"
+        ? { hz: this.#machine.pwmHz(pin), duty: this.#machine.duty(pin) / 65_535 }
+        : undefined;
+  }
 
   /** Off, input, output or pwm, as firmware set the pin up. */
   mode(pin: number): PinMode {
@@ -58,6 +70,8 @@ export class PicoPins {
   /** Called by the board with the chip of a new boot, or with none. */
   attach(machine: PinMachine | undefined): void {
     this.#machine = machine;
+    if (machine === undefined)
+      for (let pin = 0; pin < PIN_COUNT; pin += 1) this.#circuit.wireAt(pin)?.setBoard(undefined, 0);
     for (const gpio of machine?.chip.gpio ?? []) {
       gpio.padValue = PAD_RESET;
       gpio.setInputValue(this.#pad(gpio) === 1);
@@ -71,8 +85,12 @@ export class PicoPins {
     return this.#machine?.chip.gpio[pin];
   }
   #pad(gpio: GPIOPin): 0 | 1 {
-    if (gpio.outputEnable && !gpio.outputDisable) return gpio.outputValue ? 1 : 0;
-    return this.#driven[gpio.index] ?? (gpio.pullupEnabled ? 1 : 0);
+    const own = gpio.outputValue ? 1 : 0;
+    const drive = gpio.outputEnable && !gpio.outputDisable ? own : this.#driven[gpio.index];
+    const pull = gpio.pullupEnabled ? 1 : 0;
+    const wire = this.#circuit.wireAt(gpio.index);
+    wire?.setBoard(drive, pull);
+    return wire?.level ?? drive ?? pull;
   }
   #refresh(pin: number): void {
     const gpio = this.#gpio(pin);

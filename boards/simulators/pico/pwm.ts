@@ -80,6 +80,11 @@ export class Pwm {
     return this.#get(slice, CSR) & CSR_ENABLE ? Math.round((high / period) * 65_535) : 0;
   }
 
+  hz(pin: number): number {
+    const slice = (pin >>> 1) & 7;
+    return this.#rate(slice) / this.#period(slice);
+  }
+
   /** clk_sys is about to change: what was counted at the old rate is kept. */
   settle(): void {
     for (const [index, slice] of this.#slices.entries()) this.#settle(index, slice);

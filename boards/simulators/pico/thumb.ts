@@ -22,6 +22,10 @@ const EXC_RETURN = 0xf000_0000;
 const NEITHER = 0;
 const SUM = 1;
 const DIFFERENCE = 2;
+/** A delay loop: `subs rN, #1` and a `bne` back to it. */
+const SUBS_ONE = 0x3801;
+const BNE_BACK_ONE = 0xd1fd;
+const COUNTDOWN_CYCLES = 3;
 
 export interface ThumbOptions {
   readonly chip: RP2040;
@@ -317,6 +321,12 @@ export function createThumb({ chip, flash, xip, clock }: ThumbOptions): Thumb {
           if (holds === ((condition & 1) === 0)) {
             next += 2 + ((opcode << 24) >> 23);
             spent = 2;
+            if (opcode === BNE_BACK_ONE) {
+              const before = isInFlash ? flash16[(offset >>> 1) - 1] : ram16[((pc - RAM_START) >>> 1) - 1];
+              const turns = skipCountdown(registers, before ?? 0, (untilNanos - nanos) / nanosPerCycle);
+              spent += COUNTDOWN_CYCLES * turns;
+              count += 2 * turns;
+            }
           }
           break;
         }
@@ -393,6 +403,16 @@ export function createThumb({ chip, flash, xip, clock }: ThumbOptions): Thumb {
     clock.nanos = nanos;
     return count;
   };
+}
+
+/** Takes turns of a delay loop at once. It leaves one that is executed in time, and sets the flags. */
+function skipCountdown(registers: Uint32Array, opcode: number, cyclesLeft: number): number {
+  if ((opcode & 0xf8ff) !== SUBS_ONE) return 0;
+  const counter = (opcode >>> 8) & 7;
+  const left = registers[counter] as number;
+  const turns = Math.max(0, Math.min(left - 1, Math.floor(cyclesLeft / COUNTDOWN_CYCLES) - 2));
+  registers[counter] = left - turns;
+  return turns;
 }
 
 /** An address that a branch leads to without more ado. */

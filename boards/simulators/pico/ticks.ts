@@ -107,8 +107,8 @@ export class TimerBlock {
       read: () => this.#targets[index] as number,
       write: (value: number) => this.#arm(index, value),
     });
-    const low = () => this.#now % WORD;
-    const high = () => Math.floor(this.#now / WORD);
+    const low = () => this.now % WORD;
+    const high = () => Math.floor(this.now / WORD);
     this.registers = new RegisterBlock(
       "TIMER",
       {
@@ -165,7 +165,7 @@ export class TimerBlock {
     this.#signal(0);
   }
 
-  get #now(): number {
+  get now(): number {
     return this.#ticks.count + this.#offset;
   }
   #setTime(high: number): void {
@@ -193,7 +193,7 @@ export class TimerBlock {
     for (const [index, alarm] of this.#alarms.entries()) {
       alarm.cancel();
       if (!(this.#armed & (1 << index))) continue;
-      const now = this.#now;
+      const now = this.now;
       const ahead = ((this.#targets[index] as number) - (now % WORD) + WORD) % WORD;
       const nanos = this.#ticks.nanosUntil(now + ahead - this.#offset);
       if (nanos !== Number.POSITIVE_INFINITY) alarm.schedule(nanos);

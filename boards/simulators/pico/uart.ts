@@ -11,6 +11,7 @@
  * character time, whether or not there is room: a FIFO that firmware leaves full loses them (overrun), as in
  * hardware. On a harsh board the first of what waited is heard from its middle on.
  */
+import type { UartFormat } from "../../parts/buses/uart.ts";
 import type { Alarm, VirtualClock } from "./clock.ts";
 import { READ_ONLY, RegisterBlock } from "./registers.ts";
 import type { Violations } from "./violation.ts";
@@ -29,6 +30,7 @@ const FLAG_TX_FULL = 1 << 5;
 const FLAG_RX_FULL = 1 << 6;
 const FLAG_TX_EMPTY = 1 << 7;
 const LINE_PARITY = 1 << 1;
+const LINE_EVEN = 1 << 2;
 const LINE_TWO_STOP = 1 << 3;
 const LINE_FIFO = 1 << 4;
 const CONTROL_ENABLE = 1 << 0;
@@ -95,6 +97,24 @@ export class Uart {
 
   /** Bytes lost since power-on or reset because firmware did not read in time. */
   overruns = 0;
+  /** A byte's start bit begins. */
+  onSending: ((byte: number) => void) | undefined;
+
+  /** Undefined while it is off. */
+  get format(): UartFormat | undefined {
+    if (!this.#enabled(0) || this.#bitNanos === 0) return undefined;
+    const line = this.registers.get(LINE_CONTROL);
+    const parity = line & LINE_EVEN ? "even" : "odd";
+    return {
+      baud: 1e9 / this.#bitNanos,
+      parity: line & LINE_PARITY ? parity : "none",
+      stopBits: line & LINE_TWO_STOP ? 2 : 1,
+    };
+  }
+  /** A byte that has taken its time on a wire already. */
+  hear(byte: number, isWhole: boolean): void {
+    if (this.#enabled(CONTROL_RECEIVE)) this.#take(isWhole ? byte : byte | DATA_FRAMING);
+  }
 
   /** Resets the registers as RESETS does. What was on the line is lost. */
   reset(): void {
@@ -264,7 +284,8 @@ export class Uart {
       return;
     }
     if (!connected("transmit")) violations.report("uart", `${name} sends, but no pin has its function`);
-    this.#shifting = this.#transmitFifo.shift();
+    this.#shifting = this.#transmitFifo.shift() as number;
+    this.onSending?.(this.#shifting);
     if (this.#transmitFifo.length === this.#trigger(0)) this.#raise(INTERRUPT_TRANSMIT);
     this.#transmitAlarm.schedule(nanos);
   }

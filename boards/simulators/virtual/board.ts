@@ -5,7 +5,7 @@
  *
  *   link --receive--> system.wasm --hal_app_*--> app.wasm
  *        <--send-----     |  ^  <--tardi.*------
- *                       HAL: pins, ADC, journal, clock (this file)
+ *                       HAL: pins, ADC, journal, clock (this file); buses (peripherals.ts)
  */
 import {
   ERRORS,
@@ -14,14 +14,15 @@ import {
   TRAP_KINDS,
   type TrapKind,
 } from "../../../protocols/table.ts";
+import { Circuit } from "../../parts/circuit.ts";
+import { US } from "../../parts/timeline.ts";
 import { functionIn, HungApp, TURN, TURNS_MAX } from "./hung-app.ts";
+import { VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
+import { trapKindOf } from "./traps.ts";
+import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
 
-/** The part of the host's clock seam that a board needs. */
-export interface BoardClock {
-  monotonicMs(): number;
-  alarm(delayMs: number, call: () => void): () => void;
-}
+export type { BoardClock };
 
 export interface BoardLink {
   /** message: whole messages in order (MQTT). stream: bytes (serial). */
@@ -52,6 +53,10 @@ export interface VirtualBoardOptions {
   readonly random: () => number;
   readonly link: BoardLink;
   readonly analog?: AnalogSource;
+  /** Parts at its pins. */
+  readonly circuit?: Circuit;
+  /** Asked at each write that changes the journal; an answer cuts the power. */
+  readonly onFlashWrite?: () => "cut-before" | "cut-after" | undefined;
   readonly pinCount?: number;
   /** What the hello says of the chip; none unless given, for there is none. */
   readonly chipId?: bigint;
@@ -116,36 +121,24 @@ const BOARD_NAME = "virtual";
 const PINS_DEFAULT = 30;
 const RETAINED_BYTES = 8192;
 const STREAM_ROOM = 65_536;
-/** What V8 says of a trap; a stack that overflows is a RangeError instead. */
-const TRAPS: readonly (readonly [RegExp, TrapKind])[] = [
-  [/unreachable/, "unreachable"],
-  [/memory access|data segment/, "memory"],
-  [/(?:divide|remainder) by zero/, "divide-by-zero"],
-  [/divide result/, "integer-overflow"],
-  [/float unrepresentable/, "invalid-conversion"],
-  [/table|signature/, "call-indirect"],
-];
-
-/** Kind of what a call into an app threw; undefined for what is no trap. */
-export function trapKindOf(error: unknown): TrapKind | undefined {
-  if (error instanceof RangeError) return "stack";
-  if (!(error instanceof WebAssembly.RuntimeError)) return undefined;
-  return TRAPS.find(([pattern]) => pattern.test(error.message))?.[1] ?? "none";
-}
 const NEVER = 0xffff_ffff_ffff_ffffn;
-/** Node's timers take 31 bits of milliseconds. */
-const SLEEP_MS_MAX = 2 ** 31 - 1;
+
+/** Thrown through the firmware, which ends where it is. */
+class PowerCut extends Error {}
 
 const encoder = new TextEncoder();
 
 export class VirtualBoard {
   readonly id: string;
   readonly pins: VirtualPins;
+  readonly circuit: Circuit;
+  readonly #time: WireClock;
+  readonly #peripherals: VirtualPeripherals;
   readonly #options: VirtualBoardOptions;
   readonly #journal: Map<number, bigint>;
   #system: SystemExports | undefined;
   #app: AppExports | undefined;
-  #bootedMs = 0;
+  #bootedNs = 0;
   #reason: ResetReason = "power-on";
   #linkUp = false;
   #cancel: () => void = () => {};
@@ -163,23 +156,50 @@ export class VirtualBoard {
     this.#options = options;
     this.#turnsMax = options.turnsMax ?? TURNS_MAX;
     this.#journal = new Map(options.journal);
+    const circuit = options.circuit ?? new Circuit();
+    this.circuit = circuit;
+    this.#time = new WireClock(options.clock, circuit.time);
     this.pins = new VirtualPins({
+      circuit,
       pinCount: options.pinCount ?? PINS_DEFAULT,
       analog: options.analog ?? (() => Number.NaN),
     });
+    this.#peripherals = new VirtualPeripherals({
+      circuit,
+      pins: this.pins,
+      clock: this.#time,
+      bootedNs: () => this.#bootedNs,
+      signal: () => this.#wakeIn(0),
+      systemBytes: (ptr, length) => this.#bytes(ptr, length),
+      appBytes: (ptr, length) => this.#appBytes(ptr, length),
+    });
   }
 
+  /** The app has asked for sleep, and the link rests. */
+  get isAsleep(): boolean {
+    return this.#peripherals.isAsleep;
+  }
   get isPowered(): boolean {
     return this.#system !== undefined;
   }
 
   /** Boots with empty RAM. */
   powerOn(): void {
-    if (!this.isPowered) this.#start("power-on", undefined);
+    if (this.isPowered) return;
+    this.#time.setPowered(true);
+    this.circuit.supplyChanged();
+    this.#start("power-on", undefined);
   }
 
   /** RAM is gone; the journal stays. */
   powerCut(): void {
+    this.#time.setPowered(false);
+    this.#stop();
+    this.circuit.supplyChanged();
+  }
+
+  #stop(): void {
+    this.#peripherals.reset();
     this.#cancel();
     this.#system = undefined;
     this.#app = undefined;
@@ -199,7 +219,7 @@ export class VirtualBoard {
     const base = system.retained_base();
     const retained = new Uint8Array(system.memory.buffer, base, system.retained_bytes()).slice();
     damage(retained);
-    this.powerCut();
+    this.#stop();
     this.#start(reason, { base, bytes: retained });
   }
 
@@ -261,12 +281,12 @@ export class VirtualBoard {
 
   /** Microseconds since boot. */
   get uptimeUs(): number {
-    return Math.round((this.#options.clock.monotonicMs() - this.#bootedMs) * 1000);
+    return Math.round((this.#time.now() - this.#bootedNs) / US);
   }
 
   #start(reason: ResetReason, retained: { base: number; bytes: Uint8Array } | undefined): void {
     this.#reason = reason;
-    this.#bootedMs = this.#options.clock.monotonicMs();
+    this.#bootedNs = this.#time.now();
     const instance = new WebAssembly.Instance(this.#options.system, { hal: this.#hal() });
     const system = instance.exports as unknown as SystemExports;
     this.#system = system;
@@ -285,13 +305,17 @@ export class VirtualBoard {
    */
   #enter<T>(call: (system: SystemExports) => T): T | undefined {
     if (this.#system === undefined) return undefined;
+    this.#time.enter();
     try {
       return call(this.#system);
     } catch (error) {
+      if (error instanceof PowerCut) return void this.powerCut();
       if (!(error instanceof HungApp)) throw error;
       this.#options.onTrap?.(error);
       this.reset("watchdog");
       return undefined;
+    } finally {
+      this.#time.leave();
     }
   }
 
@@ -312,13 +336,19 @@ export class VirtualBoard {
     this.#running = false;
     this.#cancel();
     if (wakeUs === NEVER || !this.isPowered) return;
-    const delayMs = Math.max(0, Number(wakeUs) / 1000 - this.uptimeUs / 1000);
+    const hostUs = Math.round((this.#time.hostNs - this.#bootedNs) / US);
+    this.#wakeIn(Math.max(0, Number(wakeUs) / 1000 - hostUs / 1000));
+  }
+
+  #wakeIn(delayMs: number): void {
+    this.#cancel();
     this.#cancel = this.#options.clock.alarm(Math.min(delayMs, SLEEP_MS_MAX), () => this.#poll());
   }
 
   #hal(): Record<string, (...values: never[]) => unknown> {
     const options = this.#options;
     return {
+      ...this.#peripherals.hal(),
       hal_now_us: () => BigInt(this.uptimeUs),
       hal_random: () => options.random(),
       hal_reset_reason: () => RESET_REASONS.indexOf(this.#reason),
@@ -329,10 +359,7 @@ export class VirtualBoard {
       hal_link_room: () => options.link.room?.() ?? STREAM_ROOM,
       hal_link_send: (ptr: number, length: number) => this.#send(ptr, length),
       hal_journal_read: (key: number) => this.#journal.get(key) ?? 0n,
-      hal_journal_write: (key: number, value: bigint) => {
-        this.#journal.set(key, BigInt.asUintN(64, value));
-        return 0;
-      },
+      hal_journal_write: (key: number, value: bigint) => this.#writeJournal(key, BigInt.asUintN(64, value)),
       hal_journal_due: () => 0,
       hal_journal_prepare: () => {},
       hal_retained_bytes: () => options.retainedBytes ?? RETAINED_BYTES,
@@ -359,6 +386,19 @@ export class VirtualBoard {
     return new Uint8Array(this.#system.memory.buffer, ptr >>> 0, length);
   }
 
+  #appBytes(ptr: number, length: number): Uint8Array | undefined {
+    const memory = this.#app?.memory.buffer;
+    if (memory === undefined || length < 0 || (ptr >>> 0) + length > memory.byteLength) return undefined;
+    return new Uint8Array(memory, ptr >>> 0, length);
+  }
+
+  #writeJournal(key: number, value: bigint): number {
+    const cut = (this.#journal.get(key) ?? 0n) === value ? undefined : this.#options.onFlashWrite?.();
+    if (cut !== "cut-before") this.#journal.set(key, value);
+    if (cut !== undefined) throw new PowerCut();
+    return 0;
+  }
+
   #identity(which: number, ptr: number, capacity: number): number {
     const { image } = this.#options;
     const text = [BOARD_NAME, image.name, image.version][which] ?? "";
@@ -371,11 +411,8 @@ export class VirtualBoard {
   }
 
   #copy(direction: "read" | "write", appPtr: number, ptr: number, length: number): number {
-    const memory = this.#app?.memory.buffer;
-    const from = appPtr >>> 0;
-    if (memory === undefined || length < 0 || from + length > memory.byteLength)
-      return -ERRORS.ARENA_RANGE.number;
-    const app = new Uint8Array(memory, from, length);
+    const app = this.#appBytes(appPtr, length);
+    if (app === undefined) return -ERRORS.ARENA_RANGE.number;
     if (direction === "read") this.#bytes(ptr, length).set(app);
     else app.set(this.#bytes(ptr, length));
     return 0;

@@ -1,23 +1,43 @@
 /** Pins and ADC of a virtual board: what the app drives can be read, what it reads can be driven. */
 import { ERRORS } from "../../../protocols/table.ts";
+import { Circuit } from "../../parts/circuit.ts";
+import type { Level } from "../../parts/wire.ts";
 
 const MODES = ["off", "input", "output", "pwm"] as const;
 /** Pins this far apart share a PWM channel, as on a Pico, so that an app fails here too. */
 const PWM_TWIN = 16;
 /** Added to the mode of an output that begins high, and of an input that is pulled up. */
 const BEGINS_HIGH = 4;
+/** A Pico's, too. */
+const PWM_HZ = 125_000_000 / 65_535;
+const sliceOf = (pin: number): number => (pin >> 1) & 7;
 export type PinMode = (typeof MODES)[number];
 
 /** Share of full scale, 0 to 1, of an ADC channel at a time; NaN reads as an error. */
 export type AnalogSource = (channel: number, uptimeUs: number) => number;
 
 export class VirtualPins {
+  /** An input has another level. */
+  onEdge: (pin: number, level: Level) => void = () => {};
+  readonly #circuit: Circuit;
+  /** By slice, where it is not the first. */
+  #frequencies: number[] = [];
   readonly #count: number;
   readonly #modes: PinMode[];
   readonly #levels: Uint16Array;
   #analog: AnalogSource;
 
-  constructor(options: { readonly pinCount: number; readonly analog: AnalogSource }) {
+  constructor(options: {
+    readonly pinCount: number;
+    readonly analog: AnalogSource;
+    readonly circuit?: Circuit;
+  }) {
+    this.#circuit = options.circuit ?? new Circuit();
+    this.#circuit.board.changed = (pin, level) => this.drive(pin, level);
+    this.#circuit.board.pwm = (pin) =>
+      this.mode(pin) === "pwm"
+        ? { hz: this.#frequencies[sliceOf(pin)] ?? PWM_HZ, duty: this.level(pin) / 65_535 }
+        : undefined;
     this.#count = options.pinCount;
     this.#modes = new Array<PinMode>(options.pinCount).fill("off");
     this.#levels = new Uint16Array(options.pinCount);
@@ -28,6 +48,10 @@ export class VirtualPins {
   reset(): void {
     this.#modes.fill("off");
     this.#levels.fill(0);
+    for (let pin = 0; pin < this.#count; pin += 1) this.#leadOut(pin, 0);
+  }
+  resetFrequencies(): void {
+    this.#frequencies = [];
   }
 
   mode(pin: number): PinMode {
@@ -39,7 +63,9 @@ export class VirtualPins {
   }
   /** Drives an input from outside. */
   drive(pin: number, level: 0 | 1): void {
-    if (this.#modes[pin] === "input") this.#levels[pin] = level;
+    if (this.#modes[pin] !== "input" || this.#levels[pin] === level) return;
+    this.#levels[pin] = level;
+    this.onEdge(pin, level);
   }
   setAnalog(source: AnalogSource): void {
     this.#analog = source;
@@ -54,12 +80,21 @@ export class VirtualPins {
     if (name !== "input" || this.mode(pin) !== "input")
       this.#levels[pin] = isHigh ? (name === "pwm" ? 65535 : 1) : 0;
     this.#modes[pin] = name;
+    this.#leadOut(pin, isHigh ? 1 : 0);
+    return 0;
+  }
+  setFrequency(pin: number, hz: number): number {
+    const isShared = this.mode(pin ^ 1) === "pwm" || this.mode(pin ^ 1 ^ PWM_TWIN) === "pwm";
+    if (this.mode(pin) !== "pwm" || (isShared && this.#frequencies[sliceOf(pin)] !== hz))
+      return -ERRORS.PIN_INVALID.number;
+    this.#frequencies[sliceOf(pin)] = hz;
     return 0;
   }
   write(pin: number, value: number): number {
     const mode = this.mode(pin);
     if (mode !== "output" && mode !== "pwm") return -ERRORS.PIN_INVALID.number;
     this.#levels[pin] = mode === "output" ? Math.min(value, 1) : value;
+    this.#leadOut(pin, 0);
     return 0;
   }
   read(pin: number): number {
@@ -69,5 +104,15 @@ export class VirtualPins {
     const share = this.#analog(channel, uptimeUs);
     if (Number.isNaN(share)) return -ERRORS.PIN_INVALID.number;
     return Math.round(Math.min(1, Math.max(0, share)) * 65535);
+  }
+
+  /** Tells the pin's wire what the pin does; an input then has the wire's level. */
+  #leadOut(pin: number, pull: Level): void {
+    const wire = this.#circuit.wireAt(pin);
+    if (wire === undefined) return;
+    const mode = this.mode(pin);
+    const level = this.level(pin) > 0 ? 1 : 0;
+    wire.setBoard(mode === "output" || mode === "pwm" ? level : undefined, pull);
+    this.drive(pin, wire.level);
   }
 }

@@ -17,4 +17,4 @@ export const MEANING_FLAGS: readonly string[] = [
 ];
 
 /** Sources in firmware/port/common. */
-export const COMMON_SOURCES: readonly string[] = ["base.c", "crc32.c", "journal.c"];
+export const COMMON_SOURCES: readonly string[] = ["base.c", "crc32.c", "journal.c", "no-peripherals.c"];

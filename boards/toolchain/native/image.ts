@@ -11,7 +11,16 @@ import type { NativeDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, digestOf } from "../cache.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
-import { type AbiEntry, abiEntries, portFolder, retainedBaseOf, sources, translated } from "./module.ts";
+import {
+  type AbiEntry,
+  abiEntries,
+  type BaseKind,
+  baseKindOf,
+  portFolder,
+  retainedBaseOf,
+  sources,
+  translated,
+} from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
 import { type SymbolSize, sizesOf } from "./stats.ts";
 import { armTools, type CrossTools, run } from "./tools.ts";
@@ -62,6 +71,8 @@ export const START: readonly string[] = [
   "pins.c",
   "divide.c",
 ];
+/** What the full base has of common/peripherals.h. */
+const PERIPHERALS = ["chip.c", "lines.c", "edges.c", "app-uart.c", "pio.c", "pwm.c", "sleep.c"];
 /** Rings of UART1, where it is the console. */
 const CONSOLE = { CONSOLE_IN_BYTES: 32, CONSOLE_OUT_BYTES: 128 };
 /** Small, seldom used functions that each image has itself; the base's jump table has the rest. */
@@ -78,7 +89,7 @@ const HEADER_CHECKED_FROM = 16;
 
 export async function buildNative(board: NativeDefinition, app: BuiltApp): Promise<NativeBuild> {
   const tools = await armTools();
-  const base = await buildBase(board, tools, await buildSystem());
+  const base = await buildBase(board, tools, await buildSystem(), baseKindOf(app.wasm));
   return { base, app: await buildAppImage(board, tools, app) };
 }
 
@@ -90,13 +101,15 @@ async function buildBase(
   board: NativeDefinition,
   tools: CrossTools,
   system: BuiltSystem,
+  kind: BaseKind,
 ): Promise<NativeImage> {
   const retainedBase = await retainedBaseOf(system.wasm, board.retainedBytes);
   const { flash, ram } = board;
   const { slot } = placeOf(board);
-  const entries = abiEntries();
+  const entries = abiEntries(kind);
   const defines = {
     ABI_ENTRIES: entries.length,
+    FULL_BASE: Number(kind === "full"),
     SLOT_BYTES: slot.bytes,
     JOURNAL_ADDRESS: flash.address + flash.journal.offset,
     JOURNAL_BYTES: flash.journal.bytes,
@@ -137,7 +150,9 @@ async function buildBase(
     const inputs = [
       "system.c",
       ...COMMON_SOURCES.map((name) => join(port, "common", name)),
-      ...[...START, "slot.c"].map((name) => join(port, board.port, name)),
+      ...[...START, "slot.c", ...(kind === "full" ? PERIPHERALS : [])].map((name) =>
+        join(port, board.port, name),
+      ),
       ...ARITHMETIC.map((name) => join(port, "cortex-m0plus", name)),
     ];
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, symbols, BASE_FLAGS);
@@ -161,7 +176,7 @@ async function buildAppImage(
   const { ram } = board;
   const place = placeOf(board);
   const defines = {
-    ABI_ENTRIES: abiEntries().length,
+    ABI_ENTRIES: abiEntries(baseKindOf(app.wasm)).length,
     APP_ARENA_BYTES: app.arenaBytes,
     APP_CAPABILITIES: app.capabilities,
     APP_NAME: JSON.stringify(app.manifest.name),
@@ -266,10 +281,10 @@ export async function buildPeer(
     await writeAbi(
       board,
       folder,
-      abiEntries().filter(({ name }) => name.startsWith("tardi_") || name === "app_trap"),
+      abiEntries("small").filter(({ name }) => name.startsWith("tardi_") || name === "app_trap"),
     );
     const defines = {
-      ABI_ENTRIES: abiEntries().length,
+      ABI_ENTRIES: abiEntries("small").length,
       APP_ARENA_BYTES: options.arenaBytes,
       APP_CAPABILITIES: options.capabilities,
       APP_NAME: '"peer"',

@@ -20,9 +20,20 @@ export function sources(folders: readonly string[]): readonly (string | Uint8Arr
   );
 }
 
+/** The small base lacks buses, edges, alarms, storage and texts, so that an app without them pays little. */
+export type BaseKind = "small" | "full";
+
+/** The smallest base that has all that an app imports. */
+export function baseKindOf(wasm: Uint8Array<ArrayBuffer>): BaseKind {
+  const small = new Set(abiEntries("small").map(({ name }) => name));
+  const imports = WebAssembly.Module.imports(new WebAssembly.Module(wasm));
+  return imports.every(({ module, name }) => small.has(`${module}_${name}`)) ? "small" : "full";
+}
+
 /** What the base gives to apps, in the order of its jump table. */
-export function abiEntries(): readonly AbiEntry[] {
-  const text = readFileSync(join(portFolder(), "common/abi.def"), "utf8");
+export function abiEntries(kind: BaseKind = "full"): readonly AbiEntry[] {
+  const all = readFileSync(join(portFolder(), "common/abi.def"), "utf8");
+  const text = kind === "full" ? all : all.slice(0, all.indexOf("#if FULL_BASE"));
   return [...text.matchAll(/^ENTRY\((\w+), (\w+)\)$/gm)].map((match) => ({
     name: match[1] as string,
     function: match[2] as string,

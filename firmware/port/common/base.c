@@ -8,6 +8,7 @@
 #include "table.generated.h"
 #include "hal.h"
 #include "journal.h"
+#include "peripherals.h"
 #include "port.h"
 #include "system.h"
 
@@ -173,6 +174,47 @@ uint32_t hal_pin_read(uint32_t pin) {
 }
 uint32_t hal_adc_read(uint32_t channel) {
   return port_adc_read(channel);
+}
+
+void hal_peripherals_reset(void) {
+  port_peripherals_reset();
+}
+uint32_t hal_line(uint32_t pin, uint32_t drive, uint32_t hold_ns) {
+  return port_line(pin, drive, hold_ns);
+}
+uint32_t hal_line_pulse(uint32_t pin, uint32_t low_us, uint32_t sample_us) {
+  return port_line_pulse(pin, low_us, sample_us);
+}
+uint32_t hal_pulses_read(uint32_t pin, uint32_t low_us, uint32_t to, uint32_t capacity) {
+  return port_pulses_read(pin, low_us, system_arena + to, capacity);
+}
+uint32_t hal_strip_write(uint32_t pin, uint32_t app, uint32_t pixels) {
+  const uint8_t* bytes = app_range(app, 3 * pixels);
+  return bytes == 0 ? -ERROR_ARENA_RANGE : port_strip_write(pin, bytes, pixels);
+}
+uint32_t hal_pwm_frequency(uint32_t pin, uint32_t hz) {
+  return port_pwm_frequency(pin, hz);
+}
+uint32_t hal_edge_watch(uint32_t pin) {
+  return port_edge_watch(pin);
+}
+uint64_t hal_edge_take(void) {
+  return port_edge_take();
+}
+uint32_t hal_uart_open(uint32_t tx, uint32_t rx, uint32_t baud, uint32_t format) {
+  return port_uart_open(tx, rx, baud, format);
+}
+uint32_t hal_uart_write(uint32_t from, uint32_t length) {
+  return port_uart_write(system_arena + from, length);
+}
+uint32_t hal_uart_read(uint32_t to, uint32_t capacity) {
+  return port_uart_read(system_arena + to, capacity);
+}
+uint32_t hal_uart_flush(void) {
+  return port_uart_flush();
+}
+void hal_sleep(uint32_t is_asleep) {
+  port_sleep(is_asleep != 0);
 }
 
 static bool receive(void) {

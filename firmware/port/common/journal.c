@@ -17,7 +17,8 @@ struct record {
   uint32_t crc;
 };
 
-static uint64_t values[JOURNAL_KEYS];
+/** Index of each key's last record in the sector; 0, the header's, without one. */
+static uint8_t latest[JOURNAL_KEYS];
 static uint32_t sector;
 static uint32_t generation;
 /** First record of the sector that is still blank. */
@@ -41,6 +42,15 @@ static bool put(uint32_t in, uint32_t index, uint32_t first, uint32_t second, ui
   return memcmp(record_at(in, index), &record, RECORD) == 0;
 }
 
+static void read_sector(void) {
+  memset(latest, 0, sizeof latest);
+  for (next = 1; next < RECORDS; next += 1) {
+    const struct record* record = record_at(sector, next);
+    if (is_blank(record)) break;
+    if (is_whole(record) && record->words[0] < JOURNAL_KEYS) latest[record->words[0]] = (uint8_t)next;
+  }
+}
+
 /** Takes the values over into the next sector; the header makes it count. */
 static bool switch_sector(void) {
   uint32_t sectors = port_journal_bytes() / PORT_FLASH_SECTOR;
@@ -50,12 +60,13 @@ static bool switch_sector(void) {
     uint32_t at = 1;
     bool good = true;
     for (uint32_t key = 0; good && key < JOURNAL_KEYS; key += 1) {
-      if (values[key] != 0) good = put(into, at++, key, (uint32_t)values[key], (uint32_t)(values[key] >> 32));
+      uint64_t value = journal_read(key);
+      if (value != 0) good = put(into, at++, key, (uint32_t)value, (uint32_t)(value >> 32));
     }
     if (!good || !put(into, 0, MAGIC, generation + 1, 0)) continue;
     sector = into;
     generation += 1;
-    next = at;
+    read_sector();
     return true;
   }
   return false;
@@ -72,7 +83,7 @@ void journal_open(void) {
     sector = in;
     generation = header->words[1];
   }
-  memset(values, 0, sizeof values);
+  memset(latest, 0, sizeof latest);
   next = RECORDS;
   if (!found) {
     sector = sectors - 1;
@@ -80,28 +91,22 @@ void journal_open(void) {
     switch_sector();
     return;
   }
-  for (uint32_t index = 1; index < RECORDS; index += 1) {
-    const struct record* record = record_at(sector, index);
-    if (is_blank(record)) {
-      next = index;
-      break;
-    }
-    if (is_whole(record) && record->words[0] < JOURNAL_KEYS)
-      values[record->words[0]] = (uint64_t)record->words[2] << 32 | record->words[1];
-  }
+  read_sector();
 }
 
 uint64_t journal_read(uint32_t key) {
-  return key < JOURNAL_KEYS ? values[key] : 0;
+  if (key >= JOURNAL_KEYS || latest[key] == 0) return 0;
+  const struct record* record = record_at(sector, latest[key]);
+  return (uint64_t)record->words[2] << 32 | record->words[1];
 }
 
 bool journal_write(uint32_t key, uint64_t value) {
   if (key >= JOURNAL_KEYS) return false;
-  if (values[key] == value) return true;
+  if (journal_read(key) == value) return true;
   for (int attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     if (next >= RECORDS && !switch_sector()) return false;
     if (put(sector, next++, key, (uint32_t)value, (uint32_t)(value >> 32))) {
-      values[key] = value;
+      latest[key] = (uint8_t)(next - 1);
       return true;
     }
   }

@@ -15,7 +15,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define JOURNAL_KEYS 8
+#include "table.generated.h"
+
+/** Eight are the base's. A small base keeps the apps' too, for whichever is flashed next. */
+#define JOURNAL_KEYS (8 + 2 * STORED_MAX)
 
 void journal_open(void);
 uint64_t journal_read(uint32_t key);

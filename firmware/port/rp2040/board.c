@@ -18,7 +18,8 @@ const char port_board_name[] = "pico";
 uint32_t port_panic_notes[4] __attribute__((section(".noinit")));
 
 static uint32_t reason;
-static volatile bool signalled;
+volatile bool board_signalled;
+void (*board_doze)(void);
 /** Begins as what the RAM held at power-on, which is each chip's own. */
 static uint32_t pool __attribute__((section(".noinit")));
 /** In which the ring oscillator has forgotten its last bit. */
@@ -59,10 +60,10 @@ uint64_t port_now_us(void) {
 void timer_interrupt(void);
 void timer_interrupt(void) {
   REGISTER(TIMER_INTR) = 1;
-  signalled = true;
+  board_signalled = true;
 }
 void port_signal(void) {
-  signalled = true;
+  board_signalled = true;
 }
 
 /**
@@ -78,13 +79,15 @@ void port_wait(uint64_t deadline_us) {
     for (;;) {
       __asm__ volatile("cpsid i" ::: "memory");
       /* The alarm compares for equality: one that was set too late would come in an hour. */
-      if (signalled || port_now_us() >= deadline_us) break;
+      if (board_signalled || port_now_us() >= deadline_us) break;
+      if (board_doze != 0) board_doze();
+      else __asm__ volatile("wfi" ::: "memory");
       /* Without the barrier the processor may come to the next cpsid before it takes the interrupt. */
-      __asm__ volatile("wfi\n cpsie i\n isb" ::: "memory");
+      __asm__ volatile("cpsie i\n isb" ::: "memory");
     }
     REGISTER(TIMER_ARMED) = 1;
   }
-  signalled = false;
+  board_signalled = false;
   __asm__ volatile("cpsie i" ::: "memory");
 }
 

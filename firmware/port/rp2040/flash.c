@@ -1,16 +1,18 @@
 /**
  * The journal's area of the flash, and the flash's own number. While flash erases, programs or answers a
- * command, nothing can be read from it: the code here runs from RAM with interrupts masked, and calls the
- * boot ROM's routines as the datasheet's section 2.8.3 documents them.
+ * command, nothing can be read from it: the code here runs from RAM, masks the interrupts that are in flash,
+ * and calls the boot ROM's routines as the datasheet's section 2.8.3 documents them.
  */
 #include <string.h>
 
 #include "../common/port.h"
+#include "board.h"
 #include "registers.h"
 
 #define PAGE 256u
 #define CODE(a, b) ((uint32_t)(b) << 8 | (a))
-#define IN_RAM __attribute__((noinline, section(".ramcode")))
+
+uint32_t board_irqs_in_ram;
 
 typedef void* (*lookup_function)(const uint16_t* table, uint32_t code);
 typedef void (*plain_function)(void);
@@ -39,7 +41,6 @@ _Static_assert(sizeof(struct rom) == FUNCTIONS * sizeof(void*), "a code for each
 /** Erases a sector, programs a page when there is one, or reads the chip's number. */
 IN_RAM static uint64_t change(const struct rom* rom, uint32_t address, const uint8_t* page) {
   uint64_t id = 0;
-  __asm__ volatile("cpsid i" ::: "memory");
   rom->connect();
   rom->leave_xip();
   if (address == CHIP_ID) {
@@ -56,7 +57,6 @@ IN_RAM static uint64_t change(const struct rom* rom, uint32_t address, const uin
   /* It gives the chip select back, too. */
   rom->flush();
   ((plain_function)BOOT2)();
-  __asm__ volatile("cpsie i" ::: "memory");
   return id;
 }
 /** Through a pointer, because a branch from flash does not reach RAM. */
@@ -67,7 +67,12 @@ static uint64_t with_rom(uint32_t address, const uint8_t* page) {
   void* functions[FUNCTIONS];
   for (uint32_t at = 0; at < FUNCTIONS; at += 1)
     functions[at] = find((const uint16_t*)(uintptr_t)ROM_FUNCTION_TABLE, CODES[at]);
-  return change_in_ram((const struct rom*)(const void*)functions, address, page);
+  uint32_t masked = REGISTER(NVIC_ISER) & ~board_irqs_in_ram;
+  REGISTER(NVIC_ICER) = masked;
+  __asm__ volatile("dsb\n isb" ::: "memory");
+  uint64_t id = change_in_ram((const struct rom*)(const void*)functions, address, page);
+  REGISTER(NVIC_ISER) = masked;
+  return id;
 }
 
 uint64_t port_chip_id(void) {

@@ -41,7 +41,7 @@ int32_t port_pin_mode(uint32_t pin, uint32_t mode) {
   REGISTER(PAD(pin)) = PAD_INPUT | PAD_DRIVE_4MA | PAD_SCHMITT | (is_high ? PAD_PULL_UP : PAD_PULL_DOWN);
   if (mode == PWM) {
     uint32_t slice = pin >> 1 & 7;
-    REGISTER(PWM_TOP(slice)) = 65534;
+    if (REGISTER(PWM_CSR(slice)) == 0) REGISTER(PWM_TOP(slice)) = 65534;
     port_pin_write(pin, is_high ? 65535 : 0);
     REGISTER(PWM_CSR(slice)) = 1;
   }
@@ -58,6 +58,7 @@ int32_t port_pin_write(uint32_t pin, uint32_t value) {
   }
   uint32_t shift = (pin & 1) * 16;
   uint32_t compare = PWM_CC(pin >> 1 & 7);
+  value = (value * (REGISTER(PWM_TOP(pin >> 1 & 7)) + 1) + 32767) / 65535;
   REGISTER(compare) = (REGISTER(compare) & ~(0xffffu << shift)) | (value & 0xffffu) << shift;
   return 0;
 }

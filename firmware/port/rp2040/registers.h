@@ -17,6 +17,8 @@
 #define QSPI_SS_CTRL 0x4001800cu
 #define QSPI_SS_LOW (2u << 8)
 
+#define CLK_SYS_CTRL 0x4000803cu
+#define CLK_SYS_SELECTED 0x40008044u
 #define CLK_ADC_CTRL 0x40008060u
 #define CLK_ENABLE (1u << 11)
 
@@ -25,6 +27,7 @@
 #define RESET_ADC (1u << 0)
 #define RESET_IO_BANK0 (1u << 5)
 #define RESET_PADS_BANK0 (1u << 8)
+#define RESET_PIO0 (1u << 10)
 #define RESET_PLL_USB (1u << 13)
 #define RESET_PWM (1u << 14)
 #define RESET_TIMER (1u << 21)
@@ -39,7 +42,14 @@
 #define FUNCTION_UART 2u
 #define FUNCTION_PWM 4u
 #define FUNCTION_SIO 5u
+#define FUNCTION_PIO0 6u
 #define FUNCTION_NONE 31u
+/** Four bits for each of eight pins a word: low, high, fell, rose. */
+#define GPIO_INTR(word) (0x400140f0u + 4 * (word))
+#define GPIO_INTE(word) (0x40014100u + 4 * (word))
+#define GPIO_INTS(word) (0x40014120u + 4 * (word))
+#define GPIO_FELL 4u
+#define GPIO_ROSE 8u
 #define PAD(pin) (0x4001c004u + 4 * (pin))
 #define PAD_INPUT (1u << 6)
 #define PAD_OUTPUT_DISABLE (1u << 7)
@@ -48,17 +58,23 @@
 #define PAD_PULL_DOWN (1u << 2)
 #define PAD_SCHMITT (1u << 1)
 
+#define PLL_SYS_CS 0x40028000u
+#define PLL_SYS_PWR 0x40028004u
 #define PLL_USB_CS 0x4002c000u
 #define PLL_USB_PWR 0x4002c004u
 #define PLL_USB_FBDIV 0x4002c008u
 #define PLL_USB_PRIM 0x4002c00cu
 #define PLL_NO_SIGMA_DELTA (1u << 2)
 #define PLL_NO_OUTPUT (1u << 3)
+#define PLL_OFF 0x2du
+#define PLL_LOCKED (1u << 31)
 
 #define UART0 0x40034000u
 #define UART1 0x40038000u
 #define UART_DR 0x00u
+#define UART_DR_ERRORS 0xf00u
 #define UART_FR 0x18u
+#define UART_FR_BUSY (1u << 3)
 #define UART_FR_TX_FULL (1u << 5)
 #define UART_FR_RX_EMPTY (1u << 4)
 #define UART_IBRD 0x24u
@@ -79,6 +95,7 @@
 #define PWM_DIV(slice) (0x40050004u + 0x14 * (slice))
 #define PWM_CC(slice) (0x4005000cu + 0x14 * (slice))
 #define PWM_TOP(slice) (0x40050010u + 0x14 * (slice))
+#define PWM_EN 0x400500a0u
 
 #define TIMER 0x40054000u
 #define TIMER_ALARM0 (TIMER + 0x10)
@@ -98,6 +115,21 @@
 
 #define ROSC_RANDOMBIT 0x4006001cu
 
+/** PIO0 and its first state machine. */
+#define PIO_CTRL 0x50200000u
+#define PIO_FSTAT 0x50200004u
+#define PIO_RX_EMPTY (1u << 8)
+#define PIO_TX_FULL (1u << 16)
+#define PIO_TX_EMPTY (1u << 24)
+#define PIO_TXF 0x50200010u
+#define PIO_RXF 0x50200020u
+#define PIO_INSTR_MEM(at) (0x50200048u + 4 * (at))
+#define PIO_CLKDIV 0x502000c8u
+#define PIO_EXECCTRL 0x502000ccu
+#define PIO_SHIFTCTRL 0x502000d0u
+#define PIO_INSTR 0x502000d8u
+#define PIO_PINCTRL 0x502000dcu
+
 #define SIO_GPIO_IN 0xd0000004u
 #define SIO_OUT_SET 0xd0000014u
 #define SIO_OUT_CLEAR 0xd0000018u
@@ -110,10 +142,12 @@
 #define SIO_DIV_REMAINDER 0xd0000074u
 
 #define NVIC_ISER 0xe000e100u
+#define NVIC_ICER 0xe000e180u
 #define NVIC_ICPR 0xe000e280u
 #define SCB_VTOR 0xe000ed08u
 
 #define IRQ_TIMER_0 0
+#define IRQ_IO_BANK0 13
 #define IRQ_UART0 20
 #define IRQ_UART1 21
 

@@ -137,7 +137,14 @@ function Commands({ device }: { readonly device: DeviceSummary }) {
       {takes.length === 0 ? null : (
         <p class="quiet">
           {name} takes{" "}
-          {takes.map((one) => `${one.name}, ${numberText(one.low)} to ${numberText(one.high)}`).join("; ")}.
+          {takes
+            .map((one) =>
+              one.text
+                ? `${one.name}, a text of up to ${one.high} bytes`
+                : `${one.name}, ${numberText(one.low)} to ${numberText(one.high)}`,
+            )
+            .join("; ")}
+          .
         </p>
       )}
       <p role="status" class="status">

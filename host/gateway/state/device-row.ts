@@ -16,9 +16,10 @@ export const AHEAD_MS_MAX = 60_000;
 
 /** What an app's commands take, in the order of the app; without what no number could satisfy. */
 export function declaredArguments(hello: Hello): readonly DeclaredArgument[] {
-  return (hello.arguments ?? []).flatMap(({ command, name, low, high }) => {
+  return (hello.arguments ?? []).flatMap(({ command, name, low, high }, index) => {
+    const kind = ((hello.textArguments ?? 0) >> index) & 1 ? { text: true } : {};
     const owner = hello.commands[command]?.name;
-    return owner === undefined || !(low <= high) ? [] : [{ command: owner, name, low, high }];
+    return owner === undefined || !(low <= high) ? [] : [{ command: owner, name, low, high, ...kind }];
   });
 }
 

@@ -38,6 +38,7 @@ export async function picoTarget(
   const console: string[] = [];
   const pico = new PicoBoard({
     flash: options.flash ?? flashOf(PICO, build),
+    ...(options.circuit && { circuit: options.circuit }),
     harsh: options.harsh ?? false,
     analog: (channel) => {
       const words = options.series?.[channel];

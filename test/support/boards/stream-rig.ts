@@ -96,7 +96,7 @@ export class StreamRig {
   /** Runs a command of the app and waits for its answer; throws when there is none. */
   async command(
     name: string,
-    args: Readonly<Record<string, number>> = {},
+    args: Readonly<Record<string, number | string>> = {},
     stamp: { readonly hlc?: bigint } = {},
   ): Promise<CommandResult> {
     this.#commands += 1;

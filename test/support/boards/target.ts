@@ -1,12 +1,13 @@
 /**
  * A board under test, whatever it is made of: the conformance suite and the oracle see this and nothing else.
  */
+import type { Circuit } from "../../../boards/parts/circuit.ts";
 
 /** 16-bit words of an ADC channel, one a read, from the start again at the end. */
 export type Series = readonly (readonly number[])[];
 
 export interface TargetBoard {
-  readonly name: "virtual" | "pico" | "posix" | "serial";
+  readonly name: "virtual" | "pico" | "posix" | "mps2" | "serial";
   /**
    * Where the board's time is the wall's: how long to wait at least, in its milliseconds, for what must
    * happen.
@@ -37,6 +38,8 @@ export interface TargetBoard {
 export interface TargetOptions {
   readonly app: string;
   readonly series?: Series;
+  /** Parts, for the boards that have wires. */
+  readonly circuit?: Circuit;
 }
 
 /** What a 12-bit converter makes of a share of full scale, stretched to 16 bits as every board does. */

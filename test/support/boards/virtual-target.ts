@@ -1,5 +1,5 @@
 /** The virtual board with a stream as link: the oracle for the others. */
-import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
+import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulators/virtual/board.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { builtApp, systemModule } from "../board-rig.ts";
@@ -7,7 +7,15 @@ import type { TargetBoard, TargetOptions } from "./target.ts";
 
 const STEP_MS = 1;
 
-export async function virtualTarget({ app, series = [] }: TargetOptions): Promise<TargetBoard> {
+export interface VirtualTarget extends TargetBoard {
+  readonly virtual: VirtualBoard;
+}
+
+export async function virtualTarget({
+  app,
+  series = [],
+  ...rest
+}: TargetOptions & Pick<VirtualBoardOptions, "onFlashWrite">): Promise<VirtualTarget> {
   const built = await builtApp(app);
   const clock = new SimulatedClock();
   const random = seededRandom(7);
@@ -15,6 +23,7 @@ export async function virtualTarget({ app, series = [] }: TargetOptions): Promis
   /** Bytes arrive after the call that sent them, as on a wire. */
   const onWire: Uint8Array[] = [];
   const board = new VirtualBoard({
+    ...rest,
     id: "oracle",
     system: await systemModule(),
     image: {
@@ -40,7 +49,8 @@ export async function virtualTarget({ app, series = [] }: TargetOptions): Promis
       return (words[read % words.length] as number) / 65_535;
     },
   });
-  const target: TargetBoard = {
+  const target: VirtualTarget = {
+    virtual: board,
     name: "virtual",
     onBytes: () => {},
     write: (bytes) => board.receive(bytes),

@@ -45,16 +45,32 @@ export function misfitOf(
     const argument = own.find((candidate) => candidate.name === name);
     if (own.length > 0 && argument === undefined)
       return `${command} has no argument "${name}"; it takes ${own.map(described).join(", ")}.`;
-    if (typeof value === "string")
-      return `${name} must be a number${rangeOf(argument)}, not "${value}".${numberHint(name, value)}`;
-    if (argument !== undefined && !(Number(value) >= argument.low && Number(value) <= argument.high))
-      return `${name} must be${rangeOf(argument)}, not ${value}.`;
+    const misfit = argument?.text ? textMisfit(argument, value) : numberMisfit(name, argument, value);
+    if (misfit !== undefined) return misfit;
   }
   return undefined;
 }
 
-const described = (argument: DeclaredArgument): string =>
-  `${argument.name} (${argument.low} to ${argument.high})`;
+function textMisfit({ name, high }: DeclaredArgument, value: unknown): string | undefined {
+  if (typeof value !== "string") return `${name} must be a text; put it in double quotes: ${name}="${value}"`;
+  const bytes = new TextEncoder().encode(value).length;
+  return bytes > high ? `${name} may have ${high} bytes, not ${bytes}.` : undefined;
+}
+
+function numberMisfit(
+  name: string,
+  argument: DeclaredArgument | undefined,
+  value: unknown,
+): string | undefined {
+  if (typeof value === "string")
+    return `${name} must be a number${rangeOf(argument)}, not "${value}".${numberHint(name, value)}`;
+  if (argument !== undefined && !(Number(value) >= argument.low && Number(value) <= argument.high))
+    return `${name} must be${rangeOf(argument)}, not ${value}.`;
+  return undefined;
+}
+
+const described = ({ name, low, high, text }: DeclaredArgument): string =>
+  `${name} (${text ? "a text" : `${low} to ${high}`})`;
 const rangeOf = (argument: DeclaredArgument | undefined): string =>
   argument === undefined ? "" : ` ${argument.low} to ${argument.high}`;
 

@@ -1,0 +1,27 @@
+/** A relay board, with the resistor that holds it off while the pin floats. */
+import type { Part } from "./circuit.ts";
+import { Lead, type Level } from "./wire.ts";
+
+export class Relay implements Part {
+  readonly title = "relay";
+  readonly leads: { readonly in: Lead };
+  /** How often it has pulled in, however briefly. */
+  starts = 0;
+  /** For what hangs on it: a pump that turns a flow meter. */
+  onChange: (isOn: boolean) => void = () => {};
+  readonly #on: Level;
+
+  /** It is on while its pin is low, as most are, unless `on` says "high". */
+  constructor({ pin, on = "low" }: { readonly pin: number; readonly on?: "low" | "high" }) {
+    this.#on = on === "high" ? 1 : 0;
+    const onChange = (): void => {
+      this.starts += Number(this.isOn);
+      this.onChange(this.isOn);
+    };
+    this.leads = { in: new Lead(pin, { pullUp: on === "low", onChange }) };
+  }
+
+  get isOn(): boolean {
+    return this.leads.in.level === this.#on;
+  }
+}

@@ -1,0 +1,37 @@
+/** Whatever speaks on a serial line, played by the test: a GPS receiver, a meter's optical head, a terminal. */
+import { type UartFormat, UartTransmitter, uartReceiver } from "./buses/uart.ts";
+import type { Part } from "./circuit.ts";
+import type { Lead } from "./wire.ts";
+
+/** `tx` and `rx` are the board's, as in `new Uart(tx, rx, baud)`. */
+export interface SerialOptions extends UartFormat {
+  readonly tx: number;
+  readonly rx: number;
+}
+
+export class SerialDevice implements Part {
+  readonly title = "serial device";
+  readonly leads: { readonly rxd: Lead; readonly txd: Lead };
+  /** What the board has sent, without garbled bytes. */
+  readonly received: number[] = [];
+  readonly #transmitter: UartTransmitter;
+  readonly #format: UartFormat;
+
+  constructor(options: SerialOptions) {
+    this.#format = options;
+    this.#transmitter = new UartTransmitter(options.rx);
+    const onByte = (byte: number, isWhole: boolean): void => {
+      if (isWhole) this.received.push(byte);
+    };
+    const rxd = uartReceiver({ pin: options.tx, pullUp: true, format: () => options, onByte });
+    this.leads = { rxd, txd: this.#transmitter.lead };
+  }
+
+  /** `received` as UTF-8. */
+  get text(): string {
+    return new TextDecoder().decode(Uint8Array.from(this.received));
+  }
+  send(data: string | Iterable<number>): void {
+    this.#transmitter.send(typeof data === "string" ? new TextEncoder().encode(data) : data, this.#format);
+  }
+}

@@ -1,0 +1,80 @@
+/** Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater's commands are not modelled, and refused. */
+import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
+import type { Part } from "./circuit.ts";
+import { MS } from "./timeline.ts";
+
+/** Longest measurement by command: high, medium and low repeatability. */
+const MEASURE_MS = new Map([
+  [0xfd, 8.3],
+  [0xf6, 4.5],
+  [0xe0, 1.6],
+]);
+const READ_SERIAL = 0x89;
+const SOFT_RESET = 0x94;
+const START_UP_MS = 1;
+const SERIAL = [0x1234, 0xbeef];
+
+export function sensirionCrc(word: number): number {
+  let register = 0xff;
+  for (const byte of [word >> 8, word & 0xff]) {
+    register ^= byte;
+    for (let shifts = 0; shifts < 8; shifts += 1)
+      register = register & 0x80 ? (register << 1) ^ 0x131 : register << 1;
+  }
+  return register;
+}
+
+const ticks = (share: number): number => Math.round(Math.min(1, Math.max(0, share)) * 65_535);
+
+export class Sht4x implements Part {
+  readonly title = "SHT4x";
+  readonly i2c: I2cTarget;
+  readonly leads: I2cTarget["leads"];
+  celsius = 20;
+  humidity = 50;
+  /** A fault: one bit of each word flips. */
+  isNoisy = false;
+  #busyUntilNs = 0;
+  #result: number[] = [];
+  #sending: number[] = [];
+
+  constructor(options: I2cPins & { readonly address?: number }) {
+    this.i2c = new I2cTarget(options, options.address ?? 0x44, {
+      begin: (isRead) => this.#begin(isRead),
+      write: (command) => this.#command(command),
+      read: () => this.#sending.shift() ?? 0xff,
+    });
+    this.leads = this.i2c.leads;
+  }
+
+  reset(): void {
+    this.i2c.reset();
+    this.#work(START_UP_MS, []);
+  }
+
+  /** It never stretches the clock: while it is busy it does not answer. A result is read once. */
+  #begin(isRead: boolean): boolean {
+    if (this.leads.sda.time.nowNs < this.#busyUntilNs) return false;
+    if (isRead) this.#sending = this.#result.splice(0);
+    return !isRead || this.#sending.length > 0;
+  }
+
+  #command(command: number): boolean {
+    const ms = MEASURE_MS.get(command);
+    if (ms !== undefined)
+      this.#work(ms, [ticks((this.celsius + 45) / 175), ticks((this.humidity + 6) / 125)]);
+    else if (command === READ_SERIAL) this.#work(0, SERIAL);
+    else if (command === SOFT_RESET) this.#work(START_UP_MS, []);
+    else return false;
+    return true;
+  }
+
+  #work(ms: number, words: readonly number[]): void {
+    this.#busyUntilNs = this.leads.sda.time.nowNs + ms * MS;
+    this.#result = words.flatMap((word) => [
+      word >> 8,
+      (word & 0xff) ^ Number(this.isNoisy),
+      sensirionCrc(word),
+    ]);
+  }
+}

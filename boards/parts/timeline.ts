@@ -1,0 +1,65 @@
+/** Time on the wires, in nanoseconds. What is scheduled here sees its own time, however late it is run. */
+
+/** The board whose time it is. */
+export interface TimeSource {
+  nowNs(): number;
+  /** The earliest event has changed; `run()` is wanted at `dueNs`. */
+  rescheduled(): void;
+}
+
+interface Event {
+  readonly atNs: number;
+  readonly call: () => void;
+}
+
+export class Timeline {
+  source: TimeSource = { nowNs: () => 0, rescheduled: () => {} };
+  /** Time of the earliest event, Infinity without one. */
+  dueNs = Number.POSITIVE_INFINITY;
+  /** Latest first. */
+  readonly #events: Event[] = [];
+  #eventNs: number | undefined;
+
+  get nowNs(): number {
+    return this.#eventNs ?? this.source.nowNs();
+  }
+
+  /** Returns what cancels it. Events of the same time keep their order. */
+  after(delayNs: number, call: () => void): () => void {
+    const event = { atNs: this.nowNs + delayNs, call };
+    this.#events.splice(this.#events.findLastIndex(({ atNs }) => atNs > event.atNs) + 1, 0, event);
+    this.#refresh();
+    return () => {
+      const at = this.#events.indexOf(event);
+      if (at < 0) return;
+      this.#events.splice(at, 1);
+      this.#refresh();
+    };
+  }
+
+  /** Runs what is due by then. A board calls it before it looks at a wire or changes one. */
+  run(untilNs: number): void {
+    if (this.dueNs > untilNs || this.#eventNs !== undefined) return;
+    try {
+      while (this.dueNs <= untilNs) {
+        const event = this.#events.pop() as Event;
+        this.#eventNs = event.atNs;
+        this.#refresh();
+        event.call();
+      }
+    } finally {
+      this.#eventNs = undefined;
+      this.source.rescheduled();
+    }
+  }
+
+  #refresh(): void {
+    const before = this.dueNs;
+    this.dueNs = this.#events.at(-1)?.atNs ?? Number.POSITIVE_INFINITY;
+    if (this.dueNs !== before && this.#eventNs === undefined) this.source.rescheduled();
+  }
+}
+
+export const US = 1000;
+export const MS = 1_000_000;
+export const SECOND = 1_000_000_000;

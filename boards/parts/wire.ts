@@ -1,0 +1,142 @@
+/**
+ * A wire joins one pin of the board with leads of parts. Whoever drives it low wins; a part's pull-up
+ * resistor wins over the chip's weak pull.
+ */
+import { TardigradeError } from "../../protocols/error.ts";
+import type { Timeline } from "./timeline.ts";
+
+export type Level = 0 | 1;
+/** Undefined: not driven. */
+export type Drive = Level | undefined;
+
+/** PWM is worked out instead of played edge by edge, so that a simulated day stays cheap. */
+export interface PwmSignal {
+  readonly hz: number;
+  /** Share of the time that it is high, 0 to 1. */
+  readonly duty: number;
+}
+
+/** The board's end of all wires. */
+export interface BoardSide {
+  changed(pin: number, level: Level): void;
+  pwm(pin: number): PwmSignal | undefined;
+}
+
+export class Wire {
+  readonly leads: Lead[] = [];
+  readonly time: Timeline;
+  readonly board: BoardSide;
+  readonly #pin: number;
+  level: Level = 0;
+  #drive: Drive;
+  #pull: Level = 0;
+
+  constructor(pin: number, time: Timeline, board: BoardSide) {
+    this.#pin = pin;
+    this.time = time;
+    this.board = board;
+  }
+
+  /** What the board's pin does. */
+  setBoard(drive: Drive, pull: Level): void {
+    if (drive === this.#drive && pull === this.#pull) return;
+    this.#drive = drive;
+    this.#pull = pull;
+    this.settle();
+  }
+
+  settle(): void {
+    let drive = this.#drive;
+    let pull = this.#pull;
+    for (const lead of this.leads) {
+      if (lead.isCut) continue;
+      if (drive !== 0) drive = lead.driven ?? drive;
+      if (lead.hasPullUp) pull = 1;
+    }
+    if ((drive ?? pull) !== this.level) {
+      this.level = drive ?? pull;
+      this.board.changed(this.#pin, this.level);
+    }
+    for (const lead of this.leads) lead.look();
+  }
+}
+
+export interface LeadOptions {
+  /** The part, or the wiring that its data sheet asks for, has a resistor to the supply. */
+  readonly pullUp?: boolean;
+  readonly onChange?: (level: Level) => void;
+}
+
+/** A part's connection to a pin of the board. */
+export class Lead {
+  readonly pin: number;
+  readonly hasPullUp: boolean;
+  readonly #onChange: ((level: Level) => void) | undefined;
+  #wire: Wire | undefined;
+  #driven: Drive;
+  #isCut = false;
+  #seen: Level;
+
+  constructor(pin: number, { pullUp = false, onChange }: LeadOptions = {}) {
+    if (!Number.isInteger(pin) || pin < 0)
+      throw new TardigradeError(
+        "ARGUMENT",
+        `A part's pin is a number such as 15, not ${JSON.stringify(pin)}.`,
+      );
+    this.pin = pin;
+    this.hasPullUp = pullUp;
+    this.#onChange = onChange;
+    this.#seen = this.level;
+  }
+
+  get level(): Level {
+    if (this.#wire !== undefined && !this.#isCut) return this.#wire.level;
+    return this.#driven ?? (this.hasPullUp ? 1 : 0);
+  }
+  get driven(): Drive {
+    return this.#driven;
+  }
+  get pwm(): PwmSignal | undefined {
+    return this.#isCut ? undefined : this.#wire?.board.pwm(this.pin);
+  }
+  get time(): Timeline {
+    if (this.#wire !== undefined) return this.#wire.time;
+    throw new TardigradeError(
+      "ARGUMENT",
+      `The part at pin ${this.pin} has no time yet: give it to a board first.`,
+    );
+  }
+  /** True breaks the wire between this lead and the rest. */
+  get isCut(): boolean {
+    return this.#isCut;
+  }
+  set isCut(isCut: boolean) {
+    this.#isCut = isCut;
+    this.#wire?.settle();
+  }
+
+  drive(drive: Drive): void {
+    if (drive === this.#driven) return;
+    this.#driven = drive;
+    this.#wire?.settle();
+  }
+
+  join(wire: Wire): void {
+    if (this.#wire !== undefined)
+      throw new TardigradeError(
+        "ARGUMENT",
+        `The part at pin ${this.pin} is on a board already; make a new one.`,
+      );
+    this.#wire = wire;
+    wire.leads.push(this);
+    wire.settle();
+  }
+
+  /** Tells the part when its level is another than it last saw. */
+  look(): void {
+    const { level } = this;
+    if (level === this.#seen) return;
+    this.#seen = level;
+    this.#onChange?.(level);
+  }
+}

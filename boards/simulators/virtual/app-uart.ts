@@ -1,0 +1,83 @@
+/** The app's UART of a virtual board. It has a Pico's pins, so that a wrong one is told here too. */
+import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import { characterNs, type UartFormat, UartTransmitter, uartReceiver } from "../../parts/buses/uart.ts";
+import type { Circuit } from "../../parts/circuit.ts";
+
+const FORMATS = [{}, { parity: "even" }, { parity: "odd" }, { stopBits: 2 }] as const;
+const TX_PINS = [8, 20];
+const RX_PINS = [9, 21];
+const CLOSED = -ERRORS.PIN_INVALID.number;
+
+export class AppUart {
+  readonly #circuit: Circuit;
+  readonly #onReceived: (pin: number) => void;
+  /** Leads stay on their wires over the app's restarts. */
+  readonly #transmitters = new Map<number, UartTransmitter>();
+  readonly #receivers = new Set<number>();
+  #open:
+    | { readonly transmitter: UartTransmitter; readonly rx: number; readonly format: UartFormat }
+    | undefined;
+  #received: number[] = [];
+  #isDamaged = false;
+
+  constructor(circuit: Circuit, onReceived: (pin: number) => void) {
+    this.#circuit = circuit;
+    this.#onReceived = onReceived;
+  }
+
+  open({ tx, rx, baud, format }: Readonly<Record<"tx" | "rx" | "baud" | "format", number>>): number {
+    if (this.#open !== undefined) return -ERRORS.POOL_FULL.number;
+    if (!TX_PINS.includes(tx) || !RX_PINS.includes(rx)) return -ERRORS.PIN_INVALID.number;
+    const transmitter = this.#transmitters.get(tx) ?? new UartTransmitter(tx);
+    if (!this.#transmitters.has(tx)) this.#circuit.connect(transmitter.lead);
+    this.#transmitters.set(tx, transmitter);
+    if (!this.#receivers.has(rx)) this.#listen(rx);
+    this.#open = { transmitter, rx, format: { baud, ...FORMATS[format] } };
+    return 0;
+  }
+
+  close(): void {
+    this.#open?.transmitter.abort();
+    this.#open = undefined;
+    this.#received = [];
+    this.#isDamaged = false;
+  }
+
+  /** How long it has yet to send; undefined while it is closed. */
+  get busyNs(): number | undefined {
+    return this.#open && Math.max(0, this.#open.transmitter.idleAtNs - this.#circuit.time.nowNs);
+  }
+
+  write(bytes: Uint8Array): number {
+    if (this.#open === undefined) return CLOSED;
+    const { transmitter, format } = this.#open;
+    const waiting = Math.round((this.busyNs ?? 0) / characterNs(format));
+    if (waiting + bytes.length > LIMITS.TRANSFER_BYTES_MAX) return -ERRORS.PART_BUSY.number;
+    transmitter.send(bytes, format);
+    return 0;
+  }
+
+  read(into: Uint8Array): number {
+    if (this.#open === undefined) return CLOSED;
+    if (this.#isDamaged) {
+      this.#isDamaged = false;
+      this.#received = [];
+      return -ERRORS.INPUT_LOST.number;
+    }
+    const taken = this.#received.splice(0, into.length);
+    into.set(taken);
+    return taken.length;
+  }
+
+  #listen(pin: number): void {
+    const format = (): UartFormat | undefined => (this.#open?.rx === pin ? this.#open.format : undefined);
+    const onByte = (byte: number, isWhole: boolean): void => {
+      if (format() === undefined) return;
+      if (isWhole && this.#received.length < LIMITS.TRANSFER_BYTES_MAX) this.#received.push(byte);
+      else this.#isDamaged = true;
+      this.#onReceived(pin);
+    };
+    this.#receivers.add(pin);
+    this.#circuit.connect(uartReceiver({ pin, pullUp: false, format, onByte }));
+  }
+}

@@ -1,0 +1,138 @@
+/** firmware/port/common/peripherals.h for the virtual board, on the wires of a circuit. */
+import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import type { Circuit } from "../../parts/circuit.ts";
+import { MS, US } from "../../parts/timeline.ts";
+import type { Drive, Level } from "../../parts/wire.ts";
+import { AppUart } from "./app-uart.ts";
+import type { VirtualPins } from "./pins.ts";
+import type { WireClock } from "./wire-clock.ts";
+
+export interface PeripheralsOptions {
+  readonly circuit: Circuit;
+  readonly pins: VirtualPins;
+  readonly clock: WireClock;
+  /** When the board booted, in the wires' time. */
+  readonly bootedNs: () => number;
+  /** An edge waits. */
+  readonly signal: () => void;
+  readonly systemBytes: (ptr: number, length: number) => Uint8Array;
+  /** Undefined outside the app's memory. */
+  readonly appBytes: (ptr: number, length: number) => Uint8Array | undefined;
+}
+
+const DRIVES: readonly Drive[] = [0, 1, undefined];
+const EDGES_LOST = 1 << 7;
+/** As the Pico's PIO makes them. */
+const STRIP_NS = { zero: 375, one: 750, bit: 1250, latch: 360 * US } as const;
+
+export class VirtualPeripherals {
+  isAsleep = false;
+  readonly #options: PeripheralsOptions;
+  readonly #uart: AppUart;
+  readonly #watched = new Set<number>();
+  #edges: bigint[] = [];
+  #lost = 0;
+
+  constructor(options: PeripheralsOptions) {
+    this.#options = options;
+    this.#uart = new AppUart(options.circuit, (pin) => this.#putEdge(pin, 1));
+    options.pins.onEdge = (pin, level) => {
+      if (this.#watched.has(pin)) this.#putEdge(pin, level);
+    };
+  }
+
+  reset(): void {
+    this.#uart.close();
+    this.#watched.clear();
+    this.#options.pins.resetFrequencies();
+    this.#edges = [];
+    this.#lost = 0;
+    this.isAsleep = false;
+  }
+
+  hal(): Record<string, (...values: never[]) => unknown> {
+    const { pins, clock, systemBytes, appBytes } = this.#options;
+    const uart = this.#uart;
+    return {
+      hal_peripherals_reset: () => this.reset(),
+      hal_line: (pin: number, drive: number, holdNs: number) => this.#line(pin, DRIVES[drive], holdNs),
+      hal_line_pulse: (pin: number, lowUs: number, sampleUs: number) => {
+        this.#line(pin, 0, lowUs * US);
+        return this.#line(pin, undefined, sampleUs * US);
+      },
+      hal_pulses_read: (pin: number, lowUs: number, ptr: number, capacity: number) => {
+        this.#line(pin, 0, lowUs * US);
+        return this.#readPulses(pin, systemBytes(ptr, capacity));
+      },
+      hal_strip_write: (pin: number, ptr: number, pixels: number) =>
+        this.#writeStrip(pin, appBytes(ptr, 3 * pixels)),
+      hal_pwm_frequency: (pin: number, hz: number) => pins.setFrequency(pin, hz),
+      hal_edge_watch: (pin: number) => {
+        this.#watched.add(pin);
+        return 0;
+      },
+      hal_edge_take: () => this.#edges.shift() ?? 0n,
+      hal_uart_open: (tx: number, rx: number, baud: number, format: number) =>
+        uart.open({ tx, rx, baud, format }),
+      hal_uart_write: (ptr: number, length: number) => uart.write(systemBytes(ptr, length)),
+      hal_uart_read: (ptr: number, capacity: number) => uart.read(systemBytes(ptr, capacity)),
+      hal_uart_flush: () => {
+        if (uart.busyNs === undefined) return -ERRORS.PIN_INVALID.number;
+        clock.spend(uart.busyNs);
+        return 0;
+      },
+      hal_sleep: (isAsleep: number) => {
+        this.isAsleep = isAsleep !== 0;
+      },
+    };
+  }
+
+  #line(pin: number, drive: Drive, holdNs: number): Level {
+    const wire = this.#options.circuit.wire(pin);
+    wire.setBoard(drive, 1);
+    this.#options.clock.spend(holdNs);
+    return wire.level;
+  }
+
+  #readPulses(pin: number, widths: Uint8Array): number {
+    let count = 0;
+    let highUs = 0;
+    for (let silentNs = 0; count < widths.length && silentNs < MS; silentNs += US) {
+      if (this.#line(pin, undefined, US) === 1) highUs += 1;
+      else if (highUs > 0) {
+        widths[count++] = Math.min(highUs, 255);
+        highUs = 0;
+        silentNs = 0;
+      }
+    }
+    this.#line(pin, undefined, 0);
+    return count;
+  }
+
+  #writeStrip(pin: number, bytes: Uint8Array | undefined): number {
+    if (bytes === undefined) return -ERRORS.ARENA_RANGE.number;
+    this.#line(pin, 0, US);
+    for (const byte of bytes) {
+      for (let mask = 0x80; mask > 0; mask >>= 1) {
+        const highNs = byte & mask ? STRIP_NS.one : STRIP_NS.zero;
+        this.#line(pin, 1, highNs);
+        this.#line(pin, 0, STRIP_NS.bit - highNs);
+      }
+    }
+    this.#options.clock.spend(STRIP_NS.latch);
+    return 0;
+  }
+
+  /** firmware/system/edges.ts draws it. */
+  #putEdge(pin: number, level: Level): void {
+    const { circuit, bootedNs, signal } = this.#options;
+    const us = Math.max(1, Math.round((circuit.time.nowNs - bootedNs()) / US));
+    if (this.#edges.length === LIMITS.EDGES_MAX) {
+      this.#lost = EDGES_LOST;
+      return;
+    }
+    this.#edges.push((BigInt(us) << 8n) | BigInt(this.#lost | (pin << 1) | level));
+    this.#lost = 0;
+    if (this.#edges.length === 1) signal();
+  }
+}

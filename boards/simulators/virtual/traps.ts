@@ -1,0 +1,19 @@
+/** Traps of an app, in the terms that native boards have for them. */
+import type { TrapKind } from "../../../protocols/table.ts";
+
+/** What V8 says of a trap; a stack that overflows is a RangeError instead. */
+const TRAPS: readonly (readonly [RegExp, TrapKind])[] = [
+  [/unreachable/, "unreachable"],
+  [/memory access|data segment/, "memory"],
+  [/(?:divide|remainder) by zero/, "divide-by-zero"],
+  [/divide result/, "integer-overflow"],
+  [/float unrepresentable/, "invalid-conversion"],
+  [/table|signature/, "call-indirect"],
+];
+
+/** Kind of what a call into an app threw; undefined for what is no trap. */
+export function trapKindOf(error: unknown): TrapKind | undefined {
+  if (error instanceof RangeError) return "stack";
+  if (!(error instanceof WebAssembly.RuntimeError)) return undefined;
+  return TRAPS.find(([pattern]) => pattern.test(error.message))?.[1] ?? "none";
+}

@@ -1,0 +1,23 @@
+/** Refuses an app whose stored numbers would wear its board's flash out within ten years. */
+import { TardigradeError } from "../../protocols/error.ts";
+import { LIMITS } from "../../protocols/table.ts";
+
+export interface StoredNumber {
+  readonly name: string;
+  readonly writesADay: number;
+}
+
+/** Throws BUILD_SIZE. */
+export function checkWear(stored: readonly StoredNumber[], shown: string): void {
+  const { STORED_MAX, STORED_WRITES_A_DAY_MAX } = LIMITS;
+  const refuse = (problem: string): never => {
+    throw new TardigradeError("BUILD_SIZE", `${shown} ${problem}`, { context: { component: "toolchain" } });
+  };
+  if (stored.length > STORED_MAX) refuse(`stores ${stored.length} numbers; a board keeps ${STORED_MAX}.`);
+  const sum = stored.reduce((writes, { writesADay }) => writes + writesADay, 0);
+  if (sum <= STORED_WRITES_A_DAY_MAX) return;
+  const each = stored.map(({ name, writesADay }) => `${name} ${writesADay}`).join(", ");
+  refuse(
+    `may write to flash ${sum} times a day (${each}); it lasts ten years at ${STORED_WRITES_A_DAY_MAX}. Lower writesADay of stored().`,
+  );
+}

@@ -1,0 +1,28 @@
+#include "chip.h"
+
+#include <string.h>
+
+#define FIRST_IRQ_VECTOR 16
+
+static void (*vectors[48])(void) __attribute__((aligned(256)));
+
+void chip_reset_blocks(uint32_t bits) {
+  SET_BITS(RESETS_RESET) = bits;
+  CLEAR_BITS(RESETS_RESET) = bits;
+  while ((REGISTER(RESETS_DONE) & bits) != bits) continue;
+}
+
+void chip_on_interrupt(uint32_t irq, void (*handler)(void)) {
+  if (vectors[0] == 0) memcpy(vectors, (const void*)REGISTER(SCB_VTOR), sizeof vectors);
+  vectors[FIRST_IRQ_VECTOR + irq] = handler;
+  __asm__ volatile("dsb" ::: "memory");
+  REGISTER(SCB_VTOR) = (uintptr_t)vectors;
+  __asm__ volatile("dsb" ::: "memory");
+  REGISTER(NVIC_ISER) = 1u << irq;
+}
+
+void port_peripherals_reset(void) {
+  app_uart_reset();
+  edges_reset();
+  chip_reset_blocks(RESET_PWM);
+}

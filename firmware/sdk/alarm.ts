@@ -1,0 +1,107 @@
+/** Things that happen once. All wait in one list, earliest first, on the system's one alarm. */
+import { POOL_FULL } from "../../assembly/errors/codes.generated";
+import * as tardi from "./tardi";
+import { CALLBACK_ALARM, setCallback } from "./timer";
+
+const AFTER_MAX: i32 = 16;
+const NEVER: u64 = u64.MAX_VALUE;
+
+/** An object that an Alarm calls: a method cannot be passed as a callback. */
+export interface AlarmListener {
+  onAlarm(): void;
+}
+
+class Entry {
+  dueUs: u64 = 0;
+  next: Entry | null = null;
+  listener: AlarmListener | null = null;
+  callback: (() => void) | null = null;
+  id: i32 = 0;
+}
+
+let first: Entry | null = null;
+let lastId: i32 = 0;
+
+/** `after()` for objects, without its limit. */
+export class Alarm {
+  private readonly entry: Entry = new Entry();
+
+  /** Calls `listener.onAlarm()` in `ms` from `now()`, instead of when it was set for. */
+  set(ms: u32, listener: AlarmListener): void {
+    remove(this.entry);
+    this.entry.listener = listener;
+    insert(this.entry, ms);
+  }
+  cancel(): void {
+    remove(this.entry);
+  }
+  get isSet(): bool {
+    return this.entry.listener !== null;
+  }
+}
+
+/**
+ * Calls `callback` once, `ms` (1 ms to 49 days) from `now()`; from callbacks too. Returns an id above 0 for
+ * `cancel()`, or -POOL_FULL while 16 wait.
+ */
+export function after(ms: u32, callback: () => void): i32 {
+  const pool = memory.data(AFTER_MAX * offsetof<Entry>());
+  for (let index = 0; index < AFTER_MAX; index += 1) {
+    const entry = changetype<Entry>(pool + index * offsetof<Entry>());
+    if (entry.callback !== null) continue;
+    lastId = lastId == i32.MAX_VALUE ? 1 : lastId + 1;
+    entry.id = lastId;
+    entry.callback = callback;
+    insert(entry, ms);
+    return lastId;
+  }
+  return -POOL_FULL;
+}
+
+/** Takes back an `after()`. False when it has run, or was taken back before. */
+export function cancel(id: i32): bool {
+  let entry = first;
+  while (entry !== null && entry.id != id) entry = entry.next;
+  if (entry === null || id <= 0) return false;
+  remove(entry);
+  return true;
+}
+
+function insert(entry: Entry, ms: u32): void {
+  setCallback(CALLBACK_ALARM, ring);
+  // Even 0 takes time: a callback that asks for itself must not keep all later ones waiting.
+  entry.dueUs = tardi.now_us() + <u64>max<u32>(ms, 1) * 1000;
+  let before: Entry | null = null;
+  let behind = first;
+  while (behind !== null && behind.dueUs <= entry.dueUs) {
+    before = behind;
+    behind = behind.next;
+  }
+  entry.next = behind;
+  if (before === null) setFirst(entry);
+  else before.next = entry;
+}
+
+function remove(entry: Entry): void {
+  if (first === entry) setFirst(entry.next);
+  let before = first;
+  while (before !== null && before.next !== entry) before = before.next;
+  if (before !== null) before.next = entry.next;
+  entry.listener = null;
+  entry.callback = null;
+}
+
+function setFirst(entry: Entry | null): void {
+  first = entry;
+  tardi.alarm(entry === null ? NEVER : entry.dueUs);
+}
+
+function ring(): void {
+  const entry = first;
+  if (entry === null) return;
+  const listener = entry.listener;
+  const callback = entry.callback;
+  remove(entry);
+  if (listener !== null) listener.onAlarm();
+  else if (callback !== null) callback();
+}

@@ -1,0 +1,8 @@
+/** How a bus takes its pins. */
+import { PIN_INVALID } from "../../assembly/errors/codes.generated";
+import * as tardi from "./tardi";
+
+export function claimTwo(one: u32, other: u32, capability: u32): i32 {
+  const status = one == other ? -PIN_INVALID : tardi.pin_claim(one, capability);
+  return status < 0 ? status : tardi.pin_claim(other, capability);
+}

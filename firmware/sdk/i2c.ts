@@ -1,0 +1,62 @@
+/** I2C, with the board as the only controller. */
+import { CAPABILITY_I2C } from "../../assembly/codec/limits.generated";
+import { ARGUMENT, PART_MISSING } from "../../assembly/errors/codes.generated";
+import { claimTwo } from "./claim";
+import * as tardi from "./tardi";
+
+/** The others are reserved (UM10204, table 4). */
+const FIRST_ADDRESS: i32 = 0x08;
+const LAST_ADDRESS: i32 = 0x77;
+
+/**
+ * Any two pins; capability `i2c`. `hz`, 10,000 to 400,000, is an upper bound. Parts may stretch the clock by
+ * `timeoutMs` (up to 500) a transfer. Addresses have 7 bits. Calls return when the transfer is over, with
+ * -PART_MISSING (address not acknowledged), -PART_REFUSED (a byte), -BUS_TIMEOUT, or -BUS_STUCK when nine
+ * clocks have not freed the bus. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ */
+export class I2c {
+  readonly status: i32;
+  private readonly pins: u32;
+  private readonly pair: StaticArray<u8> = new StaticArray<u8>(2);
+
+  constructor(
+    sda: u32,
+    scl: u32,
+    private readonly hz: u32 = 100_000,
+    private readonly timeoutMs: u32 = 25,
+  ) {
+    this.pins = sda | (scl << 8);
+    this.status = claimTwo(sda, scl, CAPABILITY_I2C);
+  }
+
+  /** Writes the first `writes` of `bytes`, then reads `reads` into them after a repeated start; 0 to 256 each. */
+  transfer(address: u32, bytes: StaticArray<u8>, writes: i32, reads: i32 = 0): i32 {
+    if (this.status < 0) return this.status;
+    if (max<u32>(writes, reads) > <u32>bytes.length) return -ARGUMENT;
+    const ptr = changetype<usize>(bytes);
+    return tardi.i2c_transfer(this.pins, this.hz, this.timeoutMs * 1000, address, ptr, writes, reads);
+  }
+  /** The register's byte, or the negative of a code. */
+  readRegister(address: u32, register: u32): i32 {
+    const status = this.readRegisters(address, register, this.pair);
+    return status < 0 ? status : <i32>this.pair[0];
+  }
+  /** Reads `count` bytes from `register` on. */
+  readRegisters(address: u32, register: u32, into: StaticArray<u8>, count: i32 = 1): i32 {
+    if (into.length > 0) into[0] = <u8>register;
+    return this.transfer(address, into, 1, count);
+  }
+  writeRegister(address: u32, register: u32, value: u32): i32 {
+    this.pair[0] = <u8>register;
+    this.pair[1] = <u8>value;
+    return this.transfer(address, this.pair, 2);
+  }
+  /** The lowest address above `after` that answers; -PART_MISSING when there is none. */
+  scan(after: i32 = 0): i32 {
+    for (let address = max(after + 1, FIRST_ADDRESS); address <= LAST_ADDRESS; address += 1) {
+      const status = this.transfer(address, this.pair, 0);
+      if (status != -PART_MISSING) return status < 0 ? status : address;
+    }
+    return -PART_MISSING;
+  }
+}

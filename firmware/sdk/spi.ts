@@ -1,0 +1,38 @@
+/** SPI, with the board as controller. */
+import { CAPABILITY_SPI } from "../../assembly/codec/limits.generated";
+import { ARGUMENT, PIN_INVALID } from "../../assembly/errors/codes.generated";
+import { claimTwo } from "./claim";
+import * as tardi from "./tardi";
+
+/**
+ * One part on any four pins; others may share all but `cs`. Capability `spi`. `mode` is 0 to 3; `hz`, from
+ * 10,000, is an upper bound. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ */
+export class Spi {
+  readonly status: i32;
+  private readonly pins: u32;
+
+  constructor(
+    sck: u32,
+    mosi: u32,
+    miso: u32,
+    cs: u32,
+    private readonly mode: u32 = 0,
+    private readonly hz: u32 = 1_000_000,
+  ) {
+    this.pins = sck | (mosi << 8) | (miso << 16) | (cs << 24);
+    const areApart = sck != miso && sck != cs && mosi != miso && mosi != cs;
+    const status = areApart ? claimTwo(cs, miso, CAPABILITY_SPI) : -PIN_INVALID;
+    this.status = status < 0 ? status : claimTwo(sck, mosi, CAPABILITY_SPI);
+  }
+
+  /**
+   * Sends the first `count` (up to 256) of `bytes` with `cs` low, highest bit first, and puts what came in
+   * their place; 0xff where no part answers. 0, or -ARGUMENT.
+   */
+  transfer(bytes: StaticArray<u8>, count: i32): i32 {
+    if (this.status < 0) return this.status;
+    if (<u32>count > <u32>bytes.length) return -ARGUMENT;
+    return tardi.spi_transfer(this.pins, this.hz, this.mode, changetype<usize>(bytes), count);
+  }
+}

@@ -1,0 +1,85 @@
+/** Numbers that outlive a power cut, each within a budget of writes to flash. */
+import { ARGUMENT } from "../../assembly/errors/codes.generated";
+import { Alarm, AlarmListener } from "./alarm";
+import * as tardi from "./tardi";
+import { textAppend, textLength, textPtr, textStart } from "./text";
+
+const DAY_MS: u32 = 86_400_000;
+/** Writes that may follow each other at once, as when somebody turns a knob. */
+const BURST: i64 = 10;
+
+/** A number in flash. A power cut during a write leaves the old value or the new one. */
+export class Stored implements AlarmListener {
+  private readonly alarm: Alarm = new Alarm();
+  private current: f64;
+  private written: f64;
+  /** Uptime up to which the budget is spent. */
+  private spentUntilMs: i64 = 0;
+
+  /** @internal */
+  constructor(
+    private readonly index: i32,
+    initial: f64,
+    private readonly periodMs: u32,
+  ) {
+    const value = tardi.stored_read(index, initial);
+    this.current = value;
+    this.written = value;
+  }
+  /** 0, -CAPABILITY_DENIED, or -ARGUMENT: a name that is used twice, or 0 writes a day. */
+  get status(): i32 {
+    return min(this.index, 0);
+  }
+  get value(): f64 {
+    return this.current;
+  }
+  /** What a reset or power cut would leave. A meter that reports this never runs backwards. */
+  get saved(): f64 {
+    return this.written;
+  }
+  /** Changes it and calls `save()`. */
+  set(value: f64): i32 {
+    this.current = value;
+    return this.save();
+  }
+  /** Raises it without a write; that follows within a day divided by `writesADay`. */
+  add(amount: f64): void {
+    this.current += amount;
+    if (!this.alarm.isSet) this.alarm.set(this.periodMs, this);
+  }
+  /**
+   * 0: it is in flash. 1: the budget is spent, ten writes ahead; it is written as soon as that allows.
+   * -JOURNAL_FAILED: the flash is worn out.
+   */
+  save(): i32 {
+    this.alarm.cancel();
+    if (this.index < 0 || reinterpret<u64>(this.current) == reinterpret<u64>(this.written))
+      return this.status;
+    const nowMs = <i64>(tardi.now_us() / 1000);
+    const waitMs = this.spentUntilMs - nowMs - (BURST - 1) * this.periodMs;
+    if (waitMs > 0) {
+      this.alarm.set(<u32>waitMs, this);
+      return 1;
+    }
+    this.spentUntilMs = max(this.spentUntilMs, nowMs) + this.periodMs;
+    const status = tardi.stored_write(this.index, this.current);
+    if (status == 0) this.written = this.current;
+    else this.alarm.set(this.periodMs, this);
+    return status;
+  }
+  /** @internal */
+  onAlarm(): void {
+    this.save();
+  }
+}
+
+/**
+ * Declares a stored number; capability `storage`, in setup() only. Later versions of the app find it by its
+ * name. The build refuses more than 16, or more than 10,000 `writesADay` in all: that lasts ten years.
+ */
+export function stored(name: string, initial: f64, writesADay: u32 = 288): Stored {
+  textStart();
+  textAppend(name);
+  const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
+  return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
+}

@@ -1,0 +1,123 @@
+/** A serial port for the app: bytes, lines, and frames that end in silence. */
+import { CAPABILITY_UART } from "../../assembly/codec/limits.generated";
+import { ARGUMENT, INPUT_LOST } from "../../assembly/errors/codes.generated";
+import { Alarm, AlarmListener } from "./alarm";
+import { claimTwo } from "./claim";
+import { EdgeListener, expectEdges, subscribe } from "./edges";
+import * as tardi from "./tardi";
+import { Text } from "./text-buffer";
+
+/** Formats of a Uart: data bits, parity, stop bits. */
+export const UART_8N1: u32 = 0;
+export const UART_8E1: u32 = 1;
+export const UART_8O1: u32 = 2;
+export const UART_8N2: u32 = 3;
+
+const LINE_FEED: u8 = 10;
+const CARRIAGE_RETURN: u8 = 13;
+/** A chip tells of bytes by fours, or three characters after the last. */
+const SILENCE_BITS: u32 = 8 * 11;
+
+/**
+ * One a board, `tx` at pin 8 or 20 and `rx` at 9 or 21; 1,200 to 460,800 baud; capability `uart`. Each way
+ * has a ring of 256 bytes. `status`: 0, -ARGUMENT, -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ */
+export class Uart {
+  readonly status: i32;
+  constructor(
+    tx: u32,
+    private readonly rx: u32,
+    readonly baud: u32,
+    format: u32 = UART_8N1,
+  ) {
+    const status = claimTwo(tx, rx, CAPABILITY_UART);
+    this.status = status < 0 ? status : tardi.uart_open(tx, rx, baud, format);
+    expectEdges();
+  }
+
+  /** Queues the first `count` of `bytes` and returns: 0, or -PART_BUSY when not all have room. */
+  write(bytes: StaticArray<u8>, count: i32): i32 {
+    if (this.status < 0) return this.status;
+    return <u32>count > <u32>bytes.length ? -ARGUMENT : tardi.uart_write(changetype<usize>(bytes), count);
+  }
+  writeText(text: Text): i32 {
+    return this.write(text.bytes, text.length);
+  }
+  /** Returns when the last bit has left: the moment to turn an RS-485 transceiver round. */
+  flush(): i32 {
+    return this.status < 0 ? this.status : tardi.uart_flush();
+  }
+  /** Takes what has come, to `offset` on. Returns the count, or -INPUT_LOST once after lost or garbled bytes. */
+  read(into: StaticArray<u8>, offset: i32 = 0): i32 {
+    if (this.status < 0) return this.status;
+    if (<u32>offset > <u32>into.length) return -ARGUMENT;
+    return tardi.uart_read(changetype<usize>(into) + offset, into.length - offset);
+  }
+  /**
+   * Calls with 0 for each line, which is in `line` without its CR or LF; with -INPUT_LOST for one that is
+   * garbled or too long. Empty lines are left out. In setup() only, and instead of `read` and `onFrame`.
+   */
+  onLine(line: Text, callback: (status: i32) => void): void {
+    if (this.status == 0) subscribe(this.rx, new LineReader(this, line, callback));
+  }
+  /** Likewise for bytes that are followed by eight characters and 2 ms of silence: calls with their count. */
+  onFrame(frame: StaticArray<u8>, callback: (count: i32) => void): void {
+    if (this.status == 0) subscribe(this.rx, new FrameReader(this, frame, callback));
+  }
+}
+
+class LineReader implements EdgeListener {
+  private readonly piece: StaticArray<u8> = new StaticArray<u8>(16);
+  private status: i32 = 0;
+  constructor(
+    private readonly uart: Uart,
+    private readonly line: Text,
+    private readonly callback: (status: i32) => void,
+  ) {}
+
+  onEdge(_level: bool, _atUs: u64): void {
+    let count = 0;
+    do {
+      count = this.uart.read(this.piece);
+      if (count < 0) this.status = count;
+      for (let at = 0; at < count; at += 1) this.take(this.piece[at]);
+    } while (count == this.piece.length);
+  }
+  private take(byte: u8): void {
+    const line = this.line;
+    if (byte == LINE_FEED || byte == CARRIAGE_RETURN) {
+      if (line.length > 0 || this.status < 0) this.callback(this.status);
+      line.clear();
+      this.status = 0;
+    } else if (line.length == line.bytes.length) this.status = -INPUT_LOST;
+    else {
+      line.bytes[line.length] = byte;
+      line.length += 1;
+    }
+  }
+}
+
+class FrameReader implements EdgeListener, AlarmListener {
+  private readonly alarm: Alarm = new Alarm();
+  private readonly surplus: StaticArray<u8> = new StaticArray<u8>(16);
+  private count: i32 = 0;
+  private isDamaged: bool = false;
+  constructor(
+    private readonly uart: Uart,
+    private readonly frame: StaticArray<u8>,
+    private readonly callback: (count: i32) => void,
+  ) {}
+
+  onEdge(_level: bool, _atUs: u64): void {
+    const count = this.uart.read(this.frame, this.count);
+    if (count < 0) this.isDamaged = true;
+    else this.count += count;
+    while (this.count == this.frame.length && this.uart.read(this.surplus) != 0) this.isDamaged = true;
+    this.alarm.set((SILENCE_BITS * 1000) / this.uart.baud + 2, this);
+  }
+  onAlarm(): void {
+    if (this.isDamaged || this.count > 0) this.callback(this.isDamaged ? -INPUT_LOST : this.count);
+    this.count = 0;
+    this.isDamaged = false;
+  }
+}

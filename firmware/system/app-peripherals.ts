@@ -1,0 +1,141 @@
+/**
+ * The part of module `tardi` that reaches buses and timed pins. A bus claims its pins first, which takes its
+ * capability; each call is then held against the claim, so that no bus drives the pin of a pump.
+ */
+import {
+  CAPABILITY_I2C,
+  CAPABILITY_ONEWIRE,
+  CAPABILITY_PINS,
+  CAPABILITY_PULSES,
+  CAPABILITY_SPI,
+  CAPABILITY_UART,
+  STRIP_PIXELS_MAX,
+  TRANSFER_BYTES_MAX,
+} from "../../assembly/codec/schema.generated";
+import { ARGUMENT, CAPABILITY_DENIED, PIN_INVALID } from "../../assembly/errors/codes.generated";
+import { allowed, setupStatus } from "./app";
+import { buildSpare } from "./build";
+import { i2cSelect, i2cTransfer } from "./buses/i2c";
+import { oneWireBits, oneWireReset } from "./buses/one-wire";
+import { spiTransfer } from "./buses/spi";
+import { edgeCurrent } from "./edges";
+import {
+  hal_app_read,
+  hal_app_write,
+  hal_edge_watch,
+  hal_pulses_read,
+  hal_pwm_frequency,
+  hal_strip_write,
+  hal_uart_flush,
+  hal_uart_open,
+  hal_uart_read,
+  hal_uart_write,
+} from "./hal";
+import { pinClaim, pinIsClaimed, pinIsInput } from "./pins";
+
+const BUSES: u32 = CAPABILITY_I2C | CAPABILITY_SPI | CAPABILITY_UART | CAPABILITY_ONEWIRE | CAPABILITY_PULSES;
+/** The longest transfer at the slowest clock ends within half a second. */
+const BUS_HZ_MIN: u32 = 10_000;
+const I2C_HZ_MAX: u32 = 400_000;
+const I2C_TIMEOUT_US_MAX: u32 = 500_000;
+const PULSE_LOW_US_MAX: u32 = 25_000;
+const PWM_HZ_MIN: u32 = 10;
+const PWM_HZ_MAX: u32 = 1_000_000;
+const BAUD_MIN: u32 = 1200;
+const BAUD_MAX: u32 = 460_800;
+const UART_FORMAT_MAX: u32 = 3;
+
+export function pin_claim(pin: u32, capability: u32): i32 {
+  if ((capability & BUSES) == 0 || (capability & (capability - 1)) != 0) return -ARGUMENT;
+  const status = setupStatus(capability);
+  return status < 0 ? status : pinClaim(pin, capability);
+}
+
+/** `pins` has one in each of its lowest `count` bytes. */
+function areClaimed(pins: u32, count: u32, capability: u32): bool {
+  for (let at: u32 = 0; at < count; at += 1)
+    if (!pinIsClaimed((pins >> (8 * at)) & 0xff, capability)) return false;
+  return true;
+}
+
+/** Copies the app's bytes to buildSpare(). */
+function fetch(ptr: usize, length: u32): i32 {
+  return length > <u32>TRANSFER_BYTES_MAX ? -ARGUMENT : hal_app_read(ptr, buildSpare(), length);
+}
+
+export function i2c_transfer(
+  pins: u32,
+  hz: u32,
+  timeoutUs: u32,
+  address: u32,
+  ptr: usize,
+  writes: u32,
+  reads: u32,
+): i32 {
+  if (!areClaimed(pins, 2, CAPABILITY_I2C)) return -PIN_INVALID;
+  if (hz < BUS_HZ_MIN || hz > I2C_HZ_MAX || timeoutUs > I2C_TIMEOUT_US_MAX || address > 0x7f)
+    return -ARGUMENT;
+  let status = fetch(ptr, max(writes, reads));
+  if (status < 0) return status;
+  i2cSelect(pins & 0xff, (pins >> 8) & 0xff, hz, timeoutUs);
+  status = i2cTransfer(address, buildSpare(), writes, reads);
+  return status < 0 ? status : hal_app_write(ptr, buildSpare(), reads);
+}
+
+export function spi_transfer(pins: u32, hz: u32, mode: u32, ptr: usize, length: u32): i32 {
+  if (!areClaimed(pins, 4, CAPABILITY_SPI)) return -PIN_INVALID;
+  const status = hz < BUS_HZ_MIN || mode > 3 ? -ARGUMENT : fetch(ptr, length);
+  if (status < 0) return status;
+  spiTransfer(pins, hz, mode, buildSpare(), length);
+  return hal_app_write(ptr, buildSpare(), length);
+}
+
+export function onewire_reset(pin: u32): i32 {
+  return pinIsClaimed(pin, CAPABILITY_ONEWIRE) ? oneWireReset(pin) : -PIN_INVALID;
+}
+export function onewire_bits(pin: u32, bits: u32, count: u32): i32 {
+  if (count > 16) return -ARGUMENT;
+  return pinIsClaimed(pin, CAPABILITY_ONEWIRE) ? oneWireBits(pin, bits, count) : -PIN_INVALID;
+}
+
+export function uart_open(tx: u32, rx: u32, baud: u32, format: u32): i32 {
+  if (!pinIsClaimed(tx, CAPABILITY_UART) || !pinIsClaimed(rx, CAPABILITY_UART)) return -PIN_INVALID;
+  if (baud < BAUD_MIN || baud > BAUD_MAX || format > UART_FORMAT_MAX) return -ARGUMENT;
+  return hal_uart_open(tx, rx, baud, format);
+}
+export function uart_write(ptr: usize, length: u32): i32 {
+  const status = fetch(ptr, length);
+  return status < 0 ? status : hal_uart_write(buildSpare(), length);
+}
+export function uart_read(ptr: usize, capacity: u32): i32 {
+  const length = hal_uart_read(buildSpare(), min(capacity, <u32>TRANSFER_BYTES_MAX));
+  const status = length > 0 ? hal_app_write(ptr, buildSpare(), length) : 0;
+  return status < 0 ? status : length;
+}
+export function uart_flush(): i32 {
+  return hal_uart_flush();
+}
+
+export function pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: u32): i32 {
+  if (!pinIsClaimed(pin, CAPABILITY_PULSES)) return -PIN_INVALID;
+  const status = lowUs > PULSE_LOW_US_MAX ? -ARGUMENT : fetch(ptr, capacity);
+  const count = status < 0 ? status : hal_pulses_read(pin, lowUs, buildSpare(), capacity);
+  if (count > 0) hal_app_write(ptr, buildSpare(), count);
+  return count;
+}
+export function strip_write(pin: u32, ptr: usize, pixels: u32): i32 {
+  if (!pinIsClaimed(pin, CAPABILITY_PULSES)) return -PIN_INVALID;
+  return pixels > <u32>STRIP_PIXELS_MAX ? -ARGUMENT : hal_strip_write(pin, ptr, pixels);
+}
+
+export function pwm_frequency(pin: u32, hz: u32): i32 {
+  if (!allowed(CAPABILITY_PINS)) return -CAPABILITY_DENIED;
+  return hz < PWM_HZ_MIN || hz > PWM_HZ_MAX ? -ARGUMENT : hal_pwm_frequency(pin, hz);
+}
+
+export function edge_watch(pin: u32): i32 {
+  return pinIsInput(pin) ? hal_edge_watch(pin) : -PIN_INVALID;
+}
+export function edge(): u64 {
+  return edgeCurrent();
+}
