@@ -1,0 +1,60 @@
+/** Aosong DHT22 (AM2302 product manual, chapter 7). */
+import { Driver, now, PART_DATA, PART_MISSING, PART_WRONG, Pulses, Steps } from "tardigrade/firmware";
+
+const START_US: u32 = 1100;
+/** Between two readings, and after power-on. */
+const REST_US: u64 = 2_000_000;
+/** The line is high before the answer, in the answer's beginning, and in each of 40 bits. */
+const BEFORE_DATA: i32 = 2;
+/** A 0 is high for 22 to 30 µs, a 1 for 68 to 75. */
+const ONE_US: u8 = 50;
+
+const widths = new StaticArray<u8>(BEFORE_DATA + 40);
+
+/**
+ * Temperature and humidity on one pin, with 4.7 kΩ to 3V3; capability `pulses`. The part answers with what it
+ * measured at the request before. Readings are NaN after a fault.
+ */
+export class Dht22 implements Driver {
+  /** -40 to 80, in tenths. */
+  celsius: f64 = NaN;
+  /** Relative, 0 to 100 %. */
+  humidity: f64 = NaN;
+  private readonly steps: Steps;
+  private readonly wire: Pulses;
+  private restedUs: u64 = now() + REST_US;
+
+  constructor(pin: u32) {
+    this.wire = new Pulses(pin);
+    this.steps = new Steps("dht22", pin);
+  }
+  /** Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA or -PART_WRONG. */
+  measure(done: (status: i32) => void): i32 {
+    return this.steps.run(this, done);
+  }
+  /** @internal */
+  step(_step: i32): i32 {
+    if (now() < this.restedUs) return i32((this.restedUs - now()) / 1000) + 1;
+    this.restedUs = now() + REST_US;
+    this.celsius = this.humidity = NaN;
+    const count = this.wire.read(START_US, widths);
+    if (count < widths.length) return count < 0 ? count : count == 0 ? -PART_MISSING : -PART_DATA;
+    if (((byte(0) + byte(1) + byte(2) + byte(3)) & 0xff) != byte(4)) return -PART_DATA;
+    const humidity = (byte(0) << 8) | byte(1);
+    const word = (byte(2) << 8) | byte(3);
+    // The manual has sign and magnitude; some makes send two's complement.
+    const temperature = word >= 0xc000 ? word - 0x10000 : word >= 0x8000 ? 0x8000 - word : word;
+    // A DHT11 has whole percent in its first byte.
+    if (humidity > 1000) return -PART_WRONG;
+    this.humidity = f64(humidity) / 10;
+    this.celsius = f64(temperature) / 10;
+    return 0;
+  }
+}
+
+function byte(index: i32): i32 {
+  let value = 0;
+  for (let bit = 0; bit < 8; bit += 1)
+    value = (value << 1) | i32(widths[BEFORE_DATA + 8 * index + bit] > ONE_US);
+  return value;
+}

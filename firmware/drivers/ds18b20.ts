@@ -1,0 +1,58 @@
+/** Maxim DS18B20 (data sheet 19-7487), with a supply of its own. */
+import { Driver, OneWire, PART_DATA, PART_WRONG, Steps } from "tardigrade/firmware";
+
+const FAMILY: u64 = 0x28;
+const CONVERT_T: u32 = 0x44;
+const READ_SCRATCHPAD: u32 = 0xbe;
+const CONVERT_MS: i32 = 750;
+const POWER_ON_VALUE: i32 = 0x0550;
+/** The reserved byte 6 before the first conversion; a measured 85 °C has 0x10 there. */
+const POWER_ON_RESERVED: u8 = 0x0c;
+
+const scratchpad = new StaticArray<u8>(9);
+
+/** A thermometer on 1-Wire. `address` is one that `OneWire.search()` finds; 0 for the bus's only device. */
+export class Ds18b20 implements Driver {
+  /** -55 to 125, in sixteenths; NaN after a fault. */
+  celsius: f64 = NaN;
+  private readonly steps: Steps;
+
+  constructor(
+    private readonly bus: OneWire,
+    private readonly address: u64 = 0,
+  ) {
+    this.steps = new Steps("ds18b20", i64((address << 8) >> 16));
+  }
+  /**
+   * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also for the 85 °C of a
+   * sensor that lost its supply meanwhile. An error record's detail is the serial number.
+   */
+  measure(done: (status: i32) => void): i32 {
+    return this.steps.run(this, done);
+  }
+  /** @internal */
+  step(step: i32): i32 {
+    const status = step == 0 ? this.begin() : this.collect();
+    if (status < 0) this.celsius = NaN;
+    return status;
+  }
+
+  private begin(): i32 {
+    if (this.address != 0 && (this.address & 0xff) != FAMILY) return -PART_WRONG;
+    const status = this.bus.command(this.address, CONVERT_T);
+    return status < 0 ? status : CONVERT_MS;
+  }
+  private collect(): i32 {
+    let status = this.bus.command(this.address, READ_SCRATCHPAD);
+    if (status == 0) status = this.bus.readChecked(scratchpad, 9);
+    if (status < 0) return status;
+    const configuration = i32(scratchpad[4]);
+    if ((configuration & 0x9f) != 0x1f) return -PART_WRONG;
+    // Below twelve bits of resolution the lowest are undefined.
+    const raw = ((i32(i8(scratchpad[1])) << 8) | scratchpad[0]) & (-8 >> (configuration >> 5));
+    if (raw == POWER_ON_VALUE && scratchpad[6] == POWER_ON_RESERVED) return -PART_DATA;
+    if (raw < -55 * 16 || raw > 125 * 16) return -PART_DATA;
+    this.celsius = f64(raw) / 16;
+    return 0;
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The example apps with their parts say the same on the virtual board and the emulated Pico, byte for byte
+ * above the session, through faults of wires and buses, resets, and a power cut at any write to flash. The
+ * gateway tells no time, so that messages have no stamps.
+ */
+import { describe, expect, test } from "vitest";
+import { MS, SECOND, US } from "../../../boards/parts/timeline.ts";
+import type { FlashCut } from "../../../boards/simulators/pico/flash.ts";
+import { encodeMessage } from "../../../protocols/message.ts";
+import { ERRORS } from "../../../protocols/table.ts";
+import { type Life, STORIES } from "../../support/boards/app-stories.ts";
+import { picoTarget } from "../../support/boards/pico-target.ts";
+import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
+import { virtualTarget } from "../../support/boards/virtual-target.ts";
+
+const DEEP = process.env.TARDIGRADE_DEEP === "1";
+const CUTS = ["cut-before", "cut-during", "cut-after"] as const;
+/** A new Pico erases a sector and writes its header first. */
+const FORMAT_WRITES = 2;
+type App = keyof typeof STORIES;
+type Chip = Pick<Awaited<ReturnType<typeof picoTarget>>["pico"], "isPowered" | "uptimeUs" | "circuit">;
+
+/** Returns what ends all that still holds. */
+async function live(rig: StreamRig, chip: Chip, { happenings, seconds }: Life): Promise<() => void> {
+  const ends = new Set<() => void>();
+  await rig.run(500, () => !chip.isPowered);
+  // In the middle of a millisecond, so that an interrupt's microseconds do not decide which one it is.
+  const at = (second: number, call: () => void) =>
+    ends.add(chip.circuit.time.after(second * SECOND + MS / 2 - chip.uptimeUs * US, call));
+  const due: (() => void)[] = [];
+  for (const happening of happenings) {
+    let end = () => {};
+    const endOnce = () => ends.delete(end) && end();
+    if (happening.length === 2) at(happening[0], () => due.push(() => rig.send(happening[1])));
+    else {
+      at(happening[0], () => {
+        end = happening[2]();
+        ends.add(end);
+      });
+      at(happening[1], endOnce);
+    }
+  }
+  await rig.run(seconds * 1000, () => {
+    due.pop()?.();
+    return !chip.isPowered || chip.uptimeUs >= seconds * 1e6 - 10_000;
+  });
+  return () => {
+    for (const end of ends) end();
+  };
+}
+
+async function play(name: App, on: "virtual" | "pico", cut?: { write: number; when: FlashCut }) {
+  const { circuit, lives, look } = STORIES[name]();
+  const options = { app: `firmware/apps/${name}/app.ts`, circuit };
+  let writes = 0;
+  const onWrite = () => (writes++ === cut?.write ? cut.when : undefined);
+  const target = await (on === "pico"
+    ? picoTarget({ ...options, onFlashOperation: onWrite })
+    : virtualTarget({ ...options, onFlashWrite: onWrite as () => undefined }));
+  const chip = "pico" in target ? target.pico : target.virtual;
+  const rig = new StreamRig(target);
+  const looks = [];
+  // One life more after a cut, to see what the last has left.
+  for (const life of cut === undefined ? lives : [...lives, ...lives.slice(-1)]) {
+    if (!chip.isPowered) await target.powerOn();
+    const end = await live(rig, chip, life);
+    looks.push(look());
+    end();
+    await rig.run(200);
+    await (life.end === "reset" ? target.reset() : target.powerCut());
+  }
+  const bytes = rig.accepted.map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
+  const answers = rig.of("commandResult");
+  return {
+    writes,
+    said: { messages: rig.accepted, bytes, answers, looks },
+    metrics: rig.hello?.metrics ?? [],
+  };
+}
+
+function lineOf(message: Sequenced, metrics: readonly { name: string }[]): string {
+  const head = `boot ${message.boot}, ${message.uptimeUs / 1e6} s:`;
+  if (message.kind === "telemetry")
+    return `${head} ${message.readings.map(({ metric, value }) => `${metrics[metric]?.name} ${Number(value.toFixed(3))}`).join(", ")}`;
+  if (message.kind !== "error") return `${head} ${message.kind === "event" ? message.name : message.kind}`;
+  return `${head} ${message.component} ${Object.entries(ERRORS).find(([, { number }]) => number === message.code)?.[0]}`;
+}
+
+describe.each(Object.keys(STORIES) as App[])("%s", (name) => {
+  test("says the same through faults, a reset and power cuts", async () => {
+    const virtual = await play(name, "virtual");
+    const { messages, answers, looks } = virtual.said;
+    const transcript = [
+      ...messages.map((message) => lineOf(message, virtual.metrics)),
+      ...answers.map(({ id, code, result }) => `command ${id}: code ${code} ${result ?? ""}`.trimEnd()),
+      ...looks.map((look, at) => `parts at the end of boot ${at + 1}:\n${look}`),
+    ];
+    await expect(`${transcript.join("\n")}\n`).toMatchFileSnapshot(`transcripts/${name}.txt`);
+    const pico = await play(name, "pico");
+    expect(pico.said).toEqual(virtual.said);
+    expect(pico.writes).toBe(virtual.writes + FORMAT_WRITES);
+  });
+
+  async function cutAt(write: number, cuts: readonly FlashCut[]): Promise<void> {
+    const own = Math.max(0, write - FORMAT_WRITES);
+    const before = (await play(name, "virtual", { write: own, when: "cut-before" })).said;
+    const after =
+      write < FORMAT_WRITES ? before : (await play(name, "virtual", { write: own, when: "cut-after" })).said;
+    for (const when of cuts) {
+      const { said } = await play(name, "pico", { write, when });
+      // A torn record counts if all its bytes happen to be there.
+      if (when === "cut-during") expect([before, after], `write ${write}`).toContainEqual(said);
+      else expect(said, `${when} write ${write}`).toEqual(when === "cut-before" ? before : after);
+    }
+  }
+
+  if (DEEP)
+    test("and with the power cut before, during and after each write to flash", {
+      timeout: 900_000,
+    }, async () => {
+      const { writes } = await play(name, "pico");
+      for (let write = 0; write < writes; write += 1) await cutAt(write, CUTS);
+    });
+  else if (name === "energy-meter")
+    test("and with the power cut while its total is first written", () =>
+      cutAt(FORMAT_WRITES + 2, ["cut-during"]));
+});
