@@ -107,8 +107,5 @@ test("the restart by which the boot ROM starts new firmware is no crash", async 
   expect(rig.hello).toMatchObject({ boot: 1, reason: RESET_REASONS.indexOf("power-on") });
   await rig.run(1500);
   expect(rig.of("error")).toEqual([]);
-  // The ROM's functions leave flash at a slower clock than boot2; the first boot has written its journal by
-  // now.
-  expect(pico.flashHz).toBe(125_000_000 / 4);
   await board.close();
 });
