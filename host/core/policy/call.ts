@@ -150,6 +150,11 @@ function bodyOf(answer: unknown): object | undefined {
   return answer.body instanceof ReadableStream ? answer.body : undefined;
 }
 
+/** A call that was given no options. */
+export function plainScope(): CallScope {
+  return new CallScope(undefined, undefined, FIRST);
+}
+
 export function scopeOf(options: ExecuteOptions | undefined, first: About = FIRST): CallScope {
   if (options === undefined) return new CallScope(undefined, undefined, first);
   const { signal, priority = 0 } = options;

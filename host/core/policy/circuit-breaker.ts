@@ -17,7 +17,7 @@ import {
   type Outcome,
   settingsOf,
 } from "./breaker-options.ts";
-import type { CallScope, ExecuteOptions, Work } from "./call.ts";
+import { type CallScope, type ExecuteOptions, plainScope, type Work } from "./call.ts";
 import { ClosedBreaker } from "./closed-breaker.ts";
 import { type Observable, Reporter } from "./events.ts";
 import { type AnswerOptions, judged } from "./fail-when.ts";
@@ -148,6 +148,7 @@ class Breaker implements CircuitBreaker {
   }
 
   get #raw(): CoreExports {
+    this.#closed.flush();
     // To ask for the core opens it, and whoever waited for that has entered then.
     return this.#entered ?? this.#seams.core.raw;
   }
@@ -175,6 +176,10 @@ class Breaker implements CircuitBreaker {
       const permit = this.#closed.acquire();
       if (permit > 0) return permit;
     }
+    return this.#acquireInCore();
+  }
+
+  #acquireInCore(): number {
     const nowMs = this.#clock.monotonicMs();
     if (this.#throttle !== 0) {
       const status = this.#raw.throttleAdmit(this.#throttle, this.#random?.u32() ?? 0, nowMs);
@@ -194,13 +199,15 @@ class Breaker implements CircuitBreaker {
   }
 
   #report(permit: number, outcome: Outcome, tookMs: number, error: unknown): number {
-    if (
-      outcome === "success" &&
-      this.#throttle === 0 &&
-      !this.#reporter.isHeard &&
-      this.#closed.succeeded(permit, this.#clock)
-    )
-      return 0;
+    if (outcome === "success" && this.#tookSuccess(permit)) return 0;
+    return this.#reportToCore(permit, outcome, tookMs, error);
+  }
+
+  #tookSuccess(permit: number): boolean {
+    return this.#throttle === 0 && !this.#reporter.isHeard && this.#closed.succeeded(permit, this.#clock);
+  }
+
+  #reportToCore(permit: number, outcome: Outcome, tookMs: number, error: unknown): number {
     const nowMs = this.#clock.monotonicMs();
     const status = this.#raw.breakerReturn(this.#handle, permit, OUTCOMES[outcome], tookMs, nowMs);
     if (this.#throttle !== 0 && status >= 0) this.#tellThrottle(outcome, nowMs);
@@ -235,16 +242,14 @@ class Breaker implements CircuitBreaker {
     this.#reporter.tell("stateChange", { from, to }, to);
   }
 
+  /**
+   * What is rare has methods of its own: V8 inlines by size, and a function with a closure in any branch
+   * allocates that closure's scope at every call.
+   */
   run<T>(given: Work<T>, call: CallScope): T | Promise<Awaited<T>> {
     const work = this.#answers === undefined ? given : judged(given, this.#answers, this.name);
     const permit = this.tryAcquire();
-    if (permit <= 0) {
-      if (this.#waiters?.hasRoom && !call.isSync && this.state === "half-open")
-        return this.#waiters.wait(this.#halfOpenMs, call).then(() => this.run(given, call)) as Promise<
-          Awaited<T>
-        >;
-      throw this.#refusal(permit);
-    }
+    if (permit <= 0) return this.#waitOrRefuse(permit, given, call);
     const measures = this.#measures || this.#reporter.isHeard;
     // Never 0 when it is measured, which stands for a call that is not.
     const startedMs = measures ? exactMs(this.#clock) || Number.MIN_VALUE : 0;
@@ -263,14 +268,23 @@ class Breaker implements CircuitBreaker {
     return result.then(succeeded, failed) as Promise<Awaited<T>>;
   }
 
+  #waitOrRefuse<T>(status: number, work: Work<T>, call: CallScope): Promise<Awaited<T>> {
+    if (!this.#waiters?.hasRoom || call.isSync || this.state !== "half-open") throw this.#refusal(status);
+    return this.#waiters.wait(this.#halfOpenMs, call).then(() => this.run(work, call)) as Promise<Awaited<T>>;
+  }
+
   /**
    * What an async call ends with. Of calls that nobody measures or can abort it depends on the permit alone,
    * which few calls change.
    */
   #settlers(permit: number, call: CallScope, startedMs: number): Settlers {
-    const isPlain = startedMs === 0 && !call.canAbort;
-    if (isPlain && this.#plain?.permit === permit) return this.#plain;
-    const settlers: Settlers = {
+    if (startedMs !== 0 || call.canAbort) return this.#newSettlers(permit, call, startedMs);
+    if (this.#plain?.permit !== permit) this.#plain = this.#newSettlers(permit, call, 0);
+    return this.#plain;
+  }
+
+  #newSettlers(permit: number, call: CallScope, startedMs: number): Settlers {
+    return {
       permit,
       succeeded: (value) => {
         this.#report(permit, "success", this.#tookMs(startedMs), undefined);
@@ -281,8 +295,6 @@ class Breaker implements CircuitBreaker {
         throw error;
       },
     };
-    if (isPlain) this.#plain = settlers;
-    return settlers;
   }
 
   #tookMs(startedMs: number): number {
@@ -295,7 +307,15 @@ class Breaker implements CircuitBreaker {
   }
 
   execute<T>(work: Work<T>, options?: ExecuteOptions): Promise<Awaited<T>> {
+    const plain = this.#plain;
+    const isUsual = options === undefined && typeof work === "function" && this.#answers === undefined;
+    if (isUsual && plain !== undefined && this.#acquireAgain(plain.permit)) return executePlain(work, plain);
     return executeBy(this, work, options);
+  }
+
+  /** A breaker with a throttle has no runs, and one that measures has no plain settlers. */
+  #acquireAgain(permit: number): boolean {
+    return this.#isOpen && !this.#reporter.isHeard && this.#closed.acquireAgain(permit);
   }
 
   executeSync<T>(work: Work<T>, options?: ExecuteOptions): T {
@@ -332,6 +352,7 @@ class Breaker implements CircuitBreaker {
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
+    this.#closed.flush();
     this.#free?.();
     this.#waiters?.wake();
   }
@@ -360,6 +381,23 @@ class Breaker implements CircuitBreaker {
     return new TardigradeError("BREAKER_OPEN", `The circuit breaker is open; try again ${when}.`, {
       context: { component: this.name, ...retryAfterMs },
     });
+  }
+}
+
+/** What run() comes to for nearly every call, small enough to be compiled into the caller. */
+function executePlain<T>(work: Work<T>, { succeeded, failed }: Settlers): Promise<Awaited<T>> {
+  try {
+    let result: T;
+    try {
+      result = work(plainScope());
+    } catch (error) {
+      return failed(error);
+    }
+    if (result instanceof Promise) return result.then(succeeded, failed) as Promise<Awaited<T>>;
+    const answer = isThenable(result) ? result.then(succeeded, failed) : succeeded(result);
+    return Promise.resolve(answer) as Promise<Awaited<T>>;
+  } catch (error) {
+    return Promise.reject(error);
   }
 }
 

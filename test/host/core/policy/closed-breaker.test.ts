@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { createCircuitBreaker } from "../../../../host/core/policy/circuit-breaker.ts";
@@ -33,9 +34,9 @@ test("whatever is done, the struct is as if the core had decided everything", ()
   fc.assert(
     fc.property(
       fc.constantFrom("none", "count", "time"),
-      fc.nat(8),
-      fc.array(step, { maxLength: 120 }),
-      (window, lookFrom, steps) => {
+      fc.nat(12),
+      fc.array(step, { maxLength: 60, size: "max" }),
+      (window, unseen, steps) => {
         const { clock, seams } = policyRig();
         const late = new LateCore(() => core);
         const lateSeams: PolicySeams = {
@@ -69,8 +70,8 @@ test("whatever is done, the struct is as if the core had decided everything", ()
             if (number % 7 !== 0) permits.splice(permits.indexOf(permit), 1);
             expect(mirrored.report(permit, outcome)).toBe(whole.report(permit, outcome));
           }
-          // To look opens the core, which the breaker does without until something needs it.
-          if (index < lookFrom) continue;
+          // To look opens the core and ends a run of successes, so some steps go unseen.
+          if (index % (unseen + 1) !== unseen) continue;
           expect(structOf(mirrored.handle, window)).toEqual(structOf(whole.handle, window));
           expect(mirrored.state).toBe(whole.state);
         }
@@ -81,6 +82,55 @@ test("whatever is done, the struct is as if the core had decided everything", ()
     { numRuns: 400 },
   );
 });
+
+test.each(["none", "time"] as const)(
+  "execute() amid successes does as the core, window %s",
+  async (window) => {
+    const down = new Error("down");
+    const works: readonly (() => unknown)[] = [
+      () => 1,
+      () => Promise.reject(down),
+      () => {
+        throw down;
+      },
+      // A promise of another realm is a mere thenable.
+      () => runInNewContext("Promise.resolve(2)"),
+      () => runInNewContext("Promise.reject(down)", { down }),
+    ];
+    const { clock, seams } = policyRig();
+    const options = window === "time" ? { failureRate: 0.5, windowMs: 100 } : {};
+    using quick = createCircuitBreaker(seams, options);
+    using whole = createCircuitBreaker(seams, options);
+    whole.on("refused", () => undefined);
+    const both = async (work: () => unknown) => {
+      const [ours, theirs] = await Promise.allSettled([quick.execute(work), whole.execute(work)]);
+      expect(ours).toEqual(theirs);
+    };
+    const succeed = async () => {
+      clock.nowMs += 7;
+      for (let call = 0; call < 4; call += 1) await both(async () => call);
+    };
+    for (const work of works) {
+      await succeed();
+      await succeed();
+      await both(work);
+      expect(structOf(quick.handle, window)).toEqual(structOf(whole.handle, window));
+    }
+    await succeed();
+    const told: unknown[] = [];
+    const listener = quick.on("success", (detail) => told.push(detail));
+    await both(async () => {
+      clock.nowMs += 1;
+    });
+    expect(told).toEqual([{ tookMs: 2 }]);
+    listener[Symbol.dispose]();
+    for (const how of ["forceOpen", "reset", "close"] as const) {
+      await succeed();
+      for (const breaker of [quick, whole]) breaker[how]();
+      await both(async () => 1);
+    }
+  },
+);
 
 test("a pool that moves, memory that grows and a handle that was freed are noticed", () => {
   const { seams } = policyRig();
