@@ -194,31 +194,48 @@ export function createRateLimit(
     isOpen = false;
     meter.free();
   };
-  const queued: QueuedRateLimit = {
+  const state = (): RateState => {
+    const nowMs = clock.monotonicMs();
+    return {
+      limit,
+      remaining: isOpen ? meter.remaining(nowMs) : 0,
+      resetMs: isOpen ? meter.resetMs(nowMs) : 0,
+      retryAfterMs: isOpen ? meter.waitMs(1, nowMs) : 0,
+    };
+  };
+  const queued = withState(state, {
     name,
     algorithm,
     tryAcquire,
     reserve,
     waitMs,
-    get state() {
-      const nowMs = clock.monotonicMs();
-      return {
-        limit,
-        remaining: isOpen ? meter.remaining(nowMs) : 0,
-        resetMs: isOpen ? meter.resetMs(nowMs) : 0,
-        retryAfterMs: isOpen ? meter.waitMs(1, nowMs) : 0,
-      };
-    },
     run,
     execute: <T>(work: Work<T>, executeOptions?: ExecuteOptions) => executeBy({ run }, work, executeOptions),
     on: (event, listener) => reporter.on(event, listener),
     close,
     [Symbol.dispose]: close,
-  };
+  });
   if (maxWaitMs !== undefined) return queued;
   const executeSync = <T>(work: Work<T>, executeOptions?: ExecuteOptions): T =>
     executeSyncBy({ run }, work, executeOptions);
   return Object.defineProperty(queued, "executeSync", { value: executeSync });
+}
+
+const READ_STATE = Symbol("state");
+const STATE: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { [READ_STATE](): RateState }) {
+    return this[READ_STATE]();
+  },
+};
+
+/**
+ * One getter for all limits: V8 keeps an object with a getter of its own as a hash table, and to look
+ * tryAcquire up there costs as much as the decision.
+ */
+function withState(read: () => RateState, limit: Omit<QueuedRateLimit, "state">): QueuedRateLimit {
+  return Object.defineProperties(limit, { state: STATE, [READ_STATE]: { value: read } }) as QueuedRateLimit;
 }
 
 /** What keeps count, in the core or beside it. */
