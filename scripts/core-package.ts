@@ -23,6 +23,7 @@ import { join, relative } from "node:path";
 import { ERRORS } from "../protocols/table.ts";
 import { packageCode } from "./core-package-code.ts";
 import { finishDeclarations } from "./declarations.ts";
+import { joinDeclarations } from "./joined-declarations.ts";
 import { COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 import { shakeDeclarations } from "./shaken-declarations.ts";
@@ -158,10 +159,9 @@ function declare(folder: string, files: readonly string[]): void {
   // Named one by one, they need no table.
   const named = readFileSync(table, "utf8").replace("keyof typeof ERRORS", codes.join("|"));
   writeFileSync(table, named);
-  shakeDeclarations(
-    folder,
-    files.map((path) => path.replace(/\.ts$/, ".d.ts")),
-  );
+  const entries = files.map((path) => path.replace(/\.ts$/, ".d.ts"));
+  shakeDeclarations(folder, entries);
+  joinDeclarations(folder, entries);
   finishDeclarations(folder);
 }
 

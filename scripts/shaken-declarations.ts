@@ -62,8 +62,16 @@ export function shakeDeclarations(folder: string, entries: readonly string[]): v
     const texts = source.statements.flatMap((statement) => textOf(statement, kept, isNamed));
     if (texts.length === 0) rmSync(join(folder, path));
     // What is not exported of a file that exports nothing else would be global.
-    else writeFileSync(join(folder, path), `${indented(texts.join("").trim())}\nexport {};\n`);
+    else writeFileSync(join(folder, path), `${indented(unwrapped(texts.join("").trim()))}\nexport {};\n`);
   }
+}
+
+/** A comment of one plain paragraph on one line: editors wrap it themselves. */
+function unwrapped(text: string): string {
+  return text.replaceAll(
+    /\/\*\*((?:\n +\* [^\s@*|-].*)+)\n +\*\//g,
+    (_, lines: string) => `/**${lines.replaceAll(/\n +\*/g, "")} */`,
+  );
 }
 
 /** By tabs, which take a quarter of what tsc writes. */
@@ -101,12 +109,13 @@ function read(folder: string, path: string): Declared {
   return { source, own, imported, handedOn };
 }
 
-function target(path: string, specifier: ts.Node): string {
+/** The file that `path` means by a specifier. */
+export function target(path: string, specifier: ts.Node): string {
   const text = ts.isStringLiteral(specifier) ? specifier.text : "";
   return text.startsWith(".") ? join(dirname(path), text).replace(/(\.d)?\.[tj]s$/, ".d.ts") : text;
 }
 
-function namesOf(statement: ts.Statement): readonly string[] {
+export function namesOf(statement: ts.Statement): readonly string[] {
   if (ts.isVariableStatement(statement))
     return statement.declarationList.declarations.map(({ name }) => name.getText());
   const { name } = statement as { readonly name?: ts.Node };

@@ -30,14 +30,14 @@ import { type PolicyTimers, timersOf } from "./timers.ts";
 export const BULKHEAD_LIMIT_MAX = 100_000;
 export const BULKHEAD_QUEUE_MAX = 65_534;
 const PRIORITIES = 4;
-const KINDS = { aimd: 0, vegas: 1, gradient: 2 } as const;
+const ALGORITHMS = { aimd: 0, vegas: 1, gradient: 2 } as const;
 
 export interface AdaptiveConcurrency {
   /**
    * `gradient` and `vegas` go by how long calls take beside what they take at best, `aimd` by drops and
    * `slowMs`. Default `gradient`.
    */
-  readonly algorithm?: keyof typeof KINDS;
+  readonly algorithm?: keyof typeof ALGORITHMS;
   /** Default 1 and 1,000; 100,000 at most. */
   readonly min?: number;
   readonly max?: number;
@@ -102,7 +102,7 @@ const OPTIONS: Kinds<BulkheadOptions> = {
   ...COMMON,
 };
 const ADAPTIVE: Kinds<AdaptiveConcurrency> = {
-  algorithm: Object.keys(KINDS),
+  algorithm: Object.keys(ALGORITHMS),
   min: "number",
   max: "number",
   windowMs: "number",
@@ -179,7 +179,7 @@ class QueueBulkhead implements Bulkhead {
       measureEveryMs = 60_000,
     } = adaptive;
     const status = this.#raw.concurrencyCreate(
-      KINDS[algorithm] ?? -1,
+      ALGORITHMS[algorithm] ?? -1,
       this.#limit,
       whole(this.name, "adaptive.min", min, { min: 1, max: this.#limit }),
       whole(this.name, "adaptive.max", max, { min: this.#limit, max: BULKHEAD_LIMIT_MAX }),
@@ -192,7 +192,7 @@ class QueueBulkhead implements Bulkhead {
     );
     return checkHandle(
       status,
-      `An adaptive limit has an algorithm of ${Object.keys(KINDS).join(", ")}, and windowMs above 0, all of its times up to 4,294,967.`,
+      `An adaptive limit has an algorithm of ${Object.keys(ALGORITHMS).join(", ")}, and windowMs above 0, all of its times up to 4,294,967.`,
     );
   }
 
