@@ -57,13 +57,12 @@ export class TardigradeError extends Error {
   }
 }
 
-const BY_NUMBER = new Map<number, ErrorCode>(
-  (Object.keys(ERRORS) as ErrorCode[]).map((code) => [ERRORS[code].number, code]),
-);
+let byNumber: ReadonlyMap<number, ErrorCode> | undefined;
 
 /** The name of a code that travelled as a number; undefined for one this version does not know. */
 export function errorCodeOf(number: number): ErrorCode | undefined {
-  return BY_NUMBER.get(number);
+  byNumber ??= new Map((Object.keys(ERRORS) as ErrorCode[]).map((code) => [ERRORS[code].number, code]));
+  return byNumber.get(number);
 }
 
 export function isTardigradeError(value: unknown): value is TardigradeError {

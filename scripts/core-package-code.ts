@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Plugin, rolldown } from "rolldown";
 import { minify, parse } from "rolldown/utils";
-import { CATEGORIES, ERRORS, RECOVERIES, SEVERITIES } from "../protocols/table.ts";
+import { CATEGORIES, ERRORS, type ErrorCode, RECOVERIES, SEVERITIES } from "../protocols/table.ts";
 import { BYTES_MODULE, bytesModule, type CoreName } from "./embed-core.ts";
 import { ROOT } from "./run-steps.ts";
 
@@ -44,7 +44,8 @@ export async function packageCode(entries: Readonly<Record<string, string>>): Pr
   for (const [path, code] of files)
     files.set(
       path,
-      code.replaceAll(/@(core|shared)\.wasm@/g, (_, name: CoreName) => texts[name]),
+      // V8 reads a text in quotes faster than a template, which the minifier makes of it.
+      code.replaceAll(/["`]@(core|shared)\.wasm@["`]/g, (_, name: CoreName) => `"${texts[name]}"`),
     );
   return { files, inputs: [...inputs] };
 }
@@ -56,11 +57,23 @@ const lean: Plugin = {
     if (BYTES_MODULE.test(id)) return { code: bytesModule(id, (name) => `@${name}.wasm@`), moduleType: "ts" };
     return /[\\/]protocols[\\/]table\.ts$/.test(id) ? { code: shortTable(), moduleType: "js" } : undefined;
   },
+  transform: (code, id) => (/^import \{[^}]*\bERRORS\b/m.test(code) ? withLateTable(id, code) : undefined),
 };
+
+/** `ERRORS.NAME.number` becomes the number, any other use a call: no program unpacks the table to start. */
+async function withLateTable(id: string, code: string): Promise<string> {
+  const from = (await parse(id, code)).module.staticImports.at(-1)?.end ?? 0;
+  const body = code
+    .slice(from)
+    .replaceAll(/\bERRORS\b(?:\.(\w+)\.number)?/g, (_, name: ErrorCode | undefined) =>
+      name === undefined ? "ERRORS()" : String(ERRORS[name].number),
+    );
+  return code.slice(0, from) + body;
+}
 
 /**
  * A row is its code; in a digit each the places of its severity, category and recovery; and its number, where
- * that is not the next one.
+ * that is not the next one. Every code is there: a program may make or be handed an error of any.
  */
 function shortTable(): string {
   let last = 0;
@@ -75,7 +88,8 @@ function shortTable(): string {
 export const RECOVERIES = ${JSON.stringify(RECOVERIES)};
 const CATEGORIES = ${JSON.stringify(CATEGORIES)};
 let last = 0;
-export const ERRORS = /* @__PURE__ */ Object.fromEntries("${rows.join()}".split(",").map((row) => {
+let table;
+export const ERRORS = () => table ??= Object.fromEntries("${rows.join()}".split(",").map((row) => {
   const [code, places, number = last + 1] = row.split(" ");
   last = Number(number);
   return [code, {

@@ -20,11 +20,13 @@ import { join } from "node:path";
 import { type BuildOptions, build } from "esbuild";
 import { rollup } from "rollup";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ERRORS } from "../../protocols/table.ts";
 import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/core-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { install, oldestNode } from "../support/runtimes.ts";
 
-const BYTES_MAX = 270_000;
+/** What cockatiel 4.0.0 installs. */
+const BYTES_MAX = 262_000;
 const SYSTEM_NODE = "/usr/bin/node";
 /**
  * Each with how it begins a program: the Node that runs the tests, the oldest that `tardigrade` promises, and
@@ -115,6 +117,22 @@ test("is small, and brings nothing along", () => {
     .filter((file) => file.isFile())
     .map((file) => statSync(join(file.parentPath, file.name)).size);
   expect(bytes.reduce((sum, size) => sum + size, 0)).toBeLessThan(BYTES_MAX);
+});
+
+test("knows every error of the table, by code and by number", async () => {
+  const program = `import { codeOfStatus, TardigradeError } from "${CORE_PACKAGE}/policy";
+const errors = process.argv.slice(2).map((number) => new TardigradeError(codeOfStatus(-number), ""));
+console.log(JSON.stringify(errors));`;
+  const rows = Object.entries(ERRORS).map(([code, { number, severity, category, recovery }]) => ({
+    code,
+    number,
+    severity,
+    category,
+    recovery,
+  }));
+  const numbers = rows.map(({ number }) => String(number));
+  const ran = await run(process.execPath, [write("errors.mjs", program), ...numbers], { cwd: folder });
+  expect(JSON.parse(ran.stdout)).toMatchObject(rows);
 });
 
 describe.each(Object.entries(RUNTIMES))("%s", (_, begins) => {
@@ -238,6 +256,7 @@ import {
 } from "${CORE_PACKAGE}/policy";
 import { ring } from "${CORE_PACKAGE}/lockfree";
 import { histogram } from "${CORE_PACKAGE}/stats";
+${CORE_ENTRIES.map((name) => `export * as ${name} from "${CORE_PACKAGE}/${name}";`).join("\n")}
 const call = wrap(fallback({ value: undefined }), circuitBreaker(), timeout({ ms: 5 }));
 export const state: Promise<number | undefined> = call.execute(async ({ signal }) => (signal.aborted ? 1 : 2));
 export const count: number = ring({ schema: { id: "u8" }, capacity: 2 }).count + histogram().total;
