@@ -13,6 +13,8 @@ import { hex, interleave, median, type SuiteOptions, scaled, short, spread, vers
 import { type BenchRow, benchRow } from "./rows.ts";
 
 const CALLS = 10_000_000;
+/** A start lasts milliseconds, and two of the same side may differ twofold: a median needs many. */
+const STARTS_A_ROUND = 5;
 const MB = 1e6;
 /** Built anew for each measurement. */
 const PACKAGE = join(ROOT, "build", CORE_PACKAGE);
@@ -43,7 +45,7 @@ export async function libraryRows(options: SuiteOptions): Promise<BenchRow[]> {
   await buildCorePackage(PACKAGE);
   options.say("time to a first answer");
   const starts = await interleave(
-    options.rounds,
+    options.rounds * scaled(STARTS_A_ROUND, options.scale),
     Object.fromEntries(SIDE_NAMES.map((side) => [side, () => tell(side, 1)])),
   );
   const calls = scaled(CALLS, options.scale, 1000);
