@@ -18,6 +18,7 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "gcc", proof: "/usr/bin/gcc" },
   { name: "gcc-arm-none-eabi", proof: "/usr/bin/arm-none-eabi-gcc" },
   { name: "libnewlib-arm-none-eabi", proof: "/usr/lib/arm-none-eabi/newlib" },
+  { name: "qemu-system-arm", proof: "/usr/bin/qemu-system-arm" },
   { name: "openssl", proof: "/usr/bin/openssl" },
   { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },

@@ -17,6 +17,7 @@ const NEEDS_DEBIAN = [
   "test/bench/device.test.ts",
   "test/bench/native.test.ts",
   "test/conform/board.test.ts",
+  "test/conform/mps2.test.ts",
   "test/conform/serial.test.ts",
   "test/firmware/**",
   "test/host/cli/certificates.test.ts",

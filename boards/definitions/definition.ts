@@ -1,10 +1,11 @@
 /** Definitions of boards: a JSON file for each beside this one, all of one shape, checked when read. */
 import { TardigradeError } from "../../protocols/error.ts";
+import mps2 from "./mps2.json" with { type: "json" };
 import pico from "./pico.json" with { type: "json" };
 import posix from "./posix.json" with { type: "json" };
 import virtual from "./virtual.json" with { type: "json" };
 
-export const BOARDS = ["virtual", "pico", "posix"] as const;
+export const BOARDS = ["virtual", "pico", "posix", "mps2"] as const;
 export type BoardName = (typeof BOARDS)[number];
 
 /** A part of flash or RAM, as an offset into it. */
@@ -65,13 +66,14 @@ export interface NativeDefinition extends Common {
   /** Rings between the link's interrupt and the base. */
   readonly linkInBytes: number;
   readonly linkOutBytes: number;
-  readonly uf2Family: number;
-  /** What the boot loader's drive calls itself. */
-  readonly uf2BoardId: string;
+  /** The image begins with the RP2040's second stage. */
+  readonly hasBoot2: boolean;
+  /** Of a board whose boot loader is a drive: its chip's family, and what the drive calls itself. */
+  readonly uf2?: { readonly family: number; readonly boardId: string };
 }
 export type BoardDefinition = VirtualDefinition | HostedDefinition | NativeDefinition;
 
-const FILES: Readonly<Record<BoardName, unknown>> = { virtual, pico, posix };
+const FILES: Readonly<Record<BoardName, unknown>> = { virtual, pico, posix, mps2 };
 const SECTOR = 4096;
 
 /** Throws BUILD_BOARD naming the boards there are. */
@@ -157,8 +159,10 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     stackReserveBytes: number(top, "stackReserveBytes"),
     linkInBytes: number(top, "linkInBytes"),
     linkOutBytes: number(top, "linkOutBytes"),
-    uf2Family: number(top, "uf2Family"),
-    uf2BoardId: text(top, "uf2BoardId"),
+    hasBoot2: top.hasBoot2 === true,
+    ...("uf2Family" in top && {
+      uf2: { family: number(top, "uf2Family"), boardId: text(top, "uf2BoardId") },
+    }),
   };
   const { base, metadata, journal, slots, storage } = definition.flash;
   const inFlash = [base, ...metadata, journal, ...slots, storage];

@@ -67,7 +67,7 @@ async function buildRaftCommand(
   definition: BoardDefinition,
   { json, out, stats }: BuildOptions,
 ): Promise<void> {
-  if (definition.kind !== "native")
+  if (definition.kind !== "native" || definition.port !== "rp2040")
     throw new TardigradeError("BUILD_BOARD", `${definition.title} has no links to peers; pico has.`);
   const { buildRaft } = await import("../../boards/toolchain/native/raft-image.ts");
   const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
@@ -141,5 +141,6 @@ export async function writeImage(folder: string, app: BuiltApp, native?: NativeB
   await writeFile(join(folder, "base.bin"), native.base.bytes);
   await writeFile(join(folder, "app.bin"), native.app.bytes);
   await writeFile(join(folder, "flash.bin"), flashOf(definition, native));
-  await writeFile(join(folder, `${name}-${app.board}.uf2`), uf2Of(definition, native));
+  if (definition.uf2 !== undefined)
+    await writeFile(join(folder, `${name}-${app.board}.uf2`), uf2Of(definition, native));
 }

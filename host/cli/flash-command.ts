@@ -31,7 +31,7 @@ export async function flashCommand(named: string, options: FlashOptions): Promis
   const definition = flashable(boardNamed(options.board));
   // Before the build: a missing drive is what fails most often.
   const drive = chooseDrive({
-    boardId: definition.uf2BoardId,
+    boardId: definition.uf2.boardId,
     title: definition.title,
     ...(options.drive === undefined ? {} : { path: options.drive }),
   });
@@ -64,12 +64,14 @@ export async function flashCommand(named: string, options: FlashOptions): Promis
   );
 }
 
-function flashable(definition: BoardDefinition): NativeDefinition {
-  if (definition.kind === "native") return definition;
-  const what =
-    definition.kind === "virtual"
-      ? "it runs in Node; `tardi build --out FOLDER` and `tardi boards run --image FOLDER` start one"
-      : "it is a program of this machine";
+function flashable(definition: BoardDefinition): Required<NativeDefinition> {
+  if (definition.kind === "native" && definition.uf2 !== undefined)
+    return { ...definition, uf2: definition.uf2 };
+  const what = {
+    virtual: "it runs in Node; `tardi build --out FOLDER` and `tardi boards run --image FOLDER` start one",
+    hosted: "it is a program of this machine",
+    native: "QEMU runs the flash.bin of `tardi build --out FOLDER` (docs/porting.md)",
+  }[definition.kind];
   throw new TardigradeError(
     "BUILD_BOARD",
     `A ${definition.name} board is not flashed: ${what}. Boards with flash: pico.`,

@@ -17,6 +17,7 @@ import {
   type BaseKind,
   baseKindOf,
   portFolder,
+  portInputs,
   retainedBaseOf,
   sources,
   translated,
@@ -60,19 +61,6 @@ export const LDFLAGS = [
   "-Wl,--gc-sections",
   "-Wl,--build-id=none",
 ];
-/** Sources of every image that starts a chip; the base adds the rest of its port and where its app is. */
-export const START: readonly string[] = [
-  "vectors.S",
-  "boot2.S",
-  "start.c",
-  "board.c",
-  "uart.c",
-  "flash.c",
-  "pins.c",
-  "divide.c",
-];
-/** What the full base has of common/peripherals.h. */
-const PERIPHERALS = ["chip.c", "lines.c", "edges.c", "app-uart.c", "pio.c", "pwm.c", "sleep.c"];
 /** Rings of UART1, where it is the console. */
 const CONSOLE = { CONSOLE_IN_BYTES: 32, CONSOLE_OUT_BYTES: 128 };
 /** Small, seldom used functions that each image has itself; the base's jump table has the rest. */
@@ -93,8 +81,8 @@ export async function buildNative(board: NativeDefinition, app: BuiltApp): Promi
   return { base, app: await buildAppImage(board, tools, app) };
 }
 
-/** Bytes of the vectors before the jump table, and of one entry of it; vectors.S draws both. */
-const TABLE_AT = 0x100 + 48 * 4;
+/** Bytes of the vectors before the jump table, and of one entry of it (jump-table.h). */
+const VECTORS_BYTES = 48 * 4;
 const ENTRY_BYTES = 12;
 
 async function buildBase(
@@ -150,15 +138,13 @@ async function buildBase(
     const inputs = [
       "system.c",
       ...COMMON_SOURCES.map((name) => join(port, "common", name)),
-      ...[...START, "slot.c", ...(kind === "full" ? PERIPHERALS : [])].map((name) =>
-        join(port, board.port, name),
-      ),
+      ...portInputs(board.port, kind),
       ...ARITHMETIC.map((name) => join(port, "cortex-m0plus", name)),
     ];
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, symbols, BASE_FLAGS);
-    await sealBoot2(folder);
+    if (board.hasBoot2) await sealBoot2(folder);
   })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];
-  const sizes = sizesOf(new TextDecoder().decode(nm), "system", system.names, board.ram.address);
+  const sizes = sizesOf(new TextDecoder().decode(nm), "system", system.names, ram);
   return {
     offset: flash.base.offset,
     bytes: bin,
@@ -209,7 +195,7 @@ async function buildAppImage(
     bytes: bin,
     flashBytes: bin.length,
     ramBytes: ramBytes(nm, place.symbols.RAM_ADDRESS, "ram_end"),
-    sizes: sizesOf(new TextDecoder().decode(nm), "app", app.names, ram.address),
+    sizes: sizesOf(new TextDecoder().decode(nm), "app", app.names, ram),
   };
 }
 
@@ -229,11 +215,11 @@ function placeOf({ name, flash, ram, stackReserveBytes }: NativeDefinition) {
 
 /** Names of the base's functions at the addresses of its jump table. */
 async function writeAbi(
-  { flash }: NativeDefinition,
+  { flash, hasBoot2 }: NativeDefinition,
   folder: string,
   entries: readonly AbiEntry[],
 ): Promise<void> {
-  const table = flash.address + flash.base.offset + TABLE_AT;
+  const table = flash.address + flash.base.offset + (hasBoot2 ? IMAGE_AT : 0) + VECTORS_BYTES;
   const all = abiEntries().map(({ name }) => name);
   const lines = entries.flatMap(({ name }) => [
     `.global ${name}`,
@@ -253,7 +239,7 @@ async function linkApp(
   flags: readonly string[] = [],
 ): Promise<void> {
   const all = [...inputs, "abi.s", join(portFolder(), "common/app-image.c")];
-  const script = join(portFolder(), board.port, "app.ld");
+  const script = join(portFolder(), "cortex-m0plus/app.ld");
   await link(tools, folder, all, script, defines, placeOf(board).symbols, flags);
   const image = await readFile(join(folder, "image.bin"));
   const view = new DataView(image.buffer, image.byteOffset, image.length);

@@ -1,7 +1,7 @@
 /** A module's way from wasm to C, the same for every port. */
 import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { packageRoot } from "../compile.ts";
 import { wasm2c } from "./tools.ts";
 import { type Translated, type TranslateOptions, translate } from "./translate.ts";
@@ -14,10 +14,19 @@ export function portFolder(): string {
 /** Every source that an image is made of, for its digest. */
 export function sources(folders: readonly string[]): readonly (string | Uint8Array)[] {
   return folders.flatMap((folder) =>
-    readdirSync(join(portFolder(), folder))
+    readdirSync(join(portFolder(), folder), { recursive: true, encoding: "utf8" })
+      .filter((name) => extname(name) !== "")
       .sort()
       .flatMap((name) => [name, readFileSync(join(portFolder(), folder, name))]),
   );
+}
+
+/** What is compiled of a port: its folder, and for the full base its folder peripherals/ too. */
+export function portInputs(port: string, kind: BaseKind): readonly string[] {
+  return readdirSync(join(portFolder(), port), { recursive: kind === "full", encoding: "utf8" })
+    .filter((name) => /\.[cS]$/.test(name))
+    .sort()
+    .map((name) => join(portFolder(), port, name));
 }
 
 /** The small base lacks buses, edges, alarms, storage and texts, so that an app without them pays little. */

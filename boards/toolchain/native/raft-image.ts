@@ -7,8 +7,8 @@ import { join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { cached, digestOf } from "../cache.ts";
 import { buildRaftModule, type RaftModule } from "../raft-module.ts";
-import { ARITHMETIC, CFLAGS, LDFLAGS, link, type NativeImage, ramBytes, START, sealBoot2 } from "./image.ts";
-import { portFolder, sources, translated } from "./module.ts";
+import { ARITHMETIC, CFLAGS, LDFLAGS, link, type NativeImage, ramBytes, sealBoot2 } from "./image.ts";
+import { portFolder, portInputs, sources, translated } from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools } from "./tools.ts";
@@ -73,7 +73,7 @@ export async function buildRaft(board: NativeDefinition, app: string): Promise<R
     const inputs = [
       "raft.c",
       ...COMMON.map((name) => join(port, "common", name)),
-      ...START.map((name) => join(port, board.port, name)),
+      ...portInputs(board.port, "small").filter((path) => !path.endsWith("slot.c")),
       ...ARITHMETIC.map((name) => join(port, "cortex-m0plus", name)),
     ];
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, symbols);
@@ -85,7 +85,7 @@ export async function buildRaft(board: NativeDefinition, app: string): Promise<R
     bytes: bin,
     flashBytes: bin.length,
     ramBytes: ramBytes(nm, symbols.RAM_ADDRESS, "ram_end"),
-    sizes: sizesOf(new TextDecoder().decode(nm), "raft", module.names, ram.address),
+    sizes: sizesOf(new TextDecoder().decode(nm), "raft", module.names, ram),
     module,
     arenaAddress: Number.parseInt(arena as string, 16),
     journal,

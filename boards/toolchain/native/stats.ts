@@ -15,7 +15,7 @@ export function sizesOf(
   nm: string,
   module: string,
   names: readonly string[],
-  ramAddress: number,
+  ram: { readonly address: number; readonly bytes: number },
 ): readonly SymbolSize[] {
   const sizes: SymbolSize[] = [];
   for (const [, address, size, name] of nm.matchAll(/^([0-9a-f]{8}) ([0-9a-f]{8}) \w (\S+)$/gm)) {
@@ -23,7 +23,7 @@ export function sizesOf(
     const at = Number.parseInt(address as string, 16);
     sizes.push({
       name: ownName(name as string, module, names),
-      place: at >= ramAddress ? "ram" : "flash",
+      place: at >= ram.address && at < ram.address + ram.bytes ? "ram" : "flash",
       bytes,
     });
   }

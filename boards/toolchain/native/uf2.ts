@@ -35,7 +35,7 @@ export function uf2Of(board: NativeDefinition, build: Flashed): Uint8Array<Array
         flags: UF2Flags.familyIDPresent,
         blockNumber,
         totalBlocks: pages.length,
-        boardFamily: board.uf2Family,
+        boardFamily: board.uf2?.family ?? 0,
       },
       file,
       blockNumber * BLOCK,

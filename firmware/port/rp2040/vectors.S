@@ -1,8 +1,4 @@
-/*
- * Vectors, and behind them at a fixed place the jump table of abi.def: twelve bytes an entry, the branch and
- * where it goes. An entry changes no register, because the compiler's arithmetic passes arguments in all of
- * r0 to r3 and expects ip alone to be lost.
- */
+/* Vectors, and behind them the jump table. */
     .syntax unified
     .cpu cortex-m0plus
     .thumb
@@ -31,14 +27,5 @@
 
 /* A board among peers has no app in a slot, and no table. */
 #ifdef ABI_ENTRIES
-    .macro ENTRY_STUB function
-    push {r0, r1}
-    ldr r0, 1f
-    str r0, [sp, #4]
-    pop {r0, pc}
-1:  .word \function
-    .endm
-
-#define ENTRY(name, function) ENTRY_STUB function
-#include "../common/abi.def"
+#include "../cortex-m0plus/jump-table.h"
 #endif

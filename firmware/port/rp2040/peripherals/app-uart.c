@@ -1,5 +1,5 @@
 /** The app's UART. It takes UART1 from the console, which speaks only where there is no app. */
-#include "../common/ring.h"
+#include "../../common/ring.h"
 #include "chip.h"
 
 #define CONSOLE_TX 4

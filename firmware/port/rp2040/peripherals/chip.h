@@ -1,9 +1,9 @@
 /** What the peripherals of the full base share. */
 #pragma once
-#include "../common/peripherals.h"
-#include "../common/table.generated.h"
-#include "board.h"
-#include "registers.h"
+#include "../../common/peripherals.h"
+#include "../../common/table.generated.h"
+#include "../board.h"
+#include "../registers.h"
 
 /** Resets blocks by their bits in RESETS, and waits until they answer. */
 void chip_reset_blocks(uint32_t bits);

@@ -5,7 +5,7 @@
  *
  * 24 bits last 16 s, and the watchdog ends a base that does not look for 4.
  */
-#include "../common/port.h"
+#include "../../common/port.h"
 #include "chip.h"
 
 #define LOST (1u << 7)

@@ -23,6 +23,7 @@ static void doze(void) {
     __asm__ volatile("wfi" ::: "memory");
     return;
   }
+  REGISTER(CLK_ADC_CTRL) = 0;
   select_clock(FROM_CRYSTAL);
   power_plls(PLL_OFF);
   __asm__ volatile("wfi" ::: "memory");
@@ -30,6 +31,7 @@ static void doze(void) {
   while ((REGISTER(PLL_SYS_CS) & REGISTER(PLL_USB_CS) & PLL_LOCKED) == 0) continue;
   power_plls(PLL_NO_SIGMA_DELTA);
   select_clock(FROM_PLL);
+  REGISTER(CLK_ADC_CTRL) = CLK_ENABLE;
 }
 
 void port_sleep(bool is_asleep) {
