@@ -1,7 +1,7 @@
 /**
- * Bosch BME280 on I2C (data sheet BST-BME280-DS002). Raw values are found by inverting the sheet's formulas in
- * double precision (8.1), which drivers in whole numbers do not use. Not modelled: noise, the IIR filter, the
- * lower resolution without oversampling, the standby time of normal mode.
+ * Bosch BME280 on I2C (data sheet BST-BME280-DS002). Raw values are found by inverting the sheet's formulas
+ * in double precision (8.1), which drivers in whole numbers do not use. Not modelled: noise, the IIR filter,
+ * the lower resolution without oversampling, the standby time of normal mode.
  */
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";

@@ -1,4 +1,6 @@
-/** A contact between a pin and ground: a button, a float switch, a reed switch. It bounces, as they all do. */
+/**
+ * A contact between a pin and ground: a button, a float switch, a reed switch. It bounces, as they all do.
+ */
 import type { Part } from "./circuit.ts";
 import { MS } from "./timeline.ts";
 import { Lead } from "./wire.ts";

@@ -1,4 +1,7 @@
-/** A Modbus RTU device behind an RS-485 transceiver (Modbus over Serial Line 1.02; Application Protocol 1.1b3). */
+/**
+ * A Modbus RTU device behind an RS-485 transceiver (Modbus over Serial Line 1.02; Application Protocol
+ * 1.1b3).
+ */
 import { characterNs, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import type { SerialOptions } from "./serial-device.ts";

@@ -1,4 +1,6 @@
-/** A meter's pulse output: S0 (IEC 62053-31), a Hall sensor, a reed switch. It goes on while the board is off. */
+/**
+ * A meter's pulse output: S0 (IEC 62053-31), a Hall sensor, a reed switch. It goes on while the board is off.
+ */
 import { TardigradeError } from "../../protocols/error.ts";
 import { Button } from "./button.ts";
 import type { Part } from "./circuit.ts";
@@ -27,7 +29,7 @@ export class PulseMeter implements Part {
     this.leads = { out: this.#contact.leads.contact };
   }
 
-  /** Pulses a second. A change keeps what has flowed towards the next pulse. */
+  /** Pulses a second. A change keeps what has flowed towards the next pulse; a stop forgets it. */
   get hertz(): number {
     return this.#hertz;
   }
@@ -37,7 +39,7 @@ export class PulseMeter implements Part {
     const flowed = ((this.leads.out.time.nowNs - this.#sinceNs) * this.#hertz) / SECOND;
     this.#hertz = hertz;
     this.#stop();
-    this.#schedule(Math.max(0, this.#left - flowed));
+    this.#schedule(hertz === 0 ? 1 : Math.max(0, this.#left - flowed));
   }
 
   #schedule(left: number): void {

@@ -1,4 +1,6 @@
-/** Whatever speaks on a serial line, played by the test: a GPS receiver, a meter's optical head, a terminal. */
+/**
+ * Whatever speaks on a serial line, played by the test: a GPS receiver, a meter's optical head, a terminal.
+ */
 import { type UartFormat, UartTransmitter, uartReceiver } from "./buses/uart.ts";
 import type { Part } from "./circuit.ts";
 import type { Lead } from "./wire.ts";

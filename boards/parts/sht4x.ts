@@ -1,4 +1,6 @@
-/** Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater's commands are not modelled, and refused. */
+/**
+ * Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater's commands are not modelled, and refused.
+ */
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { MS } from "./timeline.ts";

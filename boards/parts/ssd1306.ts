@@ -1,6 +1,7 @@
 /**
  * An OLED module with a Solomon Systech SSD1306 on I2C (data sheet 1.1, chapters 8 to 10). Its panel is
- * mounted as modules have it: upright after the commands A1 and C8. Scrolling and contrast are taken, not shown.
+ * mounted as modules have it: upright after the commands A1 and C8. Scrolling and contrast are taken, not
+ * shown.
  */
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";

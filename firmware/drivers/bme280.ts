@@ -1,4 +1,6 @@
-/** Bosch BME280 (data sheet BST-BME280-DS002): forced mode without oversampling, as 3.5.1 advises for weather. */
+/**
+ * Bosch BME280 (data sheet BST-BME280-DS002): forced mode without oversampling, as 3.5.1 advises for weather.
+ */
 import { Driver, I2c, PART_DATA, PART_WRONG, Steps } from "tardigrade/firmware";
 
 const CALIB_00: u32 = 0x88;

@@ -28,7 +28,9 @@ export class Dht22 implements Driver {
     this.wire = new Pulses(pin);
     this.steps = new Steps("dht22", pin);
   }
-  /** Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA or -PART_WRONG. */
+  /**
+   * Calls `done`, 2 s after the last time at the earliest, with 0, -PART_MISSING, -PART_DATA or -PART_WRONG.
+   */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
   }

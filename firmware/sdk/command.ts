@@ -81,7 +81,9 @@ export function commandArgument(name: string, low: f64, high: f64): i32 {
   return at == 0 ? -ARGUMENT : tardi.command_argument(at);
 }
 
-/** Declares a text of up to `bytesMax` (48 at most) likewise. Gateways pass on no text that is not declared. */
+/**
+ * Declares a text of up to `bytesMax` (48 at most) likewise. Gateways pass on no text that is not declared.
+ */
 export function commandText(name: string, bytesMax: i32 = 48): i32 {
   const at = bytesMax > TEXT_VALUE_BYTES_MAX ? 0 : declared(name, 0, bytesMax);
   return at == 0 ? -ARGUMENT : tardi.command_text_argument(at);

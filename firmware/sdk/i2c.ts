@@ -9,10 +9,11 @@ const FIRST_ADDRESS: i32 = 0x08;
 const LAST_ADDRESS: i32 = 0x77;
 
 /**
- * Any two pins; capability `i2c`. `hz`, 10,000 to 400,000, is an upper bound. Parts may stretch the clock by
- * `timeoutMs` (up to 500) a transfer. Addresses have 7 bits. Calls return when the transfer is over, with
- * -PART_MISSING (address not acknowledged), -PART_REFUSED (a byte), -BUS_TIMEOUT, or -BUS_STUCK when nine
- * clocks have not freed the bus. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ * Any two pins, each with 4.7 kΩ to 3V3 unless a module has it; capability `i2c`. `hz`, 10,000 to 400,000, is
+ * an upper bound; a Pico reaches 210,000. Parts may stretch the clock by `timeoutMs` (up to 500) a transfer.
+ * Addresses have 7 bits. Calls return when the transfer is over, with -PART_MISSING (address not
+ * acknowledged), -PART_REFUSED (a byte), -BUS_TIMEOUT, or -BUS_STUCK when nine clocks have not freed the bus.
+ * `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
  */
 export class I2c {
   readonly status: i32;
@@ -29,7 +30,9 @@ export class I2c {
     this.status = claimTwo(sda, scl, CAPABILITY_I2C);
   }
 
-  /** Writes the first `writes` of `bytes`, then reads `reads` into them after a repeated start; 0 to 256 each. */
+  /**
+   * Writes the first `writes` of `bytes`, then reads `reads` into them after a repeated start; 0 to 256 each.
+   */
   transfer(address: u32, bytes: StaticArray<u8>, writes: i32, reads: i32 = 0): i32 {
     if (this.status < 0) return this.status;
     if (max<u32>(writes, reads) > <u32>bytes.length) return -ARGUMENT;

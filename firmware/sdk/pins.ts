@@ -70,7 +70,9 @@ export class Input {
   }
 }
 
-/** A pin that changes its direction at run time. It floats until the first call; each gives 0 or -PIN_INVALID. */
+/**
+ * A pin that changes its direction at run time. It floats until the first call; each gives 0 or -PIN_INVALID.
+ */
 export class Pin {
   constructor(readonly pin: u32) {}
   /** Makes it an output that has this level from the first moment. */

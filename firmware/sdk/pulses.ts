@@ -19,7 +19,9 @@ export class Pulses {
     if (this.status < 0) return this.status;
     return tardi.pulses_read(this.pin, lowUs, changetype<usize>(widths), widths.length);
   }
-  /** Sends three bytes a pixel at 800 kbit/s, for up to 1,024 pixels, and leaves the pin low. 0, or -ARGUMENT. */
+  /**
+   * Sends three bytes a pixel at 800 kbit/s, for up to 1,024 pixels, and leaves the pin low. 0, or -ARGUMENT.
+   */
   writeStrip(bytes: StaticArray<u8>): i32 {
     return this.status < 0
       ? this.status

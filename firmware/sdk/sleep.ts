@@ -20,7 +20,7 @@ export class Sleep implements AlarmListener {
   }
   /**
    * Sleeps for `ms` (up to 49 days; 0: until a pin wakes it) when the callback returns. The batch is sent,
-   * and the gateway has up to 3 s to store what the board holds. 0, or -CAPABILITY_DENIED.
+   * and the gateway has 0.25 to 3 s to store what the board holds. 0, or -CAPABILITY_DENIED.
    */
   begin(ms: u32): i32 {
     const status = tardi.sleep(1);

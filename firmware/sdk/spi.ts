@@ -6,7 +6,8 @@ import * as tardi from "./tardi";
 
 /**
  * One part on any four pins; others may share all but `cs`. Capability `spi`. `mode` is 0 to 3; `hz`, from
- * 10,000, is an upper bound. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ * 10,000, is an upper bound; a Pico reaches 350,000. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED,
+ * -NOT_SUPPORTED.
  */
 export class Spi {
   readonly status: i32;

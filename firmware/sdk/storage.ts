@@ -8,7 +8,10 @@ const DAY_MS: u32 = 86_400_000;
 /** Writes that may follow each other at once, as when somebody turns a knob. */
 const BURST: i64 = 10;
 
-/** A number in flash. A power cut during a write leaves the old value or the new one. */
+/**
+ * A number in flash. A power cut during a write leaves the old value or the new one. `status`: 0,
+ * -CAPABILITY_DENIED, or -ARGUMENT for a name that is used twice, or 0 writes a day.
+ */
 export class Stored implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private current: f64;
@@ -16,7 +19,6 @@ export class Stored implements AlarmListener {
   /** Uptime up to which the budget is spent. */
   private spentUntilMs: i64 = 0;
 
-  /** @internal */
   constructor(
     private readonly index: i32,
     initial: f64,
@@ -26,7 +28,6 @@ export class Stored implements AlarmListener {
     this.current = value;
     this.written = value;
   }
-  /** 0, -CAPABILITY_DENIED, or -ARGUMENT: a name that is used twice, or 0 writes a day. */
   get status(): i32 {
     return min(this.index, 0);
   }

@@ -20,7 +20,8 @@ const SILENCE_BITS: u32 = 8 * 11;
 
 /**
  * One a board, `tx` at pin 8 or 20 and `rx` at 9 or 21; 1,200 to 460,800 baud; capability `uart`. Each way
- * has a ring of 256 bytes. `status`: 0, -ARGUMENT, -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ * has a ring of 256 bytes. `status`: 0, -ARGUMENT, -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED,
+ * -NOT_SUPPORTED.
  */
 export class Uart {
   readonly status: i32;
@@ -47,7 +48,9 @@ export class Uart {
   flush(): i32 {
     return this.status < 0 ? this.status : tardi.uart_flush();
   }
-  /** Takes what has come, to `offset` on. Returns the count, or -INPUT_LOST once after lost or garbled bytes. */
+  /**
+   * Takes what has come, to `offset` on. Returns the count, or -INPUT_LOST once after lost or garbled bytes.
+   */
   read(into: StaticArray<u8>, offset: i32 = 0): i32 {
     if (this.status < 0) return this.status;
     if (<u32>offset > <u32>into.length) return -ARGUMENT;

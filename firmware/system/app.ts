@@ -113,7 +113,7 @@ export function exact_us(): u64 {
   return hal_now_us();
 }
 export function alarm(atUs: u64): void {
-  timerAlarm(atUs);
+  timerAlarm(atUs, hal_now_us());
 }
 export function wall_ms(): f64 {
   return <f64>clockWallMs(now);

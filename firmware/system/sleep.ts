@@ -9,20 +9,22 @@ import { outboxCount } from "./outbox";
 import { NEVER, timersPause, timersResume } from "./timers";
 
 const DRAIN_US: u64 = 3_000_000;
+/** At least so long: for the answer to a command, and a shadow that waited for this hello. */
+const LINGER_US: u64 = 250_000;
 
 /** NEVER while the app is awake. */
-let drainUntil: u64 = NEVER;
+let beganAt: u64 = NEVER;
 let isQuiet: bool = false;
 let hasSlept: bool = false;
 
 export function sleepBegin(now: u64): void {
-  drainUntil = now + DRAIN_US;
+  beganAt = now;
   timersPause();
 }
 
 export function sleepEnd(now: u64): void {
-  if (drainUntil == NEVER) return;
-  drainUntil = NEVER;
+  if (beganAt == NEVER) return;
+  beganAt = NEVER;
   if (isQuiet) hasSlept = true;
   isQuiet = false;
   hal_sleep(0);
@@ -31,8 +33,9 @@ export function sleepEnd(now: u64): void {
 
 /** Lets the link rest when that is due. Returns when to ask again. */
 export function sleepPoll(now: u64): u64 {
-  if (isQuiet || drainUntil == NEVER) return NEVER;
-  if (outboxCount() > 0 && now < drainUntil) return drainUntil;
+  if (isQuiet || beganAt == NEVER) return NEVER;
+  const until = beganAt + (outboxCount() > 0 ? DRAIN_US : LINGER_US);
+  if (now < until) return until;
   isQuiet = true;
   hal_sleep(1);
   return NEVER;

@@ -11,6 +11,8 @@ export const TIMERS_MAX: u32 = 8;
 const CALLBACK_ALARM: u32 = TIMERS_MAX;
 export const CALLBACK_EDGE: u32 = TIMERS_MAX + 1;
 export const NEVER: u64 = u64.MAX_VALUE;
+/** A chain of alarms that takes longer than it waits falls behind, and all else waits for it: so far only. */
+const ALARM_LAG_US_MAX: u64 = 500_000;
 
 /** Each timer: +0 period u64, +8 deadline u64. */
 const table: usize = reserve(<usize>TIMERS_MAX * 16);
@@ -34,8 +36,8 @@ export function timersClear(): void {
 }
 
 /** Sets the one alarm, on which the SDK keeps all of its own; NEVER for none. */
-export function timerAlarm(at: u64): void {
-  alarmAt = at;
+export function timerAlarm(at: u64, now: u64): void {
+  alarmAt = now > ALARM_LAG_US_MAX ? max(at, now - ALARM_LAG_US_MAX) : at;
 }
 
 /** Periodic timers rest; the alarm goes on. */
@@ -62,7 +64,7 @@ export function timerDeadline(id: u32): u64 {
 
 /** Sets the next deadline of a timer that is due. */
 export function timerTake(id: u32, now: u64): void {
-  if (id == CALLBACK_ALARM) return timerAlarm(NEVER);
+  if (id == CALLBACK_ALARM) return timerAlarm(NEVER, now);
   const at = table + <usize>id * 16;
   const period = load<u64>(at);
   const deadline = load<u64>(at, 8);

@@ -24,6 +24,7 @@ export class VirtualPins {
   #frequencies: number[] = [];
   readonly #count: number;
   readonly #modes: PinMode[];
+  readonly #isPulledUp: boolean[] = [];
   readonly #levels: Uint16Array;
   #analog: AnalogSource;
 
@@ -71,14 +72,15 @@ export class VirtualPins {
     this.#analog = source;
   }
 
-  /** An input keeps what drives it from outside; what the pin itself drove before is gone. */
+  /** An input keeps what drives it from outside, until its pull changes. */
   setMode(pin: number, mode: number): number {
     const name = MODES[mode & ~BEGINS_HIGH];
     if (pin >= this.#count || name === undefined || (name === "pwm" && this.mode(pin ^ PWM_TWIN) === "pwm"))
       return -ERRORS.PIN_INVALID.number;
     const isHigh = (mode & BEGINS_HIGH) !== 0;
-    if (name !== "input" || this.mode(pin) !== "input")
+    if (name !== "input" || this.mode(pin) !== "input" || isHigh !== this.#isPulledUp[pin])
       this.#levels[pin] = isHigh ? (name === "pwm" ? 65535 : 1) : 0;
+    this.#isPulledUp[pin] = isHigh;
     this.#modes[pin] = name;
     this.#leadOut(pin, isHigh ? 1 : 0);
     return 0;

@@ -2,7 +2,9 @@
 import { hal_line } from "../hal";
 import { LINE_HIGH, LINE_LOW, LINE_RELEASED } from "./line";
 
-/** Exchanges bytes in place. `pins` are SCK, MOSI, MISO and CS, from the lowest byte; `mode` is CPOL, CPHA. */
+/**
+ * Exchanges bytes in place. `pins` are SCK, MOSI, MISO and CS, from the lowest byte; `mode` is CPOL, CPHA.
+ */
 export function spiTransfer(pins: u32, hz: u32, mode: u32, bytes: usize, length: u32): void {
   const sck = pins & 0xff;
   const mosi = (pins >> 8) & 0xff;
