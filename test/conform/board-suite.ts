@@ -162,6 +162,10 @@ export function boardSuite(suite: BoardSuite): void {
     test("reads its converter as a share of 65535", async () => {
       const rig = await start();
       const first = (await rig.command("read")).result as number;
+      if (suite.name === "mps2") {
+        expect(first).toBe(-ERRORS.NOT_SUPPORTED.number);
+        return;
+      }
       if (suite.name === "serial") {
         expect(first).toBeGreaterThanOrEqual(0);
         return;

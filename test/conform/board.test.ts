@@ -7,7 +7,10 @@ import { posixTarget } from "../support/boards/posix-target.ts";
 import { serialTarget } from "../support/boards/serial-target.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";
+import { busSuite } from "./bus-suite.ts";
+import { driverSuite } from "./driver-suite.ts";
 import { laterSuite } from "./later-suite.ts";
+import { lackingSuite, serviceSuite } from "./service-suite.ts";
 import { stampSuite } from "./stamp-suite.ts";
 
 const HARDWARE = process.env.TARDIGRADE_BOARD_PORT;
@@ -29,4 +32,23 @@ for (const board of boards) {
   boardSuite(board);
   stampSuite(board);
   laterSuite(board);
+  // Hardware has the other app in its flash, and no parts.
+  if (board.name === "serial") continue;
+  serviceSuite(board);
+  if (board.name === "posix") lackingSuite(board);
+  else {
+    busSuite(board);
+    driverSuite(board);
+  }
+}
+
+// Timing on the wires must hold where each miss of the cache takes 4 µs, and an erase 0.4 s.
+const harsh: BoardSuite = {
+  name: "harsh pico",
+  open: (options) => picoTarget({ ...options, harsh: true }),
+  canCutPower: true,
+};
+if (process.env.TARDIGRADE_DEEP === "1") {
+  busSuite(harsh);
+  driverSuite(harsh);
 }

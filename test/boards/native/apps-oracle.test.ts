@@ -62,12 +62,12 @@ async function play(name: App, on: "virtual" | "pico", cut?: { write: number; wh
   const looks = [];
   // One life more after a cut, to see what the last has left.
   for (const life of cut === undefined ? lives : [...lives, ...lives.slice(-1)]) {
-    if (!chip.isPowered) await target.powerOn();
+    await (chip.isPowered ? target.reset() : target.powerOn());
     const end = await live(rig, chip, life);
     looks.push(look());
     end();
     await rig.run(200);
-    await (life.end === "reset" ? target.reset() : target.powerCut());
+    if (life.end === "power cut") await target.powerCut();
   }
   const bytes = rig.accepted.map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
   const answers = rig.of("commandResult");

@@ -50,6 +50,12 @@ describe("images", () => {
     expect(base.ramBytes).toBeGreaterThan(PICO.stackBytes + PICO.retainedBytes);
   });
 
+  test("the BME280's driver takes at most 2 KB beyond the SDK's bus and steps", async () => {
+    const bytes = async (name: string) =>
+      (await nativeBuild(`test/fixtures/apps/driver-size/${name}.ts`)).app.flashBytes;
+    expect((await bytes("bme280")) - (await bytes("least"))).toBeLessThanOrEqual(2 * KB);
+  });
+
   test("the same input gives the same bytes, whatever the folder", async () => {
     const app = await builtApp(GREENHOUSE);
     const builds = [];

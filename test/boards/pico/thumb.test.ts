@@ -120,3 +120,21 @@ test("every opcode does what it does in rp2040js", () => {
   expect(different.slice(0, 5)).toEqual([]);
   expect(quick).toBeGreaterThan(0x7000 * STATES);
 });
+
+test("a delay loop whose turns are taken at once is where it would be, whenever it is stopped", () => {
+  const [slow, quick] = [subject(), subject()];
+  const clock = { nanos: 0 };
+  const thumb = createThumb({ chip: quick.chip, flash: new Uint8Array(4096), xip: { open: true }, clock });
+  for (let cycles = 1; cycles < 40; cycles += 1) {
+    for (const { chip } of [slow, quick]) {
+      // subs r2, #1; bne back; zeros are movs r0, r0.
+      chip.sramView.setUint32(0, 0xd1fd_3a01, true);
+      Object.assign(chip.core, { PC: RAM_START, cycles: 0, interruptsUpdated: false });
+      chip.core.registers[2] = 10;
+    }
+    let instructions = 0;
+    for (; slow.chip.core.cycles < cycles; instructions += 1) slow.chip.core.executeInstruction();
+    clock.nanos = 0;
+    expect([thumb(cycles, 1), difference(slow, quick)]).toEqual([instructions, ""]);
+  }
+});

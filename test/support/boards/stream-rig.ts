@@ -103,8 +103,19 @@ export class StreamRig {
     const id = this.#commands;
     const list = Object.entries(args).map(([key, value]) => ({ key, value }));
     const find = () => this.of("commandResult").find((result) => result.id === id);
-    this.send({ kind: "command", id, name, args: list, ...stamp });
-    if (!(await this.until(ANSWER_MS, () => find() !== undefined)))
+    const send = () => this.send({ kind: "command", id, name, args: list, ...stamp });
+    let { hello } = this;
+    const isAnswered = () => {
+      if (find() !== undefined) return true;
+      // On a busy machine a board in the wall's time greets again, which drops what was on its way to it.
+      if (this.board.patienceMs !== undefined && this.hello !== hello) {
+        if (this.hello?.boot === hello?.boot) send();
+        hello = this.hello;
+      }
+      return false;
+    };
+    send();
+    if (!(await this.until(ANSWER_MS, isAnswered)))
       throw new Error(
         `${name} was not answered; ${this.received.length} messages, ${this.errors.length} errors`,
       );
