@@ -126,8 +126,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "4.1",
       "Adapters that describe where it runs: OS, bare metal, RTOS, container, VM, FaaS",
       "emulated",
-      ["conform/board.test.ts"],
-      "the host's side",
+      ["conform/board.test.ts", "conform/mps2.test.ts"],
+      "the host's side. The RTOS is a small scheduler of our own on QEMU's Cortex-M3: no FreeRTOS or Zephyr has been tried",
     ),
     none("4.2", "Capabilities, and a strategy for monitoring and tuning chosen from them"),
     part(
@@ -198,7 +198,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "Lock-free structures between threads, and between interrupt and main",
       "",
       ["interleavings/structures.test.ts", "host/concurrency/histories.test.ts"],
-      "between interrupt and main: there the ports have rings in C",
+      "between interrupt and main: there the ports have rings in C, for the link, an app's UART and edges",
     ),
   ],
   "Service patterns": [

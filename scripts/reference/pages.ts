@@ -3,6 +3,7 @@ import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
 import { configurationPage } from "./configuration.ts";
 import { familyPage } from "./device-families.ts";
+import { driverPage } from "./drivers.ts";
 import { errorPage } from "./errors.ts";
 import { httpPage } from "./http.ts";
 import { libraryPage, policyPage } from "./library-api.ts";
@@ -17,6 +18,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/commands.md", commandPage()],
     ["docs/reference/configuration.md", configurationPage()],
     ["docs/reference/device-families.md", familyPage()],
+    ["docs/reference/drivers.md", driverPage()],
     ["docs/reference/errors.md", errorPage()],
     ["docs/reference/firmware.md", firmwarePage()],
     ["docs/reference/http.md", await httpPage()],
