@@ -24,7 +24,7 @@ import type { Ack } from "./mqtt-acks.ts";
 import { createFlow, ENDS_MAX, ENDS_SUSPECT, type Flow, isOpen, publishOf, SetAside } from "./mqtt-flow.ts";
 import { encodePublish, encodePubrel, type PublishShape, publishBytes } from "./mqtt-publish.ts";
 import { isAboutPacket, isSize, isTemporary, REASON, reasonText } from "./mqtt-reasons.ts";
-import { IN_FLIGHT_MAX, PacketIds, SendWindow } from "./mqtt-window.ts";
+import { IN_FLIGHT_MAX, InheritedIds, PacketIds, SendWindow } from "./mqtt-window.ts";
 import type { Clock, Dispose, PacketRefusal, PacketStore } from "./seams.ts";
 
 /** Packets that go before one at which connections end. */
@@ -61,6 +61,7 @@ export class OutgoingFlows {
   readonly #flows = new Map<number, Flow>();
   readonly #aside: SetAside;
   readonly #ids: PacketIds;
+  readonly #inherited = new InheritedIds();
   readonly #window = new SendWindow();
   #peer: Peer | undefined;
   #write: (bytes: Uint8Array) => void = () => {};
@@ -135,6 +136,7 @@ export class OutgoingFlows {
     this.#write = write;
     this.#answers = 0;
     this.#pauses = 0;
+    for (const id of this.#inherited.releasing) this.#releaseInherited(id);
     for (const flow of [...this.#flows.values()]) {
       if (!peer.hasSession) flow.isRepeated = false;
       if (!peer.hasSession || !flow.wasReleased) this.#publishAnew(flow);
@@ -165,6 +167,7 @@ export class OutgoingFlows {
   }
 
   answer({ cmd, messageId, reason }: Ack): void {
+    if (cmd === "pubcomp" && this.#inherited.releasing.delete(messageId)) this.#pump();
     const flow = this.#flows.get(messageId);
     // No flow here has this id: a repetition, or another client shares the session.
     if (flow === undefined || this.#peer === undefined) return;
@@ -367,6 +370,7 @@ export class OutgoingFlows {
       for (const flow of this.#flows.values()) {
         if (count + 1 > window) return count;
         if (flow.phase !== "ready" || flow.isRepeated !== isRepeated || flow.ends >= ENDS_SUSPECT) continue;
+        if (this.#inherited.releasing.has(flow.messageId)) return count;
         if (!this.#fits(flow, peer)) continue;
         this.#send(flow);
         count += 1;
@@ -413,6 +417,13 @@ export class OutgoingFlows {
     const { store } = this.#options;
     const id = this.#ids.allocate((one) => !this.#flows.has(one) && store.get(one) === undefined);
     if (id === undefined) throw new TardigradeError("INTERNAL", "No packet id is free.");
+    if (store.mayLackFlows === true && this.#inherited.claim(id)) this.#releaseInherited(id);
     return id;
+  }
+
+  #releaseInherited(id: number): void {
+    if (this.#peer === undefined) return;
+    if (this.#peer.hasSession && this.#peer.qos === 2) this.#write(encodePubrel(id));
+    else this.#inherited.releasing.delete(id);
   }
 }

@@ -59,3 +59,21 @@ export class PacketIds {
     this.#next = Math.floor(this.#unit() * Math.floor(MESSAGE_IDS / BLOCK_IDS)) * BLOCK_IDS + 1;
   }
 }
+
+/**
+ * Ids that an earlier sender may have left open. The receiver would take a new message under one for a
+ * repetition and drop it (MQTT 5, section 4.3.3), so each is released before its first use.
+ */
+export class InheritedIds {
+  readonly #used = new Set<number>();
+  /** Their PUBCOMP has not come yet. */
+  readonly releasing = new Set<number>();
+
+  /** True when it has to be released first. */
+  claim(id: number): boolean {
+    if (this.#used.has(id)) return false;
+    this.#used.add(id);
+    this.releasing.add(id);
+    return true;
+  }
+}

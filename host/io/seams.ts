@@ -281,6 +281,8 @@ export interface PacketStore {
   readonly session: string | undefined;
   /** This store's own, for a client id that nobody else has. */
   readonly unique: string;
+  /** The receiver may hold flows of this session that the store never heard of. */
+  readonly mayLackFlows?: boolean;
   /** Assigns the flows to this client id. Calls `done` when that is on disk. */
   setSession(clientId: string, done: (error?: Error) => void): void;
   /** Takes the place of what has the same id. Calls `done` when it is on disk, and not before. */

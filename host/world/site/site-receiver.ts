@@ -69,6 +69,8 @@ export class SiteReceiver {
     return {
       publish: (topic, payload, offset) => {
         while (store.get(nextId) !== undefined) nextId += 1;
+        // As the real link releases an id before its first use (InheritedIds).
+        if (store.mayLackFlows === true && isOpen()) this.#open.delete(nextId);
         const packet = { state: "publish", messageId: nextId, topic, payload } as const;
         nextId += 1;
         store.put(packet, offset, (error) => (error === undefined && isOpen() ? publish(packet) : undefined));

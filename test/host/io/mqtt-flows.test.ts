@@ -123,6 +123,21 @@ describe("a sender of QoS 2", () => {
     expect([sender.deliveries, sender.taken, sender.stuck]).toEqual([[1, 1], 60, 0]);
   });
 
+  test.each([
+    { holds: false, isCut: false },
+    { holds: true, isCut: false },
+    { holds: false, isCut: true },
+  ])("loses nothing under ids that a predecessor left open: %o", async ({ holds, isCut }) => {
+    const sender = await Sender.start({ holds, receiveMax: 10 });
+    Object.assign(sender.journal, { mayLackFlows: true });
+    for (let id = 1; id <= 65_535; id += 1) sender.receiver.leave(id);
+    sender.cut();
+    sender.send(5);
+    if (isCut) sender.cut();
+    await sender.clock.advance(1000);
+    expect(sender.receiver.delivered.filter((text) => text !== "another's").join()).toBe("1,2,3,4,5");
+  });
+
   test("begins a new session when others' flows use up the old one's quota", async () => {
     const sender = await Sender.start({ room: 2 });
     for (const id of [65_534, 65_535]) sender.receiver.leave(id);

@@ -55,6 +55,8 @@ interface Pending {
 export class SharedJournal extends FlowBook {
   readonly #parts: SharedJournalParts;
   readonly unique: string;
+  /** Under ONE_COPY a forwarder sends what its own disk alone knows of. */
+  readonly mayLackFlows = true;
   #session: string | undefined;
   /** By their offsets in this log. */
   readonly #sources = new Map<number, Source>();
