@@ -9,6 +9,9 @@
  *
  *   term 4, run 7   ● ● ● ● ○ ○        ○ not copied in time: void
  *   term 5, run 9           ▲ cut: run 7 up to the fourth
+ *
+ * A term may itself turn out void, and its cut with it. So the newest records are kept as they are, of
+ * whichever term, and the newest term's cuts say which of them count.
  */
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
 import type { Positioned } from "./apply-message.ts";
@@ -79,15 +82,17 @@ const RECENT_PREFIX = "gateway/forward-recent/";
 const RECENT_END = "gateway/forward-recent0";
 /** Longer than a forwarder goes on that nobody hears any more. */
 const SETTLED_MS = 600_000;
+/** More than the records of all flows in flight: a wall clock that leaps settles none of those. */
+const RECENT_MIN = 256;
 const RECENT_MAX = 1_000;
 const CUTS_MAX = 32;
 
 export class Forwarded {
   #head: Head = { term: 0, seen: {}, cuts: [], last: null };
-  /** Of the term that goes on, and so of one run; not for certain yet. */
-  #recent: Recent[] = [];
-  /** Those that came and went since the state was written, by their places. */
-  readonly #recentChanged = new Map<number, Recent | undefined>();
+  /** By term and place; whether they count is not for certain yet. */
+  readonly #recent: Recent[] = [];
+  /** Those that came and went since the state was written, by their keys. */
+  readonly #recentChanged = new Map<string, Recent | undefined>();
   readonly #flows = new Map<number, SharedFlow>();
   readonly #changed = new Set<number>();
   #isChanged = false;
@@ -104,13 +109,13 @@ export class Forwarded {
   /** Places up to which all has been begun, by run. */
   get seen(): ReadonlyMap<number, number> {
     const seen = new Map(Object.entries(this.#head.seen).map(([run, place]) => [Number(run), place]));
-    for (const recent of this.#recent)
+    for (const recent of this.#counting())
       for (const [run, place] of recent.seen ?? []) seen.set(run, Math.max(seen.get(run) ?? -1, place));
     return seen;
   }
   /** Messages that were begun besides those of the devices' rows. */
   get recent(): readonly Begun[] {
-    return this.#recent.flatMap(({ begun = [] }) => begun);
+    return this.#counting().flatMap(({ begun = [] }) => begun);
   }
   get cuts(): readonly TermCut[] {
     return this.#head.cuts;
@@ -130,22 +135,19 @@ export class Forwarded {
     const { term, flows, changed = [], removed = [], begun, seen, session, unique } = record;
     this.#isChanged = true;
     if (term > head.term) this.#begin(record, rowOf);
-    else if (term < head.term) {
-      // It comes late.
-      if (this.#counts({ term, run, place })) this.#settle(record, rowOf);
-      return;
-    }
-    head.last = [term, run, place];
     const recent: Recent = {
       ...{ term, run, place, wallMs },
       ...(begun?.length ? { begun } : {}),
       ...(seen?.length ? { seen } : {}),
     };
-    this.#recent.push(recent);
-    this.#recentChanged.set(place, recent);
+    this.#recent.splice(this.#recent.findLastIndex((one) => one.term <= term) + 1, 0, recent);
+    this.#recentChanged.set(keyOf(recent), recent);
+    const { length } = this.#recent;
     const old = this.#recent.findIndex(({ wallMs: atMs }) => atMs >= wallMs - SETTLED_MS);
-    for (const one of this.#takeOldest(Math.max(old, this.#recent.length - RECENT_MAX)))
-      this.#settle(one, rowOf);
+    this.#settleOldest(Math.max(Math.min(old, length - RECENT_MIN), length - RECENT_MAX), rowOf);
+    // It comes late.
+    if (term < head.term) return;
+    head.last = [term, run, place];
     if (session !== undefined) head.session = session;
     if (unique !== undefined) head.unique = unique;
     for (const flow of [...(flows ?? []), ...changed]) {
@@ -171,22 +173,29 @@ export class Forwarded {
 
   #begin({ term, cut, cuts }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
     const head = this.#head;
+    const next = [...(cuts ?? head.cuts), { term, before: cut ?? null }].slice(-CUTS_MAX);
+    // The new cuts no longer tell of these.
+    const first = next[0]?.before?.[0] ?? 0;
+    this.#settleOldest(this.#recent.findLastIndex((one) => one.term < first) + 1, rowOf);
     head.term = term;
-    head.cuts = [...(cuts ?? head.cuts), { term, before: cut ?? null }];
-    if (head.cuts.length > CUTS_MAX) head.cuts.shift();
+    head.cuts = next;
     this.#endFlows();
-    for (const recent of this.#takeOldest(this.#recent.length))
-      if (this.#counts(recent)) this.#settle(recent, rowOf);
   }
 
-  #takeOldest(count: number): readonly Recent[] {
-    const taken = this.#recent.splice(0, count);
-    for (const { place } of taken) this.#recentChanged.set(place, undefined);
-    return taken;
+  #settleOldest(count: number, rowOf: (device: string) => DeviceRow): void {
+    for (const recent of this.#recent.splice(0, count)) {
+      this.#recentChanged.set(keyOf(recent), undefined);
+      if (this.#counts(recent)) this.#settle(recent, rowOf);
+    }
+  }
+
+  #counting(): readonly Recent[] {
+    return this.#recent.filter((recent) => this.#counts(recent));
   }
 
   /** Whether the next forwarder knew a record of a term that is over; else it was never sent. */
   #counts({ term, run, place }: Pick<Recent, "term" | "run" | "place">): boolean {
+    if (term === this.#head.term) return true;
     const next = this.#head.cuts.find((cut) => cut.term > term);
     if (next?.before == null || next.before[0] < term) return false;
     return next.before[0] > term || (next.before[1] === run && place <= next.before[2]);
@@ -211,9 +220,13 @@ export class Forwarded {
       const flow = decode(value) as SharedFlow;
       this.#flows.set(flow.id, flow);
     }
-    this.#recent = [...state.range({ from: RECENT_PREFIX, to: RECENT_END })]
-      .map(([, value]) => decode(value) as Recent)
-      .sort((one, other) => one.place - other.place);
+    for (const [key, value] of state.range({ from: RECENT_PREFIX, to: RECENT_END })) {
+      const recent = decode(value) as Recent;
+      this.#recent.push(recent);
+      // Older versions kept one term, by place.
+      if (key !== keyOf(recent)) this.#recentChanged.set(key, undefined).set(keyOf(recent), recent);
+    }
+    this.#recent.sort((one, other) => one.term - other.term || one.place - other.place);
   }
 
   save(transaction: StateTransaction): void {
@@ -226,9 +239,9 @@ export class Forwarded {
       else transaction.put(FLOW_PREFIX + id, encode(flow));
     }
     this.#changed.clear();
-    for (const [place, recent] of this.#recentChanged)
-      if (recent === undefined) transaction.delete(RECENT_PREFIX + place);
-      else transaction.put(RECENT_PREFIX + place, encode(recent));
+    for (const [key, recent] of this.#recentChanged)
+      if (recent === undefined) transaction.delete(key);
+      else transaction.put(key, encode(recent));
     this.#recentChanged.clear();
   }
 }
@@ -236,6 +249,10 @@ export class Forwarded {
 /** Where a record stands, as all gateways of the site name it. */
 export function standsAt(record: Positioned, run: number): Pick<Recent, "run" | "place" | "wallMs"> {
   return { run, place: record.origin?.place ?? record.offset, wallMs: record.wallMs };
+}
+
+function keyOf({ term, place }: Recent): string {
+  return `${RECENT_PREFIX}${term}/${place}`;
 }
 
 function encode(value: unknown): Uint8Array {

@@ -7,6 +7,7 @@ import {
 import { newRow } from "../../../host/gateway/state/device-row.ts";
 import { Forwarded } from "../../../host/gateway/state/forwarded.ts";
 import { SiteRuns } from "../../../host/gateway/state/site-runs.ts";
+import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 
 /** A term on a log that refuses so many records at first. */
@@ -49,5 +50,32 @@ test("what was never sent stays void at a box that hears of the third term befor
   apply(late, [1, 20], begun(2));
   apply(level, [2, 10], begin(2, level).written[0]);
   apply(late, [3, 10], begin(3, level).written[0]);
-  expect(row.forwarded).toEqual([{ boot: 1, to: 1 }]);
+  expect([row.forwarded, late.recent]).toEqual([undefined, [["one", 1, 1]]]);
+});
+
+test("what only a void term took over is void, too: after a leap of the clock and a restart", async () => {
+  const [attic, barn, row] = [new Forwarded(), new Forwarded(), newRow("one")];
+  const apply = (to: Forwarded, [run, place]: readonly [number, number], json = ""): void =>
+    to.apply(json, { run, place, wallMs: run * 3_600_000 }, () => row);
+  const begun = (seq: number): string =>
+    JSON.stringify({ term: 1, begun: [["one", 1, seq]], seen: [[1, seq]] });
+  for (const box of [attic, barn]) apply(box, [1, 10], begun(1));
+  apply(attic, [1, 20], begun(2));
+  apply(attic, [2, 10], begin(2, attic).written[0]);
+  const [state, restarted] = [memoryState(), new Forwarded()];
+  await state.transaction((transaction) => attic.save(transaction));
+  restarted.load(state);
+  apply(restarted, [3, 10], begin(3, barn).written[0]);
+  expect([row.forwarded, restarted.recent, restarted.seen.get(1)]).toEqual([undefined, [["one", 1, 1]], 1]);
+});
+
+test("what was void stays so when its term's cut is forgotten", () => {
+  const [box, row] = [new Forwarded(), newRow("one")];
+  const apply = (run: number, place: number, json = ""): void =>
+    box.apply(json, { run, place, wallMs: 0 }, () => row);
+  apply(1, 10, JSON.stringify({ term: 1, begun: [["one", 1, 1]] }));
+  apply(2, 10, begin(2, box).written[0]);
+  apply(1, 20, JSON.stringify({ term: 1, begun: [["one", 1, 2]] }));
+  for (let term = 3; term < 50; term += 1) apply(term, 10, begin(term, box).written[0]);
+  expect([row.forwarded, box.recent]).toEqual([[{ boot: 1, to: 1 }], []]);
 });
