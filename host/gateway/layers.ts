@@ -29,6 +29,7 @@ import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
 import { Projection } from "./state/projection.ts";
 import { StampFloors } from "./state/stamp-floors.ts";
+import { accountedThrough } from "./state/stated-losses.ts";
 import { storedThrough } from "./state/stored-numbers.ts";
 
 export type Layers = ReturnType<typeof layersOf>;
@@ -83,6 +84,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     return {
       session: sessionOf(known),
       storedThrough: (before) => storedThrough(known.numbers, before),
+      accounted: accountedThrough(known),
       silentMs: clock.monotonicMs() - projection.touchedMs(known),
       origins: known.boots.map(({ boot, originMs }) => ({ boot, originMs })),
     };

@@ -10,6 +10,8 @@ import type { UnsequencedParts } from "./unsequenced.ts";
 export interface CopiedDevice {
   readonly session: Session;
   readonly storedThrough: (before: Watermark) => Watermark;
+  /** Last message up to which each is stored here, or stated as lost. */
+  readonly accounted: Watermark;
   /** Since something of it came here last. */
   readonly silentMs: number;
   /** Of older boots. */

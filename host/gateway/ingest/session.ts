@@ -195,6 +195,8 @@ export interface Sharing {
   readonly wallMs: number;
   /** Last message up to which nothing is missing here behind another; where gateways copy their logs. */
   readonly storedThrough?: (before: Watermark) => Watermark;
+  /** Last message up to which each is stored here, or stated as lost. */
+  readonly accounted?: Watermark;
   /** Since something of the device came here last, by a clock that nobody sets. */
   readonly silentMs?: number;
 }
@@ -220,9 +222,9 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
     return { kind: "accept", ...before, replaced, gaps };
   }
   const gaps: Gap[] = [];
-  // A hello may have been copied without the messages below its watermark, whose only disk then died.
-  const stored = shared?.storedThrough?.({ boot: session.boot, seq: 0 });
-  const lost = lostGap(stored !== undefined && isAfter(session, stored) ? stored : session, hello);
+  // A hello may have been copied without the records below its watermark, whose only disk then died.
+  const { accounted = session } = shared ?? {};
+  const lost = lostGap(isAfter(session, accounted) ? accounted : session, hello);
   if (lost !== undefined) gaps.push(lost);
   const { boot, seq } = shared?.storedThrough?.(before) ?? session;
   if (oldestBoot < boot || (oldestBoot === boot && before.seq <= seq))

@@ -14,6 +14,7 @@ import {
   type Stamped,
   stampText,
 } from "./device-row.ts";
+import { noteLoss } from "./stated-losses.ts";
 
 /** Of what a site's gateways tell in another order than it was said, the newest counts. */
 export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects): void {
@@ -29,6 +30,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       for (const gap of body.gaps) applyGap(row, gap);
       if (isNews("hello")) applyHelloRecord(row, body, record);
       else mapBoot(row, body, record);
+      if (source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);
       effects.applied.push({ type: "hello", offset, row });
       return;
     case "edit": {

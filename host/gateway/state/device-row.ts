@@ -9,6 +9,7 @@ import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/s
 import type { DeclaredArgument } from "../service.ts";
 import { BOOTS_MAX, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
+import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
 
 /** A device's clock may be ahead of the gateway's by so much. */
@@ -62,6 +63,8 @@ export interface DeviceRow {
   boot: number;
   seq: number;
   numbers: StoredNumbers;
+  /** What a site's gateways have stated of its last power cuts. */
+  losses?: readonly StatedLoss[];
   /** Those that a site's forwarder has begun to send. */
   forwarded?: StoredNumbers;
   lastSeenMs: number;
@@ -196,6 +199,7 @@ export function applyHelloRecord(
   if (record.replaced) {
     row.boots = [];
     row.numbers = [];
+    delete row.losses;
   }
   mapBoot(row, record, { wallMs, source });
 }

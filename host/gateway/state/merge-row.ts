@@ -34,7 +34,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
   // Its boot counter went back in the hole: the old numbers would hide the new messages.
   if (isNewer(row, told, "hello") && told.helloBoot < row.helloBoot)
-    Object.assign(row, { boots: [], numbers: [] });
+    Object.assign(row, { boots: [], numbers: [], losses: [] });
   takeNewer(row, told);
   for (const { origins, ...boot } of told.boots) {
     // A gateway that was alone kept one origin.

@@ -22,6 +22,11 @@ beforeEach(async () => {
   for (const { name } of rig.boxes) await rig.open(name);
   one = await rig.world.device("one");
   await serve("attic");
+});
+afterEach(() => rig.close());
+
+/** The device says 7 in the run that is lost, whose end is `last`. */
+async function loseRun(last?: () => unknown): Promise<void> {
   let lostRun: number | undefined;
   rig.network.observer = {
     sent: (from, _, message) => {
@@ -34,6 +39,7 @@ beforeEach(async () => {
   };
   one.telemetry([7]);
   await pass(200);
+  await last?.();
   await rig.kill("attic");
   await rig.open("attic");
   await serve("attic");
@@ -42,17 +48,29 @@ beforeEach(async () => {
   rig.office.isAble = () => true;
   await pass(3_000);
   rig.office.look();
-});
-afterEach(() => rig.close());
+}
 
 test("the device keeps the message, and it is stored and forwarded once", async () => {
+  await loseRun();
   await serve("barn");
   expect(rig.values("barn", "one").map(([, value]) => value)).toEqual([7]);
   expect(rig.receiver.delivered.get("one")).toEqual([7]);
 });
 
 test("where the device loses power, too, the message is part of the gap", async () => {
+  await loseRun();
   one.powerCut();
   await serve("barn");
   expect(rig.box("barn").gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
+});
+
+test("a gap that only the lost run stated is stated again, and once", async () => {
+  await loseRun(() => {
+    one.powerCut();
+    return serve("attic");
+  });
+  for (const name of ["barn", "cellar"]) {
+    await serve(name);
+    expect(rig.box(name).gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
+  }
 });

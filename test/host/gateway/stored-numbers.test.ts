@@ -1,5 +1,6 @@
 /** Which numbers of a device are stored: against a plain set, and by hand. */
 import { describe, expect, test } from "vitest";
+import { accountedThrough, type StatedLoss } from "../../../host/gateway/state/stated-losses.ts";
 import {
   expectNumbers,
   MISSING_MAX,
@@ -67,4 +68,13 @@ describe("stored numbers", () => {
     expect(numbers[0]?.missing).toHaveLength(MISSING_MAX);
     expect(storeNumbers(numbers, 1, [1, 1])).toBe(false);
   });
+});
+
+test.each<[string, StatedLoss[], number[]]>([
+  ["no gap", [], [3, 4]],
+  ["a gap that follows", [[3, 5, 3]], [4, 0]],
+  ["a gap behind messages that are gone", [[3, 9, 3]], [3, 4]],
+  ["a gap behind a gap that is gone", [[4, 1, 4]], [3, 4]],
+])("what is accounted for after four messages of boot 3 and %s", (_, losses, [boot, seq]) => {
+  expect(accountedThrough({ numbers: [{ boot: 3, to: 4 }], losses })).toEqual({ boot, seq });
 });
