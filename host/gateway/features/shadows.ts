@@ -19,9 +19,10 @@ import {
   fitKeys,
   mergeKeys,
   NO_KEYS,
+  newcomerNode,
   writeKeys,
 } from "../state/desired-keys.ts";
-import { conflictsOf, isMergeDue, keysOf, writeWhole } from "../state/desired-replica.ts";
+import { conflictsOf, isMergeDue, isVersionAmbiguous, keysOf, writeWhole } from "../state/desired-replica.ts";
 import type { DeviceRow, Reported } from "../state/device-row.ts";
 import { entriesOf } from "../state/device-row.ts";
 import { numberHint } from "./commands/command-arguments.ts";
@@ -35,6 +36,7 @@ const STAMP_BYTES = 10;
 /** Shadows of a gateway's devices. */
 export function shadows(host: GatewayHost): OpenFeature {
   const { appender, clock, ownership, events, copies, projection } = host;
+  const startedMs = clock.wallMs();
   const open = new Shadows({
     appender,
     clock,
@@ -45,8 +47,11 @@ export function shadows(host: GatewayHost): OpenFeature {
     applied: () => projection.applied,
     copies,
     serves: (device) => ownership.serves(device),
-    node: () =>
-      (copies?.siteVersion ?? FIRST_VERSION) > FIRST_VERSION ? ownership.state()?.gateway : undefined,
+    node: () => {
+      const isByKey = (copies?.siteVersion ?? FIRST_VERSION) > FIRST_VERSION;
+      const gateway = isByKey ? ownership.state()?.gateway : undefined;
+      return gateway === undefined || projection.runs.isJoined ? gateway : newcomerNode(gateway, startedMs);
+    },
     versionFloor: () => (ownership.isShared ? sharedVersion(clock.wallMs()) : 0),
   });
   const view = (device: string): ShadowView => {
@@ -167,8 +172,11 @@ export class Shadows {
 
   /** Writes the merged shadow where that is due, and this gateway's to do. True until the row has it. */
   merge(row: DeviceRow): boolean {
-    const { serves, node } = this.#options;
-    if (!isMergeDue(row) || !serves(row.id) || node() === undefined) return false;
+    const { serves, node, copies } = this.#options;
+    // Written anew, a whole shadow would replace what a gateway that is not heard has changed since.
+    const needsVersion = isVersionAmbiguous(row) && copies?.hearsAll === true;
+    const isDue = needsVersion || (isMergeDue(row) && node() !== undefined);
+    if (!isDue || !serves(row.id)) return false;
     try {
       if (this.#pending(row.id) === undefined) this.#write(row, {});
     } catch (error) {
@@ -180,12 +188,11 @@ export class Shadows {
 
   #write(row: DeviceRow, patch: Patch): Written {
     const { appender, versionFloor } = this.#options;
-    const { id: device, desired, reported, replica } = row;
+    const { id: device, desired, reported, replica, rivalVersion = 0 } = row;
     const pending = this.#pending(device);
     const before = pending ?? desired;
-    const version =
-      Math.max(before.version, desired.version, reported.version, replica?.versionMax ?? 0, versionFloor()) +
-      1;
+    const used = [before.version, desired.version, reported.version, replica?.versionMax ?? 0, rivalVersion];
+    const version = Math.max(...used, versionFloor()) + 1;
     const node = this.#options.node();
     let entries: Reported["entries"];
     let keys: DesiredKeys | undefined;

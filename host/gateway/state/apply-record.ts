@@ -1,6 +1,6 @@
 /** What one record of the log does to its device's row. */
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
-import { replicaOf, takeReplica } from "./desired-replica.ts";
+import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
 import {
   applyCommand,
   applyEdit,
@@ -43,6 +43,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
     case "gap":
       return applyGap(row, body.gap);
     case "desired":
+      if (source !== undefined) noteRival(row, body.shadow.version, stampText(stamp));
       if (!isNews("desired")) return;
       row.desired = { version: body.shadow.version, entries: entriesOf(body.shadow.entries) };
       effects.applied.push({ type: "desired", offset, row });

@@ -28,6 +28,14 @@ export const TOMBSTONES_MAX = 32;
 
 const contents = new WeakMap<DesiredKeys, DesiredContent>();
 
+/**
+ * A node's higher version replaces its lower ones in silence. So a gateway whose new disk may still lack its
+ * own earlier writes is another node, told apart by the time of its start.
+ */
+export function newcomerNode(gateway: string, startedMs: number): string {
+  return `${gateway}~${Math.floor(startedMs).toString(36)}`;
+}
+
 export function contentOf(keys: DesiredKeys): DesiredContent {
   const known = contents.get(keys);
   if (known !== undefined) return known;
@@ -35,7 +43,7 @@ export function contentOf(keys: DesiredKeys): DesiredContent {
   const conflicts: ShadowConflict[] = [];
   for (const [key, cells] of liveCells(tableOf(keys))) {
     const writes = cells.map(({ node, value }) => ({
-      ...(node === NOBODY ? {} : { gateway: node }),
+      ...(node === NOBODY ? {} : { gateway: node.replace(/~\w+$/, "") }),
       ...(value === "" ? {} : { value: JSON.parse(value) as Value }),
     }));
     if (writes[0]?.value !== undefined) entries[key] = writes[0].value;

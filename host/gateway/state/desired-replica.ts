@@ -40,6 +40,7 @@ interface Row {
   readonly desired: { readonly version: number; readonly entries: DesiredContent["entries"] };
   readonly stamps?: { readonly desired?: string };
   replica?: DesiredReplica;
+  rivalVersion?: number;
 }
 
 export function replicaOf(edit: DesiredEdit, stamp: string): DesiredReplica {
@@ -65,6 +66,19 @@ export function takeReplica(row: Row, told: DesiredReplica | undefined): void {
 export function isMergeDue(row: Row): boolean {
   const replica = currentReplica(row);
   return replica !== undefined && (replica.isForked || !isDesired(row, replica));
+}
+
+/** Before a `desired` record is applied: both sides of a cut may have given out the same versions. */
+export function noteRival(row: Row, version: number, stamp: string): void {
+  const known = row.stamps?.desired ?? stamp;
+  if (stamp === known) return;
+  const [winner, loser] = stamp > known ? [version, row.desired.version] : [row.desired.version, version];
+  if (loser >= winner) row.rivalVersion = Math.max(row.rivalVersion ?? 0, loser);
+}
+
+/** A device that reports the desired version may have another shadow under it. */
+export function isVersionAmbiguous({ desired, rivalVersion = -1 }: Row): boolean {
+  return rivalVersion >= desired.version;
 }
 
 /** To be spread into a view: absent when there are none. */

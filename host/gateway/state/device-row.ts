@@ -77,6 +77,8 @@ export interface DeviceRow {
   desired: Reported;
   /** Who wrote which key of it, where a site's gateways merge them. */
   replica?: DesiredReplica;
+  /** Highest version of a desired shadow that lost to one whose version was not above it. */
+  rivalVersion?: number;
   reported: Reported;
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;

@@ -1,5 +1,6 @@
 /** Desired shadows that are changed on both sides of a cut. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
 import type { Gateway } from "../../../host/gateway/gateway.ts";
 import type { Patch } from "../../../host/gateway/outside-values.ts";
 import type { ShadowView } from "../../../host/gateway/service.ts";
@@ -181,4 +182,47 @@ test("old removals are forgotten, and a late record does not bring their keys ba
   expect(sizes.at(-1)).toBe(sizes[TOMBSTONES_MAX]);
   expect([mergeKeys(first, keys), mergeKeys(keys, first)]).toEqual([keys, keys]);
   expect(contentOf(keys).entries).toEqual({ kept: 1 });
+});
+
+test("whole shadows that got one version on both sides of a cut: the device ends with the one that counts", async () => {
+  const { clock } = rig.world;
+  await restart("cellar", 1);
+  // Behind the last version, a clock no longer tells the next ones apart.
+  clock.setWallMs(clock.wallMs() - 3_600_000);
+  cutAttic();
+  const { version } = await set("attic", { fan: 2 });
+  await report();
+  const first = one.desired;
+  await serve("barn");
+  expect((await set("barn", { fan: 3 })).version).toBe(version);
+  // The barn's shadow was lost on its way.
+  one.desired = first;
+  await report();
+  rig.network.heal();
+  await pass(12_000);
+  await agreed();
+  expect(at("barn").shadow("one").version).toBeGreaterThan(version);
+});
+
+test("a box with a new disk and a slow clock changes a key before it has its own last change: a conflict", async () => {
+  const { clock } = rig.world;
+  await report();
+  await rig.kill("attic", { isDiskLost: true });
+  clock.setWallMs(clock.wallMs() - 3_600_000);
+  rig.network.observer = {
+    sent: (_, to, message) => {
+      if (to === 1 && decodeFrame(message)?.kind === "records") message.fill(0xff);
+    },
+    delivered: () => undefined,
+  };
+  await rig.open("attic");
+  await serve("attic");
+  await pass(6_000);
+  one.connect();
+  await pass(200);
+  await set("attic", { fan: 2 });
+  rig.network.observer = undefined;
+  await pass(5_000);
+  const writes = [1, 2].map((value) => ({ gateway: "attic", value }));
+  expect((await agreed()).conflicts).toEqual([{ key: "fan", writes }]);
 });
