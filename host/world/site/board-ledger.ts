@@ -87,6 +87,8 @@ export class BoardLedger {
     this.#isWelcome = false;
     this.#session = -1;
     this.desired = undefined;
+    // The board has forgotten half a frame, which would spoil the next one here alone.
+    this.#frames.received = new FrameReader();
   }
 
   /**

@@ -4,8 +4,11 @@
  */
 import { every } from "../../gateway/every.ts";
 import type { Feature, GatewayHost } from "../../gateway/features/feature.ts";
+import { DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
+import { type DeviceRow, decodeRow } from "../../gateway/state/device-row.ts";
 import { isStored } from "../../gateway/state/stored-numbers.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { StateReader } from "../../store/state-store.ts";
 import type { MessageId } from "./board-ledger.ts";
 
 /** ONE_COPY lasts longer. */
@@ -16,6 +19,8 @@ const UNDER_WAY_MS = 5_000;
 interface WatchedDisk {
   /** The last process on it. */
   host: GatewayHost;
+  /** Rows of a later one that died while it started, and may have told the others what it recovered. */
+  recovered?: readonly DeviceRow[];
   /** "device boot seq" of what was synced. */
   readonly messages: Set<string>;
   /** The last synced place of each run. */
@@ -64,6 +69,12 @@ export class DiskWatch {
     };
   }
 
+  startFailed(gateway: number, state: StateReader): void {
+    const disk = this.#disks.get(gateway);
+    const rows = [...state.range({ from: DEVICE_PREFIX, to: DEVICE_END })].map(([, row]) => decodeRow(row));
+    if (disk !== undefined && rows.length > 0) disk.recovered = rows;
+  }
+
   died(gateway: number, { isDiskLost }: { readonly isDiskLost: boolean }): void {
     this.#look();
     this.#running.delete(gateway);
@@ -84,7 +95,11 @@ export class DiskWatch {
     const key = `${device} ${message.boot} ${message.seq}`;
     const holders = [...this.#disks.values(), ...this.#lost].filter(
       // What a killed process had written is synced at the next start, and then in the state.
-      ({ messages, host }) => messages.has(key) || isStored(host.row(device)?.numbers ?? [], message),
+      ({ messages, host, recovered }) =>
+        messages.has(key) ||
+        [host.row(device), recovered?.find(({ id }) => id === device)].some((row) =>
+          isStored(row?.numbers ?? [], message),
+        ),
     );
     if (holders.length >= 2) return undefined;
     this.#look();

@@ -43,7 +43,7 @@ export class SimulatedBoard implements SiteBoard {
       link: { kind: line === undefined ? "message" : "stream", send: (bytes) => this.#send(bytes) },
     });
     line?.onData((bytes) => {
-      ledger.stream("received", bytes);
+      if (this.#board.isPowered) ledger.stream("received", bytes);
       this.#board.receive(bytes);
     });
     // A UART is always up: nothing tells it whether anybody listens.

@@ -183,6 +183,7 @@ export class SimulatedGateway {
 
   crash(kind: Death): void {
     const { clock, random, shared, number } = this.#options;
+    if (this.#isStarting) shared?.disks.startFailed(number, this.#state.mount());
     this.life += 1;
     this.#isStarting = false;
     const connection = this.#connection;

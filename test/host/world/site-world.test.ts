@@ -82,6 +82,16 @@ describe("gateways that copy each other's logs, disks that die among all faults"
     },
   );
 
+  const PAIR_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 300 : 1;
+  test("two boxes and a witness", { timeout: 1_800_000 }, async () => {
+    const options = { forMs: 60_000, gateways: 2, boards: 3, serial: 1, copies: true, system, image };
+    for (let seed = 1; seed <= PAIR_SEEDS; seed += 1) {
+      const { violation, forwarded } = await runSiteWorld({ ...options, seed, faults: SITE_FAULTS });
+      expect(violation, `seed ${seed}`).toBeUndefined();
+      expect(forwarded).toBeGreaterThan(30);
+    }
+  });
+
   test.each([
     ["isolated-owner", "shadowConflicts"],
     ["version", "laterRecords"],
