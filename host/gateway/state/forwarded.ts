@@ -24,6 +24,8 @@ export interface SharedFlow {
   readonly state: "publish" | "pubrel" | "refused";
   readonly run: number;
   readonly place: number;
+  /** Where that record is gone with its disk, the device says the same to another gateway. */
+  readonly message?: Begun;
   readonly topic?: string;
   readonly text?: string;
 }

@@ -74,3 +74,35 @@ test("a gap that only the lost run stated is stated again, and once", async () =
     expect(rig.box(name).gateway?.device("one")?.counts.possibleGaps).toBe(LIMITS.SEQUENCE_RESERVE);
   }
 });
+
+test.each(["sent", "unsent"])(
+  "a flow, %s, whose record died with two disks goes on when the device repeats it",
+  async (how) => {
+    await serve("barn");
+    rig.isReceiverUp = how === "sent";
+    // The attic forwards the barn's record; the cellar hears of the flow's beginning alone.
+    rig.network.cut(2, 3);
+    rig.network.cut(1, 2);
+    rig.network.observer = {
+      sent: (_from, _to, message) => {
+        if (Buffer.from(message).includes("pubrel")) message.fill(0xff);
+      },
+      delivered: () => undefined,
+    };
+    one.telemetry([7]);
+    await pass(100);
+    for (const name of ["attic", "barn"]) await rig.kill(name, { isDiskLost: true });
+    expect(rig.receiver.delivered.has("one")).toBe(how === "sent");
+    rig.network.observer = undefined;
+    rig.network.heal();
+    rig.isReceiverUp = true;
+    rig.office.isAble = () => true;
+    for (const name of ["attic", "barn"]) await rig.open(name);
+    await pass(3_000);
+    expect(rig.values("cellar", "one")).toEqual([]);
+    await serve("cellar");
+    one.telemetry([8]);
+    await pass(3_000);
+    expect(rig.receiver.delivered.get("one")?.toSorted()).toEqual([7, 8]);
+  },
+);

@@ -1,7 +1,9 @@
 /** Stored readings go on to another MQTT broker, where one is configured. */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
 import { ALONE_MS } from "../../copies/copies.ts";
+import { every } from "../../every.ts";
 import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
 import { type Forwarder, type ForwarderOptions, openForwarder } from "./forwarder.ts";
 import { openSharedForwarder } from "./shared-forwarder.ts";
@@ -168,7 +170,7 @@ class SharedForwarding {
 
   /** Until the office is lost or the gateway closes. */
   async #serve(office: Lock): Promise<void> {
-    const { copies, projection, appender } = this.#host;
+    const { copies, projection, appender, clock } = this.#host;
     const { signal } = this.#closing;
     const { promise: over, resolve: end } = Promise.withResolvers<void>();
     const stop = office.onLost(end);
@@ -184,8 +186,13 @@ class SharedForwarding {
       // Where that took too long, at least nothing goes out before.
       const mirrored = new Promise<void>((resolve) => copies?.whenMirrored(resolve));
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
-      this.forwarder = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
+      const shared = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
+      this.forwarder = shared.forwarder;
+      const stopLooking = every(AGAIN_MS, clock, () => {
+        if (shared.needsNewTerm()) end();
+      });
       await over;
+      stopLooking();
     } finally {
       stop();
       const { forwarder } = this;

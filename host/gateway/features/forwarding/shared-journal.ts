@@ -45,6 +45,8 @@ export interface SharedJournalParts extends FlowEvents {
   readonly term: number;
   /** Drawn for a site that has forwarded nothing yet. */
   readonly unique: string;
+  /** Flows whose content this log lacks so far: they keep their ids, and are handed on. */
+  readonly waiting?: readonly SharedFlow[];
 }
 
 interface Pending {
@@ -77,13 +79,14 @@ export class SharedJournal extends FlowBook {
   /** `flows` with their contents, as the last forwarder left them. */
   constructor(parts: SharedJournalParts, flows: readonly RestoredFlow[]) {
     super(parts, flows, startOf(parts) - 1);
-    const { forwarded } = parts;
+    const { forwarded, waiting = [] } = parts;
     this.#parts = parts;
     this.#looked = new Map(forwarded.seen);
     // Said again: another gateway may lack the record that began them, or take it as void.
     const begun = flows.flatMap(({ source: { device, boot, seq } }) =>
       seq > 0 ? [[device, boot, seq] as const] : [],
     );
+    for (const { message } of waiting) if (message !== undefined) begun.push(message);
     for (const [device, boot, seq] of [...forwarded.recent, ...begun])
       storeNumbers(this.#numbersOf(device), boot, [seq, seq]);
     this.#session = forwarded.session;
@@ -93,7 +96,15 @@ export class SharedJournal extends FlowBook {
       if (isWhole) this.#whole.add(messageId);
     }
     const cut = forwarded.last === undefined ? {} : { cut: forwarded.last, cuts: forwarded.cuts };
-    this.#append({ ...cut, begun, flows: flows.map((flow) => this.#shared(flow)), unique: this.unique });
+    const open = [...waiting, ...flows.map((flow) => this.#shared(flow))];
+    this.#append({ ...cut, begun, flows: open, unique: this.unique });
+  }
+
+  override get(messageId: number): OutgoingPacket | undefined {
+    const state = this.#parts.waiting?.find(({ id }) => id === messageId)?.state;
+    return state === undefined
+      ? super.get(messageId)
+      : { state, messageId, topic: "", payload: new Uint8Array(0) };
   }
 
   get session(): string | undefined {
@@ -226,9 +237,10 @@ export class SharedJournal extends FlowBook {
   }
 
   #shared({ messageId, state, offset, topic, payload }: Flow): SharedFlow {
-    const { run = 0, place = 0 } = this.#sources.get(offset) ?? {};
+    const { run = 0, place = 0, device = "", boot = 0, seq = 0 } = this.#sources.get(offset) ?? {};
+    const message = seq > 0 ? { message: [device, boot, seq] as const } : {};
     const content = this.#whole.has(messageId) ? { topic, text: new TextDecoder().decode(payload) } : {};
-    return { id: messageId, state, run, place, ...content };
+    return { id: messageId, state, run, place, ...message, ...content };
   }
 
   #numbersOf(device: string): StoredNumbers {
