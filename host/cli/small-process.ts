@@ -7,6 +7,11 @@
  * begins again, in place, with the flags.
  */
 const FLAGS = ["--max-semi-space-size=2", "--v8-pool-size=1"];
+/**
+ * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of
+ * them that are never used stay resident then depends on when the collector ran.
+ */
+const MALLOC = { MALLOC_MMAP_THRESHOLD_: String(2 ** 22), MALLOC_TRIM_THRESHOLD_: String(2 ** 22) };
 
 /** Called before anything large is loaded. */
 export function becomeSmall(): void {
@@ -17,7 +22,7 @@ export function becomeSmall(): void {
   process.execve(
     process.execPath,
     [process.execPath, ...FLAGS, ...process.execArgv, ...process.argv.slice(1)],
-    process.env,
+    { ...MALLOC, ...process.env },
   );
 }
 

@@ -2,10 +2,11 @@
  * The audit as a table for spreadsheets. What somebody typed stays text there: a cell that begins like a
  * formula gets an apostrophe.
  */
-import papaparse from "papaparse";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit-entry.ts";
 
 export async function* auditCsv(slices: AsyncIterable<readonly AuditEntry[]>): AsyncGenerator<string, void> {
+  // Most gateways never export their audit.
+  const { default: papaparse } = await import("papaparse");
   // A byte-order mark tells spreadsheets that it is UTF-8.
   yield `\uFEFF${COLUMNS.join(",")}\r\n`;
   for await (const entries of slices) {
