@@ -3,6 +3,7 @@
  */
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
+import { counts } from "./counts.ts";
 import { MS } from "./timeline.ts";
 
 /** Longest measurement by command: high, medium and low repeatability. */
@@ -26,7 +27,12 @@ export function sensirionCrc(word: number): number {
   return register;
 }
 
-const ticks = (share: number): number => Math.round(Math.min(1, Math.max(0, share)) * 65_535);
+/** Each word with its CRC. */
+export function sensirionBytes(words: readonly number[], isNoisy: boolean): number[] {
+  return words.flatMap((word) => [word >> 8, (word & 0xff) ^ Number(isNoisy), sensirionCrc(word)]);
+}
+
+const ticks = (share: number): number => counts(share * 65_535);
 
 export class Sht4x implements Part {
   readonly title = "SHT4x";
@@ -73,10 +79,6 @@ export class Sht4x implements Part {
 
   #work(ms: number, words: readonly number[]): void {
     this.#busyUntilNs = this.leads.sda.time.nowNs + ms * MS;
-    this.#result = words.flatMap((word) => [
-      word >> 8,
-      (word & 0xff) ^ Number(this.isNoisy),
-      sensirionCrc(word),
-    ]);
+    this.#result = sensirionBytes(words, this.isNoisy);
   }
 }

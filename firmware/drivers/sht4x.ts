@@ -39,18 +39,19 @@ export class Sht4x implements Driver {
   private collect(): i32 {
     const status = this.bus.transfer(this.address, this.bytes, 0, 6);
     if (status < 0) return status;
-    const temperature = this.word(0);
-    const humidity = this.word(3);
+    const temperature = checkedWord(this.bytes, 0);
+    const humidity = checkedWord(this.bytes, 3);
     if (temperature < 0 || humidity < 0) return -PART_DATA;
     this.celsius = -45 + (175 * f64(temperature)) / 65535;
     this.humidity = min(max(-6 + (125 * f64(humidity)) / 65535, 0), 100);
     return 0;
   }
-  /** Two bytes, or -1 when the CRC behind them is wrong: polynomial 0x31, from 0xff. */
-  private word(at: i32): i32 {
-    const word = (i32(this.bytes[at]) << 8) | this.bytes[at + 1];
-    let crc = word ^ 0xff00;
-    for (let bit = 0; bit < 16; bit += 1) crc = (crc << 1) ^ ((crc >> 15) * 0x13100);
-    return crc >> 8 == i32(this.bytes[at + 2]) ? word : -1;
-  }
+}
+
+/** Two bytes, or -1 when the CRC behind them is wrong: polynomial 0x31, from 0xff. */
+export function checkedWord(bytes: StaticArray<u8>, at: i32): i32 {
+  const word = (i32(bytes[at]) << 8) | bytes[at + 1];
+  let crc = word ^ 0xff00;
+  for (let bit = 0; bit < 16; bit += 1) crc = (crc << 1) ^ ((crc >> 15) * 0x13100);
+  return crc >> 8 == i32(bytes[at + 2]) ? word : -1;
 }

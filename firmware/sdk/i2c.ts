@@ -18,7 +18,7 @@ const LAST_ADDRESS: i32 = 0x77;
 export class I2c {
   readonly status: i32;
   private readonly pins: u32;
-  private readonly pair: StaticArray<u8> = new StaticArray<u8>(2);
+  private readonly bytes: StaticArray<u8> = new StaticArray<u8>(3);
 
   constructor(
     sda: u32,
@@ -41,8 +41,8 @@ export class I2c {
   }
   /** The register's byte, or the negative of a code. */
   readRegister(address: u32, register: u32): i32 {
-    const status = this.readRegisters(address, register, this.pair);
-    return status < 0 ? status : <i32>this.pair[0];
+    const status = this.readRegisters(address, register, this.bytes);
+    return status < 0 ? status : <i32>this.bytes[0];
   }
   /** Reads `count` bytes from `register` on. */
   readRegisters(address: u32, register: u32, into: StaticArray<u8>, count: i32 = 1): i32 {
@@ -50,14 +50,25 @@ export class I2c {
     return this.transfer(address, into, 1, count);
   }
   writeRegister(address: u32, register: u32, value: u32): i32 {
-    this.pair[0] = <u8>register;
-    this.pair[1] = <u8>value;
-    return this.transfer(address, this.pair, 2);
+    this.bytes[0] = <u8>register;
+    this.bytes[1] = <u8>value;
+    return this.transfer(address, this.bytes, 2);
+  }
+  /** A register of sixteen bits, high byte first: 0 to 65535, or the negative of a code. */
+  readWord(address: u32, register: u32): i32 {
+    const status = this.readRegisters(address, register, this.bytes, 2);
+    return status < 0 ? status : (i32(this.bytes[0]) << 8) | this.bytes[1];
+  }
+  writeWord(address: u32, register: u32, word: u32): i32 {
+    this.bytes[0] = <u8>register;
+    this.bytes[1] = <u8>(word >> 8);
+    this.bytes[2] = <u8>word;
+    return this.transfer(address, this.bytes, 3);
   }
   /** The lowest address above `after` that answers; -PART_MISSING when there is none. */
   scan(after: i32 = 0): i32 {
     for (let address = max(after + 1, FIRST_ADDRESS); address <= LAST_ADDRESS; address += 1) {
-      const status = this.transfer(address, this.pair, 0);
+      const status = this.transfer(address, this.bytes, 0);
       if (status != -PART_MISSING) return status < 0 ? status : address;
     }
     return -PART_MISSING;

@@ -2,13 +2,17 @@
  * Each driver opposite its part: the data sheets' examples, and a code and one error record for each fault.
  */
 import { describe, expect, test } from "vitest";
+import { Ads1115 } from "../../boards/parts/ads1115.ts";
+import { Bh1750 } from "../../boards/parts/bh1750.ts";
 import { BME280_TRIM, Bme280 } from "../../boards/parts/bme280.ts";
 import { Button } from "../../boards/parts/button.ts";
 import { Dht22 } from "../../boards/parts/dht22.ts";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+import { Ina219 } from "../../boards/parts/ina219.ts";
 import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
 import { PulseMeter } from "../../boards/parts/pulse-meter.ts";
 import { Relay } from "../../boards/parts/relay.ts";
+import { Scd4x } from "../../boards/parts/scd4x.ts";
 import { Servo } from "../../boards/parts/servo.ts";
 import { Sht4x } from "../../boards/parts/sht4x.ts";
 import { Ssd1306 } from "../../boards/parts/ssd1306.ts";
@@ -74,6 +78,8 @@ export function driverSuite(suite: BoardSuite): void {
       ["bme280", () => new Bme280(I2C), { chipId: 0x58 }, "PART_WRONG"],
       ["sht4x", () => new Sht4x(I2C), { isNoisy: true }, "PART_DATA"],
       ["ds18b20", () => new Ds18b20({ pin: 15, bits: 9 }), { isNoisy: true }, "PART_DATA"],
+      ["scd4x", () => new Scd4x(I2C), { isNoisy: true }, "PART_DATA"],
+      ["ina219", () => Object.assign(new Ina219(I2C), { volts: 20 }), { amperes: -3.3 }, "SENSOR_RANGE"],
       ["dht22", () => new Dht22({ pin: 16 }), { isNoisy: true }, "PART_DATA"],
     ] as const)(
       "%s: a missing part and a wrong answer give a code, NaN and one record each",
@@ -86,13 +92,37 @@ export function driverSuite(suite: BoardSuite): void {
         const plugIn = circuit.unplug(part);
         await twice(failed("PART_MISSING"), Number.NaN);
         plugIn();
-        await rig.run(5);
+        await rig.run(30);
         await twice(0, within(20, 0.01));
         Object.assign(part, fault);
         await twice(failed(code), Number.NaN);
         expect([errors(name), errors("system")]).toEqual([[failed("PART_MISSING"), failed(code)], []]);
       },
     );
+
+    test("ADS1115, BH1750, INA219 and SCD4x on one bus; the last goes on over the app's restart", async () => {
+      const adc = Object.assign(new Ads1115(I2C), { a0: 0.0005, a1: 3.3, a2: -0.01, a3: 5 });
+      const light = Object.assign(new Bh1750(I2C), { lux: 28_067 });
+      const meter = Object.assign(new Ina219(I2C), { volts: 11.98, amperes: -3.19 });
+      const air = Object.assign(new Scd4x(I2C), { celsius: 25, humidity: 37 });
+      const { rig, outcome, call, circuit } = await peripheralsRig(suite, adc, light, meter, air);
+      for (const [channel, volts] of [0.0005, 3.3, -0.01].entries())
+        expect(await outcome("ads1115", channel)).toEqual([0, volts, 0, 0]);
+      expect([await outcome("ads1115", 3), await call("ads1115", 4)]).toEqual([
+        [failed("SENSOR_RANGE"), Number.NaN, 0, 0],
+        failed("ARGUMENT"),
+      ]);
+      expect(await outcome("bh1750")).toEqual([0, within(0x8390 / 1.2, 0.001), 0, 0]);
+      expect(await outcome("ina219")).toEqual([0, 11.98, -3.19, 0]);
+      for (const ppm of [500, 40_000]) {
+        air.ppm = ppm;
+        expect(await outcome("scd4x")).toEqual([0, 25, 37, ppm]);
+        await rig.command("restart-app");
+      }
+      for (const part of [adc, light]) circuit.unplug(part);
+      for (const name of ["ads1115", "bh1750"])
+        expect(await outcome(name)).toEqual([failed("PART_MISSING"), Number.NaN, 0, 0]);
+    });
 
     test("Modbus: the specification's examples, the longest answer, an exception, a late answer", async () => {
       const device = new ModbusDevice({ ...UART, unit: 17 });

@@ -32,7 +32,7 @@ export async function peripheralsRig(suite: Pick<BoardSuite, "open">, ...parts: 
   };
   /** The next lines of its log. */
   const lines = async (count: number): Promise<string[]> => {
-    await rig.until(10_000, () => unread().length >= count);
+    await rig.until(20_000, () => unread().length >= count);
     const next = unread().slice(0, count);
     taken += next.length;
     return next;

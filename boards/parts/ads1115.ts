@@ -1,0 +1,59 @@
+/**
+ * Texas Instruments ADS1115 on I2C (SBAS444), in single shots. Not modelled: continuous mode, the comparator.
+ */
+import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
+import { wordRegisters } from "./buses/word-registers.ts";
+import type { Part } from "./circuit.ts";
+import { counts } from "./counts.ts";
+import { SECOND } from "./timeline.ts";
+
+const AT_RESET = 0x8583;
+/** Written it starts a conversion; read it says that none is under way. */
+const OS = 0x8000;
+const FULL_SCALES = [6.144, 4.096, 2.048, 1.024, 0.512, 0.256, 0.256, 0.256];
+const RATES = [8, 16, 32, 64, 128, 250, 475, 860];
+/** Its oscillator at its slowest. */
+const SLOW = 0.9;
+
+export class Ads1115 implements Part {
+  readonly title = "ADS1115";
+  readonly i2c: I2cTarget;
+  readonly leads: I2cTarget["leads"];
+  /** Volts at the inputs. */
+  a0 = 0;
+  a1 = 0;
+  a2 = 0;
+  a3 = 0;
+  #config = AT_RESET;
+  #conversion = 0;
+  #abort = (): void => {};
+
+  constructor(options: I2cPins & { readonly address?: number }) {
+    const registers = wordRegisters({
+      read: (register) => [this.#conversion, this.#config, 0x8000, 0x7fff][register & 3] as number,
+      write: (register, word) => register === 1 && this.#configure(word),
+    });
+    this.i2c = new I2cTarget(options, options.address ?? 0x48, registers);
+    this.leads = this.i2c.leads;
+  }
+
+  reset(): void {
+    this.i2c.reset();
+    this.#abort();
+    this.#config = AT_RESET;
+    this.#conversion = 0;
+  }
+
+  #configure(word: number): void {
+    const field = (values: readonly number[], shift: number): number => values[(word >> shift) & 7] as number;
+    this.#abort();
+    this.#config = word ^ OS;
+    if ((word & OS) === 0) return;
+    this.#abort = this.leads.sda.time.after(SECOND / field(RATES, 5) / SLOW, () => {
+      const { a0, a1, a2, a3 } = this;
+      const volts = field([a0 - a1, a0 - a3, a1 - a3, a2 - a3, a0, a1, a2, a3], 12);
+      this.#conversion = counts((volts / field(FULL_SCALES, 9)) * 32_768, [-32_768, 32_767]);
+      this.#config = word;
+    });
+  }
+}
