@@ -297,11 +297,12 @@ function install(message: usize): void {
   const state = raftStateSequence(node);
   const incoming = from + <usize>bytes;
   if (snapshotInstalled(node, index, term, from, bytes) != 0) return;
+  // The node counts it as applied from here on, also if the flash fails; what it holds is committed.
+  machineLoad(incoming);
   if (!journalMove(node, index, term, from, incoming)) {
     fail();
     return;
   }
-  machineLoad(incoming);
   savedState = state;
   const last = load<u64>(node, LAST);
   raftHanded(node, last);
