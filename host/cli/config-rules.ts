@@ -1,8 +1,8 @@
 /** What a schema cannot say of the configuration: what one key means for another, and addresses. */
 import { isIP } from "node:net";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
+import { dotted, type Path, type Places, type Problem, problem, shown } from "../io/yaml-tree.ts";
 import type { Config } from "./config-schema.ts";
-import { dotted, type Path, type Places, type Problem, problem, shown } from "./yaml-tree.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
 export interface Known {

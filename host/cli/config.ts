@@ -13,9 +13,6 @@ import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
-import { type Known, ruleProblems } from "./config-rules.ts";
-import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./config-schema.ts";
-import { type Overrides, overridden, pathOfKey } from "./settings/overrides.ts";
 import {
   dotted,
   NOWHERE,
@@ -27,7 +24,10 @@ import {
   plainValue,
   problem,
   shown,
-} from "./yaml-tree.ts";
+} from "../io/yaml-tree.ts";
+import { type Known, ruleProblems } from "./config-rules.ts";
+import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./config-schema.ts";
+import { type Overrides, overridden, pathOfKey } from "./settings/overrides.ts";
 
 export type { Known } from "./config-rules.ts";
 export type { Config } from "./config-schema.ts";

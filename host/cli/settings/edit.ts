@@ -1,9 +1,9 @@
 /** New versions of the settings, checked as tardigrade.yaml is; and where each value comes from. */
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
+import type { Path } from "../../io/yaml-tree.ts";
 import { inOrder, requireKey } from "../config.ts";
 import type { ConfigFile } from "../config-file.ts";
-import type { Path } from "../yaml-tree.ts";
 import { isLive } from "./live.ts";
 import {
   leavesOf,
