@@ -40,7 +40,7 @@ export class Ssd1306 implements Part {
   readonly title = "SSD1306";
   readonly i2c: I2cTarget;
   readonly leads: I2cTarget["leads"];
-  readonly #height: number;
+  readonly height: number;
   readonly #ram = new Uint8Array(WIDTH * PAGES);
   readonly #switched = new Set<string>();
   #settings = new Map(SETTINGS);
@@ -51,7 +51,7 @@ export class Ssd1306 implements Part {
   #startLine = 0;
 
   constructor(options: I2cPins & { readonly address?: number; readonly height?: 32 | 64 }) {
-    this.#height = options.height ?? 64;
+    this.height = options.height ?? 64;
     this.i2c = new I2cTarget(options, options.address ?? 0x3c, {
       begin: () => {
         this.#control = undefined;
@@ -71,7 +71,7 @@ export class Ssd1306 implements Part {
   /** Whether it shines there, from the top left. */
   pixel(x: number, y: number): boolean {
     const rows = this.#setting(MULTIPLEX) + 1;
-    const line = this.#scanLine(this.#height - 1 - y);
+    const line = this.#scanLine(this.height - 1 - y);
     if (!this.isOn || line >= rows) return false;
     const row =
       ((this.#switched.has("flipped") ? rows - 1 - line : line) + this.#startLine + this.#setting(OFFSET)) %
@@ -89,7 +89,7 @@ export class Ssd1306 implements Part {
       )
         .join("")
         .trimEnd();
-    return Array.from({ length: this.#height / 2 }, line)
+    return Array.from({ length: this.height / 2 }, line)
       .join("\n")
       .trimEnd();
   }
@@ -108,7 +108,7 @@ export class Ssd1306 implements Part {
 
   /** Panels of 64 rows take them from both sides of the chip in turn (10.1.18). */
   #scanLine(panelRow: number): number {
-    const com = this.#height === 64 ? (panelRow >> 1) + 32 * (panelRow & 1) : panelRow;
+    const com = this.height === 64 ? (panelRow >> 1) + 32 * (panelRow & 1) : panelRow;
     return this.#setting(COM_PINS) & 0x10 ? 2 * (com % 32) + (com >> 5) : com;
   }
   #setting(command: number, argument = 0): number {
