@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
+import { typedValue } from "../../protocols/typed-value.ts";
 import type { CommandView, DeviceSummary, ShadowView } from "../gateway/service.ts";
 import { systemClock } from "../io/clock.ts";
 import { BridgeClient, type BridgeOptions } from "./bridge-client.ts";
@@ -82,7 +83,7 @@ export async function monitorCommand(options: FleetOptions & { readonly for?: nu
 
 /**
  * `name=value` pairs: true and false are booleans, what looks like a number is one, null (shadow only)
- * removes.
+ * removes. What stands in double quotes is a text.
  */
 export function parsePairs(pairs: readonly string[], nullable: boolean): Record<string, Value | null> {
   const values: Record<string, Value | null> = {};
@@ -97,15 +98,9 @@ export function parsePairs(pairs: readonly string[], nullable: boolean): Record<
       );
     }
     const text = pair.slice(at + 1);
-    values[pair.slice(0, at)] = parseValue(text, nullable);
+    values[pair.slice(0, at)] = text === "null" && nullable ? null : typedValue(text);
   }
   return values;
-}
-
-function parseValue(text: string, nullable: boolean): Value | null {
-  if (text === "true" || text === "false") return text === "true";
-  if (text === "null" && nullable) return null;
-  return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
 }
 
 export interface CommandOptions extends FleetOptions {

@@ -6,6 +6,7 @@ import {
   bytesText,
   numberText,
   parseArguments,
+  parseDesired,
   parseValue,
   valueText,
 } from "../../host/api/ui/format.ts";
@@ -51,6 +52,15 @@ describe("what people read", () => {
   test("what is typed becomes a value", () => {
     expect(["true", "27.5", " auto ", ""].map(parseValue)).toEqual([true, 27.5, "auto", undefined]);
     expect(parseArguments("seconds=5  zone=north")).toEqual({ args: { seconds: 5, zone: "north" } });
+    expect(parseArguments('a=#ff8000 b="007" c="x y"')).toEqual({
+      args: { a: "#ff8000", b: "007", c: "x y" },
+    });
+    expect(["007", '"007"', " "].map((text) => parseDesired(text, "Garden"))).toEqual([
+      "007",
+      "007",
+      undefined,
+    ]);
+    expect(parseDesired("007", 5)).toBe(7);
     expect(parseArguments("seconds")).toEqual({ wrong: "seconds" });
     expect(parseArguments("=5")).toEqual({ wrong: "=5" });
   });

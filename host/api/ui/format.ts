@@ -1,4 +1,5 @@
 /** Numbers, units, ages and sizes as people read them. */
+import { typedValue } from "../../../protocols/typed-value.ts";
 
 /** What people write where UCUM writes something else. */
 const UNITS: Readonly<Record<string, string>> = {
@@ -63,17 +64,21 @@ export function bytesText(bytes: number): string {
 /** `true`, `27.5`, `auto`: what is typed becomes the value it looks like. Empty is none. */
 export function parseValue(text: string): boolean | number | string | undefined {
   const trimmed = text.trim();
-  if (trimmed === "") return undefined;
-  if (trimmed === "true" || trimmed === "false") return trimmed === "true";
-  return Number.isFinite(Number(trimmed)) ? Number(trimmed) : trimmed;
+  return trimmed === "" ? undefined : typedValue(trimmed);
 }
 
-/** `seconds=5 zone=north`; a part without `=` is wrong and given back. */
+/** The same for a key of a shadow: where the device reports a text, `007` stays one. */
+export function parseDesired(text: string, reported: unknown): boolean | number | string | undefined {
+  const value = parseValue(text);
+  return typeof reported !== "string" || typeof value === "string" ? value : text.trim() || undefined;
+}
+
+/** `seconds=5 zone="north bed"`; a part without `=` is wrong and given back. */
 export function parseArguments(
   text: string,
 ): { readonly args: Record<string, boolean | number | string> } | { readonly wrong: string } {
   const args: Record<string, boolean | number | string> = {};
-  for (const part of text.trim().split(/\s+/).filter(Boolean)) {
+  for (const part of text.match(/[^\s=]+="[^"]*"(?!\S)|\S+/g) ?? []) {
     const at = part.indexOf("=");
     const value = at > 0 ? parseValue(part.slice(at + 1)) : undefined;
     if (value === undefined) return { wrong: part };

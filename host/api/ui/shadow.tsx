@@ -2,7 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { ShadowConflict, ShadowView } from "../../gateway/service.ts";
-import { parseValue } from "./format.ts";
+import { parseDesired } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store, useStore } from "./store.ts";
 
@@ -35,7 +35,7 @@ export function Shadow({ id }: { readonly id: string }) {
     }
   };
   const save = (key: string, text: string): Promise<void> =>
-    write(key, text.trim() === "" ? undefined : parseValue(text));
+    write(key, parseDesired(text, shadow?.reported[key]));
   const keys = [
     ...new Set([...Object.keys(shadow?.desired ?? {}), ...Object.keys(shadow?.reported ?? {})]),
   ].sort();

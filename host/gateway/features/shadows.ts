@@ -24,7 +24,7 @@ import {
 import { conflictsOf, isMergeDue, keysOf, writeWhole } from "../state/desired-replica.ts";
 import type { DeviceRow, Reported } from "../state/device-row.ts";
 import { entriesOf } from "../state/device-row.ts";
-import { numberHint } from "./commands/command-arguments.ts";
+import { numberHint, textHint } from "./commands/command-arguments.ts";
 import type { GatewayHost, OpenFeature } from "./feature.ts";
 
 /** Desired is sent again after this long without the device reporting it. */
@@ -89,7 +89,7 @@ export interface ShadowsOptions {
   readonly send: (device: string, message: Message) => void;
   /** True when the device has a session, so that sending makes sense. */
   readonly isOpen: (device: string) => boolean;
-  /** False for boards, whose apps know numbers and booleans. */
+  /** False for boards, whose keys keep their types. */
   readonly isProxied: (device: string) => boolean;
   /**
    * Versions are above it: where another gateway may have set the device's state meanwhile, sharedVersion()
@@ -156,7 +156,7 @@ export class Shadows {
         { context: { component: "shadows", device } },
       );
     }
-    if (!this.#options.isProxied(device)) refuseTexts(patch, row);
+    if (!this.#options.isProxied(device)) refuseOtherTypes(patch, row);
     const written = this.#write(row, patch);
     await this.#options.appender.durable(written.offset);
     // The row may not have it yet.
@@ -324,10 +324,12 @@ function patched(
   return entriesOf([...entries].map(([key, value]) => ({ key, value })));
 }
 
-/** A text for what the board reports as a number or a boolean would differ for ever. */
-function refuseTexts(patch: Patch, { id, reported }: DeviceRow): void {
+/** A text for what the board reports as a number or a boolean would differ for ever, and vice versa. */
+function refuseOtherTypes(patch: Patch, { id, reported }: DeviceRow): void {
   for (const [key, value] of Object.entries(patch)) {
     const now = reported.entries[key];
+    if (typeof now === "string" && (typeof value === "number" || typeof value === "boolean"))
+      throw invalid(`"${key}" must be a text.${textHint(key, value)}`, id);
     if (typeof value !== "string" || now === undefined || typeof now === "string") continue;
     const kind = typeof now === "number" ? "a number" : "true or false";
     throw invalid(`"${key}" must be ${kind}, not "${value}".${numberHint(key, value)}`, id);

@@ -52,7 +52,7 @@ export function misfitOf(
 }
 
 function textMisfit({ name, high }: DeclaredArgument, value: unknown): string | undefined {
-  if (typeof value !== "string") return `${name} must be a text; put it in double quotes: ${name}="${value}"`;
+  if (typeof value !== "string") return `${name} must be a text.${textHint(name, value)}`;
   const bytes = new TextEncoder().encode(value).length;
   return bytes > high ? `${name} may have ${high} bytes, not ${bytes}.` : undefined;
 }
@@ -73,6 +73,11 @@ const described = ({ name, low, high, text }: DeclaredArgument): string =>
   `${name} (${text ? "a text" : `${low} to ${high}`})`;
 const rangeOf = (argument: DeclaredArgument | undefined): string =>
   argument === undefined ? "" : ` ${argument.low} to ${argument.high}`;
+
+/** A shell takes one pair of quotes away. */
+export function textHint(name: string, value: unknown): string {
+  return ` Put it in double quotes, "${value}"; in a shell: '${name}="${value}"'`;
+}
 
 /** `2,5` is how much of Europe writes 2.5; `5s` and `5 s` have a unit. */
 export function numberHint(name: string, value: string): string {
