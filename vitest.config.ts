@@ -22,6 +22,7 @@ const ROOMS = [
   "host/observe",
   "host/api",
   "host/world",
+  "host/testing",
 ];
 
 /**
@@ -34,6 +35,7 @@ const TOGETHER = [
   "test/boards/*.test.ts",
   "test/boards/{native,pico,uno,flashers}/*.test.ts",
   "test/host/**/*.test.ts",
+  "firmware/apps/*/*.test.ts",
 ];
 /** Replace modules of Node or the environment, or measure their own process. */
 const APART = [
@@ -67,6 +69,8 @@ const V8_FLAGS = [
 ];
 
 export default defineConfig({
+  // The apps' tests import the package as a user's do. Vite finds its source by this, Node by a condition.
+  resolve: { alias: { "tardigrade/testing": `${import.meta.dirname}/host/exports/testing.ts` } },
   test: {
     // Of processes that tests begin, not of those that run the tests.
     env: TARDIGRADE_PROCESS_COVERAGE === undefined ? {} : { NODE_V8_COVERAGE: TARDIGRADE_PROCESS_COVERAGE },
@@ -75,7 +79,7 @@ export default defineConfig({
         extends: true,
         test: {
           ...NATIVE,
-          execArgv: V8_FLAGS,
+          execArgv: [...V8_FLAGS, "--conditions=tardigrade-source"],
           name: "together",
           include: TOGETHER,
           exclude: [...APART, ...WITHOUT],

@@ -27,6 +27,7 @@ const { inputs } = await bundle(
     gateway: "host/exports/gateway.ts",
     replica: "host/exports/replica.ts",
     sim: "host/exports/sim.ts",
+    testing: "host/exports/testing.ts",
   },
   DIST,
 );

@@ -119,14 +119,14 @@ describe("in an empty folder", () => {
       ].join("\n"),
     });
   });
-  test("protocol, virtual and gateway imports", async () => {
-    const ran = await node(`const names = ["protocol", "virtual", "gateway"];
+  test("protocol, virtual, gateway and testing imports", async () => {
+    const ran = await node(`const names = ["protocol", "virtual", "gateway", "testing"];
       for (const name of names) console.log(Object.keys(await import("tardigrade/" + name)).length > 0);`);
-    expect(ran).toMatchObject({ code: 0, stdout: "true\ntrue\ntrue\n" });
+    expect(ran).toMatchObject({ code: 0, stdout: "true\n".repeat(4) });
   });
   test("require(), and the types of every entry point without the DOM library", async () => {
     const names = ["policy", "hash", "stats", "clock", "trace", "lockfree", "cluster", "protocol", "replica"];
-    const entries = [...names, "virtual", "gateway", "sim"].map((name) => `tardigrade/${name}`);
+    const entries = [...names, "virtual", "gateway", "sim", "testing"].map((name) => `tardigrade/${name}`);
     const required = `console.log(${names.map((name) => `typeof require("tardigrade/${name}")`).join(", ")})`;
     const ran = await run(process.execPath, ["--input-type=commonjs", "-e", required], { cwd: folder });
     expect(ran).toMatchObject({ code: 0, stdout: `${names.map(() => "object").join(" ")}\n` });
@@ -144,6 +144,10 @@ describe("in an empty folder", () => {
     symlinkSync(join(ROOT, "node_modules/vitest"), join(folder, "node_modules/vitest"));
     const types = await run(process.execPath, [join(ROOT, "node_modules/typescript/bin/tsc"), "-p", home]);
     expect(types).toMatchObject({ code: 0, stdout: "" });
+    // The test of an app beside it compiles the system anew, which takes seconds.
+    const isDeep = process.env.TARDIGRADE_DEEP === "1";
+    if (isDeep)
+      cpSync(join(folder, "node_modules/tardigrade/firmware/apps/light"), home, { recursive: true });
     const vitest = [
       join(ROOT, "node_modules/vitest/vitest.mjs"),
       "run",
@@ -153,7 +157,7 @@ describe("in an empty folder", () => {
     ];
     const ran = await run(process.execPath, vitest, { cwd: home });
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-    expect(ran.stdout).toMatch(/2 passed/);
+    expect(ran.stdout).toMatch(isDeep ? /5 passed/ : /2 passed/);
   });
   test("an editor finds no false errors in firmware, and real ones", async () => {
     const home = join(folder, "edited");

@@ -1,0 +1,44 @@
+/**
+ * tardigrade/testing: an app on a simulated board with its parts, and a real gateway, in virtual time.
+ *
+ *     const app = await buildFirmware("app.ts");
+ *     const { clock, parts, gateway } = await app.start({ parts: { cellar: new Ds18b20({ pin: 22 }) } });
+ *     parts.cellar.celsius = 3;
+ *     await clock.advance("1m");
+ *     expect(gateway.latest("cellar")).toBe(3);
+ */
+export { Bme280 } from "../../boards/parts/bme280.ts";
+export { type I2cDevice, type I2cPins, I2cTarget } from "../../boards/parts/buses/i2c-target.ts";
+export {
+  OneWireDevice,
+  receiveByte,
+  type Slots,
+  sendBytes,
+} from "../../boards/parts/buses/one-wire-device.ts";
+export { SpiTarget, type SpiTargetOptions } from "../../boards/parts/buses/spi-target.ts";
+export type { UartFormat } from "../../boards/parts/buses/uart.ts";
+export { Button } from "../../boards/parts/button.ts";
+export type { Part } from "../../boards/parts/circuit.ts";
+export { Dht22 } from "../../boards/parts/dht22.ts";
+export { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+export { ModbusDevice, type ModbusOptions } from "../../boards/parts/modbus-device.ts";
+export { PulseMeter } from "../../boards/parts/pulse-meter.ts";
+export { Relay } from "../../boards/parts/relay.ts";
+export { SerialDevice, type SerialOptions } from "../../boards/parts/serial-device.ts";
+export { Servo } from "../../boards/parts/servo.ts";
+export { Sht4x } from "../../boards/parts/sht4x.ts";
+export { Ssd1306 } from "../../boards/parts/ssd1306.ts";
+export { Lead, type LeadOptions, type Level } from "../../boards/parts/wire.ts";
+export { Ws2812 } from "../../boards/parts/ws2812.ts";
+export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export { displayText } from "../testing/display-text.ts";
+export {
+  buildFirmware,
+  type Firmware,
+  type FirmwareOptions,
+  type FirmwareTest,
+  type StartOptions,
+} from "../testing/firmware.ts";
+export type { TestBoard } from "../testing/test-board.ts";
+export type { Duration, TestClock } from "../testing/test-clock.ts";
+export type { BoardRecord, TestGateway } from "../testing/test-gateway.ts";

@@ -1,0 +1,172 @@
+/**
+ * An app under test: one board, its parts and a gateway, in this process and in virtual time. Nothing real is
+ * opened, so nothing has to be closed.
+ *
+ *   parts ── wires ── board ── simulated broker or serial line ── gateway ── simulated disk
+ */
+import { fileURLToPath } from "node:url";
+import { Circuit, type Part } from "../../boards/parts/circuit.ts";
+import { functionIn, HungApp } from "../../boards/simulators/virtual/hung-app.ts";
+import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { openGatewayWith } from "../gateway/gateway.ts";
+import { SimulatedBroker } from "../world/broker.ts";
+import { SimulatedClock } from "../world/clock.ts";
+import { SimulatedDisk } from "../world/disk.ts";
+import { seededRandom } from "../world/random.ts";
+import { SimulatedState } from "../world/state.ts";
+import { type OpenTarget, SITE } from "./target.ts";
+import { SETTLE_MS, type TestBoard, testBoard } from "./test-board.ts";
+import { type TestClock, VirtualTime } from "./test-clock.ts";
+import { type BoardRecord, type TestGateway, testGateway } from "./test-gateway.ts";
+import { virtualTarget } from "./virtual-target.ts";
+import { assemble, type Parts } from "./wiring.ts";
+import { wiringBeside } from "./wiring-file.ts";
+
+export interface FirmwareOptions {
+  /**
+   * TARDIGRADE_TEST_BOARD, or "virtual". The emulated Pico needs the ARM toolchain, and its traps are noticed
+   * when their record reaches the gateway.
+   */
+  readonly board?: "virtual" | "pico";
+}
+
+export interface StartOptions<Named> {
+  /** New parts by name, in the place of those in wiring.yaml. */
+  readonly parts?: Named;
+  /** The gateway's time at the start; "2026-01-01T00:00Z" unless given. */
+  readonly at?: string | Date;
+  /** The same seed is the same run; 1 unless given. */
+  readonly seed?: number;
+  /** Traps and hangs are error records only, and fail nothing. */
+  readonly allowTraps?: boolean;
+}
+
+export interface FirmwareTest<Named> {
+  readonly board: TestBoard<keyof Named & string>;
+  readonly clock: TestClock;
+  readonly parts: Named;
+  readonly gateway: TestGateway;
+}
+
+export interface Firmware<Wired> {
+  /** A new board with new parts and a new gateway, which it has just greeted. */
+  start<Named extends Record<keyof Named, Part> | Wired = Wired>(
+    options?: StartOptions<Named>,
+  ): Promise<FirmwareTest<NoInfer<Named>>>;
+}
+
+const nothing = (): void => undefined;
+const SILENT = {
+  logger: { debug: nothing, info: nothing, warn: nothing, error: nothing },
+  meter: { count: nothing, gauge: nothing, duration: nothing },
+};
+const SEGMENT_BYTES = 256 * 1024;
+const RAW_RETENTION_MS = 366 * 86_400_000;
+/** A sleeping board greets when it wakes; a test does not wait for that. */
+const GREETING_MS = 10_000;
+
+/**
+ * Compiles an app.ts. Call it at the top of a test file: a first build takes longer than a test may. `Wired`
+ * gives types to the parts of its wiring.yaml.
+ */
+export async function buildFirmware<Wired = Parts>(
+  app: string | URL,
+  options: FirmwareOptions = {},
+): Promise<Firmware<Wired>> {
+  const path = typeof app === "string" && !app.startsWith("file:") ? app : fileURLToPath(app);
+  const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
+  if (board !== "virtual" && board !== "pico")
+    throw new TardigradeError("BUILD_BOARD", `Tests run on the boards virtual and pico, not on "${board}".`);
+  const built = await buildApp({ path, board });
+  for (const warning of built.warnings) console.warn(warning);
+  const targetOf = board === "pico" ? (await import("./pico-target.ts")).picoTarget : virtualTarget;
+  const open = await targetOf(built);
+  return {
+    start: async <Named>(given: StartOptions<Named> = {}) => {
+      const own = given.parts as Parts | undefined;
+      const wired = own
+        ? { parts: own, circuit: new Circuit(Object.values(own)) }
+        : assemble(wiringBeside(path));
+      return { ...(await start(built, open, { ...given, ...wired })), parts: wired.parts as Named };
+    },
+  };
+}
+
+async function start(
+  built: BuiltApp,
+  open: OpenTarget,
+  options: StartOptions<Parts> & { readonly parts: Parts; readonly circuit: Circuit },
+): Promise<Omit<FirmwareTest<Parts>, "parts">> {
+  const { parts, circuit, at = "2026-01-01T00:00Z", seed = 1, allowTraps = false } = options;
+  const clock = new SimulatedClock({ wallMs: wallMsOf(at), isPure: true });
+  const random = seededRandom(seed);
+  const broker = new SimulatedBroker({ clock, random: random.fork("broker"), latencyMs: 1 });
+  const analog: number[] = [];
+  let failure: Error | undefined;
+  const fail = (error: Error): void => {
+    failure ??= error;
+  };
+  const trapped = (what: string): void => {
+    const when = `${(clock.monotonicMs() / 1000).toFixed(3)} s`;
+    if (!allowTraps)
+      fail(new TardigradeError("APP_TRAP", `${built.manifest.name} trapped at ${when}: ${what}`));
+  };
+  const target = await open({
+    ...{ clock, broker, circuit, random: random.fork("board") },
+    analog: (channel) => analog[channel] ?? 0,
+    onTrap: (error) => trapped(trapText(error as Error, built)),
+  });
+  const time = new VirtualTime(clock, () => {
+    target.catchUp?.();
+    if (failure !== undefined) throw failure;
+  });
+  let greetings = 0;
+  const opening = openGatewayWith(
+    {
+      ...{ ...SILENT, ...target.gatewayOptions, site: SITE, clock, broker, random, onFatal: fail },
+      disk: new SimulatedDisk({ clock, random: random.fork("disk") }).mount(),
+      state: new SimulatedState({ clock, random: random.fork("state") }).mount(),
+      log: { segmentBytes: SEGMENT_BYTES },
+      retentionMs: { raw: RAW_RETENTION_MS },
+    },
+    [() => ({ name: "test", greeted: () => void greetings++ })],
+  );
+  const gateway = await time.settled(opening);
+  const records: BoardRecord[] = [];
+  gateway.events((event) => {
+    if (event.type !== "event" && event.type !== "log" && event.type !== "error") return;
+    records.push(event);
+    if (isCrash(event)) trapped(event.text ?? event.name);
+  });
+  const greeted = async (): Promise<void> => {
+    const [before, endMs] = [greetings, time.nowMs + GREETING_MS];
+    await time.until(() => greetings > before || time.nowMs >= endMs);
+    await time.advance(SETTLE_MS);
+  };
+  target.board.powerOn();
+  await greeted();
+  return {
+    clock: time,
+    board: testBoard({ target, clock: time, circuit, parts, analog, greeted }),
+    gateway: testGateway(gateway, time, records),
+  };
+}
+
+function wallMsOf(at: string | Date): number {
+  // Without its zone a time would be another on each machine.
+  const ms = typeof at !== "string" || /(Z|[+-]\d\d:\d\d)$/.test(at) ? new Date(at).getTime() : Number.NaN;
+  if (ms > 0) return ms;
+  throw new TardigradeError("ARGUMENT", `"${at}" is no time with a zone, such as 2026-07-01T06:00+02:00.`);
+}
+
+/** A restart is critical after the watchdog or a fault, and not after `reset()`. */
+function isCrash({ type, name, severity }: BoardRecord): boolean {
+  if (type !== "error") return false;
+  return name === "APP_TRAP" || name === "BOARD_PANIC" || (name === "RESTARTED" && severity === "critical");
+}
+
+function trapText(error: Error, { names }: BuiltApp): string {
+  const where = error instanceof HungApp ? "" : functionIn(error, names);
+  return `${error.message}${where && `, in ${where}.`}`;
+}

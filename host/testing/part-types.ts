@@ -1,0 +1,115 @@
+/** The types of parts that a wiring.yaml may name: their keys, and what scenarios and keys can turn. */
+import { Bme280 } from "../../boards/parts/bme280.ts";
+import { Button } from "../../boards/parts/button.ts";
+import type { Part } from "../../boards/parts/circuit.ts";
+import { Dht22 } from "../../boards/parts/dht22.ts";
+import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
+import { PulseMeter } from "../../boards/parts/pulse-meter.ts";
+import { Relay } from "../../boards/parts/relay.ts";
+import { SerialDevice } from "../../boards/parts/serial-device.ts";
+import { Servo } from "../../boards/parts/servo.ts";
+import { Sht4x } from "../../boards/parts/sht4x.ts";
+import { Ssd1306 } from "../../boards/parts/ssd1306.ts";
+import { Ws2812 } from "../../boards/parts/ws2812.ts";
+import type { Range } from "./yaml-entry.ts";
+
+export type OptionType = "pin" | Range | { readonly choices: readonly (string | number)[] };
+
+export interface Control extends Range {
+  /** What a key adds. */
+  readonly step: number;
+  readonly isSwitch?: boolean;
+  get(part: Part): number;
+  set(part: Part, value: number): void;
+}
+
+export interface PartType {
+  /** Takes `needs` and `takes` as its options. */
+  readonly Class: new (
+    options: never,
+  ) => Part;
+  readonly needs: Readonly<Record<string, OptionType>>;
+  readonly takes?: Readonly<Record<string, OptionType>>;
+  /** Named as Wokwi names them, where it has the part. */
+  readonly controls?: Readonly<Record<string, Control>>;
+}
+
+const whole = (low: number, high: number): Range => ({ low, high, isWhole: true });
+
+function dial(property: string, range: Range & { readonly step: number }): Control {
+  return {
+    ...range,
+    get: (part) => Reflect.get(part, property),
+    set: (part, value) => void Reflect.set(part, property, value),
+  };
+}
+
+const temperature = (low: number, high: number) => dial("celsius", { low, high, unit: "°C", step: 0.5 });
+const humidity = dial("humidity", { low: 0, high: 100, unit: "%", step: 1 });
+const pressure = dial("pascals", { low: 30_000, high: 110_000, unit: "Pa", step: 100 });
+const frequency = dial("hertz", { low: 0, high: 100_000, unit: "Hz", step: 1 });
+const pressed: Control = {
+  ...{ low: 0, high: 1, step: 1, isSwitch: true },
+  get: (button: Button) => Number(button.isPressed),
+  set: (button: Button, value) => {
+    button.isPressed = value === 1;
+  },
+};
+
+/** Two input registers of a Modbus device. */
+export function floatControl(address: number): Control {
+  return {
+    ...{ low: -1e12, high: 1e12, step: 1 },
+    get: ({ inputs }: ModbusDevice) => {
+      const bits = ((inputs.get(address) ?? 0) << 16) | (inputs.get(address + 1) ?? 0);
+      return new Float32Array(Int32Array.of(bits).buffer)[0] as number;
+    },
+    set: (device: ModbusDevice, value) => device.setFloat(address, value),
+  };
+}
+
+const PIN = { pin: "pin" } as const;
+const I2C = { sda: "pin", scl: "pin" } as const;
+const UART = { tx: "pin", rx: "pin", baud: whole(300, 1_000_000) } as const;
+const FORMAT = { parity: { choices: ["none", "even", "odd"] }, stopBits: { choices: [1, 2] } };
+const address = whole(0x08, 0x77);
+const bounceMs = { low: 0, high: 1000 };
+
+const TYPES = {
+  bme280: {
+    Class: Bme280,
+    needs: I2C,
+    takes: { address },
+    controls: { temperature: temperature(-40, 85), humidity, pressure },
+  },
+  button: { Class: Button, needs: PIN, takes: { bounceMs }, controls: { pressed } },
+  dht22: { Class: Dht22, needs: PIN, controls: { temperature: temperature(-40, 80), humidity } },
+  ds18b20: {
+    Class: Ds18b20,
+    needs: PIN,
+    takes: { serial: whole(0, 2 ** 48 - 1), bits: whole(9, 12) },
+    controls: { temperature: temperature(-55, 125) },
+  },
+  modbus: { Class: ModbusDevice, needs: UART, takes: { ...FORMAT, unit: whole(1, 247), enable: "pin" } },
+  "pulse-meter": {
+    Class: PulseMeter,
+    needs: PIN,
+    takes: { pulseMs: { low: 0.001, high: 10_000 }, bounceMs },
+    controls: { frequency },
+  },
+  relay: { Class: Relay, needs: PIN, takes: { on: { choices: ["low", "high"] } } },
+  serial: { Class: SerialDevice, needs: UART, takes: FORMAT },
+  servo: { Class: Servo, needs: PIN },
+  sht4x: {
+    Class: Sht4x,
+    needs: I2C,
+    takes: { address },
+    controls: { temperature: temperature(-40, 125), humidity },
+  },
+  ssd1306: { Class: Ssd1306, needs: I2C, takes: { address, height: { choices: [32, 64] } } },
+  ws2812: { Class: Ws2812, needs: { ...PIN, length: whole(1, 4096) } },
+} satisfies Record<string, PartType>;
+
+export type PartTypeName = keyof typeof TYPES;
+export const PART_TYPES: Readonly<Record<PartTypeName, PartType>> = TYPES;

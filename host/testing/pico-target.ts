@@ -1,0 +1,47 @@
+/** An emulated Pico at a serial port of the gateway. */
+import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
+import { PicoBoard } from "../../boards/simulators/pico/board.ts";
+import type { BuiltApp } from "../../boards/toolchain/build.ts";
+import { buildNative } from "../../boards/toolchain/native/image.ts";
+import { flashOf } from "../../boards/toolchain/native/uf2.ts";
+import { SimulatedSerial } from "../world/serial.ts";
+import { DEVICE, type OpenTarget } from "./target.ts";
+
+const PORT = "/dev/ttyACM0";
+/** What it sends reaches the line up to so much later, as through a USB adapter. */
+const STEP_MS = 4;
+const REOPEN_MS = 250;
+
+export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
+  const pico = boardNamed("pico") as NativeDefinition;
+  const flash = flashOf(pico, await buildNative(pico, built));
+  return async ({ clock, random, circuit, analog }) => {
+    const serial = new SimulatedSerial({ clock, random });
+    const line = serial.line(PORT);
+    const board = new PicoBoard({
+      ...{ flash, circuit, analog, seed: random.u32() },
+      onUart: (uart, bytes) => uart === 0 && line.send(bytes),
+    });
+    let ranUntilMs = clock.monotonicMs();
+    let cancel = (): void => {};
+    const catchUp = (): void => {
+      cancel();
+      board.advance((clock.monotonicMs() - ranUntilMs) * 1000);
+      ranUntilMs = clock.monotonicMs();
+      const sleepMs = (board.nextEventUs() - board.nowUs) / 1000;
+      if (Number.isFinite(sleepMs)) cancel = clock.alarm(sleepMs + STEP_MS, catchUp);
+    };
+    line.onData((bytes) => {
+      catchUp();
+      board.receiveUart(0, bytes);
+      catchUp();
+    });
+    const links = [{ port: PORT, baudRate: 115_200, device: DEVICE }];
+    return {
+      board,
+      catchUp,
+      gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
+      setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
+    };
+  };
+}

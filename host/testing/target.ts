@@ -1,0 +1,35 @@
+/** A board as a firmware test drives it, virtual or emulated, with its way to the gateway. */
+import type { Circuit } from "../../boards/parts/circuit.ts";
+import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
+import type { GatewayOptions } from "../gateway/options.ts";
+import type { SimulatedBroker } from "../world/broker.ts";
+import type { SimulatedClock } from "../world/clock.ts";
+import type { SeededRandom } from "../world/random.ts";
+
+export const SITE = "test";
+export const DEVICE = "board";
+
+export interface TargetOptions {
+  readonly clock: SimulatedClock;
+  readonly random: SeededRandom;
+  readonly broker: SimulatedBroker;
+  readonly circuit: Circuit;
+  readonly analog: AnalogSource;
+  /** From a board that can tell at once. */
+  readonly onTrap: (error: unknown) => void;
+}
+
+export interface Target {
+  readonly board: {
+    readonly pins: { level(pin: number): number };
+    powerOn(): void;
+    powerCut(): void;
+    reset(): void;
+  };
+  readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
+  setLink(isUp: boolean): void;
+  /** Brings the board to the clock's time, and lets it notice what was done to it. */
+  catchUp?(): void;
+}
+
+export type OpenTarget = (options: TargetOptions) => Promise<Target>;

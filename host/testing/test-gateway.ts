@@ -1,0 +1,83 @@
+/** What a firmware test asks of its gateway, which is the one that ships. */
+import { TardigradeError } from "../../protocols/error.ts";
+import type { Value } from "../../protocols/messages.generated.ts";
+import type { DeviceSummary, GatewayService, HistoryPoint, ShadowView } from "../gateway/service.ts";
+import { DEVICE } from "./target.ts";
+import { SETTLE_MS } from "./test-board.ts";
+import type { VirtualTime } from "./test-clock.ts";
+
+/** An event, a line of the log or an error record. */
+export interface BoardRecord {
+  readonly type: "event" | "log" | "error";
+  readonly timeMs: number;
+  readonly severity: string;
+  /** An event's name, or an error's code. */
+  readonly name: string;
+  readonly text?: string;
+  readonly value?: Value;
+}
+
+/** Lists hold what was stored, oldest first. */
+export interface TestGateway {
+  /** The board's answer. Rejects with REQUEST_INVALID, COMMAND_REJECTED, COMMAND_TIMEOUT. */
+  command(name: string, args?: Readonly<Record<string, Value>>): Promise<Value | undefined>;
+  /** Changes the shadow, and gives the board 250 ms to report; null removes a key. */
+  setDesired(patch: Readonly<Record<string, Value | null>>): Promise<void>;
+  /** `desired`, `reported` and their `delta`. */
+  shadow(): ShadowView;
+  /** `timeMs` and `value` of each. Throws ARGUMENT for a metric that the app lacks. */
+  readings(metric: string): HistoryPoint[];
+  values(metric: string): number[];
+  latest(metric: string): number | undefined;
+  /** Their names. */
+  events(): string[];
+  logs(): string[];
+  /** Their codes. */
+  errors(): string[];
+  /** All three, with their times. */
+  readonly records: readonly BoardRecord[];
+  /** Its `state`, `boot`, and `counts` of `readings`, `dropped` ones and `possibleGaps`. */
+  device(): DeviceSummary;
+}
+
+const PAGE_POINTS = 10_000;
+
+export function testGateway(
+  gateway: GatewayService,
+  time: VirtualTime,
+  records: readonly BoardRecord[],
+): TestGateway {
+  const device = () => gateway.device(DEVICE) as DeviceSummary;
+  const recordsOf = (type: BoardRecord["type"]) => records.filter((record) => record.type === type);
+  const declared = (metric: string) => {
+    const { metrics } = device();
+    const found = metrics.find(({ name }) => name === metric);
+    if (found !== undefined) return found;
+    const known = metrics.map(({ name }) => name).join(", ") || "none";
+    throw new TardigradeError("ARGUMENT", `The app has no metric "${metric}"; it has ${known}.`);
+  };
+  const readings = (metric: string): HistoryPoint[] => {
+    const query = { device: DEVICE, metric: declared(metric).name, fromMs: 0, limit: PAGE_POINTS };
+    const pages: (readonly HistoryPoint[])[] = [];
+    for (let toMs: number | undefined = Number.MAX_SAFE_INTEGER; toMs !== undefined; ) {
+      const page = gateway.historyPage({ ...query, toMs, resolution: "raw" });
+      pages.unshift(page.points);
+      toMs = page.olderMs;
+    }
+    return pages.flat();
+  };
+  return {
+    ...{ records, device, readings },
+    command: async (name, args = {}) => (await time.settled(gateway.command(DEVICE, { name, args }))).result,
+    setDesired: async (patch) => {
+      await time.settled(gateway.setDesired(DEVICE, patch));
+      await time.advance(SETTLE_MS);
+    },
+    shadow: () => gateway.shadow(DEVICE),
+    values: (metric) => readings(metric).map(({ value }) => value),
+    latest: (metric) => declared(metric).value,
+    events: () => recordsOf("event").map(({ name }) => name),
+    logs: () => recordsOf("log").map(({ text = "" }) => text),
+    errors: () => recordsOf("error").map(({ name }) => name),
+  };
+}

@@ -1,0 +1,29 @@
+/** A virtual board at the gateway's broker. */
+import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { deviceTopic } from "../../protocols/topic.ts";
+import { DEVICE, type OpenTarget, SITE } from "./target.ts";
+
+let compiledSystem: Promise<WebAssembly.Module> | undefined;
+
+export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
+  compiledSystem ??= buildSystem().then(({ wasm }) => WebAssembly.compile(wasm));
+  const system = await compiledSystem;
+  const app = await WebAssembly.compile(built.watched);
+  const image = { ...built.manifest, app, capabilities: built.capabilities, functions: built.names };
+  const up = deviceTopic(SITE, DEVICE, "up");
+  return async ({ broker, random, ...options }) => {
+    const client = broker.connect({ clientId: DEVICE });
+    const send = (bytes: Uint8Array): boolean => {
+      client.publish(up, bytes, { qos: 1 });
+      return true;
+    };
+    const board = new VirtualBoard({
+      ...{ ...options, id: DEVICE, system, image, random: () => random.u32() },
+      link: { kind: "message", send },
+    });
+    await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));
+    board.setLink(true);
+    return { board, setLink: (isUp) => board.setLink(isUp) };
+  };
+}
