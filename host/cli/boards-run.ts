@@ -1,7 +1,7 @@
 /**
  * `tardi boards run`: virtual boards in a process of their own, as devices are apart from their gateway. It
  * talks to whoever started it in JSON lines: figures each second on standard output; `pause`, `figures` and
- * `stop` on standard input.
+ * `stop` on standard input. In a terminal, an app with a wiring shows its parts and takes keys instead.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -17,6 +17,10 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
+import type { Clock } from "../io/seams.ts";
+import { assemble, type Parts, type Wiring } from "../testing/wiring.ts";
+import { playKeys } from "./board-keys.ts";
+import { setWeather } from "./changing-weather.ts";
 import { note } from "./output.ts";
 import type { PicoBoards } from "./pico-boards.ts";
 import type { UnoBoard } from "./uno-boards.ts";
@@ -27,6 +31,8 @@ export interface BoardsRunOptions {
   readonly count: number;
   /** Folder with system.wasm, app.wasm and image.json, as `tardi build --out` writes it. */
   readonly image: string;
+  /** The same for one board more, whose BME280 gets changing weather. */
+  readonly weatherImage?: string;
   readonly csv?: string;
   readonly columns: readonly Channel[];
   readonly rowMs: number;
@@ -45,6 +51,8 @@ export interface BoardsRunOptions {
 export interface BoardsFigures {
   readonly boards: number;
   readonly picos: number;
+  /** Weather stations, beside `boards`. */
+  readonly weather?: number;
   readonly connected: number;
   readonly produced: number;
   readonly dropped: number;
@@ -57,6 +65,7 @@ export interface BoardsFigures {
 
 /** Rows between two boards' places in the series, so that they do not say the same. */
 const ROWS_APART = 137;
+const WEATHER_STATION = "weather-01";
 const REPORT_MS = 1_000;
 /** Connections opened at a time: a broker takes some hundreds a second. */
 const CONNECT_BATCH = 50;
@@ -68,23 +77,46 @@ export function deviceName(prefix: string, index: number): string {
 interface Running {
   readonly board: VirtualBoard;
   readonly link: MqttLink;
+  readonly parts: Parts;
 }
 
 /** An input that ends so soon was none. */
 const NO_INPUT_MS = 1000;
 
 export async function runBoards(options: BoardsRunOptions): Promise<void> {
-  const { boards, picos, uno } = await openBoards(options);
+  const opened = await openBoards(options);
+  const { boards, picos, uno, wiring, station } = opened;
   const clock = systemClock();
-  let stopped = false;
+  const hasKeys = process.stdin.isTTY && process.stdout.isTTY && wiring.length > 0;
   let cancel = () => {};
   const report = () => {
-    if (stopped) return;
-    say("figures", figuresOf({ boards, picos, uno }));
+    if (station !== undefined) setWeather(station.parts, station.board.uptimeUs / 1000);
+    if (!hasKeys) say("figures", figuresOf(opened));
     cancel = clock.alarm(REPORT_MS, report);
   };
   report();
-  await new Promise<void>((resolve) => {
+  if (hasKeys) {
+    const own = boards.filter((one) => one !== station).map(({ parts }) => parts);
+    await playKeys({ wiring, clock, boards: own, status: () => statusOf(figuresOf(opened)) });
+  } else await obeyLines(opened, clock);
+  cancel();
+  say("final", figuresOf(opened));
+  await picos?.close();
+  await uno?.close();
+  await Promise.all(boards.map(({ link }) => link.close()));
+  for (const { board } of boards) board.powerCut();
+  // An open standard input would keep the process.
+  process.stdin.destroy();
+}
+
+function statusOf({ boards, picos, weather = 0, connected, produced, traps }: BoardsFigures): string {
+  return `${connected} of ${boards + picos + weather} boards connected, ${produced} readings, ${traps} traps`;
+}
+
+/** Resolves when it is to stop. */
+function obeyLines(opened: Opened, clock: Clock): Promise<void> {
+  const { boards, picos, uno } = opened;
+  return new Promise<void>((resolve) => {
     const lines = createInterface({ input: process.stdin });
     lines.on("line", (line) => {
       if (line === "pause") {
@@ -93,8 +125,8 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
         uno?.mute();
       }
       // Whoever waits for an end must not take figures of before for it.
-      if (line === "pause") say("paused", figuresOf({ boards, picos, uno }));
-      if (line === "figures") say("figures", figuresOf({ boards, picos, uno }));
+      if (line === "pause") say("paused", figuresOf(opened));
+      if (line === "figures") say("figures", figuresOf(opened));
       if (line === "stop") resolve();
     });
     // Whoever started it is gone. In a container, a CI step or the background there is no input from the
@@ -109,15 +141,6 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
       if (process.stdin.isTTY) resolve();
     });
   });
-  stopped = true;
-  cancel();
-  say("final", figuresOf({ boards, picos, uno }));
-  await picos?.close();
-  await uno?.close();
-  await Promise.all(boards.map(({ link }) => link.close()));
-  for (const { board } of boards) board.powerCut();
-  // An open standard input would keep the process.
-  process.stdin.destroy();
 }
 
 function say(type: string, figures: BoardsFigures): void {
@@ -126,6 +149,9 @@ function say(type: string, figures: BoardsFigures): void {
 
 interface Opened {
   readonly boards: readonly Running[];
+  /** The last of them, where there is one. */
+  readonly station: Running | undefined;
+  readonly wiring: Wiring;
   readonly picos: PicoBoards | undefined;
   readonly uno: UnoBoard | undefined;
 }
@@ -142,22 +168,27 @@ async function seriesOf(file: string, columns: readonly Channel[]): Promise<read
   });
 }
 
-async function openBoards(options: BoardsRunOptions): Promise<Opened> {
-  if (!existsSync(join(options.image, "system.wasm")))
+async function readImage(folder: string) {
+  if (!existsSync(join(folder, "system.wasm")))
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${options.image} holds no image. Write one: tardi build app.ts --out ${options.image}`,
+      `${folder} holds no image. Write one: tardi build app.ts --out ${folder}`,
     );
-  const system = await WebAssembly.compile(await readBytes(join(options.image, "system.wasm")));
+  const system = await WebAssembly.compile(await readBytes(join(folder, "system.wasm")));
   // An image of 0.1.0 has the plain form only.
-  const watched = join(options.image, "watched.wasm");
+  const watched = join(folder, "watched.wasm");
   const app = await WebAssembly.compile(
-    await readBytes(existsSync(watched) ? watched : join(options.image, "app.wasm")),
+    await readBytes(existsSync(watched) ? watched : join(folder, "app.wasm")),
   );
-  const about = JSON.parse(await readFile(join(options.image, "image.json"), "utf8")) as Omit<
-    BoardImage,
-    "app"
-  >;
+  const about: Omit<BoardImage, "app"> & { readonly wiring?: Wiring } = JSON.parse(
+    await readFile(join(folder, "image.json"), "utf8"),
+  );
+  return { system, image: { ...about, app }, wiring: about.wiring ?? [] };
+}
+
+async function openBoards(options: BoardsRunOptions): Promise<Opened> {
+  const common = await readImage(options.image);
+  const weather = options.weatherImage === undefined ? undefined : await readImage(options.weatherImage);
   const series = options.csv === undefined ? [] : await seriesOf(options.csv, options.columns);
   const clock = systemClock();
   const random = systemRandom();
@@ -170,10 +201,10 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       rowMs: options.rowMs,
       firstRow: index * ROWS_APART,
     });
-  const picos = await openPicos(options, (index) => analogOf(options.count + index));
+  const picos = await openPicos(options, common.wiring, (index) => analogOf(options.count + index));
   const uno = await openUno(options, analogOf(0));
-  for (let index = 0; index < options.count; index += 1) {
-    const id = deviceName(options.prefix, index);
+  const open = (id: string, { system, image, wiring }: typeof common): Running => {
+    const { circuit, parts } = assemble(wiring);
     const link = new MqttLink({
       url: options.url,
       site: options.site,
@@ -185,11 +216,12 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     const board = new VirtualBoard({
       id,
       system,
-      image: { ...about, app },
+      image,
+      circuit,
       clock,
       random: () => random.u32(),
       link,
-      analog: analogOf(index),
+      analog: analogOf(boards.length),
       onTrap: (error) => {
         // All boards run one app: the first that hangs says it for them. Traps come as error records.
         if (error instanceof HungApp && !isHungTold) process.stderr.write(`${error.message}\n`);
@@ -198,16 +230,21 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     });
     board.powerOn();
     link.open(board);
-    boards.push({ board, link });
+    return { board, link, parts };
+  };
+  for (let index = 0; index < options.count; index += 1) {
+    boards.push(open(deviceName(options.prefix, index), common));
     if (index % CONNECT_BATCH === CONNECT_BATCH - 1)
       await new Promise<void>((resolve) => clock.alarm(100, resolve));
   }
-  return { boards, picos, uno };
+  const station = weather && open(WEATHER_STATION, weather);
+  return { boards: station ? [...boards, station] : boards, station, picos, uno, wiring: common.wiring };
 }
 
 /** The emulator is loaded where a Pico is wanted. */
 async function openPicos(
   { picoImage, picoPort = [] }: BoardsRunOptions,
+  wiring: Wiring,
   analog: (index: number) => AnalogSource,
 ): Promise<PicoBoards | undefined> {
   if (picoImage === undefined || picoPort.length === 0) return undefined;
@@ -215,6 +252,7 @@ async function openPicos(
   return openPicoBoards({
     image: picoImage,
     ports: picoPort,
+    circuit: () => assemble(wiring).circuit,
     analog,
     network: nodeNetwork(),
     clock: systemClock(),
@@ -241,10 +279,10 @@ async function readBytes(path: string): Promise<Uint8Array<ArrayBuffer>> {
   return Uint8Array.from(await readFile(path));
 }
 
-function figuresOf({ boards, picos, uno }: Opened): BoardsFigures {
+function figuresOf({ boards, picos, uno, station }: Opened): BoardsFigures {
   const native = picos?.figures();
   const sum = {
-    boards: boards.length,
+    ...(station === undefined ? { boards: boards.length } : { boards: boards.length - 1, weather: 1 }),
     picos: native?.boards ?? 0,
     connected: native?.connected ?? 0,
     produced: native?.produced ?? 0,

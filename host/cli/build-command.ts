@@ -1,10 +1,13 @@
 /** `tardi build`: an app's source to the image of a board. */
+import { statSync } from "node:fs";
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../boards/definitions/definition.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../../boards/toolchain/build.ts";
 import type { NativeBuild, NativeImage } from "../../boards/toolchain/native/image.ts";
-import { TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import type { Wiring } from "../testing/wiring.ts";
+import { wiringBeside } from "../testing/wiring-file.ts";
 import { note, print, printJson, progress, yellow } from "./output.ts";
 
 export interface BuildOptions {
@@ -22,6 +25,11 @@ const STATS_ROWS = 30;
 
 export async function buildCommand(path: string, options: BuildOptions): Promise<void> {
   const definition = boardNamed(options.board);
+  if (options.out !== undefined && statSync(options.out, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${options.out} is a file, and an image is several. Name a folder: --out image`,
+    );
   if (options.raft) return buildRaftCommand(path, definition, options);
   const line = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);
   const app = await buildApp({ path, board: options.board });
@@ -29,7 +37,7 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   const program = await hostedBuild(definition, app);
   line?.done(`${app.wasm.length} bytes of wasm`);
   if (options.out !== undefined) {
-    await writeImage(options.out, app, native);
+    await writeImage(options.out, app, native, usableWiring(path));
     if (program !== undefined) await copyFile(program, join(options.out, PROGRAM));
   }
   if (options.json) return printJson(describe(app, native, options));
@@ -44,6 +52,17 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   if (options.out === undefined) return;
   print(`written to ${options.out}`);
   if (program !== undefined) print(`start it: ${join(options.out, PROGRAM)} --state FOLDER`);
+}
+
+/** Firmware does not depend on it, and a file of that name may be another tool's: so a fault only warns. */
+export function usableWiring(app: string): Wiring {
+  try {
+    return wiringBeside(app);
+  } catch (error) {
+    if (!isTardigradeError(error)) throw error;
+    note(`${yellow("warning")} ${error.message} Simulated boards get no parts.`);
+    return [];
+  }
 }
 
 async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {
@@ -125,7 +144,12 @@ function describe(app: BuiltApp, native: NativeBuild | undefined, { out, stats }
  * What a virtual board runs (system.wasm, app.wasm and its watched form, image.json), and what a native one
  * is flashed with.
  */
-export async function writeImage(folder: string, app: BuiltApp, native?: NativeBuild): Promise<void> {
+export async function writeImage(
+  folder: string,
+  app: BuiltApp,
+  native?: NativeBuild,
+  wiring: Wiring = [],
+): Promise<void> {
   await mkdir(folder, { recursive: true });
   const { name, version } = app.manifest;
   await writeFile(join(folder, "system.wasm"), (await buildSystem()).wasm);
@@ -133,7 +157,7 @@ export async function writeImage(folder: string, app: BuiltApp, native?: NativeB
   await writeFile(join(folder, "watched.wasm"), app.watched);
   await writeFile(
     join(folder, "image.json"),
-    `${JSON.stringify({ name, version, capabilities: app.capabilities, functions: app.names })}\n`,
+    `${JSON.stringify({ name, version, capabilities: app.capabilities, functions: app.names, wiring })}\n`,
   );
   const definition = boardNamed(app.board);
   if (native === undefined || definition.kind !== "native") return;

@@ -13,6 +13,7 @@ import { addConfig } from "./config-options.ts";
 import { addFleet } from "./fleet-options.ts";
 import { printError } from "./output.ts";
 import { becomeSmall } from "./small-process.ts";
+import { addTest } from "./test-options.ts";
 import { hintUsage } from "./usage-hint.ts";
 import { addWorld } from "./world-options.ts";
 
@@ -70,6 +71,7 @@ function addStart(program: Command): void {
     .option("--virtual <n>", "virtual boards", integer(1, 5000), 10)
     .option("--pico <n>", "emulated Picos, where the ARM toolchain is installed", integer(0, 16), 1)
     .option("--no-uno", "without the emulated Arduino Uno")
+    .option("--no-weather", "without the weather station")
     .option(
       "--gateways <n>",
       "gateways that share the devices and copy each other's logs; of those that are killed every second loses its disk",
@@ -140,7 +142,7 @@ function addBuild(program: Command): void {
   addCheck(boards, version);
   boards
     .command("run")
-    .description("run virtual boards against a broker; JSON lines on standard output")
+    .description("run virtual boards against a broker; JSON lines, or in a terminal keys for their parts")
     .requiredOption("--image <folder>", "what `tardi build --out` wrote")
     .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
     .option("--site <name>", "site", "home")
@@ -154,6 +156,7 @@ function addBuild(program: Command): void {
       "flash image of emulated Picos, `tardi build --board pico --out` writes it",
     )
     .option("--pico-port <n>", "an emulated Pico, with its UART on that TCP port; repeat for more", ports)
+    .option("--weather-image <folder>", "one board more, weather-01, whose BME280 gets changing weather")
     .option("--uno-hex <file>", "sketch of an emulated Arduino Uno, Intel HEX")
     .option("--uno-port <n>", "its serial port as a TCP port", integer(1, 65535))
     .option("--username <name>", "for the broker; the password comes from TARDIGRADE_MQTT_PASSWORD")
@@ -358,6 +361,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
     .showSuggestionAfterError();
   addStart(program);
   addBuild(program);
+  addTest(program);
   addPorts(program);
   addGateway(program);
   addConfig(program);

@@ -4,6 +4,7 @@
  * `tcp://127.0.0.1:PORT`.
  */
 import { readFile } from "node:fs/promises";
+import type { Circuit } from "../../boards/parts/circuit.ts";
 import { PicoBoard } from "../../boards/simulators/pico/board.ts";
 import { RealTimePico } from "../../boards/simulators/pico/real-time.ts";
 import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
@@ -16,6 +17,8 @@ export interface PicoBoardsOptions {
   /** A TCP port for each board, on loopback. */
   readonly ports: readonly number[];
   readonly analog: (index: number) => AnalogSource;
+  /** New parts for each board. */
+  readonly circuit?: () => Circuit;
   readonly network: Network;
   readonly clock: Clock;
   readonly random: Random;
@@ -47,6 +50,7 @@ class AttachedPico {
     const board = new PicoBoard({
       flash,
       analog,
+      ...(options.circuit && { circuit: options.circuit() }),
       seed: options.random.u32(),
       onUart: (uart, bytes) => {
         if (uart !== 0) return;

@@ -6,9 +6,10 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { boardNamed } from "../../../boards/definitions/definition.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { deviceName } from "../boards-run.ts";
-import { nativeBuild, writeImage } from "../build-command.ts";
+import { nativeBuild, usableWiring, writeImage } from "../build-command.ts";
 import { note, progress, yellow } from "../output.ts";
 import { UNO_COMPONENTS } from "../uno-boards.ts";
 import type { StartOptions } from "./options.ts";
@@ -21,6 +22,7 @@ const ROW_MS = 1_000;
 export interface StartBoards {
   /** Folder with the compiled firmware. */
   readonly image: string;
+  readonly weatherImage: string | undefined;
   /** TCP port of each emulated Pico's UART. */
   readonly picoPorts: readonly number[];
   /** The emulated Uno's serial port, and its sketch. */
@@ -33,7 +35,8 @@ export async function prepareBoards(options: StartOptions, data: string): Promis
   const built = await buildApp({ path: options.app, board: native ? "pico" : "virtual" });
   const image = join(data, "image");
   const images = native ? await nativeBuild(boardNamed("pico"), built) : undefined;
-  await writeImage(image, built, images);
+  await writeImage(image, built, images, usableWiring(options.app));
+  const weatherImage = options.weather ? await writeWeatherStation(join(image, "weather")) : undefined;
   building.done(
     images === undefined
       ? `${built.wasm.length} bytes of app`
@@ -52,9 +55,16 @@ export async function prepareBoards(options: StartOptions, data: string): Promis
   const [unoPort, ...picoPorts] = await freePorts(1 + (native ? options.pico : 0));
   return {
     image,
+    weatherImage,
     picoPorts,
     uno: hex === undefined ? undefined : { port: unoPort as number, hex },
   };
+}
+
+async function writeWeatherStation(folder: string): Promise<string> {
+  const path = join(packageRoot(), "firmware/apps/weather-station/app.ts");
+  await writeImage(folder, await buildApp({ path, board: "virtual" }), undefined, usableWiring(path));
+  return folder;
 }
 
 /** Lines of tardigrade.yaml. */
@@ -80,10 +90,11 @@ export function boardsConfig({ picoPorts, uno }: StartBoards): readonly string[]
 /** Arguments of the boards' process. */
 export function boardsArguments(options: StartOptions, boards: StartBoards, url: string): readonly string[] {
   const { virtual, csv, columns, site } = options;
-  const { image, picoPorts, uno } = boards;
+  const { image, weatherImage, picoPorts, uno } = boards;
   return [
     ...["boards", "run", "--url", url, "--site", site, "--count", `${virtual}`, "--image", image],
     ...["--csv", csv, "--row-ms", `${ROW_MS}`, "--prefix", PREFIX],
+    ...(weatherImage === undefined ? [] : ["--weather-image", weatherImage]),
     ...columns.flatMap(({ column, low, high }) => ["--column", `${column}:${low}:${high}`]),
     ...(picoPorts.length > 0 ? ["--pico-image", join(image, "flash.bin")] : []),
     ...picoPorts.flatMap((tcp) => ["--pico-port", `${tcp}`]),

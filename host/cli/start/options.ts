@@ -11,6 +11,8 @@ export interface StartOptions {
   readonly pico: number;
   /** An emulated Arduino Uno with Firmata. */
   readonly uno: boolean;
+  /** The weather station, on one more virtual board. */
+  readonly weather: boolean;
   readonly killGateway?: number;
   /** More than one: a site whose gateways copy each other's logs. */
   readonly gateways: number;

@@ -105,9 +105,9 @@ class StartRun {
   }
 
   async run(): Promise<StartReport> {
-    const { virtual, json, httpPort, site } = this.#options;
+    const { virtual, weather, json, httpPort, site } = this.#options;
     const picos = this.#prepared.picoPorts.length;
-    const wanted = virtual + picos;
+    const wanted = virtual + picos + (weather ? 1 : 0);
     const starting = progress("Starting the gateway");
     // The boards first: the UARTs of Picos are there when the gateway opens them; MQTT clients wait for their
     // broker anyway.
@@ -120,11 +120,12 @@ class StartRun {
     await this.#until(() => boards.figures !== undefined, READY_MS);
     await this.#gateway.open();
     starting.done(`MQTT ${this.#gateway.url}, HTTP http://127.0.0.1:${httpPort}`);
-    const emulated = [
+    const others = [
+      ...(weather ? ["a weather station"] : []),
       ...(picos > 0 ? [`${picos} emulated Pico${picos > 1 ? "s" : ""}`] : []),
       ...(this.#prepared.uno === undefined ? [] : ["an emulated Uno"]),
     ];
-    const connecting = progress(`Starting ${[`${virtual} virtual boards`, ...emulated].join(", ")}`);
+    const connecting = progress(`Starting ${[`${virtual} virtual boards`, ...others].join(", ")}`);
     const connected = (): number => boards.figures?.connected ?? 0;
     await this.#until(
       () => connected() >= wanted,
@@ -272,6 +273,7 @@ class StartRun {
     return {
       boards: {
         virtual: figures?.boards ?? 0,
+        ...(figures?.weather ? { weather: figures.weather } : {}),
         ...(figures?.picos ? { pico: figures.picos } : {}),
         ...(hasUno ? { uno: 1 } : {}),
       },

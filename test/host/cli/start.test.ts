@@ -32,7 +32,7 @@ describe("tardi start", () => {
     expect(ran.stderr).toMatch(/readings produced/);
     expect(ran.code).toBe(0);
     const { boards, telemetry, firmata, commands, gateway } = JSON.parse(readFileSync(report, "utf8"));
-    expect(boards).toEqual({ virtual: 10, pico: 1, uno: 1 });
+    expect(boards).toEqual({ virtual: 10, weather: 1, pico: 1, uno: 1 });
     expect(firmata.stored).toBeGreaterThan(0);
     expect(firmata.forwarded).toBe(firmata.stored);
     expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
