@@ -5,9 +5,13 @@ import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { buildNative } from "../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { checkRates } from "../world/fault-rates.ts";
 import { SITE_FAULTS, type SiteFault } from "../world/site/site-faults.ts";
+import { undisturbedReadings } from "../world/undisturbed.ts";
+import { usableWiring } from "./build-command.ts";
 import { progress } from "./output.ts";
-import type { SiteJob } from "./world-job.ts";
+import { faultDoubts, readingDoubts } from "./world-doubts.ts";
+import { type SiteJob, siteOf } from "./world-job.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
 export interface SiteWorldCommandOptions extends PlayOptions {
@@ -23,8 +27,9 @@ export interface SiteWorldCommandOptions extends PlayOptions {
 }
 
 export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
-  const { gateways, boards, serial, picos, app, copies = false } = options;
+  const { gateways, boards, serial, picos, app, copies = false, faultEvery: faultEveryMs = {} } = options;
   const faults = faultsOf(options.faults);
+  checkRates(faultEveryMs, faults);
   const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
   const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
   const system = await WebAssembly.compile(base.wasm);
@@ -45,7 +50,8 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
   const forMs = options.for * SECOND_MS;
   const job: SiteJob = {
     kind: "site",
-    options: { forMs, gateways, boards, serial, copies, faults, system, image, ...emulated },
+    options: { forMs, gateways, boards, serial, copies, faults, faultEveryMs, system, image, ...emulated },
+    wiring: usableWiring(app),
   };
   return playWorlds(options, {
     job,
@@ -64,6 +70,13 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
             ["records of a later version", sum(({ laterRecords }) => laterRecords)],
           ] as const)
         : []),
+    ],
+    doubts: (sum) => [
+      ...faultDoubts({ isArmed: options.faults !== "none", faults: sum((report) => report.faults) }),
+      ...readingDoubts({
+        stored: sum(({ readings }) => readings),
+        undisturbed: options.seeds * undisturbedReadings(siteOf(job)),
+      }),
     ],
     again: () => {
       const kinds = typeof options.faults === "string" ? options.faults : options.faults.join(",");

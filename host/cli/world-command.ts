@@ -1,5 +1,6 @@
 /** `tardi world run`: simulated worlds from the command line, for a desk and for CI. */
-import type { Fault } from "../world/world.ts";
+import type { ClusterWorldReport, Fault } from "../world/world.ts";
+import { faultDoubts, operationDoubts } from "./world-doubts.ts";
 import type { ClusterJob } from "./world-job.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
@@ -10,13 +11,16 @@ export interface WorldCommandOptions extends PlayOptions {
   readonly faults: "all" | "none" | readonly Fault[];
 }
 
+const operationsOf = ({ operations: { ok, uncertain, refused } }: ClusterWorldReport) =>
+  ok + uncertain + refused;
+
 /** A cluster of the replicated store with its clients. */
 export async function worldCommand(options: WorldCommandOptions): Promise<number> {
-  const { clients, faults, nodes: given } = options;
+  const { clients, faults, nodes: given, faultEvery: faultEveryMs = {} } = options;
   const forMs = options.for * SECOND_MS;
   const job: ClusterJob = {
     kind: "cluster",
-    options: { forMs, clients, faults, ...(given === undefined ? {} : { nodes: given }) },
+    options: { forMs, clients, faults, faultEveryMs, ...(given === undefined ? {} : { nodes: given }) },
   };
   return playWorlds(options, {
     job,
@@ -27,9 +31,13 @@ export async function worldCommand(options: WorldCommandOptions): Promise<number
       ["snapshots taken over", sum(({ snapshots }) => snapshots)],
       ["committed entries", sum(({ commits }) => commits)],
       ["messages", sum(({ messages }) => messages)],
-      ["operations", sum(({ operations }) => operations.ok + operations.uncertain + operations.refused)],
+      ["operations", sum(operationsOf)],
       ["  of uncertain outcome", sum(({ operations }) => operations.uncertain)],
       ["times the lock was held", sum(({ locked }) => locked)],
+    ],
+    doubts: (sum) => [
+      ...faultDoubts({ isArmed: options.faults !== "none", faults: sum((report) => report.faults) }),
+      ...operationDoubts({ ok: sum(({ operations }) => operations.ok), all: sum(operationsOf) }),
     ],
     again: ({ nodes }) =>
       `--nodes ${nodes} --clients ${clients} --faults ${typeof faults === "string" ? faults : faults.join(",")}`,

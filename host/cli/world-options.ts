@@ -1,8 +1,20 @@
 /** What `tardi world` takes. */
 import { join } from "node:path";
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
+import type { FaultRates } from "../world/fault-rates.ts";
 import { duration, integer } from "./arguments.ts";
+
+/** `1h,cut-link=10m`. Units are a must, so that `1,5h` is not taken for two times. */
+export function faultRates(text: string, before: FaultRates = {}): FaultRates {
+  const rates = text.split(",").map((one) => {
+    const [, kind = "all", time] = /^(?:([a-z-]+)=)?([\d.]+(?:ms|s|m|h))$/.exec(one.trim()) ?? [];
+    if (time === undefined)
+      throw new InvalidArgumentError("must be times with units, such as 1.5h or 1h,kill=10m.");
+    return [kind, Math.round(duration(time) * 1000)];
+  });
+  return { ...before, ...Object.fromEntries(rates) };
+}
 
 export function addWorld(program: Command): void {
   program
@@ -36,6 +48,11 @@ export function addWorld(program: Command): void {
       ),
     )
     .option("--faults <kinds>", "all, none, or kinds separated by commas", "all")
+    .option(
+      "--fault-every <times>",
+      "mean time between two faults of each kind, or of one: 1h,kill=10m; by default they are seconds apart",
+      faultRates,
+    )
     .option("--trace", "print every fault and election")
     .option("--json", "JSON on standard output")
     .action(async (options) => {

@@ -3,7 +3,8 @@ import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { systemClock } from "../io/clock.ts";
-import { bold, dim, green, print, printJson, progress, red } from "./output.ts";
+import type { FaultRates } from "../world/fault-rates.ts";
+import { bold, dim, green, print, printJson, progress, red, yellow } from "./output.ts";
 import { packageVersion } from "./package-version.ts";
 import type { ReportOf, WorldJob } from "./world-job.ts";
 import { inThisThread, inThreads, type RanWorld, type WorldRunner } from "./world-threads.ts";
@@ -16,6 +17,7 @@ export interface PlayOptions {
   readonly jobs?: number;
   /** Virtual seconds with faults. */
   readonly for: number;
+  readonly faultEvery?: FaultRates;
   readonly trace?: boolean;
   readonly json?: boolean;
 }
@@ -53,6 +55,8 @@ export async function playWorlds<Job extends WorldJob>(
     readonly job: Job;
     /** What is counted in all of them together. */
     rows(sum: (of: (report: ReportOf<Job>) => number) => number): Rows;
+    /** Why they may have tested next to nothing. */
+    doubts(sum: (of: (report: ReportOf<Job>) => number) => number): readonly string[];
     /** Options that, with the seed and the time, make that world again. */
     again(report: ReportOf<Job>): string;
   },
@@ -79,26 +83,32 @@ export async function playWorlds<Job extends WorldJob>(
     const report = violated.report as ReportOf<Job> & Played;
     line?.done(red(`seed ${report.seed} violates`));
     if (json) printJson({ commit, ...report });
-    else
-      showViolation(violated.events, report, `at ${commit}`, `--for ${options.for}s ${world.again(report)}`);
+    else showViolation(violated.events, report, `at ${commit}`, `${timesOf(options)} ${world.again(report)}`);
     return 1;
   }
   line?.done("no violation");
   const reports = ran.map(({ report }) => report as ReportOf<Job> & Played);
   const seconds = (clock.monotonicMs() - beganMs) / SECOND_MS;
-  if (json) {
-    printJson(seeds === 1 ? { commit, ...reports[0] } : { commit, seconds, worlds: reports });
-    return 0;
-  }
   const sum = (of: (report: ReportOf<Job>) => number): number =>
     reports.reduce((total, report) => total + of(report), 0);
+  const warnings = world.doubts(sum);
+  if (json) {
+    printJson({ commit, ...(seeds === 1 ? reports[0] : { seconds, worlds: reports }), warnings });
+    return 0;
+  }
   const virtualMs = reports.reduce((total, report) => total + report.virtualMs, 0);
   const virtual = `${Math.round(virtualMs / SECOND_MS)} s in ${seconds.toFixed(1)} s`;
   for (const [name, value] of [["virtual time", virtual] as const, ...world.rows(sum)])
     print(`${name.padEnd(26)}${String(value).padStart(12)}`);
   if (reports.length === 1) print(dim(`digest ${reports[0]?.digest}: the same seed and code give it again`));
   print(green("Nothing was violated."));
+  if (warnings.length > 0) print(yellow(["But this run tested next to nothing:", ...warnings].join("\n  ")));
   return 0;
+}
+
+function timesOf({ for: seconds, faultEvery = {} }: PlayOptions): string {
+  const rates = Object.entries(faultEvery).map(([kind, ms]) => ` --fault-every ${kind}=${ms}ms`);
+  return `--for ${seconds}s${rates.join("")}`;
 }
 
 /** In the order of the seeds; after a violation no more are begun, and those before it are there. */

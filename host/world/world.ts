@@ -7,6 +7,7 @@ import type { Core } from "../core/core.ts";
 import { type ClusterWorldReport, runClusterWorld } from "./cluster/cluster-world.ts";
 import { FAULTS, type Fault } from "./cluster/faults.ts";
 import type { WorldUser } from "./cluster/users.ts";
+import { checkRates, type FaultRates } from "./fault-rates.ts";
 
 export type { ClusterWorldReport } from "./cluster/cluster-world.ts";
 export { FAULTS, type Fault } from "./cluster/faults.ts";
@@ -23,6 +24,8 @@ export interface WorldOptions {
   readonly clients?: number;
   /** "all" by default, "none", or the kinds that are armed. */
   readonly faults?: "all" | "none" | readonly Fault[];
+  /** Mean time between two faults, by kind or for `all`; 1.5 to 75 s by default. */
+  readonly faultEveryMs?: FaultRates<Fault>;
   /** Mean pause between two operations of a built-in client; 500 ms by default. */
   readonly thinkMs?: number;
   /** Clients of your own. */
@@ -43,10 +46,14 @@ export async function runWorld(core: Core, options: WorldOptions): Promise<Clust
   if (nodes !== undefined) whole("nodes", nodes, 1, NODES_MAX);
   whole("clients", clients, 0, CLIENTS_MAX);
   whole("thinkMs", thinkMs, 1, FOR_MS_MAX);
+  const armed = faults === "all" ? FAULTS : faults === "none" ? [] : faults.map(known);
+  const { faultEveryMs = {} } = options;
+  checkRates(faultEveryMs, armed);
   return runClusterWorld({
     ...{ core, seed, forMs, clients, thinkMs },
     ...(nodes === undefined ? {} : { nodes }),
-    faults: faults === "all" ? FAULTS : faults === "none" ? [] : faults.map(known),
+    faults: armed,
+    faultEveryMs,
     ...(options.users === undefined ? {} : { users: options.users }),
     ...(options.onEvent === undefined ? {} : { onEvent: options.onEvent }),
   });

@@ -17,6 +17,7 @@ import type { Core } from "../../core/core.ts";
 import type { RaftMember } from "../../core/raft.ts";
 import { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash } from "../disk.ts";
+import type { FaultRates } from "../fault-rates.ts";
 import { PeerNetwork } from "../peer-network.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";
 import { addressOf, simulatedChannels } from "./channels.ts";
@@ -40,6 +41,7 @@ export interface ClusterWorldOptions {
   readonly nodes?: number;
   readonly clients: number;
   readonly faults: readonly Fault[];
+  readonly faultEveryMs?: FaultRates<Fault>;
   /** Mean pause between two operations of a client. */
   readonly thinkMs: number;
   readonly users?: readonly WorldUser[];
@@ -182,7 +184,7 @@ class ClusterWorld {
     this.#faults = new Faults(
       {
         ...{ clock, network: this.#network, random: random.fork("faults") },
-        ...{ profile, syncMs: this.#syncMs },
+        ...{ profile, syncMs: this.#syncMs, everyMs: options.faultEveryMs },
         processes: () => [...this.#processes.values()],
         hosts: Array.from({ length: clients }, (_, at) => FIRST_CLIENT + at),
         crash: (member, kind, backMs) => this.#crash(member, kind, backMs),

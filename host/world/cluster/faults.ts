@@ -3,6 +3,7 @@
  * so that they meet. Everything is undone by heal().
  */
 import type { SimulatedClock } from "../clock.ts";
+import type { FaultRates } from "../fault-rates.ts";
 import { GOOD_LINK, type LinkConditions, type PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
 import type { Reads } from "./reads.ts";
@@ -69,6 +70,7 @@ const LATE_MS = 150;
 
 export interface FaultTarget {
   readonly profile: FaultProfile;
+  readonly everyMs?: FaultRates<Fault> | undefined;
   /** What a disk's sync takes when nothing is wrong with it. */
   readonly syncMs: number;
   readonly clock: SimulatedClock;
@@ -142,9 +144,10 @@ export class Faults {
   }
 
   #arm(kind: Fault): void {
-    const { clock, random, profile } = this.#target;
+    const { clock, random, profile, everyMs } = this.#target;
     const pace = AIMED.has(kind) ? profile.aimedPace : profile.pace;
-    clock.alarm(-Math.log(1 - random.unit()) * EVERY_MS[kind] * pace, () => {
+    const [draw, givenMs] = [-Math.log(1 - random.unit()), everyMs?.[kind] ?? everyMs?.all];
+    clock.alarm(givenMs === undefined ? draw * EVERY_MS[kind] * pace : draw * givenMs, () => {
       if (!this.#running) return;
       this.count += 1;
       this.#do(kind);

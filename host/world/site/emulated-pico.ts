@@ -29,6 +29,7 @@ export class EmulatedPico implements SiteBoard {
     this.#clock = clock;
     this.#board = new PicoBoard({
       ...{ flash, seed: random.u32(), analog: () => random.unit() },
+      ...(options.circuit && { circuit: options.circuit() }),
       onUart: (uart, bytes) => {
         if (uart !== 0) return;
         ledger.stream("sent", bytes);

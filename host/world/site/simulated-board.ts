@@ -39,6 +39,7 @@ export class SimulatedBoard implements SiteBoard {
     const sensor = random.fork("sensor");
     this.#board = new VirtualBoard({
       ...{ id, system, image, clock, random: () => random.u32() },
+      ...(options.circuit && { circuit: options.circuit() }),
       analog: () => sensor.unit(),
       link: { kind: line === undefined ? "message" : "stream", send: (bytes) => this.#send(bytes) },
     });

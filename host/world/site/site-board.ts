@@ -1,4 +1,6 @@
 /** A board of a simulated site as its faults and checks see it, virtual or emulated. */
+
+import type { Circuit } from "../../../boards/parts/circuit.ts";
 import type { SimulatedClock } from "../clock.ts";
 import type { SeededRandom } from "../random.ts";
 import type { SimulatedLine } from "../serial.ts";
@@ -9,6 +11,7 @@ export interface SiteBoardOptions {
   readonly clock: SimulatedClock;
   readonly random: SeededRandom;
   readonly ledger: BoardLedger;
+  readonly circuit?: (() => Circuit) | undefined;
 }
 
 export interface SiteBoard {

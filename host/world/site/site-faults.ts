@@ -2,6 +2,7 @@
 
 import { FIRST_VERSION, NEWEST_VERSION } from "../../gateway/copies/versions.ts";
 import type { SimulatedClock } from "../clock.ts";
+import type { FaultRates } from "../fault-rates.ts";
 import { GOOD_LINK, type PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
 import { CLEAN } from "../serial.ts";
@@ -81,6 +82,7 @@ export interface SiteFaultTarget {
   readonly random: SeededRandom;
   readonly conditions: BrokerConditions;
   readonly syncMs: number;
+  readonly everyMs?: FaultRates<SiteFault> | undefined;
   readonly gateways: readonly SimulatedGateway[];
   readonly boards: readonly SiteBoard[];
   /** Between gateways that copy each other's logs. */
@@ -135,9 +137,10 @@ export class SiteFaults {
   }
 
   #arm(kind: SiteFault): void {
-    const { clock, random, gateways, boards } = this.#target;
+    const { clock, random, gateways, boards, everyMs } = this.#target;
     const many = OF_BOARDS.has(kind) ? Math.max(1, boards.length / 10) : gateways.length;
-    clock.alarm((-Math.log(1 - random.unit()) * EVERY_MS[kind]) / many, () => {
+    const [draw, givenMs] = [-Math.log(1 - random.unit()), everyMs?.[kind] ?? everyMs?.all];
+    clock.alarm(givenMs === undefined ? (draw * EVERY_MS[kind]) / many : draw * givenMs, () => {
       if (!this.#running) return;
       this.count += 1;
       if (OF_COPIES.has(kind)) this.#doToSite(kind);

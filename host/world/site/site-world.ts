@@ -11,11 +11,14 @@
  * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost:
  * "durable" means two disks, all hold the same, each counts a reading once, and it was forwarded once.
  */
+
+import type { Circuit } from "../../../boards/parts/circuit.ts";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash } from "../disk.ts";
+import type { FaultRates } from "../fault-rates.ts";
 import { seededRandom } from "../random.ts";
 import { BoardLedger } from "./board-ledger.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
@@ -42,9 +45,12 @@ export interface SiteWorldOptions {
   /** The gateways share the boards, and copy each other's logs. */
   readonly copies?: boolean;
   readonly faults: readonly SiteFault[];
+  readonly faultEveryMs?: FaultRates<SiteFault>;
   /** The firmware, and the app that all boards run. */
   readonly system: WebAssembly.Module;
   readonly image: BoardImage;
+  /** New parts for each board. */
+  readonly circuit?: () => Circuit;
   readonly onEvent?: (atMs: number, what: string) => void;
 }
 
@@ -153,6 +159,7 @@ class SiteWorld {
       {
         ...{ clock, random: random.fork("faults"), conditions: this.#conditions, syncMs },
         ...{ gateways: this.#gateways, boards: this.#boards, network: this.#shared?.network },
+        everyMs: options.faultEveryMs,
         crash: (gateway, kind) => this.#crash(gateway, kind),
         note: (fault, detail) => this.#note(`${fault}: ${detail}`),
       },
@@ -161,12 +168,12 @@ class SiteWorld {
   }
 
   #newBoard(number: number, gateway: SimulatedGateway, isWired: boolean): SiteBoard {
-    const { system, image, boards, picos } = this.#options;
+    const { system, image, boards, picos, circuit } = this.#options;
     const id = `board-${number}`;
     const ledger = new BoardLedger(id, (message) =>
       this.#violated(this.#shared?.disks.judgeDurable(id, message)),
     );
-    const parts = { id, ledger, clock: this.#clock, random: this.#random.fork(`board ${number}`) };
+    const parts = { id, ledger, circuit, clock: this.#clock, random: this.#random.fork(`board ${number}`) };
     if (picos !== undefined && number > boards - picos.count)
       return new EmulatedPico({ ...parts, flash: picos.flash, line: gateway.plug(id) });
     return new SimulatedBoard({
