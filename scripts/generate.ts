@@ -45,7 +45,9 @@ export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
 
 /** Imported late: they load the program that they describe, and so the generated code. */
 async function pages(): Promise<ReadonlyMap<string, string>> {
-  return (await import("./reference/pages.ts")).referencePages();
+  const { referencePages } = await import("./reference/pages.ts");
+  const { wiringPictures } = await import("./wiring-picture.ts");
+  return new Map([...(await referencePages()), ...wiringPictures()]);
 }
 
 function codeFiles(): ReadonlyMap<string, string> {

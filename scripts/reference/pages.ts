@@ -11,6 +11,7 @@ import { messagePage } from "./messages.ts";
 import { metricPage } from "./metrics.ts";
 import { requestsPage } from "./requests.ts";
 import { statusPage } from "./status.ts";
+import { testingPage } from "./testing.ts";
 
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
@@ -27,6 +28,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/plugin.md", pluginPage()],
     ["docs/reference/policies.md", policyPage()],
     ["docs/reference/requests.md", requestsPage()],
+    ["docs/reference/testing.md", testingPage()],
     ["docs/status.md", statusPage()],
   ]);
 }

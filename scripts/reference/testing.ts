@@ -1,0 +1,65 @@
+/** docs/reference/testing.md: parts of a wiring, verbs of scenarios, and `tardigrade/testing`. */
+import {
+  type OptionType,
+  PART_TYPES,
+  type PartType,
+  type PartTypeName,
+} from "../../host/testing/part-types.ts";
+import { VERBS } from "../../host/testing/scenario.ts";
+import { partOf } from "../../host/testing/wiring.ts";
+import { allOf, entryTable } from "./exported-names.ts";
+import { code, page, prose, table } from "./markdown.ts";
+
+const WIRING =
+  "Under `parts`, each has its name, a `type` and these keys; pins are GP numbers. A control may stand there too, with its first value, and a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`: two input registers each, and a control of that name.";
+const SCENARIOS =
+  "A file has `steps`, and may have `name`, `version: 1`, `author`, `description` and `app`, a path from the file. The first step runs 250 ms after the board has greeted the gateway. A trap fails the scenario.";
+
+export function testingPage(): string {
+  const types = Object.entries(PART_TYPES) as [PartTypeName, PartType][];
+  const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
+  const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
+  return page("host/testing", "Tests of firmware", [
+    "[Simulation](../simulation.md) shows how these are used.",
+    "## wiring.yaml",
+    WIRING,
+    table(types, [
+      { title: "type", of: ([type]) => code(type) },
+      { title: "class", of: ([, { Class }]) => code(Class.name) },
+      { title: "needs", of: ([, { needs }]) => keysOf(needs) },
+      { title: "may have", of: ([, { takes }]) => keysOf(takes) },
+      { title: "controls", of: ([, { controls }]) => keysOf(controls) },
+      { title: "leads", of: ([type]) => leadsOf(type) },
+    ]),
+    "## Scenarios",
+    SCENARIOS,
+    table(
+      [...VERBS],
+      [
+        { title: "step", of: ([name, { example }]) => code(`${name}: ${example}`) },
+        { title: "what it does", of: ([, { help }]) => prose(help) },
+      ],
+    ),
+    `## ${code("tardigrade/testing")}`,
+    entryTable(exported.slice(firstOfTests)),
+    "## Parts in TypeScript",
+    entryTable(exported.slice(0, firstOfTests)),
+  ]);
+}
+
+function keysOf(keys: Readonly<Record<string, OptionType>> = {}): string {
+  const range = (type: Exclude<OptionType, "pin">): string =>
+    "choices" in type ? type.choices.join(", ") : `${type.low} to ${type.high} ${type.unit ?? ""}`.trim();
+  return Object.entries(keys)
+    .map(([name, type]) => (type === "pin" ? code(name) : `${code(name)} (${range(type)})`))
+    .join(", ");
+}
+
+function leadsOf(type: PartTypeName): string {
+  const { needs, takes } = PART_TYPES[type];
+  const pins = Object.entries({ ...needs, ...takes }).filter(([, option]) => option === "pin");
+  const options = Object.fromEntries(pins.map(([name], pin) => [name, pin]));
+  return Object.keys(partOf({ name: type, type, options, initial: {} }).leads)
+    .map(code)
+    .join(", ");
+}
