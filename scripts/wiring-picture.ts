@@ -19,13 +19,17 @@ const HEADER = [
 
 /** What a real one needs beside its signals. */
 const HARDWARE: Readonly<Record<PartTypeName, { supply?: string; pullUp?: string; note?: string }>> = {
+  ads1115: { supply: "3V3", pullUp: "4.7 kΩ" },
+  bh1750: { supply: "3V3", pullUp: "4.7 kΩ" },
   bme280: { supply: "3V3", pullUp: "4.7 kΩ" },
   button: { note: "The pin's own pull-up will do." },
   dht22: { supply: "3V3", pullUp: "4.7 kΩ" },
   ds18b20: { supply: "3V3", pullUp: "4.7 kΩ" },
+  ina219: { supply: "3V3", pullUp: "4.7 kΩ" },
   modbus: { supply: "3V3", note: "Through a MAX3485: /RE to DE, A and B to the device, 120 Ω at each end." },
   "pulse-meter": {},
   relay: { supply: "VBUS", note: "A module whose input takes 3.3 V." },
+  scd4x: { supply: "3V3", pullUp: "4.7 kΩ" },
   serial: { supply: "3V3" },
   servo: { supply: "5 V" },
   sht4x: { supply: "3V3", pullUp: "4.7 kΩ" },

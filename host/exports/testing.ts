@@ -7,6 +7,8 @@
  *     await clock.advance("1m");
  *     expect(gateway.latest("cellar")).toBe(3);
  */
+export { Ads1115 } from "../../boards/parts/ads1115.ts";
+export { Bh1750 } from "../../boards/parts/bh1750.ts";
 export { Bme280 } from "../../boards/parts/bme280.ts";
 export { type I2cDevice, type I2cPins, I2cTarget } from "../../boards/parts/buses/i2c-target.ts";
 export {
@@ -21,9 +23,11 @@ export { Button } from "../../boards/parts/button.ts";
 export type { Part } from "../../boards/parts/circuit.ts";
 export { Dht22 } from "../../boards/parts/dht22.ts";
 export { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+export { Ina219 } from "../../boards/parts/ina219.ts";
 export { ModbusDevice, type ModbusOptions } from "../../boards/parts/modbus-device.ts";
 export { PulseMeter } from "../../boards/parts/pulse-meter.ts";
 export { Relay } from "../../boards/parts/relay.ts";
+export { Scd4x } from "../../boards/parts/scd4x.ts";
 export { SerialDevice, type SerialOptions } from "../../boards/parts/serial-device.ts";
 export { Servo } from "../../boards/parts/servo.ts";
 export { Sht4x } from "../../boards/parts/sht4x.ts";

@@ -1,17 +1,22 @@
 /** The types of parts that a wiring.yaml may name: their keys, and what scenarios and keys can turn. */
+import { Ads1115 } from "../../boards/parts/ads1115.ts";
+import { Bh1750 } from "../../boards/parts/bh1750.ts";
 import { Bme280 } from "../../boards/parts/bme280.ts";
 import { Button } from "../../boards/parts/button.ts";
 import type { Part } from "../../boards/parts/circuit.ts";
 import { Dht22 } from "../../boards/parts/dht22.ts";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+import { Ina219 } from "../../boards/parts/ina219.ts";
 import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
 import { PulseMeter } from "../../boards/parts/pulse-meter.ts";
 import { Relay } from "../../boards/parts/relay.ts";
+import { Scd4x } from "../../boards/parts/scd4x.ts";
 import { SerialDevice } from "../../boards/parts/serial-device.ts";
 import { Servo } from "../../boards/parts/servo.ts";
 import { Sht4x } from "../../boards/parts/sht4x.ts";
 import { Ssd1306 } from "../../boards/parts/ssd1306.ts";
 import { Ws2812 } from "../../boards/parts/ws2812.ts";
+import { LIMITS } from "../../protocols/table.ts";
 import type { Range } from "./yaml-entry.ts";
 
 export type OptionType = "pin" | Range | { readonly choices: readonly (string | number)[] };
@@ -49,6 +54,7 @@ const temperature = (low: number, high: number) => dial("celsius", { low, high, 
 const humidity = dial("humidity", { low: 0, high: 100, unit: "%", step: 1 });
 const pressure = dial("pascals", { low: 30_000, high: 110_000, unit: "Pa", step: 100 });
 const frequency = dial("hertz", { low: 0, high: 100_000, unit: "Hz", step: 1 });
+const volts = (property: string, high: number) => dial(property, { low: 0, high, unit: "V", step: 0.1 });
 const pressed: Control = {
   ...{ low: 0, high: 1, step: 1, isSwitch: true },
   get: (button: Button) => Number(button.isPressed),
@@ -77,6 +83,18 @@ const address = whole(0x08, 0x77);
 const bounceMs = { low: 0, high: 1000 };
 
 const TYPES = {
+  ads1115: {
+    Class: Ads1115,
+    needs: I2C,
+    takes: { address },
+    controls: Object.fromEntries(["a0", "a1", "a2", "a3"].map((input) => [input, volts(input, 5)])),
+  },
+  bh1750: {
+    Class: Bh1750,
+    needs: I2C,
+    takes: { address },
+    controls: { lux: dial("lux", { low: 0, high: 100_000, unit: "lx", step: 50 }) },
+  },
   bme280: {
     Class: Bme280,
     needs: I2C,
@@ -91,6 +109,15 @@ const TYPES = {
     takes: { serial: whole(0, 2 ** 48 - 1), bits: whole(9, 12) },
     controls: { temperature: temperature(-55, 125) },
   },
+  ina219: {
+    Class: Ina219,
+    needs: I2C,
+    takes: { address, shuntOhms: { low: 0.0001, high: 1000 } },
+    controls: {
+      voltage: volts("volts", 26),
+      current: dial("amperes", { low: -1000, high: 1000, unit: "A", step: 0.1 }),
+    },
+  },
   modbus: { Class: ModbusDevice, needs: UART, takes: { ...FORMAT, unit: whole(1, 247), enable: "pin" } },
   "pulse-meter": {
     Class: PulseMeter,
@@ -99,6 +126,15 @@ const TYPES = {
     controls: { frequency },
   },
   relay: { Class: Relay, needs: PIN, takes: { on: { choices: ["low", "high"] } } },
+  scd4x: {
+    Class: Scd4x,
+    needs: I2C,
+    controls: {
+      co2: dial("ppm", { low: 0, high: 40_000, unit: "ppm", step: 50 }),
+      temperature: temperature(-10, 60),
+      humidity,
+    },
+  },
   serial: { Class: SerialDevice, needs: UART, takes: FORMAT },
   servo: { Class: Servo, needs: PIN },
   sht4x: {
@@ -108,7 +144,7 @@ const TYPES = {
     controls: { temperature: temperature(-40, 125), humidity },
   },
   ssd1306: { Class: Ssd1306, needs: I2C, takes: { address, height: { choices: [32, 64] } } },
-  ws2812: { Class: Ws2812, needs: { ...PIN, length: whole(1, 4096) } },
+  ws2812: { Class: Ws2812, needs: { ...PIN, length: whole(1, LIMITS.STRIP_PIXELS_MAX) } },
 } satisfies Record<string, PartType>;
 
 export type PartTypeName = keyof typeof TYPES;

@@ -130,13 +130,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "the host's side. The RTOS is a small scheduler of our own on QEMU's Cortex-M3: no FreeRTOS or Zephyr has been tried",
     ),
     none("4.2", "Capabilities, and a strategy for monitoring and tuning chosen from them"),
-    part(
-      "4.3",
-      "Testing framework and simulated environments",
-      "simulated",
-      ["host/world/cluster-world.test.ts", "host/world/site-world.test.ts"],
-      "a scenario runner",
-    ),
+    done("4.3", "Testing framework and simulated environments", "simulated", [
+      "host/world/cluster-world.test.ts",
+      "host/world/site-world.test.ts",
+      "host/testing/scenario.test.ts",
+    ]),
   ],
   "Distributed systems": [
     part(
