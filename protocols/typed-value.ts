@@ -7,3 +7,11 @@ export function typedValue(text: string): Value {
   if (text === "true" || text === "false") return text === "true";
   return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
 }
+
+/**
+ * The same behind a shell. Scripts have always passed quotes on, so only those go that make a text of `"12"`.
+ */
+export function argumentValue(text: string): Value {
+  const value = typedValue(text);
+  return typeof value === "string" && typeof typedValue(value) === "string" ? text : value;
+}

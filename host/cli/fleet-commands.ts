@@ -2,7 +2,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
-import { typedValue } from "../../protocols/typed-value.ts";
+import { argumentValue } from "../../protocols/typed-value.ts";
 import type { CommandView, DeviceSummary, ShadowView } from "../gateway/service.ts";
 import { systemClock } from "../io/clock.ts";
 import { BridgeClient, type BridgeOptions } from "./bridge-client.ts";
@@ -98,7 +98,7 @@ export function parsePairs(pairs: readonly string[], nullable: boolean): Record<
       );
     }
     const text = pair.slice(at + 1);
-    values[pair.slice(0, at)] = text === "null" && nullable ? null : typedValue(text);
+    values[pair.slice(0, at)] = text === "null" && nullable ? null : argumentValue(text);
   }
   return values;
 }
