@@ -16,7 +16,7 @@ const CALL_US_MAX = 4_000_000n;
 const ENDLESS =
   "does not end within the four seconds that a device gives it, and would start again and again";
 const INSTEAD =
-  "Nothing waits on a device: leave setup(), and go on in a callback of every(periodMs, callback). now() stands still until then.";
+  "Nothing waits on a device: leave setup(), and go on in a callback of after(ms, callback) or every(periodMs, callback). now() stands still until then.";
 
 export interface ArenaOptions {
   /** The app in the form that can be ended (call-hooks.ts). */

@@ -167,7 +167,7 @@ function allocates(shown: string, path: readonly string[]): TardigradeError {
     (name) => name.startsWith("$~lib") && !name.startsWith("$~lib/tardigrade") && !/rt\//.test(name),
   );
   const what = culprit?.includes("string")
-    ? 'It builds a string; write into the log\'s fixed buffer with line("text ").number(value, 1).'
+    ? 'It builds a string; write into the log\'s fixed buffer with line("text ").number(value, 1), or into a Text made in setup().'
     : culprit?.includes("array")
       ? "It makes or grows an array; make a StaticArray in setup() and reuse it."
       : "It creates an object; create it at top level or in setup() and reuse it.";

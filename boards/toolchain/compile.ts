@@ -78,6 +78,10 @@ interface AscDiagnostic {
   } | null;
 }
 
+interface AscProgram {
+  readonly elementsByName: ReadonlyMap<string, { setType?(type: unknown): void }>;
+}
+
 const CATEGORY_ERROR = 3;
 
 let ownRoot: string | undefined;
@@ -192,6 +196,9 @@ async function compileAnew(
       },
       transforms: [
         class {
+          afterInitialize(program: AscProgram): void {
+            typeGlobalsOnce(program);
+          }
           afterCompile(module: {
             emitText(): string;
             addGlobalExport(internal: string, external: string): unknown;
@@ -228,6 +235,21 @@ async function compileAnew(
     names,
     diagnostics,
   };
+}
+
+/**
+ * Where `tick` uses the `id` of `const id = after(9, tick)`, the compiler notes error 2448, infers the type a
+ * second time, fails an assertion for that and ends the process. Without the second time the error is told.
+ */
+function typeGlobalsOnce(program: AscProgram): void {
+  for (const element of program.elementsByName.values()) {
+    const { setType } = element;
+    if (setType === undefined) continue;
+    element.setType = (type) => {
+      element.setType = () => undefined;
+      setType.call(element, type);
+    };
+  }
 }
 
 function translate(diagnostic: AscDiagnostic, source: string): Diagnostic {

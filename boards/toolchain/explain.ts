@@ -2,8 +2,8 @@
  * Compiler messages for people who know TypeScript and not AssemblyScript: what to write instead. A message
  * that is not in the table is passed on as the compiler said it.
  */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import type { ErrorCode } from "../../protocols/table.ts";
 import { type Diagnostic, packageRoot } from "./compile.ts";
 import { nameAdvice, syntaxAdvice } from "./syntax-advice.ts";
@@ -29,10 +29,10 @@ const TYPES: Readonly<Record<string, string>> = {
   object: "Declare a class with typed fields.",
   symbol: "Use a constant number.",
   bigint: "Use i64 or u64.",
-  Promise: "Nothing waits on a device: set a timer with every(), or answer in onCommand().",
+  Promise: "Nothing waits on a device: set a timer with after() or every(), or answer in onCommand().",
   Record: "Declare a class with one field a key, or use a StaticArray with constant indices.",
   Partial: "Declare a class with typed fields.",
-  Date: "Use now(): microseconds since boot; the gateway knows the calendar.",
+  Date: "Use now(): microseconds since boot; wallMs(): milliseconds since 1970; LocalTime: the time of day.",
   RegExp: "Compare characters yourself; patterns belong on the gateway.",
 };
 
@@ -59,14 +59,24 @@ const RULES: readonly Rule[] = [
       "A function on a device cannot use the variables of the function around it. Make the variable a top-level `let`, and pass a top-level function as callback.",
   },
   {
-    matches: (diagnostic) => /^(setTimeout|setInterval)$/.test(name(diagnostic)),
+    matches: (diagnostic) => /^(set|clear)(Timeout|Interval)$/.test(name(diagnostic)),
     error: "BUILD_TYPE",
-    advice: () => "Use every(periodMs, callback) in setup().",
+    advice: () =>
+      "Use after(ms, callback), which cancel(id) takes back, or every(periodMs, callback) in setup().",
+  },
+  {
+    matches: ({ message }) => /used before its declaration/.test(message),
+    error: "BUILD_FAILED",
+    advice: () =>
+      "Declare it first. A callback that is passed at top level sees only the variables above that line: pass it in setup().",
   },
   {
     matches: ({ message }) => /has no exported member/.test(message),
     error: "BUILD_IMPORT",
-    advice: (diagnostic) => nameAdvice(/member '([^']+)'/.exec(diagnostic.message)?.[1] ?? "", []),
+    advice: ({ message }) => {
+      const member = /member '([^']+)'/.exec(message)?.[1] ?? "";
+      return driverAdvice(member) ?? nameAdvice(member, []);
+    },
   },
   {
     matches: ({ message }) =>
@@ -83,7 +93,7 @@ const RULES: readonly Rule[] = [
   {
     matches: ({ message }) => /^Cannot find name/.test(message),
     error: "BUILD_FAILED",
-    advice: (diagnostic) => nameAdvice(name(diagnostic), exportedNames()),
+    advice: (diagnostic) => driverAdvice(name(diagnostic)) ?? nameAdvice(name(diagnostic), exportedNames()),
   },
   {
     matches: ({ message }) => /async|await/i.test(message),
@@ -124,7 +134,28 @@ function exportedNames(): readonly string[] {
   );
 }
 
+/** The drivers' files, each with its class. */
+function drivers(): readonly { readonly file: string; readonly type: string }[] {
+  const folder = join(packageRoot(), "firmware/drivers");
+  return readdirSync(folder).flatMap((file) => {
+    const type = /^export class (\w+)/m.exec(readFileSync(join(folder, file), "utf8"))?.[1];
+    return type === undefined ? [] : [{ file: basename(file, ".ts"), type }];
+  });
+}
+
+/** For `Bme280` and `BME280`; a `button` is more likely a variable. */
+function driverAdvice(word: string): string | undefined {
+  const driver = drivers().find(
+    ({ type }) => type[0] === word[0] && type.toLowerCase() === word.toLowerCase(),
+  );
+  return driver && `Write import { ${driver.type} } from "tardigrade/firmware/drivers/${driver.file}";`;
+}
+
 function importAdvice(path: string): string {
+  if (/tardigrade\/.*drivers/.test(path)) {
+    const files = drivers().map(({ file }) => file);
+    return `In "tardigrade/firmware/drivers/" are ${files.join(", ")}. docs/reference/drivers.md shows how to write another.`;
+  }
   if (path.includes("node:") || /\b(fs|path|os|http|net|crypto)\b/.test(path)) {
     return 'A device has no Node modules. Pins, ADC, telemetry, shadow and commands come from "tardigrade/firmware".';
   }

@@ -181,12 +181,14 @@ const ROWS: readonly Row[] = [
 
 /** What people know from Arduino boards and from browsers, by name. */
 const KNOWN_ELSEWHERE: Readonly<Record<string, string>> = {
-  delay: "Nothing waits on a device: return, and go on in a callback of every(periodMs, callback).",
+  delay:
+    "Nothing waits on a device: return, and go on in a callback of after(ms, callback) or every(periodMs, callback).",
   digitalWrite: "Pins are objects: const led = new Output(25); led.write(true);",
   digitalRead: "Pins are objects: const button = new Input(3, PULL_UP); then button.read()",
   analogRead: "Channels are objects: const probe = new Analog(0); then probe.scaled(0, 100)",
   pinMode: "A pin gets its mode where it is made: new Output(25), new Input(3, PULL_UP), new Analog(0)",
   millis: "Use now(): microseconds since boot.",
+  Wire: "A bus is an object: const bus = new I2c(16, 17); then bus.readRegister(address, register)",
   Serial: 'Write a line of the log: line("ready").info()',
 };
 const SAME_AS: Readonly<Record<string, string>> = {

@@ -67,6 +67,18 @@ describe("says what to write instead of", () => {
       "BUILD_IMPORT",
       /docs\/reference\/firmware.md/,
     ],
+    [
+      "a driver that is not there",
+      `import { Bmp280 } from "tardigrade/firmware/drivers/bmp280";`,
+      "BUILD_IMPORT",
+      /bme280, button, dht22, ds18b20, ina219/,
+    ],
+    [
+      "a callback that uses the variable in whose declaration it is passed",
+      `import { after, cancel } from "tardigrade/firmware";\nconst id = after(9, tick);\nfunction tick(): void { cancel(id); }\nexport function setup(): void {}`,
+      "BUILD_FAILED",
+      /pass it in setup/,
+    ],
     ["any", `let x: any = 1;\nexport function setup(): void { x = 2; }`, "BUILD_TYPE", /f64 or i32/],
     [
       "unknown",
@@ -146,6 +158,9 @@ describe("says what to write instead of", () => {
       ["every(setup, 9);", /every\(1000, tick\)/],
       ["onShadow(setup);", /import \{ onShadow \}/],
       ["digitalWrite(1, 1);", /new Output/],
+      ["setTimeout(setup, 9);", /after\(ms, callback\)/],
+      ["delay(9);", /after\(ms, callback\)/],
+      ["new DHT22(2);", /\{ Dht22 \} from "tardigrade\/firmware\/drivers\/dht22"/],
     ];
     const head = [
       'import { every } from "tardigrade/firmware";',
