@@ -10,7 +10,8 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
   compiledSystem ??= buildSystem().then(({ wasm }) => WebAssembly.compile(wasm));
   const system = await compiledSystem;
   const app = await WebAssembly.compile(built.watched);
-  const image = { ...built.manifest, app, capabilities: built.capabilities, functions: built.names };
+  const { manifest, capabilities, arenaBytes, names } = built;
+  const image = { ...manifest, app, capabilities, arenaBytes, functions: names };
   const up = deviceTopic(SITE, DEVICE, "up");
   return async ({ broker, random, ...options }) => {
     const client = broker.connect({ clientId: DEVICE });

@@ -19,7 +19,7 @@ import { US } from "../../parts/timeline.ts";
 import { functionIn, HungApp, TURN, TURNS_MAX } from "./hung-app.ts";
 import { VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
-import { trapKindOf } from "./traps.ts";
+import { checkArena, trapKindOf } from "./traps.ts";
 import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
 
 export type { BoardClock };
@@ -42,6 +42,8 @@ export interface BoardImage {
   readonly capabilities: number;
   /** Names of the app's functions by index, to say which one does not return. */
   readonly functions?: readonly string[];
+  /** Memory that the build measured, and a chip gives: a set-up that takes more traps here too. */
+  readonly arenaBytes?: number;
 }
 
 export interface VirtualBoardOptions {
@@ -110,6 +112,7 @@ interface SystemExports {
 
 interface AppExports {
   readonly memory: WebAssembly.Memory;
+  readonly heap_end?: WebAssembly.Global<"i32">;
   start?(): void;
   setup(): void;
   on_timer(id: number): undefined;
@@ -427,6 +430,7 @@ export class VirtualBoard {
       this.#app = app;
       app.start?.();
       app.setup();
+      checkArena(app.heap_end?.value ?? 0, this.#options.image);
       return 0;
     });
   }

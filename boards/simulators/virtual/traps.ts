@@ -17,3 +17,11 @@ export function trapKindOf(error: unknown): TrapKind | undefined {
   if (!(error instanceof WebAssembly.RuntimeError)) return undefined;
   return TRAPS.find(([pattern]) => pattern.test(error.message))?.[1] ?? "none";
 }
+
+/** Traps as a chip does, which has the measured memory and not wasm's whole page. */
+export function checkArena(usedBytes: number, { arenaBytes }: { readonly arenaBytes?: number }): void {
+  if (arenaBytes === undefined || usedBytes <= arenaBytes) return;
+  throw new WebAssembly.RuntimeError(
+    `memory access out of bounds: setup() took ${usedBytes} bytes, and ${arenaBytes} in the build. Make the same objects whatever a bus, a pin or a stored number says`,
+  );
+}
