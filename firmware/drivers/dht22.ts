@@ -8,6 +8,8 @@ const REST_US: u64 = 2_000_000;
 const BEFORE_DATA: i32 = 2;
 /** A 0 is high for 22 to 30 µs, a 1 for 68 to 75. */
 const ONE_US: u8 = 50;
+/** Beyond it a make has written frost in a third way, as with twelve bits: 400 °C is no reading. */
+const TENTHS_MAX: i32 = 1250;
 
 const widths = new StaticArray<u8>(BEFORE_DATA + 40);
 
@@ -48,6 +50,7 @@ export class Dht22 implements Driver {
     const temperature = word >= 0xc000 ? word - 0x10000 : word >= 0x8000 ? 0x8000 - word : word;
     // A DHT11 has whole percent in its first byte.
     if (humidity > 1000) return -PART_WRONG;
+    if (abs(temperature) > TENTHS_MAX) return -PART_DATA;
     this.humidity = f64(humidity) / 10;
     this.celsius = f64(temperature) / 10;
     return 0;

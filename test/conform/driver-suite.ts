@@ -60,6 +60,10 @@ export function driverSuite(suite: BoardSuite): void {
         [0, 26.9, 65.8, 0],
         [0, -10.1, 65.8, 0],
       ]);
+      // -10 °C in twelve bits.
+      dht.celsius = 0xf9c / 10;
+      await outcome("dht22");
+      expect(await outcome("dht22")).toEqual([failed("PART_DATA"), Number.NaN, Number.NaN, 0]);
       for (const [celsius, humidity, told] of [
         [-40, 33.3, 33.3],
         [125, 110, 100],
