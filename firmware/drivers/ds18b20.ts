@@ -11,7 +11,10 @@ const POWER_ON_RESERVED: u8 = 0x0c;
 
 const scratchpad = new StaticArray<u8>(9);
 
-/** A thermometer on 1-Wire. `address` is one that `OneWire.search()` finds; 0 for the bus's only device. */
+/**
+ * A thermometer on 1-Wire. `address` is 0 for the bus's only device, or one that `OneWire.search()` finds;
+ * make one for each place of its array, however many it found.
+ */
 export class Ds18b20 implements Driver {
   /** -55 to 125, in sixteenths; NaN after a fault. */
   celsius: f64 = NaN;

@@ -4,16 +4,18 @@ import { EdgeListener, Edges } from "./edges";
 import * as tardi from "./tardi";
 
 /**
- * Capability `sleep`. While the board sleeps, `every()` and the link rest: the gateway shows it offline and
- * cannot reach it. Variables, outputs, `after()` and edges go on.
+ * Capability `sleep`. While the board sleeps, `every()` and the link rest: the gateway cannot reach it, and
+ * at a serial line shows it offline. Variables, outputs, `after()` and edges go on.
  */
 export class Sleep implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private isAsleep: bool = false;
+  private woken: ((pin: i32) => void) | null = null;
 
-  /** `onWake` gets the pin that woke the board, or -1 when the time was up. */
-  constructor(private readonly onWake: (pin: i32) => void) {}
-
+  /** `callback` gets the pin that woke the board, or -1 when the time was up. */
+  onWake(callback: (pin: i32) => void): void {
+    this.woken = callback;
+  }
   /** Ends each sleep when `input` changes to `level`. In setup() only. */
   wakeBy(input: Edges, level: bool): void {
     input.listen(new WakePin(this, input.pin, level));
@@ -36,7 +38,8 @@ export class Sleep implements AlarmListener {
     this.isAsleep = false;
     this.alarm.cancel();
     tardi.sleep(0);
-    this.onWake(pin);
+    const woken = this.woken;
+    if (woken !== null) woken(pin);
   }
   /** @internal */
   onAlarm(): void {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
+import { buildFirmware } from "../../host/testing/firmware.ts";
 import { CAPABILITIES } from "../../protocols/table.ts";
 import { failed, PERIPHERALS_APP, peripheralsRig } from "../conform/peripherals-rig.ts";
 import { boardRig, type Rig } from "../support/board-rig.ts";
@@ -136,4 +137,25 @@ test("a chain of alarms that takes longer than it waits does not starve the time
   const before = await call("ticks");
   await rig.run(3000);
   expect((await call("ticks")) - before).toBeGreaterThanOrEqual(4);
+});
+
+describe("a battery app at a real gateway", async () => {
+  const app = await buildFirmware(join(ROOT, "test/fixtures/apps/battery/app.ts"), { board: "virtual" });
+  const probe = (serial: number) => new Ds18b20({ pin: 2, serial });
+
+  test("sleeps again after each reading, and takes a setting that waited", async () => {
+    const { clock, gateway } = await app.start({ parts: { one: probe(1) } });
+    await clock.advance("1m");
+    await gateway.setDesired({ minutes: 2 });
+    await clock.advance("14m");
+    expect(gateway.readings("temperature").map(({ timeMs }) => new Date(timeMs).getUTCMinutes())).toEqual([
+      0, 10, 12, 14,
+    ]);
+  });
+
+  test("traps as on a chip when its memory depends on what it finds", async () => {
+    await expect(app.start({ parts: { one: probe(1), two: probe(2) } })).rejects.toThrow(
+      /setup\(\) took \d+ bytes, and \d+ in the build/,
+    );
+  });
 });

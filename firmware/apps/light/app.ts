@@ -28,7 +28,7 @@ const color = stored("color", WARM);
 const percent = stored("percent", 0);
 const brightness = metric("brightness", "%");
 const name = new Text(8);
-const fade = new Fade(shine);
+const fade = new Fade();
 
 /** The eye sees the root of what shines. */
 function shine(seen: f64): void {
@@ -64,6 +64,7 @@ function light(args: Args): i32 {
 }
 
 export function setup(): void {
+  fade.onChange(shine);
   onCommand("light", light);
   commandArgument("percent", 0, 100);
   commandArgument("seconds", 0, 3600);
