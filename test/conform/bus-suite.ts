@@ -168,6 +168,17 @@ export function busSuite(suite: BoardSuite): void {
       ]);
     });
 
+    test("a tripped PWM output that is off when high stays off at a lower frequency", async () => {
+      const probe = new Servo({ pin: 29 });
+      const { rig, call } = await peripheralsRig(suite, probe);
+      expect([await call("horn-hz", 8000), await call("horn", 30_000)]).toEqual([0, 0]);
+      await rig.run(30);
+      expect([await call("horn-hz", 2000), probe.leads.signal.pwm?.duty]).toEqual([
+        failed("OUTPUT_TRIPPED"),
+        1,
+      ]);
+    });
+
     test("asleep it says nothing, until a pin wakes it", async () => {
       const contact = new Button({ pin: 22, bounceMs: 0 });
       const { rig, call, lines } = await peripheralsRig(suite, contact);

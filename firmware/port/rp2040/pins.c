@@ -58,7 +58,8 @@ int32_t port_pin_write(uint32_t pin, uint32_t value) {
   }
   uint32_t shift = (pin & 1) * 16;
   uint32_t compare = PWM_CC(pin >> 1 & 7);
-  value = (value * (REGISTER(PWM_TOP(pin >> 1 & 7)) + 1) + 32767) / 65535;
+  /* Full scale stays above every TOP: what is off when high stays off while its frequency changes. */
+  if (value < 65535) value = (value * (REGISTER(PWM_TOP(pin >> 1 & 7)) + 1) + 32767) / 65535;
   REGISTER(compare) = (REGISTER(compare) & ~(0xffffu << shift)) | (value & 0xffffu) << shift;
   return 0;
 }
