@@ -104,8 +104,10 @@ export function textAppendNumber(value: f64, decimals: i32): void {
   const scaled = <i64>(value * <f64>scale + (value < 0 ? -0.5 : 0.5));
   const positive = scaled < 0 ? -scaled : scaled;
   if (scaled < 0 && length < capacity) put(0x2d);
+  const before = length;
   textAppendInt(positive / scale);
-  if (places == 0 || length + 1 + places > capacity) return;
+  // Decimals without their whole part would be another number.
+  if (places == 0 || length == before || length + 1 + places > capacity) return;
   put(0x2e);
   let rest = positive % scale;
   for (let place = 0; place < places; place += 1) {

@@ -59,6 +59,13 @@ export function serviceSuite(suite: BoardSuite): void {
       const label = () => rig.of("shadow").at(-1)?.entries[0]?.value;
       expect([label(), rig.hello?.textArguments]).toEqual(["Küche", 0b0011]);
       await call("format", -7.25, "温室温室");
+      // Eight bytes take a number whole, without its decimals, or not at all.
+      for (const [value, length] of [
+        [123_456.5, 8],
+        [1_234_567.5, 7],
+        [123_456_789.5, 0],
+      ])
+        expect(await call("number", value)).toBe(length);
       expect(await call("globals")).toBe(-3);
       const longest = "ü".repeat(24);
       for (const value of [5, longest])
