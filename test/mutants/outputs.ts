@@ -5,14 +5,14 @@ export const OUTPUT_MUTANTS = [
   {
     name: "pins: an isolated app's stay as they are",
     file: "firmware/system/supervisor.ts",
-    find: "  pinsRelease();\n  traps += 1;",
+    find: "  release();\n  traps += 1;",
     replace: "  traps += 1;",
     test: OUTPUTS,
   },
   {
     name: "pins: restart-app leaves them as they are",
     file: "firmware/system/supervisor.ts",
-    find: "  pinsRelease();\n  start(",
+    find: "  release();\n  start(",
     replace: "  start(",
     test: OUTPUTS,
   },

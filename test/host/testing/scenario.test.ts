@@ -52,7 +52,7 @@ test.each(["", "name: nothing", "steps: []"])("%j does not pass for having no st
 });
 
 test.each([
-  ["{ type: bmp280 }", /:2: "bmp280" is no type; write one of bme280, /],
+  ["{ type: bmp280 }", /:2: "bmp280" is no type; write one of .*bme280, /],
   ["{ type: bme280, sda: 4 }", /:2: one lacks scl/],
   ["{ type: button, pin: 4, bounce: 3 }", /:2: one has no key "bounce"; it takes .*bounceMs/],
   ["{ type: ds18b20, pin: 4, temperature: 19,5 }", /:2: decimals have a point/],
@@ -61,7 +61,7 @@ test.each([
 });
 
 test.each(Object.entries(PART_TYPES))("a %s has the properties that its controls turn", (type, { needs }) => {
-  const keys = Object.entries(needs).map(([key, of], at) => `${key}: ${of === "pin" ? `GP${at}` : 1200}`);
+  const keys = Object.entries(needs).map(([key, of], at) => `${key}: ${of === "pin" ? `GP${at}` : 600}`);
   const wiring = wiringBeside(saved("wiring.yaml", `parts: { one: { type: ${type}, ${keys.join(", ")} } }`));
   const parts = Object.values(assemble(wiring).parts);
   expect(parts).toHaveLength(1);
