@@ -4,8 +4,9 @@
  */
 import { join } from "node:path";
 import { openClient } from "../host/cluster/client/open-client.ts";
+import { freePorts } from "../host/io/free-ports.ts";
 import { Child, SOURCE_CLI } from "./child.ts";
-import { type Cluster, freePorts, leaderOf } from "./etcd.ts";
+import { type Cluster, leaderOf } from "./etcd.ts";
 
 const NODES = 3;
 const STATUS_MS = 2000;

@@ -6,10 +6,10 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { etcdArguments } from "../host/cli/start/etcd-processes.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { freePorts } from "../host/io/free-ports.ts";
 import { installDebianPackages } from "../scripts/debian.ts";
 import { Child } from "./child.ts";
 import { EtcdClient } from "./etcd-client.ts";
-import { freePort } from "./free-port.ts";
 
 const PATHS = ["/usr/bin/etcd", "/usr/local/bin/etcd"];
 const NODES = 3;
@@ -84,10 +84,4 @@ export async function leaderOf(
     await new Promise<void>((resolve) => systemClock().alarm(ATTEMPT_MS, resolve));
   }
   throw new Error("The cluster was started and has no leader; start its processes by hand.");
-}
-
-export async function freePorts(count: number): Promise<number[]> {
-  const ports = new Set<number>();
-  while (ports.size < count) ports.add(await freePort());
-  return [...ports];
 }

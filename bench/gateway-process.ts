@@ -6,8 +6,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { GatewayInfo } from "../host/gateway/service.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { freePort } from "../host/io/free-ports.ts";
 import { Child, SOURCE_CLI } from "./child.ts";
-import { freePort } from "./free-port.ts";
 
 export const SITE = "bench";
 const POLL_MS = 20;

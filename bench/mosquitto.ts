@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { systemClock } from "../host/io/clock.ts";
+import { freePort } from "../host/io/free-ports.ts";
 import { Child } from "./child.ts";
-import { freePort } from "./free-port.ts";
 
 const PATHS = ["/usr/sbin/mosquitto", "/usr/local/sbin/mosquitto", "/opt/homebrew/sbin/mosquitto"];
 const ATTEMPTS_MAX = 500;

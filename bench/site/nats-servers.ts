@@ -8,9 +8,9 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { systemClock } from "../../host/io/clock.ts";
+import { freePorts } from "../../host/io/free-ports.ts";
 import { installDebianPackages } from "../../scripts/debian.ts";
 import { Child } from "../child.ts";
-import { freePorts } from "../etcd.ts";
 import { NatsClient } from "./nats-client.ts";
 import { SUBJECTS } from "./nats-device.ts";
 

@@ -9,12 +9,12 @@ import { connectAsync } from "mqtt";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { loadConfig } from "../../host/cli/config.ts";
 import { runGateway } from "../../host/cli/gateway-run.ts";
+import { freePort } from "../../host/io/free-ports.ts";
 import { SimulatedDisk } from "../../host/world/disk.ts";
 import { seededRandom } from "../../host/world/random.ts";
 import { type Mosquitto, startMosquitto } from "../support/brokers.ts";
 import { type BegunFlow, beginFlows, writeFirstJournal } from "../support/first-journal.ts";
 import { FilledLog, type Forwarding, Subscriber, startForwarding } from "../support/forwarding.ts";
-import { freePort } from "../support/processes.ts";
 import { isOldConnect, openTcpProxy } from "../support/tcp-proxy.ts";
 import { until } from "../support/until.ts";
 

@@ -7,7 +7,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { ended, freePort, MAIN, ROOT, run, running } from "../support/processes.ts";
+import { freePort } from "../../host/io/free-ports.ts";
+import { ended, MAIN, ROOT, run, running } from "../support/processes.ts";
 
 let folder = "";
 let port = 0;

@@ -9,8 +9,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configSchemaJson } from "../../host/cli/config-schema.ts";
 import { buildProgram } from "../../host/cli/main.ts";
+import { freePort } from "../../host/io/free-ports.ts";
 import { describedApi } from "../../scripts/reference/http.ts";
-import { freePort, MAIN, run } from "../support/processes.ts";
+import { MAIN, run } from "../support/processes.ts";
 import { commandsOf, type Description, keysOf, routesOf, type Surface } from "./surface.ts";
 
 const HERE = import.meta.dirname;

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { loadConfig } from "../../host/cli/config.ts";
 import { type RunningGateway, runGateway } from "../../host/cli/gateway-run.ts";
-import { freePort } from "./processes.ts";
+import { freePort } from "../../host/io/free-ports.ts";
 
 export async function serialGateway(folder: string, port: string, device: string): Promise<RunningGateway> {
   const text = `

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { boardNamed } from "../../../boards/definitions/definition.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { packageRoot } from "../../../boards/toolchain/compile.ts";
-import { nodeNetwork } from "../../io/network.ts";
+import { freePorts } from "../../io/free-ports.ts";
 import { deviceName } from "../boards-run.ts";
 import { nativeBuild, usableWiring, writeImage } from "../build-command.ts";
 import { note, progress, yellow } from "../output.ts";
@@ -100,16 +100,6 @@ export function boardsArguments(options: StartOptions, boards: StartBoards, url:
     ...picoPorts.flatMap((tcp) => ["--pico-port", `${tcp}`]),
     ...(uno === undefined ? [] : ["--uno-hex", uno.hex, "--uno-port", `${uno.port}`]),
   ];
-}
-
-/** Ports that nobody listens on now: the gateway must know them before the boards listen. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const network = nodeNetwork();
-  const servers = [];
-  for (let port = 0; port < count; port += 1)
-    servers.push(await network.listen({ host: "127.0.0.1", port: 0 }, (stream) => stream.close()));
-  for (const server of servers) await server.close();
-  return servers.map(({ port }) => port);
 }
 
 async function hasArmTools(): Promise<boolean> {

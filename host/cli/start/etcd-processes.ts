@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { openEtcdStore } from "../../cluster/client/open-client.ts";
-import { freePorts } from "./boards.ts";
+import { freePorts } from "../../io/free-ports.ts";
 
 export interface EtcdProcesses {
   readonly endpoints: readonly string[];

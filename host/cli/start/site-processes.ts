@@ -10,10 +10,10 @@
 import { mkdir } from "node:fs/promises";
 import { resolve as absolute, join } from "node:path";
 import type { EmbeddedBroker } from "../../broker/embedded-broker.ts";
+import { freePorts } from "../../io/free-ports.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { BridgeClient } from "../bridge-client.ts";
 import { isMember } from "../site/membership-file.ts";
-import { freePorts } from "./boards.ts";
 import { type Child, endChild, startChild } from "./child.ts";
 import { startEtcd } from "./etcd-processes.ts";
 import { GatewayProcess } from "./gateway-process.ts";

@@ -37,8 +37,8 @@ import { newPassword } from "../../../host/gateway/access/password.ts";
 import { changeText, LOOK_MS, unreadable } from "../../../host/io/access-store.ts";
 import { checkAudit } from "../../../host/io/audit-check.ts";
 import { searchAudit } from "../../../host/io/audit-search.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { ask } from "../../support/api-rig.ts";
-import { freePort } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 let folder = "";

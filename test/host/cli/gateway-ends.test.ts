@@ -6,8 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { connectDevice } from "../../support/mqtt-device.ts";
-import { freePort, MAIN, run } from "../../support/processes.ts";
+import { MAIN, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 let folder = "";

@@ -12,7 +12,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { ended, freePort, MAIN, run, running } from "../../support/processes.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { ended, MAIN, run, running } from "../../support/processes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-private-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

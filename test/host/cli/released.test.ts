@@ -11,8 +11,9 @@ import { extract } from "tar";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { loadConfig } from "../../../host/cli/config.ts";
 import { runGateway } from "../../../host/cli/gateway-run.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { startMosquitto } from "../../support/brokers.ts";
-import { ended, freePort, MAIN, ROOT, run } from "../../support/processes.ts";
+import { ended, MAIN, ROOT, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 const RELEASED = join(ROOT, "test/fixtures/released");

@@ -11,12 +11,13 @@ import { afterAll, expect, test, vi } from "vitest";
 import { startApi } from "../../../host/api/server.ts";
 import { LOOK_MS, RENEWAL_MS, ServerCertificate } from "../../../host/cli/server-certificate.ts";
 import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import type { ServerTls } from "../../../host/io/tls.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { testAccess } from "../../support/access.ts";
 import { certificateAuthority, type KeyPair } from "../../support/certificates.ts";
 import { fakeService } from "../../support/fake-service.ts";
-import { ended, freePort, running } from "../../support/processes.ts";
+import { ended, running } from "../../support/processes.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 const DAY_MS = 86_400_000;

@@ -4,8 +4,8 @@ import { loadConfig } from "../../../host/cli/config.ts";
 import { configuredAccess } from "../../../host/cli/site/site-access.ts";
 import { siteOptions } from "../../../host/cli/site/site-options.ts";
 import { systemClock } from "../../../host/io/clock.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { openTestCore } from "../../support/core.ts";
-import { freePort } from "../../support/processes.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 test.each([

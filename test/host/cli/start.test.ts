@@ -8,7 +8,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { freePort, MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 
 let folder = "";
 
@@ -87,29 +88,11 @@ describe("tardi start", () => {
   });
 });
 
-/** The first of three in a row that are free. */
-async function threePorts(): Promise<number> {
-  for (;;) {
-    const first = await freePort();
-    const servers = [1, 2].map((next) => createServer().listen(first + next, "127.0.0.1"));
-    const isFree = await Promise.all(
-      servers.map(
-        (server) =>
-          new Promise<boolean>((resolve) => {
-            server.once("listening", () => resolve(true)).once("error", () => resolve(false));
-          }),
-      ),
-    );
-    for (const server of servers) server.close();
-    if (isFree.every(Boolean)) return first;
-  }
-}
-
 test("three gateways, one killed and one without its disk: all have the same, and one forwards it", async () => {
   const ran = await tardi([
     ...["start", "--gateways", "3", "--for", "16", "--kill-gateway", "6", "--virtual", "3"],
     ...["--pico", "0", "--no-uno", "--json"],
-    ...["--port", `${await freePort()}`, "--http-port", `${await threePorts()}`],
+    ...["--port", `${await freePort()}`, "--http-port", `${await freePort(3)}`],
   ]);
   const { telemetry, site, gateway } = JSON.parse(ran.stdout);
   expect(gateway.restarts).toBeGreaterThanOrEqual(1);

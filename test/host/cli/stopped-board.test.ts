@@ -9,9 +9,10 @@ import { afterAll, expect, test } from "vitest";
 import { writeImage } from "../../../host/cli/build-command.ts";
 import { loadConfig } from "../../../host/cli/config.ts";
 import { type RunningGateway, runGateway } from "../../../host/cli/gateway-run.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { ask } from "../../support/api-rig.ts";
 import { builtApp } from "../../support/board-rig.ts";
-import { ended, freePort, running } from "../../support/processes.ts";
+import { ended, running } from "../../support/processes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-stopped-"));
 let gateway: RunningGateway | undefined;

@@ -10,10 +10,11 @@ import type { KvEvent } from "../../../host/cluster/kv/events.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import { systemClock } from "../../../host/io/clock.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { systemRandom } from "../../../host/io/random.ts";
 import { openTestCore } from "../../support/core.ts";
-import { freePort, MAIN, run } from "../../support/processes.ts";
+import { MAIN, run } from "../../support/processes.ts";
 
 const core = openTestCore();
 const clock = systemClock();

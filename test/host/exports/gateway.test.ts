@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startGateway } from "../../../host/exports/gateway.ts";
-import { freePort } from "../../support/processes.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 
 test("a gateway in three lines, with the machine's own parts", async () => {
   const data = mkdtempSync(join(tmpdir(), "tardigrade-started-"));

@@ -9,10 +9,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { DeviceSummary, GatewayInfo, HistoryPoint } from "../../../host/gateway/service.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { type RealBroker, startMosquitto } from "../../support/brokers.ts";
 import { NodeProcesses } from "../../support/cluster/node-processes.ts";
 import { connectDevice, type MqttDevice } from "../../support/mqtt-device.ts";
-import { ended, freePort, running } from "../../support/processes.ts";
+import { ended, running } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 const SITE = "lab";

@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import type { KvNodeStatus } from "../../../host/cluster/kv-node.ts";
-import { ended, freePort, running } from "../processes.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { ended, running } from "../processes.ts";
 
 /** Shorter than by default: a test waits for elections. */
 const TIMES = ["--election-ms", "300", "--heartbeat-ms", "60"];

@@ -13,8 +13,8 @@ import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { openDownstream } from "../../../host/cli/start/downstream.ts";
 import { openPlainBroker } from "../../../host/cli/start/plain-broker.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { connectDevice } from "../mqtt-device.ts";
-import { freePort } from "../processes.ts";
 import { until } from "../until.ts";
 
 const [oldProgram = "", newProgram = "", ...more] = process.argv.slice(2);
@@ -71,7 +71,7 @@ try {
   const broker = await openPlainBroker(0);
   const downstream = await openDownstream(SITE);
   const [peers, clients, https] = (await Promise.all(
-    [0, 1, 2].map(() => Promise.all(Array.from({ length: COUNT }, freePort))),
+    [0, 1, 2].map(() => Promise.all(Array.from({ length: COUNT }, () => freePort()))),
   )) as [number[], number[], number[]];
   const known = clients.flatMap((client, at) => [
     "--node",

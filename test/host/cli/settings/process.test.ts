@@ -5,8 +5,9 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { freePort } from "../../../../host/io/free-ports.ts";
 import { connectDevice } from "../../../support/mqtt-device.ts";
-import { ended, freePort, MAIN, run } from "../../../support/processes.ts";
+import { ended, MAIN, run } from "../../../support/processes.ts";
 import { until } from "../../../support/until.ts";
 
 /** Loaded before the gateway: SIGUSR2 is a bug that ends the process. */
