@@ -26,7 +26,14 @@ import {
   NO_OUTPUT,
   RELEASED,
 } from "./fail-safe";
-import { hal_adc_read, hal_line, hal_pin_mode, hal_pin_read, hal_pin_write } from "./hal";
+import {
+  hal_adc_read,
+  hal_line,
+  hal_peripherals_reset,
+  hal_pin_mode,
+  hal_pin_read,
+  hal_pin_write,
+} from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { errorAdd } from "./telemetry";
@@ -105,8 +112,15 @@ export function pinsOpen(kept: bool): void {
 }
 /** The app is gone: its pins are as at power-on, or off at the level that it declared. */
 export function pinsRelease(): void {
+  // Outputs are off before their PWM stops, and a UART stops before it loses its pins.
+  releaseUnclaimed();
+  hal_peripherals_reset();
   memory.fill(claims, 0, PINS_MAX);
+  releaseUnclaimed();
+}
+function releaseUnclaimed(): void {
   for (let index: u32 = 0; index < count; index += 1) {
+    if (load<u8>(claims + index) != 0) continue;
     const pin = <u32>load<u8>(entry(index));
     if (pin >= ANALOG_BASE) use(pin, MODE_OFF, 0);
     else setMode(pin, failSafeIsDriven(pin) ? MODE_OUTPUT : MODE_OFF);

@@ -25,7 +25,7 @@ import { RECOVERY_BYTES, recoveryNext, recoveryReset } from "../../assembly/erro
 import { appEnter, appLeave, IN_SETUP } from "./app";
 import { crashesForget, crashesInARow, SYSTEM, SYSTEM_BYTES } from "./crash-log";
 import { edgesClear } from "./edges";
-import { hal_app_setup, hal_app_trap, hal_now_us, hal_peripherals_reset } from "./hal";
+import { hal_app_setup, hal_app_trap, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { pinsRelease } from "./pins";
 import { sleepEnd } from "./sleep";
@@ -75,7 +75,6 @@ export function appTrapped(): void {
 
 function release(): void {
   pinsRelease();
-  hal_peripherals_reset();
   edgesClear();
   sleepEnd(0);
 }

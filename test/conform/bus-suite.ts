@@ -122,11 +122,10 @@ export function busSuite(suite: BoardSuite): void {
       await rig.run(100);
       contact.isPressed = true;
       circuit.time.after(137 * US, () => Object.assign(contact, { isPressed: false }));
-      // An interrupt may wait 4 µs for a line of the cache.
-      expect(await lines(2)).toEqual([
-        expect.stringMatching(/^fell/),
-        expect.stringMatching(/^rose (13[2-9]|14[0-2])$/),
-      ]);
+      const [fell, rose] = (await lines(2)).map((line) => line.split(" "));
+      expect([fell?.[0], rose?.[0]]).toEqual(["fell", "rose"]);
+      // There an interrupt waits for an instruction that may miss the cache twice, 4 µs each.
+      expect(Math.abs(Number(rose?.[1]) - 137)).toBeLessThanOrEqual(suite.name === "harsh pico" ? 10 : 1);
       for (const [busyUs, lost] of [
         [50_000, []],
         [90_000, [failed("INPUT_LOST")]],
