@@ -10,6 +10,7 @@ import type { ForwardingOptions } from "./features/forwarding/forwarding.ts";
 import type { OpenShare } from "./features/ownership-gate.ts";
 import type { ProxySource } from "./links/proxy-port.ts";
 import type { SerialOptions } from "./links/serial-links.ts";
+import type { MachineResources } from "./machine.ts";
 import type { StampClock } from "./ports.ts";
 import type { GatewayService } from "./service.ts";
 
@@ -57,6 +58,8 @@ export interface GatewayOptions {
   readonly copies?: CopiesOptions;
   /** DeviceEvent of each command and change of a shadow that came over MQTT. */
   readonly audit?: Pick<Audit, "add">;
+  /** The newest figures; answers at once. */
+  readonly machine?: () => MachineResources;
   readonly meter: Meter;
   readonly logger: Logger;
   readonly limits?: Partial<GatewayLimits>;

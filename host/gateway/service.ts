@@ -6,6 +6,9 @@
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
+import type { AlertView } from "./alert-service.ts";
+
+export type { AlertView };
 
 export type DeviceState = "online" | "offline" | "unknown";
 
@@ -173,15 +176,6 @@ export interface ErrorView {
     readonly device?: string;
     readonly context: Readonly<Record<string, string | number | boolean | undefined>>;
   }[];
-}
-
-export interface AlertView {
-  readonly id: string;
-  readonly code: string;
-  readonly severity: Severity;
-  readonly message: string;
-  readonly raisedMs: number;
-  readonly clearedMs?: number;
 }
 
 export interface HistoryPage {
