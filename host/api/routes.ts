@@ -192,9 +192,6 @@ function addStateRoutes(app: FastifyInstance, { service, siteBoxes, clock }: Rou
   get("/api/errors", "getErrors", "Errors by code and component", schemas.Errors, () => ({
     errors: service.errors().map((error) => ({ ...error, help: helpOf(error.code) })),
   }));
-  get("/api/alerts", "getAlerts", "Alerts, the active ones first", schemas.Alerts, () => ({
-    alerts: service.alerts(),
-  }));
   get("/api/info", "getInfo", "The gateway, its log and its totals", schemas.Info, () => service.info());
   get("/api/site/boxes", "listBoxes", "Boxes of the site; none for one alone", schemas.SiteBoxes, boxes);
   get("/api/health", "getHealth", "Checks one by one", schemas.Health, () => service.health());

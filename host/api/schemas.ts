@@ -215,19 +215,6 @@ export const Errors = list(
   { title: "Errors" },
 );
 
-export const Alerts = list(
-  "alerts",
-  Type.Object({
-    id: Type.String(),
-    code: Type.String(),
-    severity: Severity,
-    message: Type.String(),
-    raisedMs: TimeMs("Raised"),
-    clearedMs: Type.Optional(TimeMs("Cleared")),
-  }),
-  { title: "Alerts" },
-);
-
 const Copies = Type.Array(
   Type.Object({
     gateway: Type.String(),

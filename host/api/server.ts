@@ -20,6 +20,7 @@ import type { AuditArchive } from "../io/audit-entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls.ts";
 import { checkHost, isLoopback, requireSafeListen } from "./access.ts";
+import { addAlertRoutes } from "./alert-routes.ts";
 import { addAudit } from "./audit-hook.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
 import { addConfigRoutes } from "./config-routes.ts";
@@ -171,6 +172,7 @@ export async function buildApp(
   await app.register(swagger, openApiOptions({ ...options, identity }));
   await app.register(async (scope) => {
     addRoutes(scope, { ...options, streams, identity });
+    addAlertRoutes(scope, { ...options, identity });
     addGroupRoutes(scope, options);
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addSessionRoutes(scope, { ...options, identity });

@@ -23,10 +23,10 @@ export function commaList(text: string, before: readonly string[] = []): readonl
   return [...before, ...text.split(",")];
 }
 
-/** `90`, `90s`, `10m`, `1h`: seconds. */
+/** `90`, `90s`, `10m`, `1h`, `7d`: seconds. */
 export function duration(text: string): number {
-  const found = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text);
-  const unit = { ms: 0.001, s: 1, m: 60, h: 3600 }[found?.[2] ?? "s"] ?? 1;
+  const found = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h|d)?$/.exec(text);
+  const unit = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 }[found?.[2] ?? "s"] ?? 1;
   const value = Number(found?.[1]) * unit;
   if (!(value > 0 && value <= 2_592_000))
     throw new InvalidArgumentError("must be a time such as 30, 30s, 10m or 1h.");

@@ -2,6 +2,7 @@
 import { isIP } from "node:net";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
 import { dotted, type Path, type Places, type Problem, problem, shown } from "../io/yaml-tree.ts";
+import { checkAlerts } from "./config-alerts.ts";
 import type { Config } from "./config-schema.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
@@ -118,10 +119,7 @@ export function ruleProblems(
       add(path, `${dotted(path)}: ${message}`);
     }
   }
-  for (const [index, threshold] of alerts.thresholds.entries()) {
-    if (threshold.code !== undefined || threshold.severity !== undefined) continue;
-    add(["alerts", "thresholds", index], `alerts.thresholds[${index}] needs a code, a severity or both`);
-  }
+  checkAlerts(alerts, add);
   return problems;
 }
 

@@ -3,34 +3,23 @@
  * bounds. Editors use the same as JSON Schema. A key without a default is optional.
  */
 import { type Static, Type } from "typebox";
-import { ERRORS, type ErrorCode, LIMITS, SEVERITIES, type Severity } from "../../protocols/table.ts";
+import { LIMITS } from "../../protocols/table.ts";
 import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
 import { FAMILIES } from "../gateway/links/plain/families.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
+import { Alerts } from "./config-alerts.ts";
 import { Discovery, VirtualAddress } from "./config-box-schema.ts";
+import { closed, ENVIRONMENT_NAME, FAR, oneOf, section, text, whole } from "./config-schema-parts.ts";
 
 /** Shorter ones can be guessed. */
 export const TOKEN_CHARS_MIN = 16;
 
-const oneOf = <const T extends string>(values: readonly T[], more: { default?: T; description: string }) =>
-  Type.Unsafe<T>({ type: "string", enum: [...values], ...more });
-const text = (description: string, more: { default?: string; pattern?: string; minLength?: number } = {}) =>
-  Type.String({ minLength: 1, maxLength: 1024, ...more, description });
-const whole = (description: string, bounds: { minimum: number; maximum: number; default?: number }) =>
-  Type.Integer({ ...bounds, description });
 const port = (value: number) =>
   whole("TCP port; 0 takes a free one", { minimum: 0, maximum: 65535, default: value });
 
-const FAR = { minimum: -1e12, maximum: 1e12 } as const;
-const closed = { additionalProperties: false } as const;
-/** A section whose keys all have defaults may be left out. */
-const section = <T extends Parameters<typeof Type.Object>[0]>(properties: T, description: string) =>
-  Type.Object(properties, { ...closed, default: {}, description });
-
 const MQTT_URL = "^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$";
-const ENVIRONMENT_NAME = "^[A-Za-z_][A-Za-z0-9_]*$";
 
 const Tls = Type.Object(
   {
@@ -392,30 +381,6 @@ const AuditKept = section(
     }),
   },
   "How long it is kept who did what",
-);
-
-const Threshold = Type.Object(
-  {
-    code: Type.Optional(
-      oneOf(Object.keys(ERRORS) as ErrorCode[], { description: "Error code it counts; any when absent" }),
-    ),
-    severity: Type.Optional(
-      oneOf(SEVERITIES as readonly Severity[], { description: "Severity it counts; any when absent" }),
-    ),
-    perMinute: whole("Raised at so many in a minute", { minimum: 1, maximum: 1_000_000 }),
-  },
-  closed,
-);
-
-const Alerts = section(
-  {
-    thresholds: Type.Array(Threshold, {
-      maxItems: 100,
-      default: [],
-      description: "The first that matches counts; the built-in ones come after these",
-    }),
-  },
-  "When errors raise an alert",
 );
 
 const Log = section(

@@ -247,9 +247,15 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
       ),
     );
   }
+  const receivers = config.alerts.receivers.map((receiver, index) => {
+    const path = ["alerts", "receivers", index];
+    const [password, bearer] = [take(path, "password"), take(path, "token")];
+    return { ...receiver, ...(password && { password }), ...(bearer && { token: bearer }) };
+  });
   const { forward, ...rest } = config;
   return {
     ...rest,
+    alerts: { ...config.alerts, receivers },
     mqtt: {
       ...config.mqtt,
       ...(mqttPassword === undefined ? {} : { password: mqttPassword }),

@@ -70,6 +70,11 @@ export async function openCopies(
   };
 }
 
+/** Whether they live or not. */
+export async function copyingGateways(coordination: Coordination): Promise<readonly string[]> {
+  return (await coordination.list(PREFIX)).map(({ key }) => key.slice(PREFIX.length));
+}
+
 /** It moved. */
 export async function announceCopies(
   coordination: Coordination,

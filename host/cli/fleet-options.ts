@@ -87,7 +87,7 @@ async function findUrl(command: Command): Promise<void> {
   if (command.getOptionValueSource("site") === "default") command.setOptionValue("site", site);
 }
 
-function fleet(command: Command): Command {
+export function fleet(command: Command): Command {
   return command
     .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
     .addOption(

@@ -24,6 +24,7 @@ import { createMetrics } from "../observe/metrics.ts";
 import { observeService } from "../observe/service-metrics.ts";
 import { memoryState } from "../store/memory-state.ts";
 import { openAccess } from "./access-setup.ts";
+import { openAlerts } from "./alerts-setup.ts";
 import { type BrokerParts, forwarderOptions, openBroker } from "./broker-setup.ts";
 import { openCertificates } from "./certificates.ts";
 import type { Config } from "./config.ts";
@@ -225,8 +226,11 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
         : await openState(resolve(config.data), { clock, logger });
     closers.unshift(() => state.close());
     const options = await gatewayOptions(config, { clock, logger, core, shared });
+    const alerts = await openAlerts(config, { core, clock, broker, shared });
+    closers.unshift(() => alerts.close());
     const gateway = await openGateway({
       ...options,
+      alerts,
       audit: parts.audit,
       sources: await sourcesOf(config, { core, clock, meter, closers }),
       ...(await siteOptions(
@@ -293,9 +297,10 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     }
     return {
       gateway,
-      apply: ({ log, alerts }) => {
-        logger.setLevel(log.level);
-        gateway.errorMonitor.setThresholds([...alerts.thresholds, ...DEFAULT_THRESHOLDS]);
+      apply: (changed) => {
+        logger.setLevel(changed.log.level);
+        alerts.apply(changed);
+        gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);
       },
       httpPort: api.port,
       failed: failed.promise,

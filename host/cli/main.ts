@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { addAlerts } from "./alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./check/check-options.ts";
 import { addCluster } from "./cluster-options.ts";
@@ -103,7 +104,15 @@ function addStart(program: Command): void {
     .option("--site <name>", "site", "home")
     .option("--data <folder>", "keep the data here instead of in a temporary folder")
     .option("--json", "the report as JSON on standard output")
+    .option(
+      "--drill",
+      "instead: inject faults into a simulated site and show each one's alert; then a week, or --for, without",
+    )
     .action(async (options) => {
+      if (options.drill) {
+        process.exitCode = await (await import("./start/drill-command.ts")).drillCommand(options);
+        return;
+      }
       const { startCommand } = await import("./start/start-command.ts");
       const csv = options.csv ?? weatherCsv();
       if (!existsSync(csv))
@@ -366,6 +375,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addGateway(program);
   addConfig(program);
   addFleet(program);
+  addAlerts(program);
   addAccess(program);
   addAudit(program);
   addPlugin(program);

@@ -90,6 +90,12 @@ export interface Silence extends Remark, Pick<SilenceRequest, "kind" | "match"> 
   readonly untilMs: number;
 }
 
+export interface ReceiverTest {
+  readonly receiver: string;
+  readonly ok: boolean;
+  readonly reason?: string;
+}
+
 export interface AlertService {
   /** The open ones first, then the last 200 that ended; each the newest first. */
   alerts(): readonly AlertView[];
@@ -97,8 +103,10 @@ export interface AlertService {
   acknowledge(id: string, remark: Remark): Promise<AlertView>;
   /** Those that have not ended. */
   silences(): readonly Silence[];
-  /** Resolves when durable. Rejects with REQUEST_INVALID, DEVICE_UNKNOWN, QUEUE_FULL. */
+  /** Resolves when durable. Rejects with REQUEST_INVALID, QUEUE_FULL. */
   silence(request: SilenceRequest): Promise<Silence>;
   /** Rejects with NOT_FOUND. */
-  unsilence(id: string): Promise<void>;
+  unsilence(id: string, remark: Remark): Promise<void>;
+  /** Sends each receiver a test from this box, once. */
+  testReceivers(): Promise<readonly ReceiverTest[]>;
 }

@@ -17,6 +17,11 @@ export const VERBS = [
   "command",
   "errors",
   "alerts",
+  "alert/acknowledge",
+  "silences",
+  "silence/add",
+  "silence/end",
+  "receivers/test",
 ] as const;
 
 /** Those that change nothing; the others need the role operator. */
@@ -29,4 +34,5 @@ export const READING_VERBS = [
   "shadow/get",
   "errors",
   "alerts",
+  "silences",
 ] as const;

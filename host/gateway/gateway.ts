@@ -7,7 +7,6 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import type { Dispose } from "../io/seams.ts";
 import { every } from "./every.ts";
-import { alertTopic } from "./features/alert-topic.ts";
 import { alerts } from "./features/alerts/alerts.ts";
 import { bridge } from "./features/bridge.ts";
 import { commands } from "./features/commands/open-commands.ts";
@@ -33,17 +32,17 @@ const TICK_MS = 10_000;
 const CLOCK_STEP_MS = 1_000;
 
 /** In the order in which they hear of what happens; they close in reverse. */
-function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Layers): readonly Feature[] {
+function featuresOf(options: GatewayOptions, { limits }: Layers): readonly Feature[] {
+  const { forwarder, share, audit } = options;
   return [
     ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
     deviceTopics({ intervalMs: limits.stateIntervalMs }),
-    alerts,
+    alerts(options.alerts, options.machine),
     shadows,
     commands({ isShared: share !== undefined }),
     groups,
     deviceEvents,
     bridge({ audit }),
-    alertTopic,
     maintenance({ logBytesMax: limits.logBytesMax }),
   ];
 }
@@ -110,7 +109,6 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  monitor.restore(projection.alerts);
   const queries = new Queries({ ...layers, site, clock, state: options.state, version: options.version });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
@@ -124,6 +122,7 @@ async function start(
     ...layers,
     queries: queries.answers,
     presence: (device) => presence.state(device),
+    heard: (device) => presence.lastHeard(device),
     isGone: (device) => presence.isGone(device),
   };
   await features.open([...featuresOf(options, layers), ...more], host);

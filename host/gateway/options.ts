@@ -6,6 +6,7 @@ import type { StateStore } from "../store/state-store.ts";
 import type { Audit } from "./access/audit.ts";
 import type { CopiesOptions } from "./copies/copies.ts";
 import type { ErrorMonitor, Threshold } from "./features/alerts/error-monitor.ts";
+import type { AlertsOptions } from "./features/alerts/settings.ts";
 import type { ForwardingOptions } from "./features/forwarding/forwarding.ts";
 import type { OpenShare } from "./features/ownership-gate.ts";
 import type { ProxySource } from "./links/proxy-port.ts";
@@ -63,6 +64,8 @@ export interface GatewayOptions {
   readonly meter: Meter;
   readonly logger: Logger;
   readonly limits?: Partial<GatewayLimits>;
+  /** Rules and receivers, and where a site keeps its alerts. */
+  readonly alerts?: AlertsOptions;
   readonly thresholds?: readonly Threshold[];
   /** The log or the projection ended; the process should end too, a restart finds what is on the disk. */
   readonly onFatal?: (error: Error) => void;

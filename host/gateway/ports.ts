@@ -36,11 +36,17 @@ export interface Report {
   readonly context?: ErrorContext;
 }
 
+export interface Raised {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly device?: string;
+}
+
 /** Where every layer reports what went wrong. Never throws. */
 export interface ErrorReports {
   report(code: ErrorCode, report: Report): void;
   /** A condition that lasts, until it is cleared under the same id. */
-  raise(id: string, alert: { readonly code: ErrorCode; readonly message: string }): void;
+  raise(id: string, alert: Raised): void;
   clear(id: string): void;
 }
 

@@ -6,7 +6,7 @@
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
-import type { AlertView } from "./alert-service.ts";
+import type { AlertService, AlertView } from "./alert-service.ts";
 
 export type { AlertView };
 
@@ -316,7 +316,7 @@ export interface GatewayInfo {
   };
 }
 
-export interface GatewayService {
+export interface GatewayService extends AlertService {
   info(): GatewayInfo;
   health(): HealthView;
   devices(): readonly DeviceSummary[];
@@ -379,7 +379,6 @@ export interface GatewayService {
     tell?: (outcome: GroupOutcome) => void,
   ): GroupRun;
   errors(): readonly ErrorView[];
-  alerts(): readonly AlertView[];
   /**
    * Events after the call; with `from`, first those still in the log since that offset (bounded, DISK reads).
    */

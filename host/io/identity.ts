@@ -23,16 +23,18 @@ const VERSION = 0xa0;
 const ECDSA_WITH_SHA256 = Buffer.from("06082a8648ce3d040302", "hex");
 const COMMON_NAME = Buffer.from("0603550403", "hex");
 /** RFC 5280, 4.1.2.5: a certificate that has no end. It ends when the others forget it. */
-const FOR_EVER = ["20200101000000Z", "99991231235959Z"] as const;
+const FOR_EVER_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
+const FROM_MS = Date.UTC(2020, 0, 1);
 
-export function createIdentity(name: string): Identity {
+export function createIdentity(name: string, untilMs = FOR_EVER_MS): Identity {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const algorithm = der(SEQUENCE, ECDSA_WITH_SHA256);
   const subject = der(
     SEQUENCE,
     der(SET, der(SEQUENCE, COMMON_NAME, der(UTF8_STRING, Buffer.from(name, "utf8")))),
   );
-  const validity = der(SEQUENCE, ...FOR_EVER.map((time) => der(GENERALIZED_TIME, Buffer.from(time))));
+  const times = [FROM_MS, untilMs].map((ms) => new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, ""));
+  const validity = der(SEQUENCE, ...times.map((time) => der(GENERALIZED_TIME, Buffer.from(time))));
   // The first byte keeps it positive, and the same length for all.
   const serial = der(INTEGER, Buffer.from([1]), randomBytes(15));
   const signed = der(

@@ -75,6 +75,11 @@ export const METRICS: readonly MetricRow[] = [
     labels: ["app", "version", "metric", "unit"],
   },
   gauge("tardigrade_alerts_active", "Alerts raised and not cleared."),
+  counter(
+    "tardigrade_notifications_total",
+    "Attempts to tell a receiver of an alert: sent, failed, or dropped after a day.",
+    ["receiver", "outcome"],
+  ),
   gauge("tardigrade_devices", "Devices known to the gateway."),
   gauge("tardigrade_devices_online", "Devices with an open session."),
   gauge("tardigrade_apps_stopped", "Devices that leave their app stopped, since it failed again and again."),

@@ -1,4 +1,5 @@
 /** The pages of docs that are made from the sources, by path. */
+import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
 import { configurationPage } from "./configuration.ts";
@@ -16,6 +17,7 @@ import { testingPage } from "./testing.ts";
 
 export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
+    ["docs/reference/alerts.md", alertsPage()],
     ["docs/reference/commands.md", commandPage()],
     ["docs/reference/configuration.md", configurationPage()],
     ["docs/reference/device-families.md", familyPage()],

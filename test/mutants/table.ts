@@ -356,9 +356,9 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a stopped app is no alert",
-    file: "host/gateway/features/alerts/device-errors.ts",
-    find: "if (stopped === 0) return this.#monitor.clear(id);",
-    replace: "if (stopped >= 0) return this.#monitor.clear(id);",
+    file: "host/gateway/features/alerts/watches/crashes.ts",
+    find: "    if (!row.stopped) {",
+    replace: "    if (row.stopped !== -1) {",
     test: DEVICE_ERRORS,
   },
   {

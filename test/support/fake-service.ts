@@ -212,6 +212,11 @@ export function fakeService(): FakeService {
       },
     ],
     alerts: () => service.alerts_,
+    acknowledge: () => Promise.reject(new TardigradeError("NOT_FOUND", "No such alert.")),
+    silences: () => [],
+    silence: () => Promise.reject(new TardigradeError("REQUEST_INVALID", "No silences here.")),
+    unsilence: () => Promise.reject(new TardigradeError("NOT_FOUND", "No such silence.")),
+    testReceivers: async () => [],
     events: (listener, options) => {
       listeners.add(listener);
       const { from } = options ?? {};

@@ -1,12 +1,10 @@
 /** What a gateway says of itself when a box of its site asks. */
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
-import type { GatewayService } from "../../gateway/service.ts";
+import type { Gateway } from "../../gateway/options.ts";
 
-export function boxStatus(service: GatewayService): Pick<BoxStatus, "gateway"> {
+export function boxStatus(service: Gateway): Pick<BoxStatus, "gateway"> {
   const { shared, forwarder } = service.info();
-  const alone = service
-    .alerts()
-    .find(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
+  const alone = service.errorMonitor.raised().find(({ code }) => code === "ONE_COPY");
   return {
     gateway: {
       serves: shared?.serves ?? 0,

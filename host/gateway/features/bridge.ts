@@ -11,28 +11,28 @@ import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { READING_VERBS, VERBS } from "../bridge-verbs.ts";
-import { parseObject } from "../outside-values.ts";
 import { codeOf } from "../ports.ts";
-import type {
-  DeviceNotes,
-  GatewayService,
-  GroupOutcome,
-  GroupReport,
-  GroupRun,
-  HistoryPage,
-} from "../service.ts";
+import type { GatewayService, GroupOutcome, GroupReport, GroupRun, HistoryPage } from "../service.ts";
 import type { ErrorMonitor } from "./alerts/error-monitor.ts";
+import {
+  notesOf,
+  number,
+  parse,
+  type Request,
+  remarkOf,
+  resolution,
+  silenceOf,
+  text,
+  values,
+} from "./bridge-request.ts";
 import type { Feature } from "./feature.ts";
 import { endOf, reported } from "./groups/group-report.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
 import { StateTopics } from "./state-topics.ts";
 
-export const REQUEST_BYTES_MAX = 16_384;
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
 const HISTORY_POINTS_MAX = 10_000;
-
-type Request = Readonly<Record<string, unknown>>;
 
 /**
  * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
@@ -119,7 +119,7 @@ export class Bridge {
         const { points, ...more } = this.#history(request);
         return this.#respond(verb, transaction, points, more);
       }
-      const answer = this.#answer(verb, request);
+      const answer = this.#answer(verb, request, delivery.sender ?? "anonymous");
       if (!(answer instanceof Promise)) return this.#respond(verb, transaction, answer);
       this.#running += 1;
       answer
@@ -206,7 +206,7 @@ export class Bridge {
     });
   }
 
-  #answer(verb: string, request: Request): unknown {
+  #answer(verb: string, request: Request, by: string): unknown {
     const queries = this.#queries;
     switch (verb) {
       case "health":
@@ -219,6 +219,16 @@ export class Bridge {
         return queries.errors();
       case "alerts":
         return queries.alerts();
+      case "alert/acknowledge":
+        return queries.acknowledge(text(request, "id"), remarkOf(request, by));
+      case "silences":
+        return queries.silences();
+      case "silence/add":
+        return queries.silence({ ...silenceOf(request), ...remarkOf(request, by) });
+      case "silence/end":
+        return queries.unsilence(text(request, "id"), { by }).then(() => ({}));
+      case "receivers/test":
+        return queries.testReceivers();
       case "device": {
         const id = text(request, "device");
         const device = queries.device(id);
@@ -334,48 +344,4 @@ export function bridgeStateTopic(site: string): string {
 
 function withTransaction(transaction: unknown): { readonly transaction?: unknown } {
   return transaction === undefined ? {} : { transaction };
-}
-
-function parse(payload: Uint8Array): Request {
-  if (payload.length > REQUEST_BYTES_MAX) {
-    throw new TardigradeError("PAYLOAD_OVERSIZE", `A request has at most ${REQUEST_BYTES_MAX} bytes.`);
-  }
-  if (payload.length === 0) return {};
-  return parseObject(payload, "A request");
-}
-
-function text(request: Request, key: string): string {
-  const value = request[key];
-  if (typeof value === "string" && value.length > 0 && value.length <= 128) return value;
-  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a text of 1 to 128 characters.`);
-}
-
-function notesOf(request: Request): DeviceNotes {
-  const isText = (value: unknown): boolean => typeof value === "string";
-  const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
-  const { label, place, tags, addTags, removeTags } = request;
-  const given = Object.entries({ label, place, tags, addTags, removeTags }).filter(
-    ([, value]) => value !== undefined,
-  );
-  if (given.every(([key, value]) => (key === "label" || key === "place" ? isText : areTexts)(value)))
-    return Object.fromEntries(given) as DeviceNotes;
-  throw new TardigradeError("REQUEST_INVALID", '"label" and "place" must be texts, tags lists of them.');
-}
-
-function number(request: Request, key: string, otherwise: number): number {
-  const value = request[key] ?? otherwise;
-  if (typeof value === "number" && Number.isFinite(value) && value >= 0) return value;
-  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a number of at least 0.`);
-}
-
-function values(request: Request, key: string): Request {
-  const value = request[key];
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Request;
-  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be an object of names and values.`);
-}
-
-function resolution(value: unknown): "raw" | "minute" | "hour" {
-  if (value === undefined) return "raw";
-  if (value === "raw" || value === "minute" || value === "hour") return value;
-  throw new TardigradeError("REQUEST_INVALID", '"resolution" must be raw, minute or hour.');
 }

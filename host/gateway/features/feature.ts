@@ -19,6 +19,7 @@ import type { EventHub } from "../state/events.ts";
 import type { Projection } from "../state/projection.ts";
 import type { ErrorMonitor } from "./alerts/error-monitor.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
+import type { Heard } from "./presence.ts";
 
 export interface GatewayHost {
   readonly site: string;
@@ -45,6 +46,8 @@ export interface GatewayHost {
   /** Undefined while the device is away. */
   session(device: string): Session | undefined;
   presence(device: string): DeviceState;
+  /** Undefined until this gateway has heard it. */
+  heard(device: string): Heard | undefined;
   /** It said that it goes, and nothing came since. */
   isGone(device: string): boolean;
   /** The gateway speaks for it: it does not know our protocol. */

@@ -26,6 +26,10 @@ const STEADY = 2;
 export class Rhythm {
   readonly #pausesMs: number[] = [];
 
+  get isKnown(): boolean {
+    return this.#pausesMs.length >= PAUSES_MIN;
+  }
+
   add(pauseMs: number): void {
     if (pauseMs < ONE_MOMENT_MS) return;
     this.#pausesMs.push(pauseMs);

@@ -15,8 +15,17 @@ interface Presence {
   readonly rhythm: Rhythm;
 }
 
+export interface Heard {
+  /** Monotonic. */
+  readonly atMs: number;
+  /** The silence after which it is offline, and whether its own pauses say so. */
+  readonly limitMs: number;
+  readonly hasRhythm: boolean;
+}
+
 /** How often silence is looked for, in parts of the shortest silence that means something. */
 const LOOKS = 4;
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class PresenceBoard {
   readonly #clock: Clock;
@@ -72,8 +81,18 @@ export class PresenceBoard {
   /** The last that is known of one that has not been heard: a retained word of its last will. */
   wasGone(device: string): void {
     if (this.#devices.has(device)) return this.hint(device, "offline");
-    this.#devices.set(device, { state: "unknown", heardMs: 0, isGone: true, rhythm: new Rhythm() });
+    this.#devices.set(device, { state: "unknown", heardMs: NEVER, isGone: true, rhythm: new Rhythm() });
     this.#set(device, "offline");
+  }
+
+  lastHeard(device: string): Heard | undefined {
+    const presence = this.#devices.get(device);
+    if (presence === undefined || presence.heardMs === NEVER) return undefined;
+    return {
+      atMs: presence.heardMs,
+      limitMs: this.#limitMs(device, presence),
+      hasRhythm: presence.rhythm.isKnown,
+    };
   }
 
   /** Nothing that is sent to it now arrives. One that is only silent may well be there. */
@@ -110,13 +129,15 @@ export class PresenceBoard {
     this.#onChange(device, state);
   }
 
+  #limitMs(device: string, { rhythm }: Presence): number {
+    return this.#silences.get(device) ?? rhythm.silenceMs(this.#silenceMs, this.#free.has(device));
+  }
+
   #look(): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [device, presence] of this.#devices) {
       if (presence.state !== "online") continue;
-      const silenceMs =
-        this.#silences.get(device) ?? presence.rhythm.silenceMs(this.#silenceMs, this.#free.has(device));
-      if (nowMs - presence.heardMs >= silenceMs) this.#set(device, "offline");
+      if (nowMs - presence.heardMs >= this.#limitMs(device, presence)) this.#set(device, "offline");
     }
   }
 }

@@ -200,7 +200,8 @@ export class SerialLink implements DeviceLink {
     this.#options.meter.count("tardigrade_serial_failures_total", { device: this.device, code });
     monitor.report(code, { component: "serial", device: this.device, message });
     // A cable that is put in again at once is worth a count, and no alert.
-    if (this.#attempt > 0) monitor.raise(this.#alertId, { code, message: `${this.device}: ${message}` });
+    if (this.#attempt > 0)
+      monitor.raise(this.#alertId, { code, device: this.device, message: `${this.device}: ${message}` });
     this.#attempt += 1;
     this.#wake(clock.monotonicMs() + backoff(this.#attempt), () => this.open());
   }

@@ -206,9 +206,7 @@ export class SimulatedGateway {
   get isCopied(): boolean {
     const gateway = this.#gateway;
     const { copies = [] } = gateway?.info().shared ?? {};
-    const isAlone = gateway
-      ?.alerts()
-      .some(({ code, clearedMs }) => code === "ONE_COPY" && clearedMs === undefined);
+    const isAlone = gateway?.errorMonitor.raised().some(({ code }) => code === "ONE_COPY");
     return isAlone === false && copies.every(({ isHeard, behindBytes }) => isHeard && behindBytes === 0);
   }
 

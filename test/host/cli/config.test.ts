@@ -22,7 +22,7 @@ const DEFAULTS: Config = {
   firmata: [],
   plain: { families: [], rules: [], controls: [], plugins: [] },
   limits: { devices: 5000, mqttClients: 5000, mqttPacketBytes: 1_048_576, pendingMb: 16 },
-  alerts: { thresholds: [] },
+  alerts: { receivers: [], rules: [], ignore: [], silentSeconds: 60, waitSeconds: 30, thresholds: [] },
   audit: { keepDays: 400, maxMb: 512 },
   log: { level: "info" },
 };

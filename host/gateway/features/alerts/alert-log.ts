@@ -21,8 +21,16 @@ export class AlertLog {
     this.#monitor = monitor;
   }
 
-  add(alert: AlertView): void {
-    this.#waiting.push(alert);
+  /** The log has when it began and ended, for those who replay events; the rest is in the records. */
+  add({ id, code, severity, message, raisedMs, clearedMs }: AlertView): void {
+    this.#waiting.push({
+      id,
+      code,
+      severity,
+      message,
+      raisedMs,
+      ...(clearedMs === undefined ? {} : { clearedMs }),
+    });
     if (this.#waiting.length > WAITING_MAX) this.#waiting.shift();
     this.flush();
   }

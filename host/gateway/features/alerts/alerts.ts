@@ -1,34 +1,119 @@
-/** Errors and alerts of the gateway and its devices: into the log, to listeners, and answered. */
-import type { GatewayHost, OpenFeature } from "../feature.ts";
+/**
+ * Errors and alerts of the gateway, its devices and its site.
+ *
+ *   watches/ ──► conditions ──► grouping ──► lifecycle ──► notifier ──► receivers
+ *   each box     one a device   one alert    who answered,   the leader alone
+ *                or box         a cause      who is called
+ */
+import type { ReceiverTest } from "../../alert-service.ts";
+import type { MachineResources } from "../../machine.ts";
+import { codeOf, reportError } from "../../ports.ts";
+import type { Feature, GatewayHost } from "../feature.ts";
 import { AlertLog } from "./alert-log.ts";
+import { alertTopic } from "./alert-topic.ts";
+import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
+import { FileRecords } from "./file-records.ts";
+import { isOpen } from "./records.ts";
+import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
+import { Silences } from "./silences.ts";
+import { boxesWatch } from "./watches/boxes.ts";
+import { crashesWatch } from "./watches/crashes.ts";
+import { Findings } from "./watches/findings.ts";
+import { machineWatch } from "./watches/machine.ts";
+import { readingsWatch } from "./watches/readings.ts";
+import { reportsWatch } from "./watches/reports.ts";
+import { silenceWatch } from "./watches/silence.ts";
 
-export function alerts({ monitor, appender, events, meter, projection }: GatewayHost): OpenFeature {
-  const alertLog = new AlertLog(appender, monitor);
-  const deviceErrors = new DeviceErrors(monitor);
-  const stop = monitor.onAlert((alert) => {
-    events.emit({ type: "alert", offset: -1, alert });
-    alertLog.add(alert);
-  });
-  const countStopped = (): void => {
-    const stopped = [...projection.rows.values()].filter((row) => row.stopped && !row.isRemoved);
-    meter.gauge("tardigrade_apps_stopped", stopped.length);
+const WATCHES = [reportsWatch, boxesWatch, machineWatch, crashesWatch, silenceWatch, readingsWatch];
+
+export function alerts(options: AlertsOptions = {}, machine: () => MachineResources = () => ({})): Feature {
+  const settings = (): AlertSettings => ({ ...DEFAULT_SETTINGS, ...options.settings?.() });
+  return async (host) => {
+    const { monitor, appender, events, projection, ownership, logger } = host;
+    const { site } = options;
+    const file = new FileRecords(host.disk);
+    await file.load().catch((error: unknown) => {
+      if (codeOf(error) !== "STATE_CORRUPT") throw error;
+      reportError(monitor, "alerts", error);
+    });
+    monitor.restore(projection.alerts);
+    const alertLog = new AlertLog(appender, monitor);
+    const topic = alertTopic(host, () => alerting.alerts());
+    const alerting: Alerting = new Alerting(host, {
+      ...{ file, site, settings },
+      onAlert: (alert, isTurn) => {
+        events.emit({ type: "alert", offset: -1, alert });
+        topic.changed();
+        host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
+        if (!isTurn) return;
+        alertLog.add(alert);
+        const fields = { code: alert.code, alert: alert.id };
+        if (alert.clearedMs === undefined) logger.warn(`alert raised: ${alert.message}`, fields);
+        else logger.info(`alert cleared: ${alert.message}`, fields);
+      },
+    });
+    const findings = new Findings(host, alerting.site.conditions, site?.gateway);
+    const watches = WATCHES.map((open) => open({ host, findings, alerting, settings, site, machine }));
+    const deviceErrors = new DeviceErrors(monitor);
+    const silences = new Silences(alerting.site.records, host);
+    alerting.step();
+    return {
+      name: "alerts",
+      applied: (applied) => {
+        for (const watch of watches) watch.applied?.(applied);
+        deviceErrors.applied(applied);
+      },
+      presence: (device, state) => {
+        for (const watch of watches) watch.presence?.(device, state);
+      },
+      brokerUp: topic.publish,
+      ownershipGained: topic.publish,
+      tick: () => {
+        const served = [...projection.rows.values()].filter(
+          (row) => !row.isRemoved && ownership.serves(row.id),
+        );
+        for (const watch of watches) watch.look(served);
+        findings.followDevices();
+        alerting.step();
+        alertLog.flush();
+        void alerting.save();
+      },
+      answers: {
+        errors: () => monitor.errors(),
+        alerts: () => alerting.alerts(),
+        acknowledge: (id, remark) => alerting.acknowledge(id, remark),
+        silences: () => silences.list(),
+        silence: (request) => silences.add(request),
+        unsilence: (id, remark) => silences.end(id, remark),
+        testReceivers: () => Promise.all(settings().receivers.map((one) => testReceiver(one, host))),
+      },
+      close: () => {
+        for (const watch of watches) watch.close?.();
+        return alerting.close();
+      },
+    };
   };
-  countStopped();
-  return {
-    name: "alerts",
-    applied: (applied) => {
-      for (const one of applied) {
-        const device = one.row.id;
-        if (one.type === "hello") deviceErrors.appState(device, one.row.stopped ?? 0);
-        else if (one.type === "error" && one.error !== undefined) deviceErrors.report(device, one.error);
-        else if (one.type === "invalidHistogram")
-          monitor.report("HISTOGRAM_INVALID", { component: "ingest", device, message: one.problem });
-      }
-      if (applied.some(({ type }) => type === "hello" || type === "edited")) countStopped();
-    },
-    tick: () => alertLog.flush(),
-    answers: { errors: () => monitor.errors(), alerts: () => monitor.alerts() },
-    close: stop,
-  };
+}
+
+async function testReceiver(receiver: Receiver, { site, clock }: GatewayHost): Promise<ReceiverTest> {
+  const [raisedMs, summary] = [clock.wallMs(), "This is a test; nothing is wrong"];
+  const alert = {
+    id: "test",
+    code: "TEST",
+    severity: "info",
+    summary,
+    message: `${summary}.`,
+    raisedMs,
+  } as const;
+  try {
+    await receiver.send({ id: `${site}-${raisedMs}-test`, site, status: "firing", alert });
+    return { receiver: receiver.name, ok: true };
+  } catch (error) {
+    return {
+      receiver: receiver.name,
+      ok: false,
+      reason: error instanceof Error ? error.message : String(error),
+    };
+  }
 }

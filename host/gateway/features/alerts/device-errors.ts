@@ -2,8 +2,7 @@
  * Errors of devices in the gateway's monitor. A device tells of a flood by powers of two and says the count,
  * so one record may stand for many.
  */
-import { errorCodeOf } from "../../../../protocols/error.ts";
-import { ERRORS } from "../../../../protocols/table.ts";
+import type { Applied } from "../../state/apply-message.ts";
 import type { DeviceError } from "../../state/device-error.ts";
 import type { ErrorMonitor } from "./error-monitor.ts";
 
@@ -33,15 +32,13 @@ export class DeviceErrors {
     });
   }
 
-  /** Raises an alert while a device leaves its app stopped, as its hello says. */
-  appState(device: string, stopped: number): void {
-    const id = `app ${device}`;
-    if (stopped === 0) return this.#monitor.clear(id);
-    const code = errorCodeOf(stopped) ?? "ERROR_UNKNOWN";
-    this.#monitor.raise(id, {
-      code,
-      message: `The app of ${device} is stopped: ${ERRORS[code].help} \`tardi command ${device} restart-app\` starts it.`,
-    });
+  applied(applied: readonly Applied[]): void {
+    for (const one of applied) {
+      const device = one.row.id;
+      if (one.type === "error" && one.error !== undefined) this.report(device, one.error);
+      else if (one.type === "invalidHistogram")
+        this.#monitor.report("HISTOGRAM_INVALID", { component: "ingest", device, message: one.problem });
+    }
   }
 
   /** The errors since the last record of the same; 1 for the first that this gateway hears of. */

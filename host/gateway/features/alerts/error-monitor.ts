@@ -1,21 +1,21 @@
 /**
  * Every refused frame, failed delivery and device error ends here as a typed code: counted, rated over the
- * last minute and kept with its context in a ring per (code, component). Two kinds of alert come out of it: a
- * rate above its threshold, and a condition that a component raises and clears itself (disk full, forwarder
+ * last minute and kept with its context in a ring per (code, component). Two kinds of condition come of it: a
+ * rate above its threshold, and one that a component raises and clears itself (disk full, forwarder
  * blocked). Reporting never throws.
  */
 import { ERRORS, type ErrorCode, type Severity } from "../../../../protocols/table.ts";
 import { recoveryOf } from "../../../core/recovery.ts";
 import type { Clock, Dispose, Logger, Meter } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
-import type { ErrorReports, Report } from "../../ports.ts";
+import type { ErrorReports, Raised, Report } from "../../ports.ts";
 import type { AlertView, ErrorView } from "../../service.ts";
 
 /** Kept of one code and component. */
 export const LAST_MAX = 16;
 /** Pairs of code and component; what comes beyond is counted under the component "other". */
 export const PAIRS_MAX = 512;
-/** Alerts kept, the active ones first of all. */
+/** Conditions that stand at a time, and ended ones that are kept. */
 export const ALERTS_MAX = 200;
 const BUCKETS = 6;
 const BUCKET_MS = 10_000;
@@ -58,6 +58,7 @@ export class ErrorMonitor implements ErrorReports {
   readonly #pairs = new Map<string, Pair>();
   readonly #active = new Map<string, AlertView>();
   readonly #past: AlertView[] = [];
+  readonly #reportListeners = new Set<(code: ErrorCode, report: Report) => void>();
   readonly #listeners = new Set<(alert: AlertView) => void>();
   readonly #stop: Dispose;
   #total = 0;
@@ -100,6 +101,7 @@ export class ErrorMonitor implements ErrorReports {
     if (pair.last.length > LAST_MAX) pair.last.pop();
     this.#meter.count("tardigrade_errors_total", { code }, times);
     this.#log(pair, report, nowMs);
+    for (const listener of this.#reportListeners) listener(code, report);
     this.#check(pair, nowMs);
   }
 
@@ -110,7 +112,7 @@ export class ErrorMonitor implements ErrorReports {
   }
 
   /** A condition that lasts. The id names it; raising it again does nothing. */
-  raise(id: string, alert: { readonly code: ErrorCode; readonly message: string }): void {
+  raise(id: string, alert: Raised): void {
     if (this.#active.has(id) || this.#active.size >= ALERTS_MAX) return;
     const raised: AlertView = {
       id,
@@ -118,10 +120,9 @@ export class ErrorMonitor implements ErrorReports {
       severity: ERRORS[alert.code].severity,
       message: alert.message,
       raisedMs: this.#clock.wallMs(),
+      ...(alert.device === undefined ? {} : { devices: [alert.device] }),
     };
     this.#active.set(id, raised);
-    this.#logger.warn(`alert raised: ${alert.message}`, { code: alert.code, alert: id });
-    this.#meter.gauge("tardigrade_alerts_active", this.#active.size);
     this.#notify(raised);
   }
 
@@ -131,8 +132,6 @@ export class ErrorMonitor implements ErrorReports {
     this.#active.delete(id);
     const cleared: AlertView = { ...raised, clearedMs: this.#clock.wallMs() };
     this.#remember(cleared);
-    this.#logger.info(`alert cleared: ${raised.message}`, { code: raised.code, alert: id });
-    this.#meter.gauge("tardigrade_alerts_active", this.#active.size);
     this.#notify(cleared);
   }
 
@@ -149,6 +148,11 @@ export class ErrorMonitor implements ErrorReports {
   onAlert(listener: (alert: AlertView) => void): Dispose {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  onReport(listener: (code: ErrorCode, report: Report) => void): Dispose {
+    this.#reportListeners.add(listener);
+    return () => this.#reportListeners.delete(listener);
   }
 
   errors(): readonly ErrorView[] {
@@ -170,10 +174,14 @@ export class ErrorMonitor implements ErrorReports {
       .sort((a, b) => b.lastMs - a.lastMs);
   }
 
-  /** Active ones first, then the ended, newest first. */
+  /** The conditions that stand, oldest first. */
+  raised(): readonly AlertView[] {
+    return [...this.#active.values()];
+  }
+
+  /** This box's alone: those that stand, then the ended, newest first. */
   alerts(): readonly AlertView[] {
-    const newest = (a: AlertView, b: AlertView): number => b.raisedMs - a.raisedMs;
-    return [...[...this.#active.values()].sort(newest), ...this.#past];
+    return [...this.raised().toSorted((a, b) => b.raisedMs - a.raisedMs), ...this.#past];
   }
 
   close(): void {

@@ -321,7 +321,7 @@ export class Forwarder {
           const { backlogBytes } = this.info();
           this.#alert(
             ALERT.blocked,
-            `${target} takes nothing${why}; ${backlogBytes} bytes of the log wait for it.`,
+            `${target} takes nothing${why}; ${backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`} wait for it.`,
           );
         }
         this.wake();

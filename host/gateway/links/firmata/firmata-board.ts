@@ -210,7 +210,11 @@ export class FirmataBoard {
     this.#report(code, message);
     // A cable that is put in again at once is worth a count, and no alert.
     if (this.#attempt > 0) {
-      host.monitor.raise(this.#alertId, { code, message: `${binding.device}: ${message}` });
+      host.monitor.raise(this.#alertId, {
+        code,
+        device: binding.device,
+        message: `${binding.device}: ${message}`,
+      });
     }
     this.#attempt += 1;
     this.#wake(this.#options.backoff(this.#attempt), () => this.open());

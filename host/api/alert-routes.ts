@@ -1,0 +1,118 @@
+/** Alerts of the site, and what people answer to them. */
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { type Static, Type } from "typebox";
+import { nameOf } from "../gateway/access/principal.ts";
+import { ALERT_STATES, ALERT_STEPS, type AlertService } from "../gateway/alert-service.ts";
+import { COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "../gateway/features/alerts/silences.ts";
+import type { Identity } from "./identity.ts";
+import { NoQuery } from "./request-schemas.ts";
+import { doc } from "./routes.ts";
+import { Count, closed, list, oneOf, Severity, TimeMs } from "./schema-parts.ts";
+import { Nothing } from "./schemas.ts";
+
+const Text = Type.Optional(Type.String());
+const Texts = Type.Optional(Type.Array(Type.String()));
+const Id = Type.String({ minLength: 1, maxLength: 256 });
+const Name = Type.Optional(Id);
+const Comment = Type.Optional(Type.String({ maxLength: COMMENT_CHARS_MAX }));
+const Kind = oneOf(["silence", "maintenance"]);
+
+const Value = Type.Object({
+  device: Type.String(),
+  metric: Type.String(),
+  value: Type.Number(),
+  unit: Type.String(),
+  timeMs: TimeMs("Measured"),
+});
+const Step = Type.Object({
+  step: oneOf(ALERT_STEPS),
+  timeMs: TimeMs("When"),
+  by: Text,
+  comment: Text,
+  to: Texts,
+});
+const Alert = Type.Object(
+  {
+    ...{ id: Type.String(), code: Type.String(), severity: Severity, message: Type.String() },
+    raisedMs: TimeMs("Raised"),
+    clearedMs: Type.Optional(TimeMs("Cleared")),
+    sinceMs: Type.Optional(TimeMs("When the fault began")),
+    state: Type.Optional(oneOf(ALERT_STATES)),
+    ...{ summary: Text, cause: Text, advice: Text, place: Text, silence: Text },
+    ...{ devices: Texts, deviceCount: Type.Optional(Count), gateways: Texts, effects: Texts },
+    values: Type.Optional(Type.Array(Value)),
+    history: Type.Optional(Type.Array(Step)),
+  },
+  { title: "Alert" },
+);
+const Match = Type.Object(
+  { alert: Name, code: Name, device: Name, tag: Name, place: Name, gateway: Name },
+  { ...closed, description: "All that is given must fit; {} is the whole site" },
+);
+const Silence = Type.Object(
+  {
+    ...{ id: Type.String(), kind: Kind, match: Match, by: Type.String(), comment: Text },
+    ...{ createdMs: TimeMs("Asked for"), fromMs: TimeMs("Begins"), untilMs: TimeMs("Ends") },
+  },
+  { title: "Silence" },
+);
+const Acknowledgement = Type.Object({ id: Id, comment: Comment }, { ...closed, title: "Acknowledgement" });
+const NewSilence = Type.Object(
+  {
+    ...{ kind: Type.Optional(Kind), match: Match, comment: Comment },
+    fromMs: Type.Optional(TimeMs("Begins, now without")),
+    forMs: Type.Number({ minimum: 1000, maximum: SILENCE_MS_MAX }),
+  },
+  { ...closed, title: "NewSilence" },
+);
+
+export function addAlertRoutes(
+  app: FastifyInstance,
+  { service, identity }: { readonly service: AlertService; readonly identity: Identity },
+): void {
+  const whoOf = (request: FastifyRequest): string => {
+    const principal = identity.of(request);
+    return principal === undefined ? "anonymous" : nameOf(principal);
+  };
+  const route = (described: ReturnType<typeof doc>, more: object = {}) => ({
+    schema: { ...described, querystring: NoQuery, ...more },
+  });
+  app.get(
+    "/api/alerts",
+    route(
+      doc("getAlerts", "Alerts of the site, the open ones first", list("alerts", Alert, { title: "Alerts" })),
+    ),
+    () => ({ alerts: service.alerts() }),
+  );
+  app.post<{ Body: Static<typeof Acknowledgement> }>(
+    "/api/alerts/acknowledge",
+    route(doc("acknowledgeAlert", "Somebody looks after it: it is not escalated", Alert), {
+      body: Acknowledgement,
+    }),
+    (request) => service.acknowledge(request.body.id, { ...request.body, by: whoOf(request) }),
+  );
+  app.get(
+    "/api/silences",
+    route(
+      doc(
+        "listSilences",
+        "Silences and maintenance windows",
+        list("silences", Silence, { title: "Silences" }),
+      ),
+    ),
+    () => ({ silences: service.silences() }),
+  );
+  app.post<{ Body: Static<typeof NewSilence> }>(
+    "/api/silences",
+    route(doc("addSilence", "Keeps alerts from being sent for a time", Silence), { body: NewSilence }),
+    (request) => service.silence({ kind: "silence", ...request.body, by: whoOf(request) }),
+  );
+  app.delete<{ Params: { readonly id: string } }>(
+    "/api/silences/:id",
+    route(doc("endSilence", "Ends a silence now", Nothing), { params: Type.Object({ id: Id }, closed) }),
+    async (request) => {
+      await service.unsilence(request.params.id, { by: whoOf(request) });
+      return {};
+    },
+  );
+}

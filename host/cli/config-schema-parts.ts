@@ -1,0 +1,21 @@
+/** What the sections of the configuration's schema are made of. */
+import { Type } from "typebox";
+
+export const oneOf = <const T extends string>(
+  values: readonly T[],
+  more: { default?: T; description: string },
+) => Type.Unsafe<T>({ type: "string", enum: [...values], ...more });
+export const text = (
+  description: string,
+  more: { default?: string; pattern?: string; minLength?: number } = {},
+) => Type.String({ minLength: 1, maxLength: 1024, ...more, description });
+export const whole = (description: string, bounds: { minimum: number; maximum: number; default?: number }) =>
+  Type.Integer({ ...bounds, description });
+
+export const FAR = { minimum: -1e12, maximum: 1e12 } as const;
+export const closed = { additionalProperties: false } as const;
+/** A section whose keys all have defaults may be left out. */
+export const section = <T extends Parameters<typeof Type.Object>[0]>(properties: T, description: string) =>
+  Type.Object(properties, { ...closed, default: {}, description });
+
+export const ENVIRONMENT_NAME = "^[A-Za-z_][A-Za-z0-9_]*$";

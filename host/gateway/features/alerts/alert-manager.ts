@@ -1,0 +1,101 @@
+/** Runs the life of alerts (lifecycle.ts) on one set of records, and has the notifier send what is stored. */
+import type { AlertView, Remark } from "../../alert-service.ts";
+import { changedAlerts, type Facts } from "./lifecycle.ts";
+import { Notifier, type NotifierParts } from "./notifier.ts";
+import { isOpen, type KeptAlert, keyOf, type Records, viewOf } from "./records.ts";
+import type { AlertSettings } from "./settings.ts";
+import { WriteBehind } from "./write-behind.ts";
+
+/** Resolved alerts that are kept; five times as many while a receiver has not got them. */
+export const RESOLVED_MAX = 200;
+const LEADER_MS = 3_000;
+
+export interface ManagerParts extends Omit<NotifierParts, "receivers"> {
+  readonly settings: () => AlertSettings;
+  readonly silences: () => Facts["silences"];
+  /** step() is due. */
+  readonly onChange: () => void;
+  /** A write failed, and may have been done: the records are to be read again before the next. */
+  readonly onDoubt: () => void;
+}
+
+export class AlertManager {
+  readonly records: Records;
+  readonly conditions: WriteBehind<"conditions">;
+  readonly notifier: Notifier;
+  readonly #parts: ManagerParts;
+  readonly #views = new WeakMap<KeptAlert, AlertView>();
+  #isStoring = false;
+
+  constructor(parts: ManagerParts) {
+    this.#parts = parts;
+    this.records = parts.records;
+    this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
+    this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
+    parts.records.onChange = (table) => {
+      if (table !== "patience" && table !== "clocks" && table !== "sent") parts.onChange();
+    };
+  }
+
+  /** The alerts as they are now, stored or not yet. An unchanged one is the same object as before. */
+  step(): readonly AlertView[] {
+    const { records, clock, settings, silences, leads } = this.#parts;
+    const stores = leads() && !this.#isStoring;
+    const alerts = new Map(records.all("alerts"));
+    let serial = Math.max(0, ...records.all("sent").values());
+    for (const { history } of alerts.values())
+      for (const step of history) serial = Math.max(serial, step.serial ?? 0);
+    const changed = changedAlerts({
+      ...{ alerts, serial, conditions: this.conditions.all(), silences: silences(), nowMs: clock.wallMs() },
+      acknowledgements: records.all("acknowledgements"),
+      settings: stores ? settings() : { ...settings(), receivers: [] },
+    });
+    if (stores && changed.size > 0) void this.#store(changed);
+    else this.notifier.wake();
+    // What is one alert, and when it ended, is for the leader to say; unless it says nothing.
+    for (const [key, alert] of changed) {
+      const isSettled = alerts.has(key) || Math.abs(clock.wallMs() - alert.raisedMs) >= LEADER_MS;
+      if ((isOpen(alert) && isSettled) || records.isLocal) alerts.set(key, alert);
+    }
+    return [...alerts.values()].map((alert) => {
+      const view = this.#views.get(alert) ?? viewOf(alert);
+      this.#views.set(alert, view);
+      return view;
+    });
+  }
+
+  /** The first to answer stays on record. */
+  async acknowledge(alert: AlertView, remark: Remark): Promise<void> {
+    const { records, clock } = this.#parts;
+    if (!records.all("acknowledgements").has(keyOf(alert)))
+      await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...remark });
+    await records.flush();
+  }
+
+  async #store(changed: ReadonlyMap<string, KeptAlert>): Promise<void> {
+    const { records, onChange, onDoubt } = this.#parts;
+    this.#isStoring = true;
+    try {
+      await records.replace("alerts", changed);
+      this.notifier.wake();
+      await this.#prune();
+    } catch {
+      onDoubt();
+    }
+    this.#isStoring = false;
+    onChange();
+  }
+
+  async #prune(): Promise<void> {
+    const { records } = this;
+    const old = [...records.all("alerts")]
+      .filter(([, alert]) => !isOpen(alert))
+      .sort(([, a], [, b]) => (b.clearedMs ?? 0) - (a.clearedMs ?? 0))
+      .slice(RESOLVED_MAX)
+      .filter(([, alert], index) => index >= 4 * RESOLVED_MAX || !this.notifier.isWaiting(alert));
+    for (const [key] of old) {
+      if (records.all("acknowledgements").has(key)) await records.write("acknowledgements", key, undefined);
+      await records.write("alerts", key, undefined);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Conditions into alerts. What is of one kind and began at one time has one cause: sixty boards behind a dead
+ * switch are one alert. What a standing condition explains is its effect, and no alert at all.
+ */
+import { type Condition, isOpen, type KeptAlert } from "./records.ts";
+
+const TOGETHER_MS = 30_000;
+/** A device that speaks once a day is not put with whatever else died on that day. */
+const SLACK_MS_MAX = 900_000;
+/** Effects outlast their cause: devices need time to connect again. */
+const AFTERMATH_MS = 120_000;
+/** Open alerts of one group; further conditions join the newest. */
+export const GROUP_ALERTS_MAX = 100;
+
+export interface Incident {
+  /** Absent for a new one. */
+  readonly alert?: KeptAlert;
+  readonly sinceMs: number;
+  /** Empty when it is over. */
+  readonly members: Condition[];
+  readonly explains: Set<string>;
+  readonly effects: Condition[];
+}
+
+export function incidentsOf(
+  alerts: readonly KeptAlert[],
+  conditions: ReadonlyMap<string, Condition>,
+  nowMs: number,
+): readonly Incident[] {
+  const groups = new Map<string, Incident[]>();
+  const begin = (group: string, start: Pick<Incident, "alert" | "sinceMs">): Incident => {
+    const incident = { ...start, members: [], explains: new Set<string>(), effects: [] };
+    groups.set(group, [...(groups.get(group) ?? []), incident]);
+    return incident;
+  };
+  const causes = new Set<string>();
+  for (const alert of alerts.toSorted((a, b) => a.raisedMs - b.raisedMs)) {
+    if (isOpen(alert)) begin(alert.group, { alert, sinceMs: alert.sinceMs });
+    if (Math.abs(nowMs - (alert.clearedMs ?? nowMs)) < AFTERMATH_MS)
+      for (const cause of alert.explains) causes.add(cause);
+  }
+  for (const [key, { explains = [] }] of conditions)
+    for (const cause of [key, ...explains]) causes.add(cause);
+
+  const effects: Condition[] = [];
+  const explainers = new Map<string, Incident>();
+  // In one order on every box, so that all name a new alert alike.
+  const ordered = [...conditions].sort(
+    ([one, a], [other, b]) => a.foundMs - b.foundMs || (one < other ? -1 : 1),
+  );
+  for (const [key, condition] of ordered) {
+    const { group, sinceMs, follows = [], explains = [] } = condition;
+    const known = groups.get(group) ?? [];
+    let incident = known.find((one) => beganWith(condition, one.sinceMs));
+    if (incident === undefined && follows.some((cause) => causes.has(cause))) {
+      effects.push(condition);
+      continue;
+    }
+    incident ??= known[GROUP_ALERTS_MAX - 1] ?? begin(group, { sinceMs });
+    incident.members.push(condition);
+    for (const cause of [...explains, key]) {
+      incident.explains.add(cause);
+      explainers.set(cause, incident);
+    }
+  }
+  for (const effect of effects)
+    explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "")?.effects.push(effect);
+  return [...groups.values()].flat();
+}
+
+function beganWith({ sinceMs, slackMs = 0 }: Condition, atMs: number): boolean {
+  return Math.abs(atMs - sinceMs) <= TOGETHER_MS + Math.min(slackMs, SLACK_MS_MAX);
+}

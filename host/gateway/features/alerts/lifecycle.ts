@@ -1,0 +1,144 @@
+/**
+ * The life of alerts, as a function of what is kept and the time. Every box runs it to show alerts; the
+ * leader alone stores the result, and only what is stored is sent.
+ *
+ *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called
+ *      └── silenced, maintenance: nothing is sent until that ends
+ */
+import { type Incident, incidentsOf } from "./grouping.ts";
+import { matches, rankOf } from "./match.ts";
+import { type Condition, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
+import type { AlertSettings } from "./settings.ts";
+import { describe } from "./wording.ts";
+
+/** Beyond it the oldest step that nobody is sent makes room. */
+const STEPS_MAX = 48;
+const EXPLAINS_MAX = 32;
+
+export interface Facts {
+  readonly alerts: ReadonlyMap<string, KeptAlert>;
+  readonly conditions: ReadonlyMap<string, Condition>;
+  readonly acknowledgements: ReadonlyMap<string, Tables["acknowledgements"]>;
+  readonly silences: ReadonlyMap<string, Tables["silences"]>;
+  readonly settings: AlertSettings;
+  /** The highest that was given. */
+  readonly serial: number;
+  readonly nowMs: number;
+}
+
+/** The alerts that change, in the order of their serials. */
+export function changedAlerts(facts: Facts): Map<string, KeptAlert> {
+  const { alerts, settings, nowMs } = facts;
+  const heeded = [...facts.conditions].filter(([, one]) => !settings.ignore.some((it) => matches(it, one)));
+  const incidents = incidentsOf([...alerts.values()], new Map(heeded), nowMs);
+  const ids = new Set(incidents.flatMap(({ alert, members }) => (members.length > 0 && alert?.id) || []));
+  const changed = new Map<string, KeptAlert>();
+  let { serial } = facts;
+  for (const incident of incidents) {
+    const before = incident.alert ?? raised(incident, ids, alerts);
+    const next = incident.members.length === 0 ? resolved(before, facts) : continued(before, incident, facts);
+    if (JSON.stringify(next) === JSON.stringify(incident.alert)) continue;
+    const history = next.history.map((step) =>
+      step.to === undefined || step.serial !== undefined ? step : { ...step, serial: ++serial },
+    );
+    changed.set(keyOf(next), { ...next, history });
+  }
+  return changed;
+}
+
+function raised(incident: Incident, ids: Set<string>, alerts: Facts["alerts"]): KeptAlert {
+  const { id: name, group, foundMs } = incident.members[0] as Condition;
+  let id = name;
+  for (let number = 2; ids.has(id); number += 1) id = `${name} (${number})`;
+  ids.add(id);
+  let raisedMs = foundMs;
+  while (alerts.has(keyOf({ id, raisedMs }))) raisedMs += 1;
+  const history = [{ step: "raised", timeMs: raisedMs }] as const;
+  return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
+}
+
+function resolved({ silence, ...alert }: KeptAlert, facts: Facts): KeptAlert {
+  const to = alert.history.flatMap((step) => step.to ?? []);
+  const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
+  return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
+}
+
+function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAlert {
+  const { id, raisedMs, group, sinceMs } = alert;
+  const described = describe(incident);
+  const history = answered(alert, facts);
+  const isAcknowledged = facts.acknowledgements.has(keyOf(alert));
+  const silence = silenceOf(id, incident.members, facts);
+  const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");
+  if (silence?.id !== alert.silence) {
+    if (history.length >= STEPS_MAX)
+      history.splice(
+        history.findIndex(({ step }) => /silenced|maintenance/.test(step)),
+        1,
+      );
+    history.push(silence && muted ? mutedStep(muted, silence, history) : unsilencedStep(alert, facts));
+  }
+  const { code, severity } = described;
+  const steps =
+    muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
+  const notifiedAs = alert.notifiedAs ?? (steps.length > 0 ? { code, severity } : undefined);
+  return {
+    ...{ id, ...described, raisedMs, sinceMs, group },
+    state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
+    ...(silence && { silence: silence.id }),
+    ...(notifiedAs && { notifiedAs }),
+    explains: [...incident.explains].slice(0, EXPLAINS_MAX),
+    history: [...history, ...steps],
+  };
+}
+
+function answered(alert: KeptAlert, { acknowledgements }: Facts): KeptStep[] {
+  const given = acknowledgements.get(keyOf(alert));
+  const isNew = given !== undefined && !alert.history.some(({ step }) => step === "acknowledged");
+  return isNew ? [...alert.history, { step: "acknowledged", ...given }] : [...alert.history];
+}
+
+/** One device in maintenance does not silence the fifty-nine that died with it. */
+function silenceOf(id: string, members: readonly Condition[], facts: Facts): Tables["silences"] | undefined {
+  const { silences, nowMs } = facts;
+  const active = [...silences.values()]
+    .filter(({ fromMs, createdMs, untilMs }) => (fromMs <= nowMs || fromMs <= createdMs) && nowMs < untilMs)
+    .filter(({ match, endedBy }) => endedBy === undefined && (match.alert ?? id) === id)
+    .sort((a, b) => b.untilMs - a.untilMs);
+  const found = members.map((member) => active.find(({ match }) => matches(match, member)));
+  return found.includes(undefined) ? undefined : found[0];
+}
+
+function mutedStep(
+  step: KeptStep["step"],
+  { by, comment, fromMs }: Tables["silences"],
+  before: readonly KeptStep[],
+): KeptStep {
+  return { step, timeMs: Math.max(fromMs, before.at(-1)?.timeMs ?? 0), by, ...(comment && { comment }) };
+}
+
+function unsilencedStep({ silence = "" }: KeptAlert, { silences, nowMs }: Facts): KeptStep {
+  const { untilMs = nowMs, endedBy } = silences.get(silence) ?? {};
+  return { step: "unsilenced", timeMs: Math.min(untilMs, nowMs), ...(endedBy && { by: endedBy }) };
+}
+
+function notifyingSteps(
+  { history, severity }: KeptAlert,
+  { members, effects }: Incident,
+  facts: Facts,
+): KeptStep[] {
+  const { settings, nowMs } = facts;
+  // Nobody could answer while it was silenced. Absolute, since the finder's clock may be ahead of ours.
+  const began = history.findLast(({ step }) => step === "raised" || step === "unsilenced");
+  const ageMs = Math.abs(nowMs - (began?.timeMs ?? 0));
+  if (ageMs < settings.waitSeconds * 1000 && severity !== "fatal") return [];
+  const all = [...members, ...effects];
+  // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
+  const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);
+  const notified = new Set(history.flatMap((step) => step.to ?? []));
+  const due = settings.receivers
+    .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
+    .filter((one) => rank >= rankOf(one.severity ?? "warning") && all.some((member) => matches(one, member)));
+  const byStep = Map.groupBy(due, ({ afterMinutes }) => (afterMinutes ? "escalated" : "notified"));
+  return [...byStep].map(([step, to]) => ({ step, timeMs: nowMs, to: to.map(({ name }) => name) }));
+}

@@ -1,0 +1,20 @@
+/** Whether a silence, a rule or a receiver means a device or a condition. */
+import { SEVERITIES, type Severity } from "../../../../protocols/table.ts";
+import type { AlertMatch } from "../../alert-service.ts";
+import type { Condition } from "./records.ts";
+
+type Subject = Partial<Pick<Condition, "code" | "device" | "tags" | "place" | "gateway">>;
+
+export function matches({ code, device, tag, place, gateway }: AlertMatch, subject: Subject): boolean {
+  return (
+    (code === undefined || code === subject.code) &&
+    (device === undefined || device === subject.device) &&
+    (tag === undefined || subject.tags?.includes(tag) === true) &&
+    (place === undefined || place.trim().toLowerCase() === subject.place?.toLowerCase()) &&
+    (gateway === undefined || gateway === subject.gateway)
+  );
+}
+
+export function rankOf(severity: Severity): number {
+  return SEVERITIES.indexOf(severity);
+}

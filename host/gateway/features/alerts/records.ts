@@ -1,0 +1,100 @@
+/** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
+import type { Severity } from "../../../../protocols/table.ts";
+import type { AlertStep, AlertView, LastValue, Remark, Silence } from "../../alert-service.ts";
+
+/** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
+export interface Condition {
+  readonly id: string;
+  /** Conditions of one group that began together are one alert. */
+  readonly group: string;
+  readonly code: string;
+  readonly severity: Severity;
+  readonly summary: string;
+  /** Follows the number where several devices have it: "are silent". */
+  readonly ofMany?: string;
+  readonly cause?: string;
+  readonly advice?: string;
+  /** In the place of summary, cause and advice in a row. */
+  readonly message?: string;
+  readonly sinceMs: number;
+  /** It may have begun so much later: nobody knows what happened between two messages. */
+  readonly slackMs?: number;
+  readonly foundMs: number;
+  readonly device?: string;
+  readonly tags?: readonly string[];
+  readonly place?: string;
+  readonly gateway?: string;
+  readonly values?: readonly LastValue[];
+  /** While a condition stands whose key or `explains` is among these, this one is only its effect. */
+  readonly follows?: readonly string[];
+  readonly explains?: readonly string[];
+}
+
+export interface KeptStep extends AlertStep {
+  /** Its place among all notifications of the site. */
+  readonly serial?: number;
+}
+
+export interface KeptAlert extends AlertView {
+  readonly group: string;
+  readonly sinceMs: number;
+  readonly explains: readonly string[];
+  readonly history: readonly KeptStep[];
+  readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
+}
+
+/** After which silence a device is missed: while its connection stands, and after that ended. */
+export interface Patience {
+  readonly quietMs: number;
+  readonly goneMs: number;
+}
+
+export interface Tables {
+  /** By id, with `@box` where each box has its own. Written by who serves the device, or by the box. */
+  readonly conditions: Condition;
+  /** By keyOf(). Written by the leader alone, as is `sent`. */
+  readonly alerts: KeptAlert;
+  /** The last serial that each receiver has taken. */
+  readonly sent: number;
+  readonly acknowledgements: Remark & { readonly timeMs: number };
+  readonly silences: Silence & { readonly endedBy?: string };
+  readonly patience: Patience;
+  /** What each box's clock showed lately. */
+  readonly clocks: number;
+}
+export type Table = keyof Tables;
+
+export interface Records {
+  /** Nobody else writes them. */
+  readonly isLocal: boolean;
+  /** False until it is known what is kept. */
+  readonly isLoaded: boolean;
+  all<T extends Table>(table: T): ReadonlyMap<string, Tables[T]>;
+  /** Undefined removes. Resolves when all() shows it. */
+  write<T extends Table>(table: T, key: string, value: Tables[T] | undefined): Promise<void>;
+  /** In this order, and each only over what all() shows now: a former leader's write fails. */
+  replace<T extends Table>(table: T, entries: ReadonlyMap<string, Tables[T]>): Promise<void>;
+  /** Resolves when what all() shows is durable. */
+  flush(): Promise<void>;
+  onChange: (table: Table) => void;
+}
+
+export function keyOf({ id, raisedMs }: Pick<AlertView, "id" | "raisedMs">): string {
+  return `${raisedMs} ${id}`;
+}
+
+export function isOpen({ clearedMs }: AlertView): boolean {
+  return clearedMs === undefined;
+}
+
+export function viewOf({ group, explains, notifiedAs, history, ...view }: KeptAlert): AlertView {
+  return { ...view, history: history.map(({ serial, ...step }) => step) };
+}
+
+/** Tables by name; those of a later version are kept as they are. */
+export class TableMaps extends Map<string, Map<string, unknown>> {
+  of<T extends Table>(table: T): Map<string, Tables[T]> {
+    if (!this.has(table)) this.set(table, new Map());
+    return this.get(table) as Map<string, Tables[T]>;
+  }
+}

@@ -1,0 +1,139 @@
+/** Silences and maintenance windows, as people ask for them. */
+import { TardigradeError } from "../../../../protocols/error.ts";
+import { ERRORS } from "../../../../protocols/table.ts";
+import { nearest } from "../../../core/nearest.ts";
+import type { AlertMatch, Remark, Silence, SilenceRequest } from "../../alert-service.ts";
+import { tagOf } from "../../tags.ts";
+import type { GatewayHost } from "../feature.ts";
+import { KINDS } from "./kinds.ts";
+import type { Records } from "./records.ts";
+
+export const SILENCES_MAX = 200;
+export const SILENCE_MS_MAX = 366 * 86_400_000;
+export const COMMENT_CHARS_MAX = 200;
+/** An ended one is kept until the alerts have noted who ended it. */
+const ENDED_KEPT_MS = 600_000;
+
+export class Silences {
+  readonly #records: Records;
+  readonly #host: GatewayHost;
+
+  constructor(records: Records, host: GatewayHost) {
+    this.#records = records;
+    this.#host = host;
+  }
+
+  list(): readonly Silence[] {
+    const nowMs = this.#host.clock.wallMs();
+    return [...this.#records.all("silences").values()]
+      .filter(({ untilMs, endedBy }) => endedBy === undefined && untilMs > nowMs)
+      .sort((a, b) => a.fromMs - b.fromMs);
+  }
+
+  async add(request: SilenceRequest): Promise<Silence> {
+    const { clock, random } = this.#host;
+    const createdMs = clock.wallMs();
+    const { kind, fromMs = createdMs, forMs } = request;
+    if (!(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
+      throw invalid("A silence lasts from a second to a year; for ever is alerts.ignore of the settings.");
+    if (!(fromMs + forMs > createdMs && fromMs <= createdMs + SILENCE_MS_MAX))
+      throw invalid(
+        "A silence ends in the future and begins within a year; fromMs counts milliseconds since 1970.",
+      );
+    if (this.list().length >= SILENCES_MAX)
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `There are ${SILENCES_MAX} silences: end some, or silence a tag.`,
+      );
+    const id = random.u32().toString(16).padStart(8, "0");
+    const match = this.#checked(request.match);
+    const silence = {
+      id,
+      kind,
+      match,
+      ...checkedRemark(request),
+      createdMs,
+      fromMs,
+      untilMs: fromMs + forMs,
+    };
+    await this.#records.write("silences", id, silence);
+    for (const old of [...this.#records.all("silences").values()])
+      if (old.untilMs < createdMs - ENDED_KEPT_MS) await this.#records.write("silences", old.id, undefined);
+    await this.#records.flush();
+    return silence;
+  }
+
+  async end(id: string, { by }: Remark): Promise<void> {
+    const silence = this.list().find((one) => one.id === id);
+    if (silence === undefined)
+      throw new TardigradeError("NOT_FOUND", `There is no silence "${id.slice(0, 40)}"; it may have ended.`);
+    await this.#records.write("silences", id, {
+      ...silence,
+      untilMs: this.#host.clock.wallMs(),
+      endedBy: by,
+    });
+    await this.#records.flush();
+  }
+
+  /** A misspelt name would silence nothing, and an unknown key everything. */
+  #checked(match: AlertMatch): AlertMatch {
+    const { queries } = this.#host;
+    const devices = queries.devices();
+    const known: Readonly<Record<keyof AlertMatch, (text: string) => string>> = {
+      alert: (text) =>
+        among(
+          "alert",
+          text,
+          queries.alerts().map(({ id }) => id),
+        ),
+      code: (text) => among("code", text, Object.keys({ ...ERRORS, ...KINDS })),
+      device: (text) =>
+        among(
+          "device",
+          text,
+          devices.map(({ id }) => id),
+        ),
+      tag: (text) =>
+        among(
+          "tag",
+          tagOf(text),
+          devices.flatMap(({ tags }) => tags ?? []),
+        ),
+      place: (text) =>
+        among(
+          "place",
+          text,
+          devices.flatMap(({ place }) => place ?? []),
+        ),
+      // One that is gone is not among those that this box knows.
+      gateway: (text) => text.trim().slice(0, 64),
+    };
+    return Object.fromEntries(
+      Object.entries(match).map(([key, text]) => {
+        if (Object.hasOwn(known, key) && typeof text === "string")
+          return [key, known[key as keyof AlertMatch](text)];
+        throw invalid(
+          `"match" has texts under ${Object.keys(known).join(", ")}; "${key.slice(0, 40)}" is none.`,
+        );
+      }),
+    );
+  }
+}
+
+/** Throws REQUEST_INVALID. */
+export function checkedRemark({ by, comment = "" }: Remark): Remark {
+  if (comment.length > COMMENT_CHARS_MAX)
+    throw invalid(`A comment has at most ${COMMENT_CHARS_MAX} characters.`);
+  return { by: by.slice(0, 100), ...(comment.trim() && { comment: comment.trim() }) };
+}
+
+function among(what: string, text: string, names: readonly string[]): string {
+  const found = names.find((name) => name.toLowerCase() === text.trim().toLowerCase());
+  if (found !== undefined) return found;
+  const near = nearest(text, names);
+  throw invalid(`There is no ${what} "${text.slice(0, 40)}"${near ? `; did you mean "${near}"?` : "."}`);
+}
+
+function invalid(message: string): TardigradeError {
+  return new TardigradeError("REQUEST_INVALID", message);
+}

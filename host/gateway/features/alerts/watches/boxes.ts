@@ -1,0 +1,137 @@
+/** The boxes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
+import type { SiteAlerts } from "../settings.ts";
+import { duration, size } from "../wording.ts";
+import { WriteBehind } from "../write-behind.ts";
+import { Findings } from "./findings.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+
+const ASK_MS = 20_000;
+/** Longer than a restart for an upgrade takes. */
+const GONE_MS = 40_000;
+const CLOCK_EVERY_MS = 2 * MINUTE_MS;
+const BEHIND_BYTES = 1e6;
+const BEHIND_MS = 10 * MINUTE_MS;
+
+export function boxesWatch(parts: WatchParts): Watch {
+  const { site, findings, alerting } = parts;
+  // The file is of a time when this gateway was alone, or in a site, and is no more.
+  for (const [key, { code }] of alerting.own.conditions.all())
+    if ((code === "NO_MAJORITY") === (site === undefined)) alerting.own.conditions.set(key, undefined);
+  const looks = site === undefined ? [] : [majority(parts, site), members(parts, site), clocks(parts, site)];
+  looks.push(copies(parts.host, findings));
+  return {
+    look: () => {
+      for (const look of looks) look();
+    },
+  };
+}
+
+function majority({ host, alerting }: WatchParts, { gateway, store }: SiteAlerts): () => void {
+  const own = new Findings(host, alerting.own.conditions, gateway);
+  let answeredMs = host.clock.monotonicMs();
+  const answered = (): void => {
+    answeredMs = host.clock.monotonicMs();
+    own.clear(own.own("majority"));
+  };
+  return () => {
+    store.get("alerts").then(answered, () => undefined);
+    if (host.clock.monotonicMs() - answeredMs >= MINUTE_MS)
+      own.ofBox("majority", {
+        ...{ code: "NO_MAJORITY", sinceMs: host.clock.wallMs() - MINUTE_MS },
+        summary: `Box ${gateway} reaches no majority of its site, and serves only its own ports`,
+      });
+  };
+}
+
+function members(
+  { host: { clock, ownership }, findings, alerting }: WatchParts,
+  site: SiteAlerts,
+): () => void {
+  const missedMs = new Map<string, number>();
+  let askedMs = Number.NEGATIVE_INFINITY;
+  const judge = (boxes: Awaited<ReturnType<SiteAlerts["boxes"]>>): void => {
+    const live = ownership.state()?.gateways ?? [];
+    if (!alerting.leads || !live.includes(site.gateway)) return;
+    for (const { name, answers = live.includes(name) } of boxes) {
+      if (answers) {
+        missedMs.delete(name);
+        findings.clear(`box ${name}`);
+        continue;
+      }
+      const firstMs = missedMs.get(name) ?? askedMs;
+      missedMs.set(name, firstMs);
+      if (askedMs - firstMs < GONE_MS) continue;
+      findings.ofSite(`box ${name}`, {
+        ...{ code: "BOX_GONE", summary: `Box ${name} is gone`, gateway: name, follows: ["one copy"] },
+        sinceMs: Math.round(clock.wallMs() - (askedMs - firstMs)),
+      });
+    }
+    const known = new Set([...live, ...boxes.map(({ name }) => name)]);
+    for (const [key, { gateway }] of findings.conditions.all())
+      if (gateway && !known.has(gateway)) findings.clear(key);
+  };
+  return () => {
+    if (!alerting.leads) return missedMs.clear();
+    if (clock.monotonicMs() - askedMs < ASK_MS) return;
+    askedMs = clock.monotonicMs();
+    // A store that does not answer is NO_MAJORITY.
+    site.boxes().then(judge, () => undefined);
+  };
+}
+
+/** Each box writes its time now and then; the leader compares what arrives with its own. */
+function clocks({ host: { clock }, findings, alerting }: WatchParts, { gateway }: SiteAlerts): () => void {
+  const told = new WriteBehind(alerting.site.records, "clocks");
+  /** `leadsMs`: its clock less our monotonic one, the last two times: a late write is no wrong clock. */
+  const seen = new Map<string, { readonly wallMs: number; readonly leadsMs: readonly number[] }>();
+  let toldMs = Number.NEGATIVE_INFINITY;
+  return () => {
+    const nowMs = clock.monotonicMs();
+    if (nowMs - toldMs >= CLOCK_EVERY_MS) {
+      toldMs = nowMs;
+      told.set(gateway, clock.wallMs());
+    }
+    const steady: (readonly [string, number])[] = [];
+    for (const [name, wallMs] of alerting.site.records.all("clocks")) {
+      const before = seen.get(name);
+      if (before?.wallMs !== wallMs)
+        seen.set(name, { wallMs, leadsMs: before ? [wallMs - nowMs, ...before.leadsMs.slice(0, 1)] : [] });
+      const [last = Number.NaN, former = Number.NaN] = seen.get(name)?.leadsMs ?? [];
+      const isRecent = nowMs + last - wallMs < 2 * CLOCK_EVERY_MS;
+      if (isRecent && Math.abs(last - former) < MINUTE_MS / 2) steady.push([name, last]);
+    }
+    if (!alerting.leads || steady.length < 2) return;
+    // Of two the later counts: a box without a battery is behind.
+    const medianMs = steady.map(([, ms]) => ms).sort((a, b) => a - b)[steady.length >> 1] ?? 0;
+    for (const [name, leadMs] of steady) {
+      const offMs = Math.abs(leadMs - medianMs);
+      if (offMs < MINUTE_MS / 2) findings.clear(`clock ${name}`);
+      if (offMs <= MINUTE_MS) continue;
+      const summary = `The clock of box ${name} is ${duration(offMs)} ${leadMs > medianMs ? "ahead" : "behind"}`;
+      findings.ofSite(`clock ${name}`, { code: "CLOCK_OFF", summary, gateway: name, explains: ["clock"] });
+    }
+  };
+}
+
+function copies({ clock, copies: log }: WatchParts["host"], findings: Findings): () => void {
+  const least = new Map<string, { readonly bytes: number; readonly atMs: number }>();
+  return () => {
+    const nowMs = clock.monotonicMs();
+    for (const { gateway, isHeard, behindBytes } of log?.peers ?? []) {
+      const [id, best] = [`copy ${gateway}`, least.get(gateway)];
+      if (!isHeard || behindBytes < BEHIND_BYTES) {
+        least.delete(gateway);
+        findings.clear(findings.own(id));
+      } else if (best === undefined || behindBytes < best.bytes)
+        least.set(gateway, { bytes: behindBytes, atMs: nowMs });
+      else if (nowMs - best.atMs >= BEHIND_MS)
+        findings.ofBox(id, {
+          ...{
+            code: "COPY_BEHIND",
+            summary: `The copy on box ${gateway} is ${size(behindBytes)} behind, and does not gain`,
+          },
+          ...{ sinceMs: clock.wallMs() - BEHIND_MS, slackMs: BEHIND_MS, follows: [`disk-full@${gateway}`] },
+        });
+    }
+  };
+}

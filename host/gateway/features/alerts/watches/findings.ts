@@ -1,0 +1,94 @@
+/** How watches say what they see. Saying the same again changes nothing. */
+import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
+import type { LastValue } from "../../../alert-service.ts";
+import type { DeviceRow } from "../../../state/device-row.ts";
+import type { GatewayHost } from "../../feature.ts";
+import { KINDS } from "../kinds.ts";
+import type { Condition } from "../records.ts";
+import type { WriteBehind } from "../write-behind.ts";
+
+const VALUES_MAX = 6;
+const CODES = { ...ERRORS, ...KINDS };
+
+export interface Finding extends Partial<Omit<Condition, "id">> {
+  readonly code: keyof typeof KINDS | ErrorCode;
+  readonly summary: string;
+}
+
+export class Findings {
+  readonly conditions: WriteBehind<"conditions">;
+  readonly #host: GatewayHost;
+  readonly #gateway: string | undefined;
+
+  constructor(host: GatewayHost, conditions: WriteBehind<"conditions">, gateway: string | undefined) {
+    this.#host = host;
+    this.conditions = conditions;
+    this.#gateway = gateway;
+  }
+
+  /** The key of a condition that each box has for itself. */
+  own(id: string): string {
+    return `${id}@${this.#gateway ?? ""}`;
+  }
+
+  has(key: string): boolean {
+    return this.conditions.get(key) !== undefined;
+  }
+
+  ofBox(id: string, finding: Finding): void {
+    this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
+  }
+
+  ofDevice(id: string, row: DeviceRow, finding: Finding): void {
+    if (this.conditions.get(id)?.code !== finding.code)
+      this.#set(id, id, { device: row.id, values: valuesOf(row), ...finding });
+  }
+
+  ofSite(id: string, finding: Finding): void {
+    this.#set(id, id, finding);
+  }
+
+  clear(key: string): void {
+    this.conditions.set(key, undefined);
+  }
+
+  /** A removed device has no conditions, and silences find the others by their tags and place of today. */
+  followDevices(): void {
+    const { row: rowOf, ownership } = this.#host;
+    for (const [key, { tags, place, ...condition }] of this.conditions.all()) {
+      const row = rowOf(condition.device ?? "");
+      if (row === undefined || !ownership.serves(row.id)) continue;
+      if (row.isRemoved && key === condition.id) this.clear(key);
+      else if (JSON.stringify({ tags, place }) !== JSON.stringify(notesOf(row)))
+        this.conditions.set(key, { ...condition, ...notesOf(row) });
+    }
+  }
+
+  #set(key: string, id: string, finding: Finding): void {
+    const known = this.conditions.get(key);
+    if (known?.code === finding.code && known.message === finding.message) return;
+    const nowMs = this.#host.clock.wallMs();
+    this.conditions.set(key, {
+      ...{ id, group: id, severity: CODES[finding.code].severity, sinceMs: nowMs, foundMs: nowMs },
+      ...notesOf(this.#host.row(finding.device ?? "")),
+      ...finding,
+      ...(known && { sinceMs: known.sinceMs, foundMs: known.foundMs }),
+    });
+  }
+}
+
+function notesOf(row: DeviceRow | undefined): Pick<Condition, "tags" | "place"> {
+  return { ...(row?.tags && { tags: row.tags }), ...(row?.place && { place: row.place }) };
+}
+
+export function valuesOf({ id, values }: DeviceRow, only?: string): readonly LastValue[] {
+  return Object.entries(values)
+    .filter(([metric, { value }]) => (only ?? metric) === metric && Number.isFinite(value))
+    .slice(0, VALUES_MAX)
+    .map(([metric, { value, unit, timeMs }]) => ({ device: id, metric, value, unit, timeMs }));
+}
+
+export function nameOf({ id, givenLabel, label }: DeviceRow): string {
+  const called = givenLabel || label;
+  return called && called !== id ? `${called} (${id})` : id;
+}

@@ -1,0 +1,129 @@
+/**
+ * What the gateway's own parts raise and report: the error monitor's conditions, plugins, stamps, receivers.
+ */
+import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
+import type { AlertView } from "../../../alert-service.ts";
+import type { Report } from "../../../ports.ts";
+import { KINDS } from "../kinds.ts";
+import { nameOf } from "./findings.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+
+/** After a start, for the parts to find again what was wrong before it. */
+const AGAIN_MS = 30_000;
+/** A run of errors is over after so long without one. */
+const RUN_MS = 5 * MINUTE_MS;
+const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
+const MESSAGE_CHARS_MAX = 2000;
+
+/** Times are monotonic. */
+interface Run {
+  readonly count: number;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+export function reportsWatch({ host, findings, alerting, settings, site }: WatchParts): Watch {
+  const { monitor, clock, ownership } = host;
+  const startedMs = clock.monotonicMs();
+  const runs = new Map<string, Run>();
+
+  const take = ({
+    id,
+    code,
+    severity,
+    message: whole,
+    raisedMs,
+    clearedMs,
+    devices: [device] = [],
+  }: AlertView): void => {
+    if (clearedMs !== undefined) return findings.clear(findings.own(id));
+    // What the store has of it from before the start is not known yet, and would be overwritten.
+    if (!alerting.site.records.isLoaded && clock.monotonicMs() - startedMs < AGAIN_MS) return;
+    const message = whole.slice(0, MESSAGE_CHARS_MAX);
+    const [summary = "", ...rest] = message.split(/\.(?: |$)/);
+    const advice = rest.join(". ").trim() || (code in KINDS ? "" : ERRORS[code as ErrorCode].help);
+    findings.ofBox(id, {
+      ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
+      ...(advice && { advice }),
+      ...(device && { device }),
+      ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
+    });
+  };
+
+  const counted = (key: string): Run => {
+    const lastMs = clock.monotonicMs();
+    const { count = 0, firstMs = lastMs } = runs.get(key) ?? {};
+    const run = { count: count + 1, firstMs, lastMs };
+    runs.set(key, run);
+    return run;
+  };
+
+  const reported = (code: ErrorCode, { component, device = "" }: Report): void => {
+    const row =
+      code === "CLOCK_DRIFT" && !findings.has(`clock ${site?.gateway}`) ? host.row(device) : undefined;
+    // Not before a box's own wrong clock would have been found.
+    if (row !== undefined && clock.monotonicMs() - counted(`drift ${device}`).firstMs >= RUN_MS)
+      findings.ofDevice(`drift ${device}`, row, {
+        ...{
+          code,
+          group: "drift",
+          summary: `The clock of ${nameOf(row)} is ahead`,
+          ofMany: "have clocks that are ahead",
+        },
+        ...{ follows: ["clock"], explains: [`rate ${code}`] },
+      });
+    if (!component.startsWith("plugin ") || !PLUGIN_FAILURES.test(code)) return;
+    const key = findings.own(component);
+    if (counted(key).count < 5 && code !== "PLUGIN_ISOLATED") return;
+    const known = findings.conditions.get(key);
+    if (known !== undefined && code !== "PLUGIN_ISOLATED") return;
+    findings.ofBox(component, {
+      ...{ code, summary: `The ${component} fails, and its messages are left out` },
+      cause: known?.cause ?? (code === "PLUGIN_TIMEOUT" ? KINDS[code].cause : ERRORS[code].help),
+      advice: KINDS.PLUGIN_TIMEOUT.advice,
+      explains: [`rate ${code}`, "rate BREAKER_OPEN"],
+    });
+  };
+
+  const lookAtReceivers = (nowMs: number): void => {
+    const failing = new Set<string>();
+    for (const { name } of settings().receivers) {
+      const failure = alerting.site.notifier.failureOf(name);
+      if (failure === undefined) continue;
+      failing.add(`receiver ${name}`);
+      if (nowMs - failure.sinceMs < RUN_MS) continue;
+      findings.ofSite(`receiver ${name}`, {
+        code: "RECEIVER_FAILING",
+        summary: `Alerts do not reach ${name}`,
+        cause: failure.reason,
+      });
+    }
+    for (const [key, { code }] of findings.conditions.all())
+      if (code === "RECEIVER_FAILING" && !failing.has(key)) findings.clear(key);
+  };
+
+  for (const alert of monitor.raised()) take(alert);
+  const stops = [monitor.onAlert(take), monitor.onReport(reported)];
+  return {
+    look: () => {
+      const nowMs = clock.monotonicMs();
+      for (const alert of monitor.raised()) take(alert);
+      for (const [key, { lastMs }] of runs) if (nowMs - lastMs >= RUN_MS) runs.delete(key);
+      if (nowMs - startedMs < AGAIN_MS) return;
+      for (const [key, { id, group, device = "", message }] of findings.conditions.all()) {
+        const isOwn = key === findings.own(id);
+        const isRun = (isOwn && id.startsWith("plugin ")) || (group === "drift" && ownership.serves(device));
+        if (
+          isRun
+            ? !runs.has(key) && nowMs - startedMs >= RUN_MS
+            : isOwn && message !== undefined && !monitor.isRaised(id)
+        )
+          findings.clear(key);
+      }
+      if (alerting.leads) lookAtReceivers(nowMs);
+    },
+    close: () => {
+      for (const stop of stops) stop();
+    },
+  };
+}

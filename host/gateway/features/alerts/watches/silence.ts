@@ -1,0 +1,182 @@
+/**
+ * Devices that are silent, and those whose link comes and goes. Offline is not enough for an alert: a sleeper
+ * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
+ */
+import type { DeviceRow } from "../../../state/device-row.ts";
+import type { Heard } from "../../presence.ts";
+import { NO_RHYTHM_MS } from "../../presence-rhythm.ts";
+import type { Patience } from "../records.ts";
+import { quantity } from "../wording.ts";
+import { WriteBehind } from "../write-behind.ts";
+import { type Finding, nameOf } from "./findings.ts";
+import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
+
+const PAUSES_KEPT = 32;
+const PATIENCE = 3;
+/** No sleeper stays connected for so long. */
+const AWAKE_MS_MAX = 5 * MINUTE_MS;
+/** For a device to find a gateway that has just begun to serve it. */
+const ARRIVAL_MS = 2 * MINUTE_MS;
+const FLAPS = 5;
+const FLAP_WINDOW_MS = 10 * MINUTE_MS;
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+/** Times are monotonic. */
+interface Habit {
+  readonly servedMs: number;
+  heardMs?: number;
+  cameMs: number;
+  /** It was seen to stay connected longer than a sleeper does. */
+  stays: boolean;
+  wasGone: boolean;
+  /** One a look at most; negative where its connection ended meanwhile. */
+  readonly pausesMs: number[];
+  readonly dropsMs: number[];
+}
+
+export function silenceWatch({ host, findings, alerting, settings }: WatchParts): Watch {
+  const { clock } = host;
+  const kept = new WriteBehind(alerting.site.records, "patience");
+  const habits = new PerDevice<Habit>(() => {
+    const nowMs = clock.monotonicMs();
+    return { servedMs: nowMs, cameMs: nowMs, stays: false, wasGone: false, pausesMs: [], dropsMs: [] };
+  });
+  const causesOf = ({ id, board, heardBy }: DeviceRow): string[] => [
+    ...[`serial ${id}`, `firmata ${id}`, `plugin ${board}`, "broker", "disk-full"].map((one) =>
+      findings.own(one),
+    ),
+    ...(heardBy === undefined ? [] : [`box ${heardBy}`]),
+  ];
+
+  const patienceOf = ({ id }: DeviceRow, habit: Habit, heard: Heard | undefined): Patience => {
+    const known = kept.get(id);
+    const learnt = heard && learntPatience(habit, heard);
+    if (learnt === undefined) return known ?? { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS };
+    // A sleeper's first seconds after a restart say nothing of its sleep.
+    if (
+      known !== undefined &&
+      !habit.stays &&
+      habit.pausesMs.length < PAUSES_KEPT &&
+      known.goneMs > learnt.goneMs
+    )
+      return known;
+    if (habit.pausesMs.length >= PATIENCE && (known === undefined || differs(known, learnt)))
+      kept.set(id, learnt);
+    return learnt;
+  };
+
+  const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number): void => {
+    const [id, heard, nowMs] = [`silent ${row.id}`, host.heard(row.id), clock.monotonicMs()];
+    const isOnline = host.presence(row.id) === "online";
+    if (heard !== undefined) learn(habit, heard);
+    if (isOnline && (heard?.atMs ?? 0) - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
+    const { quietMs, goneMs } = patienceOf(row, habit, heard);
+    if (isOnline) return findings.clear(id);
+    if (findings.has(id) || (heard === undefined && nowMs - habit.servedMs < ARRIVAL_MS)) return;
+    const isGone = host.isGone(row.id);
+    // Without readings it has nothing to say.
+    if (!isGone && row.counts.readings === 0) return;
+    const silentMs = heard === undefined ? clock.wallMs() - row.lastSeenMs : nowMs - heard.atMs;
+    // What it said while nobody listened is not known; and one that speaks seldom may have gone just now.
+    const missedMs =
+      heard === undefined ? nowMs - habit.servedMs : isGone ? nowMs - (habit.dropsMs.at(-1) ?? 0) : silentMs;
+    if (missedMs < Math.max(floorMs, isGone ? goneMs : quietMs)) return;
+    findings.ofDevice(id, row, {
+      ...{
+        code: "DEVICE_SILENT",
+        group: "silent",
+        summary: `${nameOf(row)} is silent`,
+        ofMany: "are silent",
+      },
+      sinceMs: Math.round(clock.wallMs() - silentMs),
+      slackMs: Math.round(usualMs(habit.pausesMs.map(Math.abs), habit)),
+      follows: [...causesOf(row), ...(isGone ? [] : [`app ${row.id}`])],
+      ...whySilent(row, heard === undefined || isGone),
+    });
+  };
+
+  const lookForFlaps = (row: DeviceRow, { dropsMs, stays, servedMs }: Habit): void => {
+    const [id, nowMs] = [`flapping ${row.id}`, clock.monotonicMs()];
+    if (nowMs - (dropsMs.at(-1) ?? servedMs) >= FLAP_WINDOW_MS) return findings.clear(id);
+    const forMs = nowMs - (dropsMs[0] ?? 0);
+    if (dropsMs.length < FLAPS || forMs > FLAP_WINDOW_MS || !stays) return;
+    findings.ofDevice(id, row, {
+      ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "lose their connections again and again" },
+      summary: `${nameOf(row)} loses its connection again and again`,
+      sinceMs: Math.round(clock.wallMs() - forMs),
+      follows: [...causesOf(row), `resets ${row.id}`],
+    });
+  };
+
+  return {
+    presence: (device, state) => {
+      const habit = habits.of(device);
+      if (state === "online") {
+        habit.cameMs = clock.monotonicMs();
+        findings.clear(`silent ${device}`);
+      } else if (host.isGone(device)) {
+        const heard = host.heard(device);
+        if (heard !== undefined) learn(habit, heard);
+        if (clock.monotonicMs() - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
+        habit.wasGone = true;
+        if (habit.dropsMs.push(clock.monotonicMs()) > FLAPS) habit.dropsMs.shift();
+      }
+    },
+    look: (served) => {
+      habits.keepOnly(served);
+      if (!alerting.site.records.isLoaded) return;
+      const floorMs = settings().silentSeconds * 1000;
+      for (const row of served) {
+        lookForSilence(row, habits.of(row.id), floorMs);
+        lookForFlaps(row, habits.of(row.id));
+      }
+      void kept.write();
+    },
+  };
+}
+
+function learn(habit: Habit, { atMs }: Heard): void {
+  const pauseMs = atMs - (habit.heardMs ?? atMs);
+  habit.heardMs = atMs;
+  if (pauseMs === 0) return;
+  if (habit.pausesMs.push(Math.ceil(pauseMs) * (habit.wasGone ? -1 : 1)) > PAUSES_KEPT)
+    habit.pausesMs.shift();
+  habit.wasGone = false;
+}
+
+function learntPatience(habit: Habit, { hasRhythm, limitMs }: Heard): Patience | undefined {
+  const { pausesMs, stays } = habit;
+  if (!hasRhythm && !stays && pausesMs.length < PATIENCE) return undefined;
+  const absencesMs = pausesMs.filter((ms) => ms < 0).map(Math.abs);
+  return {
+    quietMs: Math.min(Math.max(limitMs, PATIENCE * usualMs(pausesMs.map(Math.abs), habit)), NEVER),
+    goneMs: stays && absencesMs.length < PATIENCE ? 0 : PATIENCE * usualMs(absencesMs, habit),
+  };
+}
+
+/** The longest, but for the one or two outages that a longer record may hold. */
+function usualMs(someMs: number[], { pausesMs }: Habit): number {
+  return someMs.sort((a, b) => b - a)[Math.min(pausesMs.length >> 3, 2)] ?? 0;
+}
+
+function differs(one: Patience, other: Patience): boolean {
+  const isFar = (a: number, b: number): boolean => Math.max(a, b) > 1.5 * Math.min(a, b) + MINUTE_MS;
+  return isFar(one.quietMs, other.quietMs) || isFar(one.goneMs, other.goneMs);
+}
+
+function whySilent({ values }: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
+  const { battery } = values;
+  if (battery?.unit === "%" && battery.value <= 20)
+    return { cause: `Its battery was at ${quantity(battery.value, "%")}.`, advice: "Change or charge it." };
+  const signal = Object.values(values).find(({ unit, value }) => unit === "dBm" && value <= -85);
+  if (signal !== undefined)
+    return {
+      cause: `Its signal was weak: ${quantity(signal.value, "dBm")}.`,
+      advice: "Move it or the access point.",
+    };
+  if (isGone) return {};
+  return {
+    cause: "It stopped speaking, and no connection ended: it is frozen, or out of radio range.",
+    advice: "Switch it off and on.",
+  };
+}

@@ -1,0 +1,68 @@
+/** An incident in words: what, where, the last values, a likely cause, the next step. */
+import type { AlertView } from "../../alert-service.ts";
+import type { Incident } from "./grouping.ts";
+import { KINDS, type Kind } from "./kinds.ts";
+import { rankOf } from "./match.ts";
+import type { Condition } from "./records.ts";
+
+const DEVICES_MAX = 100;
+const NAMED_MAX = 3;
+const VALUES_MAX = 8;
+const EFFECTS_MAX = 8;
+
+export function describe({ members, effects }: Incident): Omit<AlertView, "id" | "raisedMs"> {
+  const worst = members.reduce((one, other) => (rankOf(other.severity) > rankOf(one.severity) ? other : one));
+  const [devices, gateways] = [namesOf(members, "device"), namesOf(members, "gateway")];
+  const kind = (KINDS as Readonly<Record<string, Kind>>)[worst.code];
+  const { cause, advice } = { ...kind, ...worst, ...(devices.length > 1 && kind?.together) };
+  const summary = summaryOf(members, worst);
+  const place = commonPlace(members);
+  const values = members.flatMap((one) => one.values?.slice(0, devices.length > 1 ? 1 : undefined) ?? []);
+  const byGroup = [...Map.groupBy(effects, ({ group }) => group).values()].slice(0, EFFECTS_MAX);
+  const message = devices.length > 1 ? undefined : worst.message;
+  return {
+    ...{ code: worst.code, severity: worst.severity, summary },
+    message: message ?? [`${summary}.`, cause, advice].filter(Boolean).join(" "),
+    ...(cause && { cause }),
+    ...(advice && { advice }),
+    ...(devices.length > 0 && { devices: devices.slice(0, DEVICES_MAX), deviceCount: devices.length }),
+    ...(place && { place }),
+    ...(gateways.length > 0 && { gateways }),
+    ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
+    ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
+  };
+}
+
+function summaryOf(members: readonly Condition[], { summary, ofMany, code, tags }: Condition): string {
+  const devices = namesOf(members, "device");
+  if (devices.length < 2)
+    return members.length > 1 && devices.length > 0 ? `${summary}, and ${members.length - 1} more` : summary;
+  const place = commonPlace(members);
+  const tag = tags?.find((one) => members.every((member) => member.tags?.includes(one)));
+  const where = place ? ` at ${place}` : tag ? ` of tag:${tag}` : "";
+  const more = devices.length > NAMED_MAX ? ` and ${devices.length - NAMED_MAX} more` : "";
+  return `${devices.length} devices${where} ${ofMany ?? `have ${code}`}: ${devices.slice(0, NAMED_MAX).join(", ")}${more}`;
+}
+
+function namesOf(members: readonly Condition[], field: "device" | "gateway"): readonly string[] {
+  return [...new Set(members.flatMap((one) => one[field] ?? []))].sort();
+}
+
+function commonPlace(members: readonly Condition[]): string | undefined {
+  return members.every(({ place }) => place === members[0]?.place) ? members[0]?.place : undefined;
+}
+
+export function quantity(value: number, unit: string): string {
+  const shown = unit === "Cel" ? "°C" : unit === "1" ? "" : unit.replaceAll(/[[\]]/g, "");
+  return `${Math.abs(value) >= 1000 ? Math.round(value) : Number(value.toPrecision(4))} ${shown}`.trim();
+}
+
+export function duration(ms: number): string {
+  if (ms < 120_000) return `${Math.round(ms / 1000)} s`;
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`;
+  return ms < 172_800_000 ? `${Math.round(ms / 3_600_000)} h` : `${Math.round(ms / 86_400_000)} days`;
+}
+
+export function size(bytes: number): string {
+  return bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+}

@@ -1,0 +1,66 @@
+/** The fields of a request on `bridge/request/<verb>`, checked. Each throws REQUEST_INVALID. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Remark, SilenceRequest } from "../alert-service.ts";
+import { parseObject } from "../outside-values.ts";
+import type { DeviceNotes } from "../service.ts";
+
+export const REQUEST_BYTES_MAX = 16_384;
+
+export type Request = Readonly<Record<string, unknown>>;
+
+export function parse(payload: Uint8Array): Request {
+  if (payload.length > REQUEST_BYTES_MAX) {
+    throw new TardigradeError("PAYLOAD_OVERSIZE", `A request has at most ${REQUEST_BYTES_MAX} bytes.`);
+  }
+  if (payload.length === 0) return {};
+  return parseObject(payload, "A request");
+}
+
+export function text(request: Request, key: string): string {
+  const value = request[key];
+  if (typeof value === "string" && value.length > 0 && value.length <= 128) return value;
+  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a text of 1 to 128 characters.`);
+}
+
+export function notesOf(request: Request): DeviceNotes {
+  const isText = (value: unknown): boolean => typeof value === "string";
+  const areTexts = (value: unknown): boolean => Array.isArray(value) && value.every(isText);
+  const { label, place, tags, addTags, removeTags } = request;
+  const given = Object.entries({ label, place, tags, addTags, removeTags }).filter(
+    ([, value]) => value !== undefined,
+  );
+  if (given.every(([key, value]) => (key === "label" || key === "place" ? isText : areTexts)(value)))
+    return Object.fromEntries(given) as DeviceNotes;
+  throw new TardigradeError("REQUEST_INVALID", '"label" and "place" must be texts, tags lists of them.');
+}
+
+export function number(request: Request, key: string, otherwise: number): number {
+  const value = request[key] ?? otherwise;
+  if (typeof value === "number" && Number.isFinite(value) && value >= 0) return value;
+  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a number of at least 0.`);
+}
+
+export function values(request: Request, key: string): Request {
+  const value = request[key];
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Request;
+  throw new TardigradeError("REQUEST_INVALID", `"${key}" must be an object of names and values.`);
+}
+
+export function resolution(value: unknown): "raw" | "minute" | "hour" {
+  if (value === undefined) return "raw";
+  if (value === "raw" || value === "minute" || value === "hour") return value;
+  throw new TardigradeError("REQUEST_INVALID", '"resolution" must be raw, minute or hour.');
+}
+
+export function remarkOf({ comment = "" }: Request, by: string): Remark {
+  if (typeof comment === "string") return { by, comment };
+  throw new TardigradeError("REQUEST_INVALID", '"comment" must be a text.');
+}
+
+export function silenceOf(request: Request): Omit<SilenceRequest, keyof Remark> {
+  const { kind = "silence", fromMs } = request;
+  if (kind !== "silence" && kind !== "maintenance")
+    throw new TardigradeError("REQUEST_INVALID", '"kind" must be silence or maintenance.');
+  const from = fromMs === undefined ? {} : { fromMs: number(request, "fromMs", 0) };
+  return { kind, match: values(request, "match"), forMs: number(request, "forMs", Number.NaN), ...from };
+}

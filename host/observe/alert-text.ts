@@ -1,0 +1,62 @@
+/** An alert as plain text: for e-mail, phones, chats and the terminal. */
+import type { AlertView } from "../gateway/alert-service.ts";
+import type { Notification } from "../gateway/features/alerts/settings.ts";
+import { duration, quantity } from "../gateway/features/alerts/wording.ts";
+
+const TITLE_CHARS_MAX = 200;
+
+export function titleOf({ site, status, alert }: Notification): string {
+  const title = `[${site}] ${status === "resolved" ? "Resolved" : alert.severity.toUpperCase()}: ${alert.summary ?? alert.message}`;
+  return oneLine(title).slice(0, TITLE_CHARS_MAX).toWellFormed();
+}
+
+/** Heading and text of each line. */
+export function factsOf(alert: AlertView): readonly (readonly [string, string])[] {
+  const {
+    raisedMs,
+    sinceMs = raisedMs,
+    clearedMs,
+    devices = [],
+    deviceCount = 0,
+    gateways = [],
+    values = [],
+  } = alert;
+  const answer = alert.history?.findLast(({ by }) => by !== undefined);
+  const more = deviceCount > devices.length ? ` and ${deviceCount - devices.length} more` : "";
+  const facts = {
+    Where: [alert.place, ...gateways.map((name) => `box ${name}`)].filter(Boolean).join(", "),
+    Since: localTime(sinceMs),
+    Ended:
+      clearedMs === undefined
+        ? ""
+        : `${localTime(clearedMs)}, after ${duration(Math.max(clearedMs - sinceMs, 0))}`,
+    "Likely cause": alert.cause,
+    "Next step": clearedMs === undefined ? alert.advice : "",
+    "Last values": values
+      .map(
+        ({ device, metric, value, unit }) =>
+          `${deviceCount > 1 ? `${device} ` : ""}${metric} ${quantity(value, unit)}`,
+      )
+      .join(", "),
+    Also: alert.effects?.join("; "),
+    Answered: answer && `${answer.step} by ${answer.by}${answer.comment ? `: ${answer.comment}` : ""}`,
+    Devices: deviceCount > 1 ? devices.join(", ") + more : "",
+  };
+  return Object.entries(facts).flatMap(([heading, text]) =>
+    text ? [[heading, oneLine(text)] as const] : [],
+  );
+}
+
+/** In the box's own zone, and says which. */
+export function localTime(timeMs: number): string {
+  const offset = -new Date(timeMs).getTimezoneOffset();
+  const clock = (ms: number): string => new Date(ms).toISOString().slice(0, 16).replace("T", " ");
+  const zone =
+    offset === 0 ? "UTC" : `${offset > 0 ? "+" : "-"}${clock(Math.abs(offset) * 60_000).slice(11)}`;
+  return `${clock(timeMs + offset * 60_000)} ${zone}`;
+}
+
+/** Labels and comments are people's text: no line of their own, no escape for a terminal. */
+export function oneLine(text: string): string {
+  return text.replaceAll(/\p{Cc}+/gu, " ");
+}

@@ -1,0 +1,143 @@
+/** Notifications as each kind of receiver wants them. */
+import { crc32 } from "../../protocols/crc.ts";
+import { bridgeTopic } from "../../protocols/topic.ts";
+import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
+import type { postJson } from "../io/http-post.ts";
+import type { sendMail } from "../io/mail.ts";
+import type { Clock } from "../io/seams.ts";
+import { factsOf, titleOf } from "./alert-text.ts";
+
+export const RECEIVER_TYPES = ["webhook", "email", "alertmanager", "ntfy", "mqtt"] as const;
+/** Alertmanager ends what is not said again; this outlasts a restart and a takeover. */
+const FIRING_MS = 15 * 60_000;
+const NTFY_PRIORITIES = { info: 2, warning: 3, error: 4, critical: 5, fatal: 5 } as const;
+/** ntfy takes 4,096 bytes. */
+const NTFY_CHARS_MAX = 1300;
+
+export interface ReceiverConfig extends Omit<Receiver, "send" | "refresh"> {
+  readonly type: (typeof RECEIVER_TYPES)[number];
+  readonly url?: string;
+  readonly from?: string;
+  readonly to?: readonly string[];
+  readonly topic?: string;
+  readonly username?: string;
+  readonly password?: string;
+  readonly token?: string;
+}
+
+export interface Ways {
+  readonly clock: Clock;
+  readonly post: typeof postJson;
+  readonly mail: typeof sendMail;
+  /** Throws while the broker is away. */
+  readonly publish: (topic: string, payload: string) => void;
+  /** Where people reach the page. */
+  readonly pageUrl?: string | undefined;
+}
+
+type Open = (
+  config: ReceiverConfig & { readonly url: string },
+  ways: Ways,
+) => Pick<Receiver, "send" | "refresh">;
+
+const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
+  webhook: (config, { post, pageUrl }) => ({
+    send: (notification) =>
+      post(new URL(config.url), jsonOf(notification, pageUrl), {
+        ...loginOf(config),
+        "idempotency-key": notification.id,
+      }),
+  }),
+
+  mqtt: ({ topic }, { publish, pageUrl }) => ({
+    send: async (notification) =>
+      publish(
+        topic ?? bridgeTopic(notification.site, "notifications"),
+        JSON.stringify(jsonOf(notification, pageUrl)),
+      ),
+  }),
+
+  email: ({ url, username, password, from = "", to = [] }, { mail, pageUrl }) => ({
+    send: (notification) => {
+      const { id, site, alert } = notification;
+      const domain = from.slice(from.lastIndexOf("@"));
+      return mail(
+        { url: new URL(url), username, password },
+        {
+          ...{ from, to: [...to], subject: titleOf(notification), messageId: `<${id}${domain}>` },
+          text: `${titleOf(notification)}\n\n${textOf(notification, pageUrl)}\n`,
+          // Its end stands in one thread with its beginning.
+          references: `<${site}-${alert.raisedMs}-${crc32(new TextEncoder().encode(alert.id))}${domain}>`,
+        },
+      );
+    },
+  }),
+
+  // As JSON, which goes to the server's root: a title in a header could be ASCII only.
+  ntfy: (config, { post, pageUrl }) => ({
+    send: (notification) => {
+      const url = new URL(config.url.replace(/\/+$/, ""));
+      const isOver = notification.status === "resolved";
+      const body = {
+        ...{ topic: url.pathname.split("/").at(-1), title: titleOf(notification), click: pageUrl },
+        message: textOf(notification).slice(0, NTFY_CHARS_MAX).toWellFormed(),
+        priority: NTFY_PRIORITIES[isOver ? "info" : notification.alert.severity],
+        tags: [isOver ? "white_check_mark" : "warning"],
+      };
+      return post(new URL(`./${url.search}`, url), body, loginOf(config));
+    },
+  }),
+
+  alertmanager: (config, { post, clock, pageUrl }) => {
+    const url = new URL(config.url.replace(/(\/api\/v[12]\/alerts)?\/*$/, "/api/v2/alerts"));
+    const refresh = (all: readonly Notification[]): Promise<void> =>
+      post(
+        url,
+        all.map((one) => ({ ...postableAlert(one, clock.wallMs()), generatorURL: pageUrl })),
+        loginOf(config),
+      );
+    return { refresh, send: (notification) => refresh([notification]) };
+  },
+};
+
+export function receiverOf(config: ReceiverConfig, ways: Ways): Receiver {
+  return { ...config, ...TYPES[config.type]({ url: "", ...config }, ways) };
+}
+
+function textOf({ alert }: Notification, pageUrl?: string): string {
+  return [...factsOf(alert), ...(pageUrl ? [["Page", pageUrl]] : [])]
+    .map((line) => line.join(": "))
+    .join("\n");
+}
+
+/**
+ * `text` is what the incoming webhooks of Slack and Mattermost show; there <…> would be a mention or a link.
+ */
+function jsonOf(notification: Notification, pageUrl: string | undefined): object {
+  const text = `${titleOf(notification)}\n${textOf(notification, pageUrl)}`;
+  return {
+    ...notification,
+    text: text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
+  };
+}
+
+/** Its labels are its identity there, so they hold nothing that changes while it lasts. */
+function postableAlert(notification: Notification, nowMs: number): object {
+  const { site, status, alert } = notification;
+  const startMs = Math.min(alert.raisedMs, nowMs);
+  const endMs = status === "firing" ? nowMs + FIRING_MS : Math.max(alert.clearedMs ?? nowMs, startMs);
+  return {
+    labels: { alertname: alert.code, severity: alert.severity, site, alert: alert.id },
+    annotations: { summary: alert.summary ?? alert.message, description: textOf(notification) },
+    startsAt: new Date(startMs).toISOString(),
+    endsAt: new Date(endMs).toISOString(),
+  };
+}
+
+function loginOf({ token, username, password }: ReceiverConfig): Readonly<Record<string, string>> {
+  if (token !== undefined) return { authorization: `Bearer ${token}` };
+  if (username === undefined) return {};
+  return {
+    authorization: `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${username}:${password}`)))}`,
+  };
+}

@@ -1,0 +1,212 @@
+/** The faults of the drill, and what each must bring about. */
+import { every } from "../../gateway/every.ts";
+import type { Rule } from "../../gateway/features/alerts/settings.ts";
+import type { MachineResources } from "../../gateway/machine.ts";
+import type { Dispose } from "../../io/seams.ts";
+import type { DrillBoard } from "./drill-board.ts";
+import type { DrillSite } from "./drill-site.ts";
+
+/** The only settings of the site, beside its receiver. */
+export const RULES: readonly Rule[] = [
+  { name: "too-warm", metric: "temperature", device: "freezer", above: 10 },
+  { name: "fire", metric: "temperature", device: "shelf-1", risesPerMinute: 3 },
+  { name: "cold-chain", metric: "temperature", device: "fridge", above: 8, objective: 99 },
+];
+
+export interface DrillFault {
+  readonly name: string;
+  readonly code: string;
+  /** Words that the alert must have. */
+  readonly says: string;
+  /** Until a receiver has it; and from the repair until it has the end. */
+  readonly withinMinutes: number;
+  readonly endsMinutes: number;
+  /** Gives the repair. `certificate` writes one that ends in so many days. */
+  inject(site: DrillSite, certificate: (days: number) => void): Dispose;
+}
+
+type Inject = DrillFault["inject"];
+
+const fault = (
+  name: string,
+  code: string,
+  says: string,
+  [withinMinutes, endsMinutes]: readonly [number, number],
+  inject: Inject,
+): DrillFault => ({ name, code, says, withinMinutes, endsMinutes, inject });
+
+/** `set` is called with true, and with false for the repair. */
+const lasting =
+  (set: (site: DrillSite, isBroken: boolean) => unknown): Inject =>
+  (site) => {
+    set(site, true);
+    return () => void set(site, false);
+  };
+
+/** Five seconds of each minute. */
+const recurring =
+  (set: (site: DrillSite, isBroken: boolean) => void): Inject =>
+  (site) =>
+    every(60_000, site.clock, () => {
+      set(site, true);
+      site.clock.alarm(5_000, () => set(site, false));
+    });
+
+const showing = (
+  board: keyof DrillSite["boards"],
+  shows: (celsius: number, minutes: number) => number,
+): Inject =>
+  lasting(({ boards, clock }, isBroken) => {
+    const beganMs = clock.monotonicMs();
+    boards[board].shows = (celsius) =>
+      isBroken ? shows(celsius, (clock.monotonicMs() - beganMs) / 60_000) : celsius;
+  });
+
+const short = (machine: MachineResources): Inject =>
+  lasting(({ boxes }, isBroken) => Object.assign(boxes.barn, { machine: isBroken ? machine : {} }));
+
+const shelves = ({ boards }: DrillSite): readonly DrillBoard[] => [
+  boards["shelf-1"],
+  boards["shelf-2"],
+  boards["shelf-3"],
+];
+
+export const FAULTS: readonly DrillFault[] = [
+  fault(
+    "board dead",
+    "DEVICE_SILENT",
+    "lost its power",
+    [2, 1],
+    lasting(({ boards }, is) => boards.freezer.setPower(!is)),
+  ),
+  fault(
+    "board frozen",
+    "DEVICE_SILENT",
+    "frozen",
+    [3, 1],
+    lasting(({ boards: { fridge } }, is) => (is ? fridge.clock.pause() : fridge.clock.resume())),
+  ),
+  fault(
+    "switch of three boards dead",
+    "DEVICE_SILENT",
+    "switch",
+    [2, 1],
+    lasting((site, is) => shelves(site).map((one) => one.setNetwork(!is))),
+  ),
+  fault(
+    "link flapping",
+    "DEVICE_FLAPPING",
+    "link is unsteady",
+    [6, 11],
+    recurring(({ boards }, is) => boards["shelf-2"].setNetwork(!is)),
+  ),
+  fault(
+    "power supply weak",
+    "RESTARTED",
+    "weak supply",
+    [4, 16],
+    recurring(({ boards }, is) => boards["shelf-3"].setPower(!is)),
+  ),
+  fault(
+    "app traps",
+    "APP_TRAP",
+    "trapped",
+    [2, 6],
+    lasting(({ boards: { freezer } }, hasBug) => {
+      freezer.hasBug = hasBug;
+      // As after flashing the corrected app.
+      if (!hasBug) for (const isOn of [false, true]) freezer.setPower(isOn);
+    }),
+  ),
+  fault(
+    "battery empty",
+    "BATTERY_LOW",
+    "at 7 %",
+    [12, 1],
+    lasting(({ boards }, is) => Object.assign(boards.fridge, { batteryPercent: is ? 7 : 100 })),
+  ),
+  fault(
+    "sensor stuck",
+    "READING_STUCK",
+    "hangs",
+    [62, 1],
+    showing("shelf-2", () => 4),
+  ),
+  fault(
+    "sensor does not answer",
+    "READING_STALE",
+    "does not answer",
+    [7, 1],
+    showing("shelf-3", () => 127),
+  ),
+  fault(
+    "sensor cut off",
+    "READING_IMPOSSIBLE",
+    "cut off",
+    [3, 1],
+    showing("shelf-2", () => -127),
+  ),
+  fault(
+    "freezer warm",
+    "THRESHOLD",
+    "above 10 °C",
+    [3, 6],
+    showing("freezer", (celsius) => celsius + 10),
+  ),
+  fault(
+    "temperature climbs",
+    "RATE_OF_CHANGE",
+    "rises",
+    [4, 7],
+    showing("shelf-1", (celsius, minutes) => celsius + 6 * minutes),
+  ),
+  fault(
+    "door open too often",
+    "BURN_RATE",
+    "too often",
+    [30, 36],
+    showing("fridge", (celsius, minutes) => celsius + (minutes % 2 < 1 ? 6 : 0)),
+  ),
+  fault(
+    "plugin in a loop",
+    "PLUGIN_TIMEOUT",
+    "loop",
+    [3, 21],
+    lasting((site, pluginLoops) => Object.assign(site, { pluginLoops })),
+  ),
+  fault("disk nearly full", "DISK_LOW", "fills the disk", [2, 2], short({ diskFreeBytes: 3e8 })),
+  fault("memory short", "MEMORY_LOW", "take the memory", [3, 3], short({ memoryFreeBytes: 2e7 })),
+  fault("processor short", "PROCESSOR_SHORT", "take the processor", [6, 6], short({ eventLoopDelayMs: 900 })),
+  fault(
+    "broker gone",
+    "BROKER_UNREACHABLE",
+    "broker is down",
+    [1, 1],
+    lasting((site, is) => site.setBroker(!is)),
+  ),
+  fault(
+    "forwarder blocked",
+    "FORWARD_BLOCKED",
+    "takes nothing",
+    [2, 1],
+    lasting(({ uplink }, is) => (is ? uplink.pause() : uplink.resume())),
+  ),
+  fault("certificate near its end", "CERTIFICATE_EXPIRING", "renewal", [1, 1], (_, certificate) => {
+    certificate(5);
+    return () => certificate(365);
+  }),
+  fault(
+    "box gone",
+    "BOX_GONE",
+    "Box attic is gone",
+    [2, 1],
+    lasting((site, is) => (is ? site.kill("attic") : site.start("attic"))),
+  ),
+  fault(
+    "clock off",
+    "CLOCK_OFF",
+    "cellar is 10 min behind",
+    [5, 5],
+    lasting(({ boxes }, is) => boxes.cellar.clock.jumpWall(is ? -600_000 : 600_000)),
+  ),
+];
