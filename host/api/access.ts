@@ -8,7 +8,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { TardigradeError } from "../../protocols/error.ts";
 
 /** Routes for what supervises the process; they tell nothing but a state. */
-export const OPEN_ROUTES: ReadonlySet<string> = new Set(["/healthz", "/readyz"]);
+export const OPEN_ROUTES: ReadonlySet<string> = new Set(["/startupz", "/healthz", "/readyz"]);
 
 const LOCAL_HOST = /^(?:localhost|127\.0\.0\.1|\[::1\])(?::[0-9]{1,5})?$/i;
 const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[?::1\]?)$/i;

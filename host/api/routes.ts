@@ -8,6 +8,7 @@ import type { DeviceSummary, GatewayService } from "../gateway/service.ts";
 import { tagOf } from "../gateway/tags.ts";
 import type { Clock } from "../io/seams.ts";
 import type { EventStreams } from "./event-stream.ts";
+import { Health } from "./health-schemas.ts";
 import type { Identity } from "./identity.ts";
 import * as requests from "./request-schemas.ts";
 import * as schemas from "./schemas.ts";
@@ -197,7 +198,7 @@ function addStateRoutes(app: FastifyInstance, { service, siteBoxes, clock }: Rou
   }));
   get("/api/info", "getInfo", "The gateway, its log and its totals", schemas.Info, () => service.info());
   get("/api/site/boxes", "listBoxes", "Boxes of the site; none for one alone", schemas.SiteBoxes, boxes);
-  get("/api/health", "getHealth", "Checks one by one", schemas.Health, () => service.health());
+  get("/api/health", "getHealth", "Checks one by one", Health, () => service.health());
 }
 
 function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions): void {

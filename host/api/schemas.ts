@@ -1,7 +1,9 @@
 /** Schemas of the API's answers. Those with a title have a type of that name in generated clients. */
+
 import { type Static, Type } from "typebox";
 import { CATEGORIES, RECOVERIES } from "../../protocols/table.ts";
 import { ROLES } from "../gateway/access/access-file.ts";
+import { DeviceResources } from "./health-schemas.ts";
 import { Count, closed, list, oneOf, Severity, ShadowValue, TimeMs } from "./schema-parts.ts";
 
 export const Nothing = Type.Object({}, { ...closed, description: "It is done." });
@@ -17,6 +19,7 @@ export const Device = Type.Object(
   {
     id: Type.String(),
     state: oneOf(["online", "offline", "unknown"]),
+    resources: Type.Optional(DeviceResources),
     servedBy: Type.Optional(
       Type.String({ description: "The gateway that serves it, where it is another; the rest is of before" }),
     ),
@@ -280,16 +283,6 @@ export const Info = Type.Object(
     }),
   },
   { title: "Info" },
-);
-
-export const Health = Type.Object(
-  {
-    live: Type.Boolean(),
-    ready: Type.Boolean(),
-    state: oneOf(["ok", "degraded", "failed"]),
-    checks: Type.Array(Type.Object({ name: Type.String(), ok: Type.Boolean(), detail: Type.String() })),
-  },
-  { title: "Health" },
 );
 
 const BoxStatus = Type.Object({

@@ -27,6 +27,7 @@ import type { ConfigService } from "./config-service.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { type EventStreams, eventStreams } from "./event-stream.ts";
 import { addGroupRoutes } from "./group-routes.ts";
+import { addHealthRoutes } from "./health-routes.ts";
 import { Identity } from "./identity.ts";
 import { openApiOptions } from "./openapi.ts";
 import { baseOf, hostOf, pathWithin } from "./origin.ts";
@@ -176,6 +177,7 @@ export async function buildApp(
     addSessionRoutes(scope, { ...options, identity });
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
+    addHealthRoutes(scope, { ...options, identity });
     addServerRoutes(scope, options);
   });
   await app.ready();
@@ -246,6 +248,11 @@ function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions)
     const { response, ...described } = doc(operationId, summary, State);
     return { ...described, response: { ...response, 503: describedAs("Not now", State) } };
   };
+  app.get("/startupz", { schema: probe("started", "200 once the start is over") }, (_request, reply) => {
+    const { started = true } = service.health();
+    reply.code(started ? 200 : 503);
+    return { state: started ? "started" : "starting" };
+  });
   app.get("/healthz", { schema: probe("live", "200 while the process works") }, (_request, reply) => {
     const { live } = service.health();
     reply.code(live ? 200 : 503);

@@ -1,5 +1,5 @@
 /** What the commands take that ask a running gateway. */
-import { type Command, Option } from "commander";
+import { Argument, type Command, Option } from "commander";
 import { isGroup } from "../gateway/tags.ts";
 import { brokerUrl, commaList, MQTT_PORT, SEED_HELP, seconds, withPassword } from "./arguments.ts";
 
@@ -27,6 +27,7 @@ export function addFleet(program: Command): void {
         : (await commands()).commandCommand(device, name, args, withPassword(options)),
     );
   addDevice(program);
+  addHealth(program);
   const shadow = program.command("shadow").description("a device's shadow: desired and reported");
   fleet(shadow.command("get <device>").description("show it")).action(async (device, options) =>
     (await commands()).shadowGetCommand(device, withPassword(options)),
@@ -73,6 +74,32 @@ function addDevice(program: Command): void {
   ).action(async (id, place, options) =>
     (await commands()).devicePlaceCommand(id, place ?? "", withPassword(options)),
   );
+}
+
+function addHealth(program: Command): void {
+  const commands = () => import("./health-commands.ts");
+  fleet(program.command("health [device]"))
+    .description("checks, resources and history of the gateway and its cluster, or of a device")
+    .action(async (device, options) =>
+      device === undefined
+        ? (await commands()).healthCommand(withPassword(options))
+        : (await commands()).deviceHealthCommand(device, withPassword(options)),
+    );
+  const recovery = program.command("recovery").description("what the gateway repairs by itself");
+  fleet(recovery.command("list", { isDefault: true }))
+    .description("restarts of apps, links and plugins, and takeovers by other boxes")
+    .action(async (options) => (await commands()).recoveryCommand(withPassword(options)));
+  for (const [name, enabled, description] of [
+    ["on", true, "allow restarts; an app gets three a day, and drives its outputs again unattended"],
+    ["off", false, "leave stopped what fails: recovery off link pump-01"],
+    ["default", null, "forget a switch: links and plugins are restarted, stopped apps are not"],
+  ] as const)
+    fleet(recovery.command(name).description(description))
+      .addArgument(new Argument("<kind>", "what is restarted").choices(["app", "link", "plugin"]))
+      .argument("[target]", "a device or a plugin; without it all links or plugins")
+      .action(async (kind, target, options) =>
+        (await commands()).recoveryCommand(withPassword(options), { kind, target, enabled }),
+      );
 }
 
 async function findUrl(command: Command): Promise<void> {

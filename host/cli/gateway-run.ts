@@ -33,6 +33,7 @@ import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
 import { type Hangups, listenForHangups } from "./hangup.ts";
 import { openHttpToken } from "./http-token.ts";
 import { observeMachine } from "./machine-metrics.ts";
+import { watchMachine } from "./machine-resources.ts";
 import { note, progress } from "./output.ts";
 import { packageVersion } from "./package-version.ts";
 import { keepPrivate } from "./private-files.ts";
@@ -225,8 +226,11 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
         : await openState(resolve(config.data), { clock, logger });
     closers.unshift(() => state.close());
     const options = await gatewayOptions(config, { clock, logger, core, shared });
+    const machine = await watchMachine(config.data, clock);
+    closers.unshift(machine.close);
     const gateway = await openGateway({
       ...options,
+      machine: machine.resources,
       audit: parts.audit,
       sources: await sourcesOf(config, { core, clock, meter, closers }),
       ...(await siteOptions(

@@ -5,6 +5,10 @@
 
 export const VERBS = [
   "health",
+  "health/history",
+  "device/health",
+  "recovery",
+  "recovery/set",
   "info",
   "devices",
   "device",
@@ -22,6 +26,9 @@ export const VERBS = [
 /** Those that change nothing; the others need the role operator. */
 export const READING_VERBS = [
   "health",
+  "health/history",
+  "device/health",
+  "recovery",
   "info",
   "devices",
   "device",

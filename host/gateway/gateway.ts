@@ -16,7 +16,9 @@ import { deviceTopics } from "./features/device-topics.ts";
 import type { Feature, GatewayHost } from "./features/feature.ts";
 import { forwarding } from "./features/forwarding/forwarding.ts";
 import { groups } from "./features/groups/groups.ts";
+import { health } from "./features/health/health.ts";
 import { maintenance } from "./features/maintenance.ts";
+import { recovery } from "./features/recovery/recovery.ts";
 import { shadows } from "./features/shadows.ts";
 import { type Layers, layersOf } from "./layers.ts";
 import { checkBindings } from "./links/device-links.ts";
@@ -33,7 +35,10 @@ const TICK_MS = 10_000;
 const CLOCK_STEP_MS = 1_000;
 
 /** In the order in which they hear of what happens; they close in reverse. */
-function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Layers): readonly Feature[] {
+function featuresOf(
+  { forwarder, share, audit }: GatewayOptions,
+  { limits, supervisor }: Layers,
+): readonly Feature[] {
   return [
     ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
     deviceTopics({ intervalMs: limits.stateIntervalMs }),
@@ -41,6 +46,8 @@ function featuresOf({ forwarder, share, audit }: GatewayOptions, { limits }: Lay
     shadows,
     commands({ isShared: share !== undefined }),
     groups,
+    health,
+    recovery(supervisor),
     deviceEvents,
     bridge({ audit }),
     alertTopic,
@@ -111,7 +118,8 @@ async function start(
     takeSessions();
   };
   monitor.restore(projection.alerts);
-  const queries = new Queries({ ...layers, site, clock, state: options.state, version: options.version });
+  const { state, version, machine } = options;
+  const queries = new Queries({ ...layers, site, clock, state, version, machine });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
     ...{ clock, ingest, presence, proxies },
@@ -139,6 +147,7 @@ async function start(
     if (layers.life.isOver) return;
     links.open();
     await proxies.open(options.sources ?? []);
+    layers.life.isStarted = true;
   };
   if (copies === undefined) await openLinks();
   else {

@@ -13,6 +13,7 @@ import { StorageAlerts } from "./features/alerts/storage-alerts.ts";
 import { OpenFeatures } from "./features/open-features.ts";
 import { OwnershipGate } from "./features/ownership-gate.ts";
 import { PresenceBoard } from "./features/presence.ts";
+import { RecoveryLog } from "./features/recovery/recovery-log.ts";
 import { Ingest } from "./ingest/ingest.ts";
 import type { CopiedDevice } from "./ingest/ingest-options.ts";
 import { LogAppender } from "./ingest/log-appender.ts";
@@ -43,10 +44,11 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
   const storageAlerts = new StorageAlerts(monitor);
   const ownership = new OwnershipGate();
   /** What fails at the gateway's end is no news. */
-  const life = { isOver: false };
+  const life = { isOver: false, isStarted: false };
   const failed = (component: string, error: unknown): void => {
     if (!life.isOver) reportError(monitor, component, error);
   };
+  const supervisor = new RecoveryLog(options);
   const features = new OpenFeatures(failed);
   const row = (device: string): DeviceRow | undefined => projection.rows.get(device);
   const session = (device: string): Session | undefined => {
@@ -137,18 +139,18 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     onError: (error) => failed("events", error),
   });
   const links: DeviceLinks = serialLinks(options.serial, {
-    ...{ clock, meter, state, monitor, ingest, presence },
+    ...{ clock, meter, state, monitor, ingest, presence, supervisor },
     accepts: () => appender.accepts,
     onError: (error) => failed("serial", error),
   });
   const proxies = new Proxies({
     ...options,
-    ...{ monitor, links, ingest, presence, ownership, row, devicesMax: limits.devicesMax },
+    ...{ monitor, links, ingest, supervisor, presence, ownership, row, devicesMax: limits.devicesMax },
     onError: (error) => failed("proxies", error),
   });
   return {
     ...{ log, stamps, limits, retentionMs, history, monitor, storageAlerts, ownership, life, features },
-    ...{ row, session, isProxied, readOnly, send, ended },
+    ...{ row, session, isProxied, readOnly, send, ended, supervisor },
     ...{ appender, ingest, projection, copies, presence, events, links, proxies },
   };
 }

@@ -6,8 +6,11 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
+import { clusterHealthOf, healthSummary, stateOf } from "./features/health/checks.ts";
+import type { Health } from "./health-service.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
+import type { MachineResources } from "./machine.ts";
 import type {
   DeviceNotes,
   DeviceSummary,
@@ -26,6 +29,7 @@ export interface QueriesParts extends Layers {
   readonly version: string | undefined;
   readonly clock: Clock;
   readonly state: StateStore;
+  readonly machine: (() => MachineResources) | undefined;
 }
 
 export class Queries {
@@ -101,6 +105,22 @@ export class Queries {
   }
 
   #health(): HealthView {
+    const { ownership, copies, life, machine } = this.#parts;
+    const own = { started: life.isStarted, ...this.#ownHealth() };
+    const share = ownership.state();
+    const cluster = share && clusterHealthOf({ ...share, copies: copies?.peers ?? [] }, life.isStarted);
+    // A feature may ask before that of the alerts is open.
+    const openAlerts = this.answers.alerts?.().filter(({ clearedMs }) => clearedMs === undefined).length ?? 0;
+    return {
+      ...own,
+      summary: healthSummary(own, cluster, openAlerts),
+      openAlerts,
+      ...(machine === undefined ? {} : { resources: machine() }),
+      ...(cluster === undefined ? {} : { cluster }),
+    };
+  }
+
+  #ownHealth(): Health {
     const { log, projection, monitor, links, ownership, features } = this.#parts;
     const full = log.state === "full";
     const checks: HealthView["checks"][number][] = [
@@ -133,7 +153,7 @@ export class Queries {
       checks.push({ name: "serial", ok: upCount === count, detail: `${upCount} of ${count} devices heard` });
     }
     const failed = projection.failed || monitor.isRaised("failed");
-    const state = failed ? "failed" : checks.every((check) => check.ok) ? "ok" : "degraded";
+    const state = stateOf(!failed, checks);
     return { live: !failed, ready: !failed && !full, state, checks };
   }
 

@@ -7,8 +7,10 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { AlertView } from "./alert-service.ts";
+import type { DeviceResources, HealthService, HealthView } from "./health-service.ts";
+import type { RecoveryService } from "./recovery-service.ts";
 
-export type { AlertView };
+export type { AlertView, HealthView };
 
 export type DeviceState = "online" | "offline" | "unknown";
 
@@ -57,6 +59,8 @@ export interface DeviceSummary {
   /** Groups that people put it in, and where they say that it is. */
   readonly tags?: readonly string[];
   readonly place?: string;
+  /** Absent until its firmware tells them. */
+  readonly resources?: DeviceResources;
   /** As it last told them; mode 0 off, 1 input, 2 output, 3 PWM, 4 analog. */
   readonly pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
   readonly counts: {
@@ -260,13 +264,6 @@ export interface FirmwareHistogramView extends HistogramView {
   readonly devices: number;
 }
 
-export interface HealthView {
-  readonly live: boolean;
-  readonly ready: boolean;
-  readonly state: "ok" | "degraded" | "failed";
-  readonly checks: readonly { readonly name: string; readonly ok: boolean; readonly detail: string }[];
-}
-
 export interface GatewayInfo {
   readonly site: string;
   readonly version: string;
@@ -316,9 +313,8 @@ export interface GatewayInfo {
   };
 }
 
-export interface GatewayService {
+export interface GatewayService extends HealthService, RecoveryService {
   info(): GatewayInfo;
-  health(): HealthView;
   devices(): readonly DeviceSummary[];
   /** Undefined when unknown. */
   device(id: string): DeviceSummary | undefined;

@@ -170,6 +170,10 @@ export const METRICS: readonly MetricRow[] = [
     "Messages and states that a plugin did not get through, by code.",
     ["plugin", "code"],
   ),
+  counter("tardigrade_recovery_actions_total", "Restarts and takeovers, as `tardi recovery` lists them.", [
+    "kind",
+    "outcome",
+  ]),
   counter(
     "tardigrade_policy_results_total",
     "What policies decided and how their calls ended; the results are those of docs/policies.md.",

@@ -86,13 +86,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     ),
   ],
   "Runtime monitoring": [
-    part(
-      "3.1",
-      "Health: liveness, readiness, start-up, dependencies, history",
-      "",
-      ["host/api/gateway-api.test.ts"],
-      "start-up probe, history; devices' and clusters' health",
-    ),
+    done("3.1", "Health: liveness, readiness, start-up, dependencies, history", "", [
+      "host/api/gateway-api.test.ts",
+      "host/gateway/health.test.ts",
+    ]),
     part(
       "3.2",
       "Resources: memory, stack, CPU, event loop, storage, link, battery, temperature",
@@ -116,8 +113,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "3.5",
       "Recovery by itself: watchdog, restart, rollback, isolation, re-flash, re-route",
       "emulated",
-      ["boards/crash-loop.test.ts", "boards/outputs.test.ts", "boards/native/restart.test.ts"],
-      "rollback, re-flash, re-route",
+      [
+        "boards/crash-loop.test.ts",
+        "boards/outputs.test.ts",
+        "boards/native/restart.test.ts",
+        "host/gateway/recovery.test.ts",
+      ],
+      "rollback, re-flash",
     ),
     none("3.6", "Dashboard with predictions and smart alerts"),
   ],

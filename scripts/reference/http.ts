@@ -38,7 +38,7 @@ interface Description {
 
 const INTRO = `\`GET /openapi.json\` describes it for programs (OpenAPI 3.1); names of operations and types stay, so clients can be generated:
 \`npx openapi-typescript http://localhost:8080/openapi.json -o api.ts\`. Where somebody has to log in, each request but
-\`/healthz\` and \`/readyz\` sends \`Authorization: Bearer TOKEN\`: GET wants the role viewer, audit and settings admin, all else operator. Bodies are JSON of at most 16 KB. Times are
+\`/startupz\`, \`/healthz\` and \`/readyz\` sends \`Authorization: Bearer TOKEN\`: GET wants the role viewer, audit and settings admin, all else operator. Bodies are JSON of at most 16 KB. Times are
 milliseconds since 1970. Errors are a \`Failure\` with a [code](errors.md), never a stack.`;
 
 export async function httpPage(): Promise<string> {

@@ -4,6 +4,10 @@ import { code, page, table } from "./markdown.ts";
 
 const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string, optional?: string]>> = {
   health: [],
+  "health/history": [],
+  "device/health": ["`device`"],
+  recovery: [],
+  "recovery/set": ["`kind`, `enabled`", "`target`, `device` (the box that serves it answers)"],
   info: [],
   devices: [],
   errors: [],

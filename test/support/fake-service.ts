@@ -151,6 +151,13 @@ export function fakeService(): FakeService {
       },
     }),
     health: () => service.health_,
+    healthHistory: () => ({ gateway: [], cluster: [] }),
+    deviceHealth: (id) => ({ ...service.health_, device: id, openAlerts: 0, history: [] }),
+    recovery: () => ({ actions: [], switches: [] }),
+    switchRecovery: async (change) => ({
+      actions: [],
+      switches: [{ ...change, enabled: change.enabled ?? true }],
+    }),
     note: async (id, { label, place, ...changes }) => {
       take();
       const before = devices.get(id) as DeviceSummary;

@@ -13,6 +13,7 @@ import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { READING_VERBS, VERBS } from "../bridge-verbs.ts";
 import { parseObject } from "../outside-values.ts";
 import { codeOf } from "../ports.ts";
+import { RECOVERY_KINDS, type RecoveryChange } from "../recovery-service.ts";
 import type {
   DeviceNotes,
   GatewayService,
@@ -119,7 +120,7 @@ export class Bridge {
         const { points, ...more } = this.#history(request);
         return this.#respond(verb, transaction, points, more);
       }
-      const answer = this.#answer(verb, request);
+      const answer = this.#answer(verb, request, delivery);
       if (!(answer instanceof Promise)) return this.#respond(verb, transaction, answer);
       this.#running += 1;
       answer
@@ -206,11 +207,19 @@ export class Bridge {
     });
   }
 
-  #answer(verb: string, request: Request): unknown {
+  #answer(verb: string, request: Request, delivery: Delivery): unknown {
     const queries = this.#queries;
     switch (verb) {
       case "health":
         return queries.health();
+      case "health/history":
+        return queries.healthHistory();
+      case "device/health":
+        return queries.deviceHealth(text(request, "device"));
+      case "recovery":
+        return queries.recovery();
+      case "recovery/set":
+        return queries.switchRecovery({ ...switchOf(request), by: auditOf(delivery, verb, "").who });
       case "info":
         return queries.info();
       case "devices":
@@ -348,6 +357,17 @@ function text(request: Request, key: string): string {
   const value = request[key];
   if (typeof value === "string" && value.length > 0 && value.length <= 128) return value;
   throw new TardigradeError("REQUEST_INVALID", `"${key}" must be a text of 1 to 128 characters.`);
+}
+
+function switchOf(request: Request): Omit<RecoveryChange, "by"> {
+  const { enabled, target } = request;
+  const kind = RECOVERY_KINDS.find((one) => one === request.kind);
+  if (kind !== undefined && (enabled === null || typeof enabled === "boolean"))
+    return { kind, enabled, ...(target === undefined ? {} : { target: text(request, "target") }) };
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    '"kind" is app, link or plugin; "enabled" true, false or null.',
+  );
 }
 
 function notesOf(request: Request): DeviceNotes {

@@ -7,6 +7,7 @@ import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { Ingest } from "../ingest/ingest.ts";
 import type { ErrorReports, Ownership, PresenceSink } from "../ports.ts";
+import type { Supervisor } from "../recovery-service.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";
 import type { ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
@@ -28,6 +29,7 @@ export interface ProxiesOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly monitor: ErrorReports;
+  readonly supervisor: Supervisor;
   readonly meter: Meter;
   readonly logger: Logger;
   readonly links: DeviceLinks;
@@ -95,6 +97,7 @@ export class Proxies {
       this.#options;
     return {
       ...{ site, broker, clock, random, monitor, meter, logger },
+      supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),
       known: (id) => {
         const row = this.#options.row(id);

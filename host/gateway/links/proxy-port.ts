@@ -7,6 +7,7 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { ErrorReports } from "../ports.ts";
+import type { Supervisor } from "../recovery-service.ts";
 
 export interface ProxyDescription {
   readonly board: string;
@@ -77,6 +78,7 @@ export interface ProxyHost {
   readonly clock: Clock;
   readonly random: Random;
   readonly monitor: ErrorReports;
+  readonly supervisor: Supervisor;
   readonly meter: Meter;
   readonly logger: Logger;
   /**

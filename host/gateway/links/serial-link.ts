@@ -17,7 +17,9 @@ import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import type { Backoff, BackoffOptions } from "../../core/policy/backoff.ts";
 import type { ByteStream, Clock, Dispose, Meter, SerialPorts } from "../../io/seams.ts";
 import type { ErrorReports } from "../ports.ts";
+import type { Supervisor } from "../recovery-service.ts";
 import type { DeviceLink, SerialBinding } from "./device-links.ts";
+import { Reopening } from "./reopening.ts";
 
 /** Three heartbeats of the firmware. */
 export const SILENCE_MS = 15_000;
@@ -37,6 +39,7 @@ export interface SerialLinkOptions {
   readonly clock: Clock;
   readonly backoff: Backoff;
   readonly monitor: ErrorReports;
+  readonly supervisor: Supervisor;
   readonly meter: Meter;
   /** Silence after which the port is closed and opened again. */
   readonly silenceMs: number;
@@ -63,6 +66,7 @@ interface OpenPort {
 export class SerialLink implements DeviceLink {
   readonly device: string;
   readonly #options: SerialLinkOptions;
+  readonly #reopening: Reopening;
   #open: OpenPort | undefined;
   #up = false;
   #closed = false;
@@ -74,6 +78,7 @@ export class SerialLink implements DeviceLink {
 
   constructor(options: SerialLinkOptions) {
     this.#options = options;
+    this.#reopening = new Reopening(options.supervisor, options.binding);
     this.device = options.binding.device;
   }
 
@@ -172,6 +177,7 @@ export class SerialLink implements DeviceLink {
     if (this.#up || this.#open === undefined) return;
     this.#up = true;
     this.#attempt = 0;
+    this.#reopening.heard();
     this.#options.monitor.clear(this.#alertId);
   }
 
@@ -202,7 +208,10 @@ export class SerialLink implements DeviceLink {
     // A cable that is put in again at once is worth a count, and no alert.
     if (this.#attempt > 0) monitor.raise(this.#alertId, { code, message: `${this.device}: ${message}` });
     this.#attempt += 1;
-    this.#wake(clock.monotonicMs() + backoff(this.#attempt), () => this.open());
+    this.#reopening.failed(code);
+    this.#wake(clock.monotonicMs() + backoff(this.#attempt), () =>
+      this.#reopening.whenAllowed(() => this.open()),
+    );
   }
 
   #release(): void {

@@ -7,6 +7,7 @@ import type { StateStore } from "../../store/state-store.ts";
 import type { Ingest } from "../ingest/ingest.ts";
 import { chipIdOf } from "../ingest/session.ts";
 import type { ErrorReports, PresenceSink } from "../ports.ts";
+import type { Supervisor } from "../recovery-service.ts";
 import type { SerialBinding } from "./device-links.ts";
 import { DeviceLinks } from "./device-links.ts";
 import { SerialLink, SILENCE_MS } from "./serial-link.ts";
@@ -29,6 +30,7 @@ export function serialLinks(
     readonly meter: Meter;
     readonly state: StateStore;
     readonly monitor: ErrorReports;
+    readonly supervisor: Supervisor;
     readonly accepts: () => boolean;
     readonly ingest: Ingest;
     readonly presence: PresenceSink;
@@ -37,7 +39,7 @@ export function serialLinks(
 ): DeviceLinks {
   if (serial === undefined) return new DeviceLinks([]);
   const { ports, links, silenceMs = SILENCE_MS, backoff } = serial;
-  const { clock, meter, state, monitor, accepts, ingest, presence, onError } = parts;
+  const { clock, meter, state, monitor, accepts, ingest, presence, supervisor, onError } = parts;
   const names = new SerialNames(links, {
     state,
     chipOf: (device) => ingest.sessions.get(device)?.chipId ?? "",
@@ -84,7 +86,7 @@ export function serialLinks(
 
   const linkOf = (binding: SerialBinding): SerialLink =>
     new SerialLink({
-      ...{ binding, ports, clock, backoff, meter, silenceMs, monitor, accepts },
+      ...{ binding, ports, clock, backoff, meter, silenceMs, monitor, accepts, supervisor },
       receive: (payload) => {
         try {
           if (!isHello(payload) || isClear(binding, payload))

@@ -104,7 +104,7 @@ describe("access", () => {
     const spec = await rig.ask("/openapi.json", { headers: { authorization: `bearer ${TOKEN}` } });
     for (const path of [...Object.keys(spec.json.paths), "/nowhere"]) {
       const { status, headers, json } = await rig.ask(path.replace("{id}", "gh-1"));
-      const open = path === "/healthz" || path === "/readyz";
+      const open = ["/startupz", "/healthz", "/readyz"].includes(path);
       expect([path, status]).toEqual([path, open ? 200 : 401]);
       if (open) continue;
       expect(headers["www-authenticate"]).toBe('Bearer realm="tardigrade"');
@@ -219,6 +219,9 @@ describe("probes", () => {
     rig.service.health_ = { live: true, ready: false, state: "degraded", checks: [] };
     expect((await rig.ask("/healthz")).status).toBe(200);
     expect((await rig.ask("/readyz")).status).toBe(503);
+    expect((await rig.ask("/startupz")).json).toEqual({ state: "started" });
+    rig.service.health_ = { ...rig.service.health_, started: false };
+    expect((await rig.ask("/startupz")).status).toBe(503);
     rig.service.health_ = { live: false, ready: false, state: "failed", checks: [] };
     expect((await rig.ask("/healthz")).status).toBe(503);
   });

@@ -3,15 +3,14 @@
  * reset.
  */
 import { describe, expect, test } from "vitest";
-import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { DeviceErrors, TIMES_MAX } from "../../../host/gateway/features/alerts/device-errors.ts";
 import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
 import { deviceErrorOf, textOf } from "../../../host/gateway/state/device-error.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import type { Error as ErrorRecord } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { builtApp, systemModule } from "../../support/board-rig.ts";
-import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { brokerBoard } from "../../support/broker-board.ts";
+import { GatewayWorld } from "../../support/gateway-world.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 const record = (more: Partial<ErrorRecord> = {}): ErrorRecord => ({
@@ -110,31 +109,8 @@ describe("a board and a gateway", () => {
   async function joined(app: string) {
     const world = new GatewayWorld();
     await world.open();
-    const built = await builtApp(app);
-    const client = world.broker.connect({ clientId: "pot" });
-    const board = new VirtualBoard({
-      id: "pot",
-      system: await systemModule(),
-      image: {
-        app: await WebAssembly.compile(built.wasm),
-        name: built.manifest.name,
-        version: built.manifest.version,
-        capabilities: built.capabilities,
-      },
-      clock: world.clock,
-      random: () => world.random.u32(),
-      link: {
-        kind: "message",
-        send: (bytes) => {
-          client.publish(`tardi/${SITE}/pot/up`, bytes, { qos: 1 });
-          return true;
-        },
-      },
-    });
-    await client.subscribe(`tardi/${SITE}/pot/down`, ({ payload }) => board.receive(payload));
-    board.powerOn();
-    board.setLink(true);
-    await world.clock.advance(500);
+    const board = await brokerBoard(world, "pot", app);
+    await world.clock.advance(490);
     const errors = () =>
       world.gateway.errors().map(({ code, component, count }) => `${code} ${component} ${count}`);
     return { world, board, errors };

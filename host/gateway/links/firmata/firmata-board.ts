@@ -10,12 +10,14 @@
  * came back was reset by the opening of its port (DTR) or by hand, and remembers nothing: what was set last
  * is set again.
  */
+
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";
 import type { Backoff } from "../../../core/policy/backoff.ts";
 import type { ByteStream, Dispose, SerialPorts } from "../../../io/seams.ts";
 import type { ProxyHost, ProxyPort } from "../proxy-port.ts";
+import { Reopening } from "../reopening.ts";
 import { type FirmataBinding, isControl, isReading, problemWith, unitOf } from "./component.ts";
 import type { FirmataDriver, FirmataSession } from "./driver.ts";
 
@@ -36,6 +38,7 @@ export interface FirmataBoardOptions {
 }
 
 export class FirmataBoard {
+  readonly #reopening: Reopening;
   readonly #options: FirmataBoardOptions;
   readonly #port: ProxyPort;
   #stream: ByteStream | undefined;
@@ -53,6 +56,7 @@ export class FirmataBoard {
   /** Throws as ProxyHost.device() does. */
   constructor(options: FirmataBoardOptions) {
     this.#options = options;
+    this.#reopening = new Reopening(options.host.supervisor, options.binding);
     this.#port = options.host.device(
       options.binding.device,
       {
@@ -107,6 +111,7 @@ export class FirmataBoard {
     const { binding, host } = this.#options;
     this.#session = session;
     this.#attempt = 0;
+    this.#reopening.heard();
     this.#states = { ...session.states };
     host.monitor.clear(this.#alertId);
     this.#port.describe({
@@ -213,7 +218,8 @@ export class FirmataBoard {
       host.monitor.raise(this.#alertId, { code, message: `${binding.device}: ${message}` });
     }
     this.#attempt += 1;
-    this.#wake(this.#options.backoff(this.#attempt), () => this.open());
+    this.#reopening.failed(code);
+    this.#wake(this.#options.backoff(this.#attempt), () => this.#reopening.whenAllowed(() => this.open()));
   }
 
   #release(): void {

@@ -3,6 +3,7 @@
  * back.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Supervisor } from "../../recovery-service.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
 export interface DecodedReading {
@@ -57,6 +58,8 @@ export interface Decoder {
   readonly isSlow?: true;
   /** Messages that its network carries to a device in a day; as many as there are when absent. */
   readonly publishPerDay?: number;
+  /** Called before the first message, for one that can fail and start again. */
+  open?(supervisor: Supervisor): void;
   /** MQTT filters to subscribe. */
   readonly filters: readonly string[];
   /**

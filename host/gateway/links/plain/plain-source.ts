@@ -76,6 +76,7 @@ export class PlainSource implements ProxySource {
     this.#host = host;
     this.#names = new DeviceNames((id) => host.known(id));
     for (const decoder of this.#decoders) {
+      decoder.open?.(host.supervisor);
       for (const filter of decoder.filters) {
         this.#disposers.push(
           await host.broker.subscribe(filter, (delivery) => this.#heard(decoder, delivery)),

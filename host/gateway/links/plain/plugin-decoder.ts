@@ -24,6 +24,7 @@ import type { Policy } from "../../../core/policy/policy.ts";
 import { wrap } from "../../../core/policy/wrap.ts";
 import { RecoveryLadder, recover } from "../../../core/recovery.ts";
 import type { Clock, Meter, PluginCall, PluginRunner } from "../../../io/seams.ts";
+import type { Supervised, Supervisor } from "../../recovery-service.ts";
 import type { Decoder } from "./decoder.ts";
 import { decodedOf, publishOf } from "./plugin-output.ts";
 
@@ -67,6 +68,7 @@ export function pluginDecoder(options: PluginDecoderOptions): Decoder {
     isSlow: true,
     ...(publishPerDay === undefined ? {} : { publishPerDay }),
     filters,
+    open: (supervisor) => calls.open(supervisor),
     decode: (topic, payload) =>
       calls.run({ kind: "decode", topic, payload }, (answer) => decodedOf(answer, family)),
     encode: (device, state, value) =>
@@ -79,6 +81,9 @@ class PluginCalls {
   readonly #breaker: CircuitBreaker;
   readonly #policy: Policy;
   readonly #ladder: RecoveryLadder;
+  #supervised: Supervised | undefined;
+  /** Why the last call failed. */
+  #failure: ErrorCode | undefined;
   #isolatedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: PluginDecoderOptions) {
@@ -107,19 +112,33 @@ class PluginCalls {
     });
   }
 
+  /** To switch its restarts on also ends an isolation. */
+  open(supervisor: Supervisor): void {
+    this.#supervised = supervisor.supervise("plugin", this.#options.family, () => {
+      this.#isolatedUntilMs = Number.NEGATIVE_INFINITY;
+    });
+  }
+
   /** In the order of the calls. */
   async run<T>(call: PluginCall, check: (answer: unknown) => T): Promise<Awaited<T>> {
     const { runner, clock, meter, family } = this.#options;
     const isolatedMs = Math.ceil(this.#isolatedUntilMs - clock.monotonicMs());
     if (isolatedMs > 0) {
-      throw this.#counted("PLUGIN_ISOLATED", `it is left out; it is tried again in ${isolatedMs} ms`);
+      const when = Number.isFinite(isolatedMs)
+        ? `in ${isolatedMs} ms`
+        : `after \`tardi recovery on plugin ${family}\``;
+      throw this.#counted("PLUGIN_ISOLATED", `it is left out; it is tried again ${when}`);
     }
     try {
       return await this.#policy.execute(async () => {
         const startMs = clock.monotonicMs();
         const answer = await runner.call(call);
         meter.duration("tardigrade_plugin_call_seconds", clock.monotonicMs() - startMs, { plugin: family });
-        return check(answer);
+        const checked = check(answer);
+        if (this.#failure !== undefined)
+          this.#supervised?.note("done", `The plugin works again after ${this.#failure}.`);
+        this.#failure = undefined;
+        return checked;
       });
     } catch (error) {
       const code = codeOf(error);
@@ -133,9 +152,20 @@ class PluginCalls {
         );
       }
       const failure = this.#counted(code, error instanceof Error ? error.message : String(error), error);
-      if (FAILURES.has(code) && this.#breaker.state === "open") this.#opened(failure);
+      if (FAILURES.has(code)) this.#failed(failure);
       throw failure;
     }
+  }
+
+  #failed(failure: TardigradeError): void {
+    this.#failure = failure.code;
+    if (this.#supervised?.isEnabled() === false) {
+      this.#isolatedUntilMs = Number.POSITIVE_INFINITY;
+      this.#supervised.note(
+        "off",
+        `After ${failure.code} the plugin is left out until its restarts are switched on.`,
+      );
+    } else if (this.#breaker.state === "open") this.#opened(failure);
   }
 
   /** The runner starts it anew by itself: to restart is nothing more to do here. */
@@ -143,9 +173,17 @@ class PluginCalls {
     recover<void>(
       failure,
       {
-        restart: () => undefined,
+        restart: () =>
+          this.#supervised?.note(
+            "failed",
+            `The plugin keeps failing with ${failure.code}; it rests for ${OPEN_MS / 1000} s.`,
+          ),
         isolate: () => {
           this.#isolatedUntilMs = this.#options.clock.monotonicMs() + ISOLATED_MS;
+          this.#supervised?.note(
+            "limited",
+            `Restarts do not help; the plugin rests for ${ISOLATED_MS / 60_000} minutes.`,
+          );
         },
       },
       { ladder: this.#ladder },

@@ -1,0 +1,81 @@
+/** From what is known of a device or a cluster to its health. */
+import type { DeviceHealth, Health, HealthCheck } from "../../health-service.ts";
+import type { DeviceSummary, GatewayInfo } from "../../service.ts";
+
+/** A board that uses more of its stack, outbox or processor is degraded. */
+const SHARE_MAX = 0.9;
+/** Where the industrial range of most chips ends. */
+const TEMPERATURE_C_MAX = 85;
+
+type Device = Pick<DeviceSummary, "state" | "stopped" | "servedBy" | "resources">;
+
+export function deviceHealthOf(device: Device): Omit<DeviceHealth, "device" | "history" | "openAlerts"> {
+  const { state, stopped, servedBy } = device;
+  const live = state === "online";
+  const started = stopped === undefined;
+  const unknown =
+    servedBy === undefined ? "not heard since the gateway started" : `ask ${servedBy}, which serves it`;
+  const checks = [
+    { name: "link", ok: live, detail: state === "unknown" ? unknown : state },
+    { name: "app", ok: started, detail: started ? "started" : `stopped with ${stopped}` },
+    ...resourceChecks(device),
+  ];
+  return {
+    started,
+    live,
+    ready: live && started,
+    state: state === "unknown" ? state : stateOf(live, checks),
+    checks,
+  };
+}
+
+function resourceChecks({ resources }: Device): HealthCheck[] {
+  if (resources === undefined) return [];
+  const { stackUsedBytes = 0, stackBytes, outboxShare, processorShare, temperatureC } = resources;
+  const stack = stackBytes ? stackUsedBytes / stackBytes : undefined;
+  const checks = Object.entries({ stack, outbox: outboxShare, processor: processorShare }).flatMap(
+    ([name, share]) =>
+      share === undefined
+        ? []
+        : { name, ok: share <= SHARE_MAX, detail: `${Math.round(share * 100)} % used` },
+  );
+  if (temperatureC !== undefined)
+    checks.push({ name: "temperature", ok: temperatureC <= TEMPERATURE_C_MAX, detail: `${temperatureC} °C` });
+  return checks;
+}
+
+export function clusterHealthOf(
+  shared: Omit<NonNullable<GatewayInfo["shared"]>, "serves">,
+  started: boolean,
+): Health {
+  const { gateway, gateways, isSettled, copies = [] } = shared;
+  const live = gateways.includes(gateway);
+  const checks = [
+    { name: "lease", ok: live, detail: live ? "held" : "none from the cluster's store" },
+    { name: "ownership", ok: isSettled, detail: isSettled ? "settled" : "not settled" },
+    ...copies.map(({ gateway: box, isHeard, lacksHistory = false, behindBytes }) => {
+      const copy = lacksHistory ? "still fetches history" : `${behindBytes} bytes behind`;
+      return { name: `box ${box}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "not heard" };
+    }),
+  ];
+  return { started, live, ready: live && isSettled, state: stateOf(live, checks), checks };
+}
+
+export function stateOf(live: boolean, checks: readonly HealthCheck[]): Health["state"] {
+  if (!live) return "failed";
+  return checks.every(({ ok }) => ok) ? "ok" : "degraded";
+}
+
+/** Such as "degraded (broker); 1 open alert". */
+export function healthSummary(own: Health, cluster: Health | undefined, openAlerts: number): string {
+  const textOf = ({ state, checks }: Health): string => {
+    const names = checks.filter(({ ok }) => !ok).map(({ name }) => name);
+    return names.length === 0 ? state : `${state} (${names.join(", ")})`;
+  };
+  const parts = [];
+  if (own.started === false) parts.push("starting");
+  if (own.state !== "ok") parts.push(textOf(own));
+  if (cluster !== undefined && cluster.state !== "ok") parts.push(`cluster ${textOf(cluster)}`);
+  if (openAlerts > 0) parts.push(`${openAlerts} open alert${openAlerts === 1 ? "" : "s"}`);
+  return parts.join("; ") || "ok";
+}
