@@ -7,16 +7,8 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import type { Dispose } from "../io/seams.ts";
 import { every } from "./every.ts";
-import { alerts } from "./features/alerts/alerts.ts";
-import { bridge } from "./features/bridge.ts";
-import { commands } from "./features/commands/open-commands.ts";
-import { deviceEvents } from "./features/device-events.ts";
-import { deviceTopics } from "./features/device-topics.ts";
+import { featuresOf } from "./feature-list.ts";
 import type { Feature, GatewayHost } from "./features/feature.ts";
-import { forwarding } from "./features/forwarding/forwarding.ts";
-import { groups } from "./features/groups/groups.ts";
-import { maintenance } from "./features/maintenance.ts";
-import { shadows } from "./features/shadows.ts";
 import { type Layers, layersOf } from "./layers.ts";
 import { checkBindings } from "./links/device-links.ts";
 import { openStorage } from "./open-storage.ts";
@@ -30,22 +22,6 @@ export type { Gateway, GatewayLimits, GatewayOptions } from "./options.ts";
 
 const TICK_MS = 10_000;
 const CLOCK_STEP_MS = 1_000;
-
-/** In the order in which they hear of what happens; they close in reverse. */
-function featuresOf(options: GatewayOptions, { limits }: Layers): readonly Feature[] {
-  const { forwarder, share, audit } = options;
-  return [
-    ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
-    deviceTopics({ intervalMs: limits.stateIntervalMs }),
-    alerts(options.alerts, options.machine),
-    shadows,
-    commands({ isShared: share !== undefined }),
-    groups,
-    deviceEvents,
-    bridge({ audit }),
-    maintenance({ logBytesMax: limits.logBytesMax }),
-  ];
-}
 
 /** Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a disk error. */
 export function openGateway(options: GatewayOptions): Promise<Gateway> {
@@ -109,7 +85,8 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  const queries = new Queries({ ...layers, site, clock, state: options.state, version: options.version });
+  const { state, version, machine } = options;
+  const queries = new Queries({ ...layers, site, clock, state, version, machine });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
     ...{ clock, ingest, presence, proxies },
@@ -138,6 +115,7 @@ async function start(
     if (layers.life.isOver) return;
     links.open();
     await proxies.open(options.sources ?? []);
+    layers.life.isStarted = true;
   };
   if (copies === undefined) await openLinks();
   else {

@@ -2,6 +2,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Remark, SilenceRequest } from "../alert-service.ts";
 import { parseObject } from "../outside-values.ts";
+import { RECOVERY_KINDS, type RecoveryChange } from "../recovery-service.ts";
 import type { DeviceNotes } from "../service.ts";
 
 export const REQUEST_BYTES_MAX = 16_384;
@@ -63,4 +64,15 @@ export function silenceOf(request: Request): Omit<SilenceRequest, keyof Remark> 
     throw new TardigradeError("REQUEST_INVALID", '"kind" must be silence or maintenance.');
   const from = fromMs === undefined ? {} : { fromMs: number(request, "fromMs", 0) };
   return { kind, match: values(request, "match"), forMs: number(request, "forMs", Number.NaN), ...from };
+}
+
+export function switchOf(request: Request): Omit<RecoveryChange, "by"> {
+  const { enabled, target } = request;
+  const kind = RECOVERY_KINDS.find((one) => one === request.kind);
+  if (kind !== undefined && (enabled === null || typeof enabled === "boolean"))
+    return { kind, enabled, ...(target === undefined ? {} : { target: text(request, "target") }) };
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    '"kind" is app, link or plugin; "enabled" true, false or null.',
+  );
 }

@@ -22,6 +22,7 @@ import {
   remarkOf,
   resolution,
   silenceOf,
+  switchOf,
   text,
   values,
 } from "./bridge-request.ts";
@@ -211,6 +212,14 @@ export class Bridge {
     switch (verb) {
       case "health":
         return queries.health();
+      case "health/history":
+        return queries.healthHistory();
+      case "device/health":
+        return queries.deviceHealth(text(request, "device"));
+      case "recovery":
+        return queries.recovery();
+      case "recovery/set":
+        return queries.switchRecovery({ ...switchOf(request), by });
       case "info":
         return queries.info();
       case "devices":

@@ -1,0 +1,33 @@
+/** The features that every gateway has. */
+import { alerts } from "./features/alerts/alerts.ts";
+import { bridge } from "./features/bridge.ts";
+import { commands } from "./features/commands/open-commands.ts";
+import { deviceEvents } from "./features/device-events.ts";
+import { deviceTopics } from "./features/device-topics.ts";
+import type { Feature } from "./features/feature.ts";
+import { forwarding } from "./features/forwarding/forwarding.ts";
+import { groups } from "./features/groups/groups.ts";
+import { health } from "./features/health/health.ts";
+import { maintenance } from "./features/maintenance.ts";
+import { recovery } from "./features/recovery/recovery.ts";
+import { shadows } from "./features/shadows.ts";
+import type { Layers } from "./layers.ts";
+import type { GatewayOptions } from "./options.ts";
+
+/** In the order in which they hear of what happens; they close in reverse. */
+export function featuresOf(options: GatewayOptions, { limits, supervisor }: Layers): readonly Feature[] {
+  const { forwarder, share, audit } = options;
+  return [
+    ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
+    deviceTopics({ intervalMs: limits.stateIntervalMs }),
+    alerts(options.alerts, options.machine),
+    shadows,
+    commands({ isShared: share !== undefined }),
+    groups,
+    health,
+    recovery(supervisor),
+    deviceEvents,
+    bridge({ audit }),
+    maintenance({ logBytesMax: limits.logBytesMax }),
+  ];
+}
