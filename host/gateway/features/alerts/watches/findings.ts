@@ -90,5 +90,5 @@ export function valuesOf({ id, values }: DeviceRow, only?: string): readonly Las
 
 export function nameOf({ id, givenLabel, label }: DeviceRow): string {
   const called = givenLabel || label;
-  return called && called !== id ? `${called} (${id})` : id;
+  return called && !id.endsWith(called) ? `${called} (${id})` : id;
 }

@@ -103,7 +103,8 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
   };
 
   for (const alert of monitor.raised()) take(alert);
-  const stops = [monitor.onAlert(take), monitor.onReport(reported)];
+  // Judged at once: a store that failed ends the process.
+  const stops = [monitor.onAlert(take), monitor.onAlert(() => alerting.step()), monitor.onReport(reported)];
   return {
     look: () => {
       const nowMs = clock.monotonicMs();

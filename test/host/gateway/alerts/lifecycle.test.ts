@@ -1,0 +1,148 @@
+/** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
+import { expect, test } from "vitest";
+import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
+import { alertRig, HOUR, MINUTE, pager } from "../../../support/alert-rig.ts";
+
+async function withBoards(settings: Partial<AlertSettings> = {}) {
+  const rig = await alertRig(settings);
+  const [pot, pump] = [await rig.device("pot"), await rig.device("pump")];
+  await rig.pass(MINUTE);
+  const steps = () =>
+    rig.world.gateway.alerts()[0]?.history?.map(({ step, by, to }) => `${step} ${by ?? to ?? ""}`.trim());
+  return { ...rig, pot, pump, steps };
+}
+
+test("what nobody answers is escalated, and all who were called hear of its end", async () => {
+  const [boss, grave, other] = [
+    pager("boss", { afterMinutes: 15 }),
+    pager("grave", { severity: "critical" }),
+    pager("other", { device: "pump" }),
+  ];
+  const { pot, pass, steps } = await withBoards({ receivers: [boss, grave, other] });
+  pot.die();
+  await pass(15 * MINUTE);
+  expect(boss.got).toEqual([]);
+  await pass(2 * MINUTE);
+  pot.revive();
+  await pass(1000);
+  expect(steps()).toEqual(["raised", "notified phone", "escalated boss", "resolved phone,boss"]);
+  expect(boss.lines()).toEqual(["firing pot is silent", "resolved pot is silent"]);
+});
+
+test("an acknowledgement outlives a power cut, and nothing is sent again", async () => {
+  const boss = pager("boss", { afterMinutes: 15 });
+  const { world, pot, pass, open, phone, powerCut } = await withBoards({ receivers: [boss] });
+  pot.die();
+  await pass(2 * MINUTE);
+  const timeMs = world.clock.wallMs();
+  const alert = await world.settle(
+    world.gateway.acknowledge("silent pot", { by: "ana", comment: "on my way" }),
+  );
+  expect(alert.history?.at(-1)).toEqual({ step: "acknowledged", by: "ana", comment: "on my way", timeMs });
+  await powerCut();
+  await pass(20 * MINUTE);
+  expect([open(), world.gateway.alerts().length, phone.got.length, boss.got]).toEqual([[alert], 1, 1, []]);
+  await expect(world.gateway.acknowledge("silent pump", { by: "ana" })).rejects.toMatchObject({
+    code: "NOT_FOUND",
+  });
+});
+
+test("in maintenance nothing is sent; what is still wrong afterwards is", async () => {
+  const { world, pot, pass, open, phone, steps, powerCut } = await withBoards();
+  const { id } = await world.settle(
+    world.gateway.silence({ kind: "maintenance", match: { device: " POT" }, forMs: HOUR, by: "ana" }),
+  );
+  await powerCut();
+  await pass(MINUTE);
+  pot.die();
+  await pass(10 * MINUTE);
+  expect([open()[0]?.state, phone.got]).toEqual(["maintenance", []]);
+  await world.settle(world.gateway.unsilence(id, { by: "ben" }));
+  await pass(MINUTE);
+  expect([steps(), world.gateway.silences()]).toEqual([
+    ["raised", "maintenance ana", "unsilenced ben", "notified phone"],
+    [],
+  ]);
+});
+
+test("a silence hides nobody else, and not before it begins", async () => {
+  const { world, pot, pump, pass, phone } = await withBoards();
+  const request = { kind: "silence", forMs: HOUR, by: "ana" } as const;
+  await world.settle(world.gateway.silence({ ...request, match: { device: "pot" } }));
+  await world.settle(world.gateway.silence({ ...request, match: {}, fromMs: world.clock.wallMs() + HOUR }));
+  for (const board of [pot, pump]) board.die();
+  await pass(2 * MINUTE);
+  expect(phone.lines()).toEqual(["firing 2 devices are silent: pot, pump"]);
+  for (const [wrong, says] of [
+    [{ match: { device: "pmup" } }, 'did you mean "pump"'],
+    [{ match: { devices: "pump" } }, '"devices" is none'],
+    [{ fromMs: world.clock.wallMs() / 1000 }, "milliseconds"],
+    [{ forMs: Number.NaN }, "a second to a year"],
+  ] as const)
+    await expect(world.gateway.silence({ ...request, match: {}, ...(wrong as object) })).rejects.toThrow(
+      says,
+    );
+});
+
+test("a receiver that is down gets all in order afterwards, and the others hear that it is", async () => {
+  const mail = pager("mail");
+  const { pot, pump, pass, phone, powerCut } = await withBoards({ receivers: [mail] });
+  phone.isDown = true;
+  for (const step of [pot.die, pump.die, powerCut, pot.revive]) {
+    await step();
+    await pass(2 * MINUTE);
+  }
+  await pass(3 * MINUTE);
+  phone.isDown = false;
+  await pass(2 * MINUTE);
+  expect(mail.lines()).toEqual([
+    ...["firing pot is silent", "firing pump is silent", "resolved pot is silent"],
+    ...["firing Alerts do not reach phone", "resolved Alerts do not reach phone"],
+  ]);
+  expect(phone.lines()).toEqual(mail.lines());
+});
+
+test("a blip wakes nobody, what is ignored is no alert, and a full disk is told", async () => {
+  const { world, pot, pass, phone } = await withBoards({ ignore: [{ device: "pot" }] });
+  world.broker.setUp(false);
+  await pass(5000);
+  world.broker.setUp(true);
+  pot.die();
+  await pass(5 * MINUTE);
+  expect([world.gateway.alerts().map(({ id }) => id), phone.got]).toEqual([["broker"], []]);
+  world.disk.capacityBytes = world.disk.usedBytes;
+  world.gateway.errorMonitor.raise("disk-full", { code: "DISK_FULL", message: "No room." });
+  await pass(MINUTE);
+  expect(phone.lines()).toEqual(["firing No room"]);
+  await expect(world.settle(world.gateway.acknowledge("disk-full", { by: "ana" }))).rejects.toMatchObject({
+    code: "DISK_FULL",
+  });
+});
+
+test("a damaged file is set aside, and alerts go on", async () => {
+  const { world, pot, pass, open, powerCut } = await withBoards();
+  world.disk.corrupt("alerts.json", 0);
+  await powerCut();
+  await pass(2 * MINUTE);
+  pot.die();
+  await pass(2 * MINUTE);
+  expect([world.gateway.errors()[0]?.code, open().map(({ id }) => id)]).toEqual([
+    "STATE_CORRUPT",
+    ["silent pot"],
+  ]);
+});
+
+test("a reading at the edge of a rule is one alert, across a restart, until the rule is gone", async () => {
+  const settings = { rules: [{ name: "warm", metric: "Temperature", above: 8, advice: "Close the door." }] };
+  const { world, device, pass, phone, powerCut } = await alertRig(settings);
+  await device("fridge", {
+    value: () => (world.clock.monotonicMs() % (4 * MINUTE) < 2 * MINUTE ? 8.1 : 7.9),
+  });
+  await pass(15 * MINUTE);
+  await powerCut();
+  await pass(15 * MINUTE);
+  expect(phone.lines()).toEqual(["firing temperature of fridge is 8.1 °C, above 8 °C (warm)"]);
+  settings.rules = [];
+  await pass(11_000);
+  expect(phone.got[1]).toMatchObject({ status: "resolved", alert: { advice: "Close the door." } });
+});

@@ -1,0 +1,92 @@
+/** Who is silent is an alert, by its own rhythm; who sleeps is none. */
+import { expect, test } from "vitest";
+import { alertRig, HOUR, MINUTE } from "../../../support/alert-rig.ts";
+
+test("60 of 207 boards killed are one alert, which stays until the last is back", async () => {
+  const { world, device, pass, open, phone } = await alertRig();
+  const boards = await Promise.all(Array.from({ length: 207 }, (_, at) => device(`b${100 + at}`)));
+  await pass(45_000);
+  for (let at = 0; at < 60; at += 1)
+    await world.settle(world.gateway.note(`b${100 + at}`, { place: "Barn" }));
+  const killedMs = world.clock.wallMs();
+  for (const board of boards.slice(0, 60)) board.die();
+  await pass(110_000);
+  expect(phone.lines()).toEqual(["firing 60 devices at Barn are silent: b100, b101, b102 and 57 more"]);
+  expect(open()).toMatchObject([
+    { deviceCount: 60, place: "Barn", advice: expect.stringContaining("switch") },
+  ]);
+  expect(Math.abs((open()[0]?.sinceMs ?? 0) - killedMs)).toBeLessThan(10_000);
+  for (const board of boards.slice(0, 59)) board.revive();
+  await pass(1000);
+  expect(open()).toMatchObject([{ summary: "b159 is silent", values: [{ metric: "temperature" }] }]);
+  boards[59]?.revive();
+  await pass(1000);
+  expect([open(), phone.got.map(({ status }) => status)]).toEqual([[], ["firing", "resolved"]]);
+});
+
+test("one that dies later is an alert of its own, though the first is acknowledged", async () => {
+  const { world, device, pass, phone } = await alertRig();
+  const [one, two] = [await device("one"), await device("two")];
+  await pass(MINUTE);
+  one.die();
+  await pass(3 * MINUTE);
+  await world.settle(world.gateway.acknowledge("silent one", { by: "ana" }));
+  two.die();
+  await pass(3 * MINUTE);
+  expect(phone.lines()).toEqual(["firing one is silent", "firing two is silent"]);
+});
+
+test("an hourly sensor is missed after three hours: not on its first day, not after a restart", async () => {
+  const { world, device, pass, open, powerCut } = await alertRig();
+  const sensor = await device("field", { everyMs: HOUR });
+  await pass(5 * HOUR + MINUTE);
+  sensor.freeze();
+  await powerCut();
+  await pass(2.9 * HOUR);
+  expect(world.gateway.alerts()).toEqual([]);
+  await pass(0.2 * HOUR);
+  expect(open()).toMatchObject([{ id: "silent field" }]);
+});
+
+test("a sleeper that ends its connection each time is neither silent nor flapping, until it stays away", async () => {
+  const { world, device, pass, open } = await alertRig();
+  const sleeper = await device("door", { everyMs: 2000 });
+  for (let wake = 0; wake < 20; wake += 1) {
+    sleeper.revive();
+    await pass(3000);
+    sleeper.die();
+    await pass(100_000);
+  }
+  expect(world.gateway.alerts()).toEqual([]);
+  await pass(4 * MINUTE);
+  expect(open()).toMatchObject([{ id: "silent door" }]);
+});
+
+test("outages teach no patience", async () => {
+  const { device, pass, phone } = await alertRig();
+  const board = await device("pot");
+  for (let outage = 0; outage < 4; outage += 1) {
+    await pass(6 * MINUTE);
+    board.die();
+    await pass(2 * MINUTE);
+    expect(phone.got).toHaveLength(2 * outage + 1);
+    await pass(20 * MINUTE);
+    board.revive();
+  }
+});
+
+test("a lost broker is the one alert; who does not come back after it gets its own", async () => {
+  const { world, device, pass, open } = await alertRig();
+  const [one] = [await device("one"), await device("two")];
+  await pass(MINUTE);
+  world.broker.setUp(false);
+  one.freeze();
+  await pass(3 * MINUTE);
+  expect(open()).toMatchObject([{ id: "broker", effects: ["2 devices are silent: one, two"] }]);
+  world.broker.setUp(true);
+  await pass(3 * MINUTE);
+  expect(open()).toMatchObject([{ summary: "one is silent" }]);
+  await world.settle(world.gateway.remove("one"));
+  await pass(11_000);
+  expect(open()).toEqual([]);
+});

@@ -1,0 +1,77 @@
+/** One list of alerts for a site, and each sent once, whichever box dies when. */
+import { expect, test } from "vitest";
+import { drillFirmware } from "../../../../host/cli/start/drill-command.ts";
+import type { Notification } from "../../../../host/gateway/features/alerts/settings.ts";
+import { BOARDS, BOXES, type BoxName, DrillSite } from "../../../../host/world/drill/drill-site.ts";
+import { MINUTE } from "../../../support/alert-rig.ts";
+
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
+
+async function siteOf(seed: number, onSending: (box: BoxName) => void = () => undefined) {
+  const got: (Notification & { box: BoxName })[] = [];
+  const site = new DrillSite({
+    ...{ seed, ...(await drillFirmware()) },
+    settings: (box, clock) => {
+      const way = () => new Promise<void>((resolve) => clock.alarm(50, resolve));
+      const send = async (notification: Notification) => {
+        onSending(box);
+        await way();
+        got.push({ ...notification, box });
+        await way();
+      };
+      return { receivers: [{ name: "pager", send }] };
+    },
+  });
+  await site.clock.advance(3 * MINUTE);
+  return { site, got };
+}
+
+test.each(Array.from({ length: SEEDS }, (_, seed) => seed + 1))(
+  "senders die and answers get lost, seed %i",
+  async (seed) => {
+    let [isDying, deaths] = [false, 0];
+    const { site, got } = await siteOf(seed, (box) => {
+      if (isDying || site.random.chance(0.5)) return;
+      isDying = true;
+      site.clock.alarm(200 * site.random.unit(), () => {
+        deaths += 1;
+        site.kill(box);
+        site.clock.alarm(15_000, () => void site.start(box).then(() => (isDying = false)));
+      });
+    });
+    site.store.loss = 0.1;
+    const boards = BOARDS.slice(0, 3);
+    for (const isOn of [false, true])
+      for (const id of boards) {
+        site.boards[id].setPower(isOn);
+        await site.clock.advance((isOn ? 1 : 5) * MINUTE);
+      }
+    await site.clock.advance(MINUTE);
+    const once = [...new Map(got.map((one) => [one.id, `${one.status} ${one.alert.id}`])).values()];
+    expect(once).toEqual(
+      ["firing", "resolved"].flatMap((status) => boards.map((id) => `${status} silent ${id}`)),
+    );
+    expect(got.length - once.length).toBeLessThanOrEqual(deaths);
+    const [first, ...others] = site.gateways.map((one) =>
+      one.alerts().filter(({ code }) => code === "DEVICE_SILENT"),
+    );
+    expect(others).toEqual([first, first]);
+  },
+);
+
+test("answered at one box, shown at all; a box without a majority says so by itself", async () => {
+  const { site, got } = await siteOf(1);
+  site.boards.fridge.setPower(false);
+  await site.clock.advance(2 * MINUTE);
+  void site.boxes.cellar.gateway?.acknowledge("silent fridge", { by: "ana" });
+  await site.clock.advance(1000);
+  expect(site.gateways.map((one) => one.alerts()[0]?.state)).toEqual(BOXES.map(() => "acknowledged"));
+  for (const isReached of [false, true]) {
+    site.setStore("barn", isReached);
+    await site.clock.advance(2 * MINUTE);
+  }
+  expect(got.slice(1).map(({ box, status, alert }) => `${box} ${status} ${alert.code}`)).toEqual([
+    "barn firing NO_MAJORITY",
+    "barn resolved NO_MAJORITY",
+  ]);
+});
