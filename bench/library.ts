@@ -4,9 +4,8 @@
  * prints its figures.
  */
 import { execFileSync } from "node:child_process";
-import { globSync, statSync } from "node:fs";
+import { cpSync, globSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { buildCorePackage, CORE_PACKAGE } from "../scripts/core-package.ts";
 import { ROOT } from "./child.ts";
 import { hex, interleave, median, type SuiteOptions, scaled, short, spread, versionOf } from "./measure.ts";
@@ -17,13 +16,19 @@ const CALLS = 10_000_000;
 const STARTS_A_ROUND = 5;
 const MB = 1e6;
 /** Built anew for each measurement. */
-const PACKAGE = join(ROOT, "build", CORE_PACKAGE);
+const PROGRAM = join(ROOT, "build/library-bench");
+const PACKAGE = join(PROGRAM, "node_modules", CORE_PACKAGE);
 
-/** A module that makes `call`, a breaker around async work. */
-const SIDES = {
-  ours: `const { circuitBreaker } = await import(${url(join(PACKAGE, "policy.js"))});
+const importing = (
+  entry: string,
+): string => `const { circuitBreaker } = await import("${CORE_PACKAGE}/${entry}");
     const breaker = circuitBreaker();
-    const call = (work) => breaker.execute(work);`,
+    const call = (work) => breaker.execute(work);`;
+
+/** A module that makes `call`, a breaker around async work. All are found by name, which takes its time. */
+const SIDES = {
+  policy: importing("policy"),
+  breaker: importing("breaker"),
   cockatiel: `const { circuitBreaker, ConsecutiveBreaker, handleAll } = await import("cockatiel");
     const breaker = circuitBreaker(handleAll, { halfOpenAfter: 10_000, breaker: new ConsecutiveBreaker(5) });
     const call = (work) => breaker.execute(work);`,
@@ -33,7 +38,9 @@ const SIDES = {
 };
 type Side = keyof typeof SIDES;
 const PEERS = ["cockatiel", "opossum"] as const;
-const SIDE_NAMES: readonly Side[] = ["ours", ...PEERS];
+const SIDE_NAMES: readonly Side[] = ["policy", "breaker", ...PEERS];
+/** What whoever leaves the peer imports: cockatiel has all policies, opossum is a breaker. */
+const INSTEAD = { cockatiel: "policy", opossum: "breaker" } as const;
 
 interface Told {
   readonly firstMs: number;
@@ -43,6 +50,8 @@ interface Told {
 
 export async function libraryRows(options: SuiteOptions): Promise<BenchRow[]> {
   await buildCorePackage(PACKAGE);
+  for (const peer of PEERS)
+    cpSync(join(ROOT, "node_modules", peer), join(PROGRAM, "node_modules", peer), { recursive: true });
   options.say("time to a first answer");
   const starts = await interleave(
     options.rounds * scaled(STARTS_A_ROUND, options.scale),
@@ -75,8 +84,8 @@ export async function libraryRows(options: SuiteOptions): Promise<BenchRow[]> {
       row(
         `cold start beside ${peer}`,
         "ms",
-        `from import to the first answer of a breaker, each in a new process; rounds ours ${spread(first("ours"))}, theirs ${spread(first(peer))}`,
-        [median(first("ours")), median(first(peer))],
+        `from the import of /${INSTEAD[peer]} to the first answer of a breaker, each in a new process; rounds ours ${spread(first(INSTEAD[peer]))}, theirs ${spread(first(peer))}`,
+        [median(first(INSTEAD[peer])), median(first(peer))],
         1,
       ),
       row(
@@ -90,8 +99,8 @@ export async function libraryRows(options: SuiteOptions): Promise<BenchRow[]> {
         `memory after ${short(calls)} calls beside ${peer}`,
         "MB",
         "resident, one breaker around async work, after a collection",
-        [memory("ours").rssBytes / MB, memory(peer).rssBytes / MB],
-        memory("ours").sum,
+        [memory(INSTEAD[peer]).rssBytes / MB, memory(peer).rssBytes / MB],
+        memory(INSTEAD[peer]).sum,
       ),
     ];
   });
@@ -111,11 +120,7 @@ function tell(side: Side, calls: number): Told {
     console.log(JSON.stringify({ firstMs, rssBytes: process.memoryUsage().rss, sum }));
     process.exit();`;
   const args = ["--expose-gc", "--input-type=module", "-e", source];
-  return JSON.parse(execFileSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" })) as Told;
-}
-
-function url(path: string): string {
-  return JSON.stringify(pathToFileURL(path).href);
+  return JSON.parse(execFileSync(process.execPath, args, { cwd: PROGRAM, encoding: "utf8" })) as Told;
 }
 
 function bytesOf(folder: string): number {

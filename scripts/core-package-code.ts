@@ -21,16 +21,25 @@ export interface PackageCode {
   readonly inputs: readonly string[];
 }
 
-/** ES modules that share shared.js. `entries`: names and paths of sources. */
+/**
+ * ES modules. breaker.js imports nothing, since each file costs a start half a millisecond; the others take
+ * the core from it, by names that no declaration has. `entries`: names and paths of sources.
+ */
 export async function packageCode(entries: Readonly<Record<string, string>>): Promise<PackageCode> {
   const bundle = await rolldown({
     ...{ input: entries, cwd: ROOT, platform: "neutral", transform: { target: TARGET } },
     plugins: [lean],
+    preserveEntrySignatures: "allow-extension",
   });
   const { output: chunks } = await bundle.generate({
     format: "esm",
     chunkFileNames: "[name].js",
-    codeSplitting: { groups: [{ name: "shared", minShareCount: 2 }] },
+    codeSplitting: {
+      groups: [
+        { name: "breaker", test: /exports[\\/]breaker\.ts$/ },
+        { name: "shared", minShareCount: 2 },
+      ],
+    },
   });
   await bundle.close();
   const inputs = new Set<string>();

@@ -3,7 +3,7 @@
  * structures for programs that want no more, from the same sources. It needs no other package and no file
  * beside its code, so that it bundles. `tardigrade` carries it in its dist/ and passes its entry points on.
  *
- *   policy.js …   ES modules that share shared.js; require() takes them too, so a program has them once
+ *   policy.js …   ES modules; require() takes them too, so a program has them once
  *   types/         declarations as of CommonJS, which both kinds of program may import
  */
 import { spawnSync } from "node:child_process";
@@ -29,7 +29,7 @@ import { ROOT } from "./run-steps.ts";
 import { shakeDeclarations } from "./shaken-declarations.ts";
 
 export const CORE_PACKAGE = "tardigrade-core";
-export const CORE_ENTRIES = ["policy", "hash", "stats", "clock", "trace", "lockfree"] as const;
+export const CORE_ENTRIES = ["policy", "breaker", "hash", "stats", "clock", "trace", "lockfree"] as const;
 
 /** What the package is made of. */
 const INPUTS = [
@@ -128,7 +128,7 @@ const call = wrap(retry({ attempts: 3 }), circuitBreaker({ openMs: 5000 }), time
 const state = await call.execute(async ({ signal }) => (await fetch(url, { signal })).json());
 \`\`\`
 
-Besides \`policy\` there are \`hash\`, \`stats\`, \`clock\`, \`trace\` and \`lockfree\`; \`require()\` works too. Programs that have \`tardigrade\` have all of them as
+Besides \`policy\` there are \`breaker\` (alone, it loads sooner), \`hash\`, \`stats\`, \`clock\`, \`trace\` and \`lockfree\`; \`require()\` works too. Programs that have \`tardigrade\` have all of them as
 \`tardigrade/policy\` and so on.
 `;
 

@@ -6,11 +6,7 @@
  *     const answer = await call.execute(({ signal }) => fetch(url, { signal }));
  */
 
-import { type Core, openCore } from "../core/core.ts";
-import { readCoreBytes } from "../core/core-bytes.ts";
-import type { CircuitBreakerOptions } from "../core/policy/breaker-options.ts";
 import { type Bulkhead, type BulkheadOptions, createBulkhead } from "../core/policy/bulkhead.ts";
-import { type CircuitBreaker, createCircuitBreaker } from "../core/policy/circuit-breaker.ts";
 import {
   createFallback,
   type Fallback,
@@ -19,8 +15,6 @@ import {
 } from "../core/policy/fallback.ts";
 import { createHedge, type Hedge, type HedgeOptions } from "../core/policy/hedge.ts";
 import { Keyed, type KeyedOptions } from "../core/policy/keyed.ts";
-import { isCoreCertain, LateCore } from "../core/policy/late-core.ts";
-import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/policy.ts";
 import {
   createRateLimit,
   type QueuedRateLimit,
@@ -32,9 +26,7 @@ import {
 import { createRetry, type Retry, type RetryOptions } from "../core/policy/retry.ts";
 import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "../core/policy/retry-budget.ts";
 import { createTimeout, type OneLimit, type Timeout, type TimeoutOptions } from "../core/policy/timeout.ts";
-import { turnClock } from "../core/turn-clock.ts";
-import { xoshiro128 } from "../core/xoshiro.ts";
-import { portableClock, seedWord } from "../io/portable.ts";
+import { type SeamOptions, seamsOf } from "../io/policy-seams.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export { codeOfStatus } from "../core/core.ts";
@@ -96,29 +88,14 @@ export {
   recover,
   recoveryOf,
 } from "../core/recovery.ts";
-
-export interface SeamOptions {
-  /** Default the system's monotonic clock, read once a turn of the event loop. */
-  readonly clock?: PolicyClock;
-  /** Reads the default clock at each decision, which costs some 50 to 150 ns. */
-  readonly exactTime?: boolean;
-  /** Default the system's dice. */
-  readonly random?: PolicyRandom;
-}
+export type { SeamOptions } from "../io/policy-seams.ts";
+export { circuitBreaker } from "./breaker.ts";
 
 /**
  * Refuses options that there are not, which the compiler passes over where it takes a type from what is
  * given.
  */
 type Known<Options, All> = { readonly [Name in Exclude<keyof Options, keyof (All & SeamOptions)>]: never };
-
-/**
- * Stops calling what keeps failing, and finds out cheaply when it is well again. Throws ARGUMENT, as all of
- * these do.
- */
-export function circuitBreaker(options: CircuitBreakerOptions & SeamOptions = {}): CircuitBreaker {
-  return createCircuitBreaker(seamsOf(options), options);
-}
 
 /** Tries again, after waits that grow and are drawn at random, within a budget. */
 export function retry(options: RetryOptions & SeamOptions = {}): Retry {
@@ -168,52 +145,4 @@ export function hedge(options: HedgeOptions & SeamOptions): Hedge {
 /** A policy for each key, such as a breaker for each host: `breakers.of(host).execute(work)`. */
 export function keyed<P>(make: (key: string) => P, options: KeyedOptions = {}): Keyed<P> {
   return new Keyed(make, options);
-}
-
-const late = /* @__PURE__ */ new LateCore(() => openCore(readCoreBytes()));
-
-/** One core a process, opened when the first policy needs it. */
-class Seams implements PolicySeams {
-  readonly clock: PolicyClock;
-  readonly random: PolicyRandom;
-  readonly #canWait: boolean;
-
-  constructor(clock: PolicyClock, random: PolicyRandom, canWait: boolean) {
-    this.clock = clock;
-    this.random = random;
-    this.#canWait = canWait;
-  }
-
-  get core(): Core {
-    return late.core;
-  }
-
-  enterLater(enter: (core: Core) => void): boolean {
-    return this.#canWait && late.enterLater(enter);
-  }
-}
-
-interface Defaults {
-  /** Of policies that are given none. */
-  readonly seams: Seams;
-  readonly exact: PolicyClock;
-}
-
-let shared: Defaults | undefined;
-
-function defaults(): Defaults {
-  const exact = portableClock();
-  // Jitter is no secret.
-  const random: PolicyRandom = { u32: xoshiro128(Uint32Array.from({ length: 4 }, seedWord)) };
-  return { exact, seams: new Seams(turnClock(exact), random, isCoreCertain()) };
-}
-
-function seamsOf(given: SeamOptions | undefined): PolicySeams {
-  shared ??= defaults();
-  const { exact, seams } = shared;
-  // Left out where they must not be, they are told of by the policy.
-  const { clock, exactTime, random } = given ?? {};
-  if (clock === undefined && !exactTime && random === undefined) return seams;
-  // The core checks what a clock of the caller's tells, and is asked at once.
-  return new Seams(clock ?? (exactTime ? exact : seams.clock), random ?? seams.random, false);
 }
