@@ -121,7 +121,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
       "rollback, re-flash",
     ),
-    none("3.6", "Dashboard with predictions and smart alerts"),
+    part(
+      "3.6",
+      "Dashboard with predictions and smart alerts",
+      "",
+      ["host/cli/drill.test.ts", "peers/alert-receivers.test.ts"],
+      "predictions",
+    ),
   ],
   "Runtime environments": [
     part(
