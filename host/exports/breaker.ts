@@ -4,7 +4,8 @@ import { type CircuitBreaker, createCircuitBreaker } from "../core/policy/circui
 import { type SeamOptions, seamsOf } from "../io/policy-seams.ts";
 
 export { isTardigradeError } from "../../protocols/error.ts";
-export type { CircuitBreaker, CircuitBreakerOptions };
+export type { CircuitBreakerOptions } from "../core/policy/breaker-options.ts";
+export type { CircuitBreaker } from "../core/policy/circuit-breaker.ts";
 
 /**
  * Stops calling what keeps failing, and finds out cheaply when it is well again. Throws ARGUMENT, as every
