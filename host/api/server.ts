@@ -30,6 +30,7 @@ import { type EventStreams, eventStreams } from "./event-stream.ts";
 import { addGroupRoutes } from "./group-routes.ts";
 import { addHealthRoutes } from "./health-routes.ts";
 import { Identity } from "./identity.ts";
+import { addLogRoutes } from "./log-routes.ts";
 import { openApiOptions } from "./openapi.ts";
 import { baseOf, hostOf, pathWithin } from "./origin.ts";
 import { addPage, readPage } from "./page.ts";
@@ -164,7 +165,7 @@ export async function buildApp(
   addErrors(app, options.logger);
   const isBeyond = !isLoopback(options.host) || !isLoopback(hostOf(options.publicUrl) ?? options.host);
   const identity = new Identity({ ...options, isBeyond });
-  addHeaders(app, identity, options.logger);
+  addHeaders(app, identity, options);
   addAccounts(app, options);
   const { corsOrigins = [] } = options;
   if (corsOrigins.length > 0) await app.register(cors, { ...CORS, origin: [...corsOrigins] });
@@ -176,6 +177,7 @@ export async function buildApp(
     addAlertRoutes(scope, { ...options, identity });
     addGroupRoutes(scope, options);
     addPage(scope, readPage(), baseOf(options.publicUrl));
+    addLogRoutes(scope, options);
     addSessionRoutes(scope, { ...options, identity });
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
@@ -207,10 +209,12 @@ function addErrors(app: FastifyInstance, logger: Logger): void {
   });
 }
 
-function addHeaders(app: FastifyInstance, identity: Identity, logger: Logger): void {
+function addHeaders(app: FastifyInstance, identity: Identity, { logger, clock }: ApiOptions): void {
   let isLogged = false;
   app.addHook("onRequest", async (request, reply) => {
     reply.header("cache-control", "no-store").header("x-content-type-options", "nosniff");
+    // The page reckons ages from it, so it must come from the clock that gave the times.
+    reply.header("date", new Date(clock.wallMs()).toUTCString());
     if (identity.isRequired) return;
     // Where somebody has to log in, a stranger's page has no log-in to use.
     checkHost(request.headers.host);

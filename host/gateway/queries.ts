@@ -19,6 +19,7 @@ import type {
   HealthView,
   HistoryPage,
 } from "./service.ts";
+import { searchLogs } from "./state/log-index.ts";
 import { summaryOf } from "./state/summary.ts";
 import { changedTags } from "./tags.ts";
 
@@ -52,6 +53,7 @@ export class Queries {
       historyPage: (query) => this.#historyPage(query),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
+      logs: (query) => searchLogs(parts.state, query),
       note: (id, notes) => this.#note(id, notes),
       rename: (id, label) => this.#note(id, { label }),
       remove: (id) => this.#edit(id, { isRemoved: true }),

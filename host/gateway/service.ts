@@ -8,6 +8,7 @@ import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { AlertService, AlertView } from "./alert-service.ts";
 import type { DeviceResources, HealthService, HealthView } from "./health-service.ts";
+import type { LogQuery, LogResults } from "./log-search.ts";
 import type { RecoveryService } from "./recovery-service.ts";
 
 export type { AlertView, HealthView };
@@ -336,6 +337,8 @@ export interface GatewayService extends AlertService, HealthService, RecoverySer
   deviceHistograms(id: string): readonly HistogramView[];
   /** Over all devices, by firmware and metric; 64 at most. */
   histograms(): readonly FirmwareHistogramView[];
+  /** Searches what devices said: the last 20,000 warnings and worse, and 50,000 other entries. */
+  logs(query: LogQuery): LogResults;
   shadow(id: string): ShadowView;
   /**
    * null removes a key. Resolves when durable. Rejects with SHADOW_INVALID, SHADOW_VERSION, DEVICE_UNKNOWN.

@@ -181,6 +181,7 @@ export function fakeService(): FakeService {
       return [{ timeMs: query.fromMs, value: 20 }];
     },
     deviceHistograms: () => [HISTOGRAM],
+    logs: () => ({ entries: [] }),
     histograms: () => [{ ...HISTOGRAM, sum: 130_000, devices: 1 }],
     shadow: view,
     setDesired: async (id, patch, options) => {

@@ -33,6 +33,7 @@ import { Histograms } from "./histograms.ts";
 import { Holes } from "./holes.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
+import { indexLogs } from "./log-index.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
 
@@ -236,6 +237,7 @@ export class Projection {
         const run = this.runs.apply(record, this.applied);
         const effects = byRun.get(run) ?? effectsOf(run);
         this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
+        indexLogs(transaction, record, effects);
         this.applied = record.offset;
       }
       for (const [clocks, readings] of byClock)

@@ -28,6 +28,7 @@ const ROUTES = [
   "GET /api/health/history getHealthHistory",
   "GET /api/histograms listHistograms",
   "GET /api/info getInfo",
+  "GET /api/logs searchLogs",
   "GET /api/recovery getRecovery",
   "GET /api/session getSession",
   "GET /api/silences listSilences",

@@ -1,0 +1,63 @@
+/** The route that searches events, log lines and errors of devices. */
+import type { FastifyInstance } from "fastify";
+import { type Static, Type } from "typebox";
+import { TardigradeError } from "../../protocols/error.ts";
+import { ENTRY_TYPES, LEVELS } from "../gateway/log-search.ts";
+import type { GatewayService } from "../gateway/service.ts";
+import { DeviceId } from "./request-schemas.ts";
+import { doc } from "./routes.ts";
+import { closed, oneOf, ShadowValue, TimeMs } from "./schema-parts.ts";
+import { TIME_PATTERN, timeMsOf } from "./time.ts";
+
+const PAGE_MAX = 1000;
+const TEXT_CHARS_MAX = 200;
+
+const Time = Type.Optional(Type.String({ pattern: TIME_PATTERN, description: "ISO 8601 or ms" }));
+const choice = <const T extends readonly string[]>(values: T, description: string) =>
+  Type.Optional(Type.Unsafe<T[number]>({ ...oneOf(values), description }));
+
+const Query = Type.Object(
+  {
+    text: Type.Optional(Type.String({ maxLength: TEXT_CHARS_MAX, description: "Words that all occur" })),
+    level: choice(LEVELS, "This one or higher"),
+    type: choice(ENTRY_TYPES, "Only this type"),
+    device: Type.Optional(DeviceId),
+    from: Time,
+    to: Time,
+    before: Type.Optional(
+      Type.String({ pattern: "^[0-9a-z]{22}$", description: "`next` of the page before" }),
+    ),
+    limit: Type.Integer({ minimum: 1, maximum: PAGE_MAX, default: 100, description: "Entries of a page" }),
+  },
+  closed,
+);
+
+const Logs = Type.Object({
+  entries: Type.Array(
+    Type.Object({
+      id: Type.String(),
+      timeMs: TimeMs("When it happened"),
+      device: Type.String(),
+      type: oneOf(ENTRY_TYPES),
+      level: oneOf(LEVELS),
+      name: Type.String({ description: "The event's name, the error's code, or `log`" }),
+      text: Type.Optional(Type.String()),
+      value: Type.Optional(ShadowValue),
+    }),
+  ),
+  next: Type.Optional(Type.String({ description: "Absent at the end; an empty page may have one" })),
+});
+
+export function addLogRoutes(app: FastifyInstance, { service }: { readonly service: GatewayService }): void {
+  const summary = "Events, log lines and errors of the site's devices, newest first";
+  app.get<{ Querystring: Static<typeof Query> }>(
+    "/api/logs",
+    { schema: { ...doc("searchLogs", summary, Logs), querystring: Query } },
+    ({ query: { from, to, ...filters } }) => {
+      const fromMs = from === undefined ? 0 : timeMsOf("from", from);
+      const toMs = to === undefined ? Number.MAX_SAFE_INTEGER : timeMsOf("to", to);
+      if (fromMs > toMs) throw new TardigradeError("REQUEST_INVALID", "querystring/from: is later than `to`");
+      return service.logs({ ...filters, fromMs, toMs });
+    },
+  );
+}
