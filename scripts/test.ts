@@ -27,6 +27,8 @@ const NEEDS_DEBIAN = [
   "test/host/gateway/brokers.test.ts",
   "test/host/gateway/late-messages.test.ts",
   "test/host/gateway/tls.test.ts",
+  "test/page/groups.test.ts",
+  "test/page/night.test.ts",
   "test/page/page.test.ts",
   "test/page/settings.test.ts",
   "test/host/gateway/forwarder-exactly-once.test.ts",

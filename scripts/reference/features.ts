@@ -251,13 +251,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "traces to link",
     ),
     none("10.3", "End-to-end and asynchronous traces"),
-    part(
-      "10.4",
-      "Dashboard: live, history, alert management",
-      "",
-      ["page/page.test.ts"],
-      "alerts cannot be acknowledged; groups of one's own",
-    ),
+    done("10.4", "Dashboard: live, history, alert management", "", [
+      "page/page.test.ts",
+      "page/night.test.ts",
+    ]),
     part(
       "10.5",
       "Prometheus, OTLP, health over MQTT, Home Assistant, Sparkplug B",

@@ -1,6 +1,7 @@
 /** The page's logic without a browser. */
 
 import { describe, expect, test } from "vitest";
+import { type FleetQuery, fleetQueryOf, select, talliesOf } from "../../host/api/ui/fleet-query.ts";
 import {
   agoText,
   bytesText,
@@ -10,18 +11,7 @@ import {
   parseValue,
   valueText,
 } from "../../host/api/ui/format.ts";
-import { withGaps } from "../../host/api/ui/gaps.ts";
-import {
-  apply,
-  type FleetQuery,
-  groupsOf,
-  LOG_LINES_MAX,
-  newModel,
-  select,
-  tagsIn,
-  tick,
-  windowOf,
-} from "../../host/api/ui/model.ts";
+import { apply, newModel, tick } from "../../host/api/ui/model.ts";
 import { device } from "../support/fake-service.ts";
 
 describe("what people read", () => {
@@ -98,31 +88,12 @@ describe("the model", () => {
     expect(model.rates.get("gh-1")).toBe(1.125);
   });
 
-  test("keeps a bounded log, commands by id, alerts by raising", () => {
+  test("keeps commands by id", () => {
     const model = newModel();
-    for (let at = 0; at < LOG_LINES_MAX + 20; at += 1) {
-      apply(model, {
-        type: "log",
-        offset: at,
-        device: "a",
-        timeMs: at,
-        hlc: String(at),
-        hlcFrom: "device",
-        severity: "info",
-        name: "log",
-        text: `${at}`,
-      });
-    }
-    expect(model.logs.get("a")).toHaveLength(LOG_LINES_MAX);
-    expect(model.logs.get("a")?.[0]?.text).toBe(`${LOG_LINES_MAX + 19}`);
     const command = { device: "a", id: 7, name: "water", sentMs: 1 } as const;
     apply(model, { type: "command", offset: 1, command: { ...command, state: "sent" } });
     apply(model, { type: "command", offset: 2, command: { ...command, state: "acked" } });
     expect(model.commands.get("a")).toMatchObject([{ state: "acked" }]);
-    const alert = { id: "x", code: "DISK_FULL", severity: "critical", message: "", raisedMs: 1 } as const;
-    apply(model, { type: "alert", offset: 1, alert });
-    apply(model, { type: "alert", offset: 2, alert: { ...alert, clearedMs: 2 } });
-    expect(model.alerts).toMatchObject([{ clearedMs: 2 }]);
   });
 
   test("searches, filters and sorts", () => {
@@ -134,16 +105,21 @@ describe("the model", () => {
       device("c-3", { app: "blink" }),
     ])
       model.devices.set(one.id, one);
-    const all: FleetQuery = { search: "", state: "all", group: "", tag: "", sort: "id", descending: false };
+    const all = fleetQueryOf(new URLSearchParams("sort=id"));
     const ids = (query: Partial<FleetQuery>) => select(model, { ...all, ...query }).map(({ id }) => id);
     expect(ids({})).toEqual(["a-1", "b-2", "c-3"]);
     expect(ids({ descending: true })).toEqual(["c-3", "b-2", "a-1"]);
     expect(ids({ sort: "errors", descending: true })).toEqual(["b-2", "a-1", "c-3"]);
     expect(ids({ search: "PICO green" })).toEqual(["a-1"]);
     expect(ids({ state: "offline" })).toEqual(["a-1"]);
-    expect(groupsOf(model)).toEqual(["blink on virtual", "greenhouse on pico", "greenhouse on virtual"]);
+    expect(talliesOf(model, "group").map(({ name }) => name)).toEqual([
+      "blink on virtual",
+      "greenhouse on pico",
+      "greenhouse on virtual",
+    ]);
     expect(ids({ group: "greenhouse on virtual" })).toEqual(["b-2"]);
-    expect(tagsIn(model)).toEqual(["valves"]);
+    expect(talliesOf(model, "tag")).toEqual([{ name: "valves", count: 1, troubled: 0 }]);
+    expect(ids({ place: "barn" })).toEqual(["b-2"]);
     expect([ids({ tag: "valves" }), ids({ search: "BARN valves" })]).toEqual([["b-2"], ["b-2"]]);
   });
 
@@ -154,38 +130,8 @@ describe("the model", () => {
       device("there", { state: "unknown", servedBy: "barn" }),
     ])
       model.devices.set(one.id, one);
-    const query: FleetQuery = {
-      search: "",
-      state: "offline",
-      group: "",
-      tag: "",
-      sort: "id",
-      descending: false,
-    };
+    const query = fleetQueryOf(new URLSearchParams("state=offline&sort=constructor"));
     expect(select(model, query).map(({ id }) => id)).toEqual(["here"]);
-    expect(select(model, { ...query, state: "all" })).toHaveLength(2);
-  });
-
-  test.each([0, 1, 39, 40, 39_999, 79_960, 1e9])(
-    "at %s px the window holds what is seen and at most 76 rows",
-    (scrollPx) => {
-      const { first, end } = windowOf({ scrollPx, heightPx: 800, rowPx: 40, count: 2000, most: 76 });
-      expect(end - first).toBeLessThanOrEqual(76);
-      expect(first).toBeGreaterThanOrEqual(0);
-      expect(end).toBeLessThanOrEqual(2000);
-      const seen = Math.min(1999, Math.floor(scrollPx / 40));
-      expect(first <= seen && seen < end).toBe(true);
-    },
-  );
-});
-
-describe("a chart's line", () => {
-  test("is open where nothing was measured", () => {
-    const minute = 60_000;
-    const timesMs = [0, 1, 2, 3, 10, 11].map((n) => n * minute);
-    const shown = withGaps({ timesMs, values: [1, 2, 3, 4, 5, 6] });
-    expect(shown.values).toEqual([1, 2, 3, 4, null, 5, 6]);
-    expect(shown.timesMs[4]).toBe(6.5 * minute);
-    expect(withGaps({ timesMs: [], values: [] })).toEqual({ timesMs: [], values: [] });
+    expect(select(model, { ...query, state: "" })).toHaveLength(2);
   });
 });

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { DeviceSummary } from "../../host/gateway/service.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { apiRig } from "../support/api-rig.ts";
-import { axe, launchBrowser } from "../support/browser.ts";
+import { axe, cutOff, launchBrowser } from "../support/browser.ts";
 import { type Nginx, startNginx } from "../support/nginx.ts";
 import { MAIN, ROOT, run, running } from "../support/processes.ts";
 import { siteBoxes } from "../support/site/some-boxes.ts";
@@ -298,13 +298,17 @@ describe("the fleet", () => {
   test("of 2,000 devices keeps at most 80 rows in the document, wherever one scrolls, and finds any", async () => {
     const { page, context } = await open(tokens.viewer);
     await page.locator("output", { hasText: `${FLEET} of ${FLEET}` }).waitFor(WAIT);
+    await page.getByRole("button", { name: "Device", exact: true }).click();
     const rows = () => page.locator("tbody tr[data-device]").count();
     const seen = new Set<string>();
     for (const part of [0, 0.25, 0.5, 0.75, 1]) {
-      await page.locator(".scroll").evaluate((box, at) => {
-        box.scrollTop = box.scrollHeight * at;
-      }, part);
-      await page.waitForTimeout(100);
+      await page.evaluate((at) => scrollTo(0, document.body.scrollHeight * at), part);
+      await page.waitForFunction(() =>
+        [...document.querySelectorAll("tbody")].every((block) => {
+          const { top, bottom } = block.getBoundingClientRect();
+          return bottom < 0 || top > innerHeight || block.rows.length > 0;
+        }),
+      );
       const count = await rows();
       expect(count).toBeGreaterThan(8);
       expect(count).toBeLessThanOrEqual(80);
@@ -326,7 +330,7 @@ describe("the fleet", () => {
     await context.close();
   });
 
-  test("no view has a serious fault by axe-core, in light and dark; screenshots at three widths", async () => {
+  test("no view has a fault by axe-core, in light and dark; screenshots at three widths", async () => {
     const { page, context } = await open(tokens.admin);
     const views = {
       fleet: "/",
@@ -347,6 +351,7 @@ describe("the fleet", () => {
           await page.waitForTimeout(150);
           const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
           expect(overflow, `${name} at ${width} scrolls sideways`).toBeLessThanOrEqual(0);
+          expect(await cutOff(page), `${name} at ${width}`).toEqual([]);
           await page.screenshot({ path: join(SHOTS, `${name}-${width}-${scheme}.png`) });
         }
         const faults = await axe(page);
@@ -434,7 +439,7 @@ test("first paint takes less than 100 KB of script", () => {
   // The page itself, and the worker that holds the event stream.
   expect(first.map((name) => name.split("-")[0])).toEqual(["main", "stream"]);
   const main = readFileSync(join(built, first[0] as string), "utf8");
-  const imported = [...main.matchAll(/from"\.\/([^"]+)"/g)].map((match) => match[1] as string);
+  const imported = [...main.matchAll(/(?:from|import)"\.\/([^"]+)"/g)].map((match) => match[1] as string);
   const bytes = [...first, ...imported].reduce((sum, name) => sum + statSync(join(built, name)).size, 0);
   expect(bytes).toBeLessThan(100_000);
 });

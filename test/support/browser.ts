@@ -34,16 +34,33 @@ export function launchBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args: FLAGS });
 }
 
-/** Serious and critical faults; the script is evaluated, since the page's policy lets no other in. */
+/** Elements that reach beyond the screen, or hide some of their words. */
+export function cutOff(page: Page): Promise<string[]> {
+  return page.evaluate(() =>
+    [...document.querySelectorAll("body *:not(.hidden, .plot, .plot *, input, select)")]
+      .filter(
+        (element) =>
+          element.getBoundingClientRect().right > innerWidth + 1 ||
+          (element.scrollWidth > element.clientWidth + 1 &&
+            getComputedStyle(element).overflowX !== "visible" &&
+            element.textContent !== ""),
+      )
+      .map((element) => `cut off: ${element.outerHTML.slice(0, 120)}`),
+  );
+}
+
+/** Faults of any impact; the script is evaluated, since the page's policy lets no other in. */
 export async function axe(page: Page): Promise<string[]> {
-  await page.evaluate(readFileSync(AXE, "utf8"));
+  if (await page.evaluate(() => !("axe" in globalThis))) await page.evaluate(readFileSync(AXE, "utf8"));
   return page.evaluate(async () => {
     const { axe: checker } = globalThis as unknown as {
-      axe: { run(): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }> };
+      axe: {
+        run(
+          options: object,
+        ): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }>;
+      };
     };
-    const { violations } = await checker.run();
-    return violations
-      .filter(({ impact }) => impact === "serious" || impact === "critical")
-      .map(({ id, impact, nodes }) => `${impact} ${id}: ${nodes[0]?.html.slice(0, 160)}`);
+    const { violations } = await checker.run({ resultTypes: ["violations"] });
+    return violations.map(({ id, impact, nodes }) => `${impact} ${id}: ${nodes[0]?.html.slice(0, 160)}`);
   });
 }

@@ -1,7 +1,9 @@
 /** The audit, for admins: search, and export as a table. */
 import { useEffect, useState } from "preact/hooks";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit-entry.ts";
+import { dateTimeText } from "./format.ts";
 import { Empty } from "./parts.tsx";
+import { type Params, setParams, useRoute } from "./route.ts";
 import { ApiError, ask } from "./store.ts";
 
 const FIELDS = [
@@ -14,7 +16,8 @@ const FIELDS = [
 const ROWS = 200;
 
 export function Audit() {
-  const [query, setQuery] = useState("");
+  const { params } = useRoute();
+  const query = queryOf(params);
   const [entries, setEntries] = useState<readonly AuditEntry[] | undefined>(undefined);
   const [status, setStatus] = useState("");
   useEffect(() => {
@@ -30,28 +33,29 @@ export function Audit() {
     <>
       <h1>Audit</h1>
       <form
-        class="search"
+        class="filters"
         onSubmit={(event) => {
           event.preventDefault();
-          setQuery(queryOf(new FormData(event.currentTarget)));
+          setParams({ failed: "", ...(Object.fromEntries(new FormData(event.currentTarget)) as Params) });
         }}
       >
         {FIELDS.map(([name, label]) => (
           <label key={name}>
             {label}
-            <input name={name} />
+            <input name={name} defaultValue={params.get(name) ?? ""} />
           </label>
         ))}
         <label>
           From
-          <input name="from" type="date" />
+          <input name="from" type="date" defaultValue={params.get("from") ?? ""} />
         </label>
         <label>
           To
-          <input name="to" type="date" />
+          <input name="to" type="date" defaultValue={params.get("to") ?? ""} />
         </label>
         <label class="tick">
-          <input name="failed" type="checkbox" value="true" /> refused or failed only
+          <input name="failed" type="checkbox" value="true" defaultChecked={params.has("failed")} /> refused
+          or failed only
         </label>
         <button type="submit">Search</button>
         <a href={`api/audit.csv?${query}`} download="audit.csv">
@@ -93,7 +97,7 @@ function Row({ entry }: { readonly entry: AuditEntry }) {
   const ended = code ?? outcome;
   return (
     <tr>
-      <td>{new Date(timeMs).toLocaleString("sv-SE")}</td>
+      <td>{dateTimeText(timeMs)}</td>
       <td>{whoOf(entry)}</td>
       <td>{from}</td>
       <td>{deedOf(entry)}</td>
@@ -108,10 +112,10 @@ function Row({ entry }: { readonly entry: AuditEntry }) {
 }
 
 /** Days are those of whoever looks; the last one belongs to them whole. */
-function queryOf(fields: FormData): string {
+function queryOf(fields: URLSearchParams): string {
   const query = new URLSearchParams();
   for (const [name, value] of fields) {
-    const text = String(value).trim();
+    const text = value.trim();
     if (text === "") continue;
     const day = new Date(`${text}T00:00:00`);
     if (name === "to") day.setDate(day.getDate() + 1);

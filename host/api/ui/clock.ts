@@ -8,6 +8,8 @@ const ALIKE_MS = 3000;
 /** Time of the gateway's clock, by which the page shows all times. */
 export const nowMs = (): number => Date.now() + aheadMs;
 
+export const monotonicMs = (): number => performance.now();
+
 /** Each answer says when it was given (RFC 9110, 6.6.1). */
 export function syncClock(date: string | null): void {
   const ms = date === null ? Number.NaN : Date.parse(date) - Date.now();

@@ -1,16 +1,21 @@
 /** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
 import { useState } from "preact/hooks";
 import type { CommandView, DeviceSummary } from "../../gateway/service.ts";
+import { AlertCard } from "./alert-card.tsx";
 import { nowMs } from "./clock.ts";
 import { agoText, countText, numberText, parseArguments } from "./format.ts";
+import { BoardHealth } from "./health.tsx";
 import { Histograms } from "./histograms.tsx";
+import { DeviceLog } from "./logs.tsx";
 import { Notes } from "./notes.tsx";
-import { Empty, Figure, Severity, StateMark } from "./parts.tsx";
+import { Empty, Figure, StateMark } from "./parts.tsx";
 import { Readings } from "./readings.tsx";
 import { useRefusal } from "./refusal.ts";
 import { Shadow } from "./shadow.tsx";
+import { Silences } from "./silences.tsx";
 import { DevicePlace } from "./site.tsx";
 import { ApiError, ask, useStore } from "./store.ts";
+import { keyOf, openAlerts } from "./triage.ts";
 
 export function Device({ id }: { readonly id: string }) {
   const { model, connection } = useStore();
@@ -30,16 +35,23 @@ export function Device({ id }: { readonly id: string }) {
         {id} <StateMark state={device.state} servedBy={device.servedBy} />
       </h1>
       <DevicePlace device={device} />
+      {openAlerts(model.alerts)
+        .filter(({ devices }) => devices?.includes(id))
+        .map((alert) => (
+          <AlertCard key={keyOf(alert)} alert={alert} />
+        ))}
       <Facts device={device} />
-      <Readings key={id} device={device} />
-      <Histograms key={`${id} histograms`} id={id} />
+      <Readings device={device} />
+      <BoardHealth device={device} />
+      <Histograms id={id} />
       <div class="columns">
         <Shadow id={id} />
         <Commands device={device} />
       </div>
-      <Notes key={`${id} notes`} device={device} />
+      <DeviceLog id={id} />
+      <Notes device={device} />
       <Pins device={device} />
-      <Log id={id} />
+      <Silences device={id} />
     </>
   );
 }
@@ -99,7 +111,7 @@ function Commands({ device }: { readonly device: DeviceSummary }) {
     }
   };
   return (
-    <section aria-labelledby="commands">
+    <section class="panel" aria-labelledby="commands">
       <h2 id="commands">Commands</h2>
       {device.commands.length === 0 ? (
         <p class="quiet">This device's firmware answers no command.</p>
@@ -169,7 +181,7 @@ const PIN_MODES = ["off", "input", "output", "PWM", "analog"];
 function Pins({ device }: { readonly device: DeviceSummary }) {
   if (device.pins.length === 0) return null;
   return (
-    <section aria-labelledby="pins">
+    <section class="panel" aria-labelledby="pins">
       <h2 id="pins">Pins</h2>
       <ul class="pins">
         {device.pins.map(({ pin, mode, value }) => (
@@ -178,25 +190,6 @@ function Pins({ device }: { readonly device: DeviceSummary }) {
           </li>
         ))}
       </ul>
-    </section>
-  );
-}
-
-function Log({ id }: { readonly id: string }) {
-  const { model } = useStore();
-  const lines = model.logs.get(id) ?? [];
-  return (
-    <section aria-labelledby="log">
-      <h2 id="log">Log</h2>
-      {lines.length === 0 ? <p class="quiet">It said nothing lately.</p> : null}
-      <ol class="log">
-        {lines.map((line, at) => (
-          <li key={`${line.timeMs} ${at}`}>
-            <time>{new Date(line.timeMs).toISOString().slice(11, 19)}</time> <Severity of={line.severity} />{" "}
-            {line.text}
-          </li>
-        ))}
-      </ol>
     </section>
   );
 }

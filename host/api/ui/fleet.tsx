@@ -1,103 +1,79 @@
-/** The fleet: a row a device, of which only those near what is seen are in the document. */
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+/** The first view: what is wrong, then the fleet. */
 import type { DeviceSummary } from "../../gateway/service.ts";
-import { nowMs } from "./clock.ts";
-import { agoText, numberText, valueText } from "./format.ts";
+import { AlertCard } from "./alert-card.tsx";
+import { Choice, CsvButton, SearchField } from "./fields.tsx";
+import {
+  FACET_NAMES,
+  FACETS,
+  type Facet,
+  type FleetQuery,
+  fleetQueryOf,
+  NO_FILTER,
+  select,
+  type Tally,
+  talliesOf,
+} from "./fleet-query.ts";
+import { FleetTable } from "./fleet-table.tsx";
+import { counted, countText, numberText } from "./format.ts";
 import { Group } from "./group.tsx";
-import { type FleetQuery, groupsOf, type SortKey, select, tagsIn, windowOf } from "./model.ts";
-import { Empty, Figure, StateMark } from "./parts.tsx";
+import { Icon } from "./icons.tsx";
+import { Empty } from "./parts.tsx";
+import { setParams, useRoute, withQuery } from "./route.ts";
+import { seriesKeysOf } from "./series.ts";
 import { SiteLine } from "./site.tsx";
-import { useStore } from "./store.ts";
+import { store, useStore } from "./store.ts";
+import { keyOf, mostUrgent, openAlerts } from "./triage.ts";
 
-export const ROW_PX = 40;
-const ROWS_MAX = 76;
-/**
- * The others are hidden there, and a table of fixed layout would give room to each column that a row spans.
- */
-const COLUMNS_ON_PHONES = 4;
-const COLUMNS: readonly {
-  readonly key: SortKey | undefined;
-  readonly label: string;
-  readonly kind: string;
-}[] = [
-  { key: "state", label: "State", kind: "state" },
-  { key: "id", label: "Device", kind: "id" },
-  { key: undefined, label: "Newest readings", kind: "values" },
-  { key: "seen", label: "Last seen", kind: "number" },
-  { key: "rate", label: "Readings/s", kind: "number wide" },
-  { key: "app", label: "Firmware", kind: "wide" },
-  { key: "board", label: "Board", kind: "wide" },
-  { key: "dropped", label: "Dropped", kind: "number wide" },
-  { key: "errors", label: "Errors", kind: "number wide" },
-];
+const ALERTS_SHOWN = 3;
+const TILES_MAX = 12;
+const STATES = [
+  ["", "all"],
+  ["alert", "with an alert"],
+  ["offline", "not online"],
+  ["online", "online"],
+] as const;
+
+type Facets = readonly { readonly facet: Facet; readonly tallies: readonly Tally[] }[];
 
 export function Fleet() {
   const { model } = useStore();
-  const [query, setQuery] = useState<FleetQuery>({
-    search: "",
-    state: "all",
-    group: "",
-    tag: "",
-    sort: "id",
-    descending: false,
-  });
+  const query = fleetQueryOf(useRoute().params);
   const devices = select(model, query);
-  const set = (change: Partial<FleetQuery>): void => setQuery({ ...query, ...change });
-  const groups = groupsOf(model);
-  const tags = tagsIn(model);
+  const facets = FACET_NAMES.map((facet) => ({ facet, tallies: talliesOf(model, facet) })).filter(
+    ({ facet, tallies }) => tallies.length > 0 || query[facet] !== "",
+  );
   return (
     <>
-      <h1>Fleet</h1>
-      <SiteLine />
-      <Summary />
+      <Trouble />
+      <Tiles facets={facets} query={query} />
       <search class="filters">
-        <label>
-          Search
-          <input
-            type="search"
-            value={query.search}
-            placeholder="id, name, board"
-            onInput={(event) => set({ search: event.currentTarget.value })}
+        <SearchField
+          value={query.search}
+          hint="id, name, place, tag, firmware"
+          onChange={(search) => setParams({ search })}
+        />
+        <Choice
+          label="State"
+          value={query.state}
+          options={STATES}
+          onChange={(state) => setParams({ state })}
+        />
+        {facets.map(({ facet, tallies }) => (
+          <Choice
+            key={facet}
+            label={FACETS[facet].label}
+            value={query[facet]}
+            options={[["", "all"], ...tallies.map(({ name }) => name)]}
+            onChange={(name) => setParams({ [facet]: name })}
           />
-        </label>
-        <label>
-          State
-          <select
-            value={query.state}
-            onChange={(event) => set({ state: event.currentTarget.value as FleetQuery["state"] })}
-          >
-            <option value="all">all</option>
-            <option value="online">online</option>
-            <option value="offline">not online</option>
-          </select>
-        </label>
-        <label>
-          Group
-          <select value={query.group} onChange={(event) => set({ group: event.currentTarget.value })}>
-            <option value="">all</option>
-            {groups.map((group) => (
-              <option key={group} value={group}>
-                {group}
-              </option>
-            ))}
-          </select>
-        </label>
-        {tags.length === 0 && query.tag === "" ? null : (
-          <label>
-            Tag
-            <select value={query.tag} onChange={(event) => set({ tag: event.currentTarget.value })}>
-              <option value="">all</option>
-              {tags.map((tag) => (
-                <option key={tag} value={tag}>
-                  {tag}
-                </option>
-              ))}
-            </select>
-          </label>
-        )}
+        ))}
         <output class="count">
           {devices.length} of {model.devices.size}
         </output>
+        <a class="button" href={withQuery("#/charts", { s: seriesKeysOf(devices) })}>
+          <Icon name="charts" /> Compare
+        </a>
+        <CsvButton name="devices" rows={() => csvOf(devices)} />
       </search>
       {query.tag === "" ? null : (
         <Group
@@ -112,139 +88,110 @@ export function Fleet() {
         </Empty>
       ) : devices.length === 0 ? (
         <Empty title="Nothing matches">
-          No device has all of these words, this state, group and tag.{" "}
-          <button type="button" onClick={() => set({ search: "", state: "all", group: "", tag: "" })}>
+          No device fits all of these filters.{" "}
+          <button type="button" onClick={() => setParams(NO_FILTER)}>
             Show all
           </button>
         </Empty>
       ) : (
-        <Table devices={devices} query={query} onSort={set} />
+        <FleetTable devices={devices} query={query} />
       )}
     </>
   );
 }
 
-function Summary() {
-  const { model } = useStore();
-  const { totals } = model.info ?? {};
-  // Of the others this gateway does not know whether they are there.
-  const here = [...model.devices.values()].filter(({ servedBy }) => servedBy === undefined);
-  const online = here.filter(({ state }) => state === "online").length;
-  const elsewhere = model.devices.size - here.length;
-  const active = model.alerts.filter(({ clearedMs }) => clearedMs === undefined);
-  const rate = [...model.rates.values()].reduce((sum, it) => sum + it, 0);
+function Trouble() {
+  const { model, verdict } = useStore();
+  const open = openAlerts(model.alerts);
   return (
-    <dl class="summary">
-      <Figure
-        label="Online"
-        value={`${online}`}
-        note={`of ${here.length}${elsewhere === 0 ? "" : `; ${elsewhere} at other boxes`}`}
-      />
-      <Figure label="Alerts" value={`${active.length}`} note={active[0]?.code} />
-      <Figure label="Readings" value={`${numberText(rate)}/s`} />
-      <Figure label="Dropped by devices" value={numberText(totals?.dropped ?? 0)} />
-      <Figure label="Refused" value={numberText(totals?.refused ?? 0)} />
-    </dl>
+    <>
+      <div class={`verdict ${verdict.mood}`}>
+        <Icon name={verdict.mood} />
+        <div>
+          <h1>{verdict.text}</h1>
+          <p class="quiet">{totalsText()}</p>
+          <SiteLine />
+        </div>
+      </div>
+      {mostUrgent(open, ALERTS_SHOWN).map((alert) => (
+        <AlertCard key={keyOf(alert)} alert={alert} />
+      ))}
+      {open.length > ALERTS_SHOWN && <a href="#/alerts">See all {open.length} open alerts</a>}
+    </>
   );
 }
 
-interface TableProps {
-  readonly devices: readonly DeviceSummary[];
-  readonly query: FleetQuery;
-  readonly onSort: (change: Partial<FleetQuery>) => void;
+function totalsText(): string {
+  const { devices, rates, info, silences } = store.model;
+  const here = [...devices.values()].filter(({ servedBy }) => servedBy === undefined);
+  const { dropped = 0, refused = 0 } = info?.totals ?? {};
+  return [
+    `${countText(here.filter(({ state }) => state === "online").length)} of ${countText(here.length)} online`,
+    devices.size > here.length && `${countText(devices.size - here.length)} at other boxes`,
+    `${numberText(Math.round([...rates.values()].reduce((sum, rate) => sum + rate, 0) * 10) / 10)} readings/s`,
+    dropped > 0 && `${countText(dropped)} dropped by devices`,
+    refused > 0 && `${countText(refused)} refused`,
+    silences.length > 0 && `${counted(silences.length, "silence")} set`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
 }
 
-function Table({ devices, query, onSort }: TableProps) {
-  const box = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ scrollPx: 0, heightPx: 800 });
-  const measure = useMemo(
-    () => () => {
-      const found = box.current;
-      if (found !== null) setView({ scrollPx: found.scrollTop, heightPx: found.clientHeight });
-    },
-    [],
-  );
-  useEffect(() => {
-    measure();
-    addEventListener("resize", measure);
-    return () => removeEventListener("resize", measure);
-  }, [measure]);
-  const { first, end } = windowOf({ ...view, rowPx: ROW_PX, count: devices.length, most: ROWS_MAX });
-  const sortBy = (key: SortKey): void =>
-    onSort({ sort: key, descending: query.sort === key && !query.descending });
-  const ariaSort = (key: SortKey | undefined) =>
-    key !== query.sort ? undefined : query.descending ? "descending" : "ascending";
+/** A tile for each place, tag or group, those in trouble first; a click filters by it. */
+function Tiles({ facets, query }: { readonly facets: Facets; readonly query: FleetQuery }) {
+  const by = useRoute().params.get("by");
+  const { facet = "group", tallies = [] } = facets.find((one) => one.facet === by) ?? facets[0] ?? {};
+  const shown = tallies.toSorted((a, b) => b.troubled - a.troubled).slice(0, TILES_MAX);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls must be reachable by keyboard
-    <section class="scroll" ref={box} onScroll={measure} tabIndex={0} aria-label="Devices, scrollable">
-      <table aria-rowcount={devices.length + 1}>
-        <thead>
-          <tr>
-            {COLUMNS.map(({ key, label, kind }) => (
-              <th key={label} class={kind} scope="col" aria-sort={ariaSort(key)}>
-                {key === undefined ? (
-                  label
-                ) : (
-                  <button type="button" onClick={() => sortBy(key)}>
-                    {label}
-                    <span aria-hidden="true">
-                      {key === query.sort ? (query.descending ? " ↓" : " ↑") : ""}
-                    </span>
-                  </button>
-                )}
-              </th>
+    <>
+      <div class="heading">
+        <h2>Devices</h2>
+        {tallies.length > TILES_MAX && <small>{tallies.length - TILES_MAX} more in the filter below</small>}
+        {facets.length > 1 && (
+          <div class="segments">
+            {facets.map((one) => (
+              <button
+                key={one.facet}
+                type="button"
+                aria-pressed={one.facet === facet}
+                onClick={() => setParams({ by: one.facet })}
+              >
+                by {one.facet}
+              </button>
             ))}
-          </tr>
-        </thead>
-        <tbody>
-          <Spacer rows={first} />
-          {devices.slice(first, end).map((device, at) => (
-            <Row key={device.id} device={device} index={first + at + 2} />
-          ))}
-          <Spacer rows={devices.length - end} />
-        </tbody>
-      </table>
-    </section>
-  );
-}
-
-function Spacer({ rows }: { readonly rows: number }) {
-  if (rows <= 0) return null;
-  return (
-    <tr class="spacer" style={{ height: `${rows * ROW_PX}px` }}>
-      <td colSpan={COLUMNS_ON_PHONES} />
-    </tr>
-  );
-}
-
-function Row({ device, index }: { readonly device: DeviceSummary; readonly index: number }) {
-  const { model } = useStore();
-  const { id, label, state, servedBy, app, version, board, metrics, lastSeenMs, counts } = device;
-  const shown = metrics.filter(({ value }) => value !== undefined).slice(0, 3);
-  return (
-    <tr aria-rowindex={index} data-device={id}>
-      <td class="state">
-        <StateMark state={state} servedBy={servedBy} />
-      </td>
-      <td class="id">
-        <a href={`#/device/${id}`}>{id}</a>
-        {label !== undefined && <small> {label}</small>}
-      </td>
-      <td class="values">
-        {shown.map(({ name, value, unit }) => (
-          <span key={name} title={name}>
-            {valueText(value, unit)}
-          </span>
+          </div>
+        )}
+      </div>
+      <div class="tiles">
+        {shown.map(({ name, count, troubled }) => (
+          <button
+            key={name}
+            type="button"
+            aria-pressed={query[facet] === name}
+            onClick={() => setParams({ [facet]: query[facet] === name ? "" : name })}
+          >
+            <strong>{name}</strong>
+            <small class={troubled > 0 ? "said bad" : ""}>
+              {troubled > 0
+                ? `${countText(troubled)} of ${countText(count)} in trouble`
+                : counted(count, "device")}
+            </small>
+            <span class="bar">
+              {troubled > 0 && <span style={{ width: `${(100 * troubled) / count}%` }} />}
+            </span>
+          </button>
         ))}
-      </td>
-      <td class="number">{agoText(nowMs() - lastSeenMs)}</td>
-      <td class="number wide">{numberText(model.rates.get(id) ?? 0)}</td>
-      <td class="wide">
-        {app} {version}
-      </td>
-      <td class="wide">{board}</td>
-      <td class={`number wide ${counts.dropped > 0 ? "warned" : ""}`}>{numberText(counts.dropped)}</td>
-      <td class={`number wide ${counts.errors > 0 ? "warned" : ""}`}>{numberText(counts.errors)}</td>
-    </tr>
+      </div>
+    </>
   );
+}
+
+function csvOf(devices: readonly DeviceSummary[]): unknown[][] {
+  return [
+    "device,name,state,place,tags,app,version,board,last seen,readings,dropped,errors".split(","),
+    ...devices.map(({ id, label, state, place, tags, app, version, board, lastSeenMs, counts }) => [
+      ...[id, label, state, place, tags?.join(" "), app, version, board, new Date(lastSeenMs)],
+      ...[counts.readings, counts.dropped, counts.errors],
+    ]),
+  ];
 }

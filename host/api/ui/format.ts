@@ -18,12 +18,22 @@ export function countText(count: number): string {
   return count.toLocaleString();
 }
 
+/** `1 device`, `2,000 devices`. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${countText(count)} ${count === 1 ? one : many}`;
+}
+
+/** By digits after the point; to make one takes far longer than to use it. */
+const NUMBER_FORMATS: Intl.NumberFormat[] = [];
+
 /** Four significant digits at most, as the reader writes numbers: 21.53, 1,013, 0.0042. */
 export function numberText(value: number): string {
   if (!Number.isFinite(value)) return "–";
   const size = Math.abs(value);
   const digits = size >= 1000 ? 0 : size >= 100 ? 1 : size >= 10 ? 2 : 3;
-  return value.toLocaleString(undefined, { maximumFractionDigits: size !== 0 && size < 0.1 ? 5 : digits });
+  const maximumFractionDigits = size !== 0 && size < 0.1 ? 5 : digits;
+  NUMBER_FORMATS[maximumFractionDigits] ??= new Intl.NumberFormat(undefined, { maximumFractionDigits });
+  return NUMBER_FORMATS[maximumFractionDigits].format(value);
 }
 
 export function valueText(value: number | undefined, unit: string): string {
@@ -48,9 +58,14 @@ export function agoText(ageMs: number): string {
   return age === "now" || age === "never" ? age : `${age} ago`;
 }
 
+/** `2026-03-01 14:02:09`, in the reader's time zone. */
+export function dateTimeText(ms: number): string {
+  return new Date(ms).toLocaleString("sv-SE");
+}
+
 /** `14:02`, and with the day where that is not today; in the reader's time zone. */
 export function timeText(ms: number, nowMs: number): string {
-  const [day, time = ""] = new Date(ms).toLocaleString("sv-SE").split(" ");
+  const [day, time = ""] = dateTimeText(ms).split(" ");
   const today = new Date(nowMs).toLocaleDateString("sv-SE");
   return day === today ? time.slice(0, 5) : `${day} ${time.slice(0, 5)}`;
 }

@@ -1,9 +1,10 @@
 /** The gateway itself: whether it is well, what it carries, what it keeps; and errors by code. */
 import { useEffect, useState } from "preact/hooks";
 import { every, nowMs } from "./clock.ts";
-import { ageText, agoText, bytesText, countText, numberText } from "./format.ts";
+import { ageText, agoText, bytesText, countText, dateTimeText, numberText } from "./format.ts";
+import { GatewayHealth } from "./health.tsx";
 import { byDevice, latencySeconds, parseMetrics, type Scrape } from "./metrics.ts";
-import { Empty, Figure, Severity } from "./parts.tsx";
+import { Empty, Figure, Prose, Severity } from "./parts.tsx";
 import { Boxes } from "./site.tsx";
 import { useStore } from "./store.ts";
 
@@ -17,11 +18,13 @@ export function Gateway() {
   const delayS = scrape?.get("tardigrade_process_event_loop_delay_p99_seconds");
   const rate = [...model.rates.values()].reduce((sum, it) => sum + it, 0);
   if (info === undefined || health === undefined) return <p>Loading …</p>;
+  const { state, summary = state } = health;
+  const mood = state === "ok" && summary !== "ok" ? "warned" : state;
   const { totals, log, forwarder } = info;
   return (
     <>
       <h1>
-        Gateway of {info.site} <span class={`health ${health.state}`}>{health.state}</span>
+        Gateway of {info.site} <span class={`health ${mood}`}>{summary}</span>
       </h1>
       <Boxes />
       {session?.role === "admin" ? (
@@ -62,18 +65,7 @@ export function Gateway() {
           note="answered"
         />
       </dl>
-      <h2>Checks</h2>
-      <table class="plain">
-        <tbody>
-          {health.checks.map(({ name, ok, detail }) => (
-            <tr key={name}>
-              <th scope="row">{name}</th>
-              <td class={ok ? "" : "warned"}>{ok ? "ok" : "not ok"}</td>
-              <td>{detail}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <GatewayHealth health={health} />
       <Latencies scrape={scrape} />
       <Links scrape={scrape} />
       {forwarder === undefined ? null : (
@@ -85,7 +77,6 @@ export function Gateway() {
           </p>
         </>
       )}
-      <Alerts />
     </>
   );
 }
@@ -105,7 +96,7 @@ function useMetrics(): Scrape | undefined {
 }
 
 const LATENCIES = [
-  { of: "log_sync", label: "Sync of the log", note: "an acknowledgement waits for it" },
+  { of: "log_sync", label: "Sync of the log", note: "devices wait for it" },
   { of: "http_request", label: "HTTP answer", note: "all routes" },
 ];
 
@@ -124,16 +115,16 @@ function Latencies({ scrape }: { readonly scrape: Scrape | undefined }) {
             <th scope="col">What</th>
             <th scope="col">Median</th>
             <th scope="col">99 %</th>
-            <th scope="col" />
           </tr>
         </thead>
         <tbody>
           {LATENCIES.map(({ of, label, note }) => (
             <tr key={of}>
-              <th scope="row">{label}</th>
+              <th scope="row">
+                {label} <small>{note}</small>
+              </th>
               <td>{text(0.5, of)}</td>
               <td>{text(0.99, of)}</td>
-              <td>{note}</td>
             </tr>
           ))}
         </tbody>
@@ -159,7 +150,7 @@ function Links({ scrape }: { readonly scrape: Scrape | undefined }) {
   return (
     <>
       <h2>Links</h2>
-      <table class="plain">
+      <table class="plain links">
         <thead>
           <tr>
             <th scope="col">Device</th>
@@ -189,27 +180,6 @@ function Links({ scrape }: { readonly scrape: Scrape | undefined }) {
   );
 }
 
-function Alerts() {
-  const { model } = useStore();
-  return (
-    <>
-      <h2>Alerts</h2>
-      {model.alerts.length === 0 ? <p class="quiet">None was raised.</p> : null}
-      <ul class="alerts">
-        {model.alerts.map(({ id, code, severity, message, raisedMs, clearedMs }) => (
-          <li key={`${id} ${raisedMs}`} class={clearedMs === undefined ? "active" : "cleared"}>
-            <Severity of={severity} /> <code>{code}</code> {message}{" "}
-            <small>
-              raised {agoText(nowMs() - raisedMs)}
-              {clearedMs === undefined ? "" : `, cleared ${agoText(nowMs() - clearedMs)}`}
-            </small>
-          </li>
-        ))}
-      </ul>
-    </>
-  );
-}
-
 export function Errors() {
   const { model } = useStore();
   return (
@@ -221,7 +191,7 @@ export function Errors() {
         </Empty>
       ) : null}
       {model.errors.map(({ code, component, severity, count, perMinute, lastMs, last, help }) => (
-        <details key={`${code} ${component}`} class="error">
+        <details key={`${code} ${component}`} class="panel">
           <summary>
             <Severity of={severity} /> <code>{code}</code> in {component}: {countText(count)}
             <small>
@@ -229,11 +199,13 @@ export function Errors() {
               {numberText(perMinute)} a minute, last {agoText(nowMs() - lastMs)}
             </small>
           </summary>
-          <p>{help}</p>
+          <p>
+            <Prose text={help} />
+          </p>
           <ul>
             {last.map(({ timeMs, message, device }, at) => (
               <li key={`${timeMs} ${at}`}>
-                <time>{new Date(timeMs).toISOString().slice(11, 19)}</time>{" "}
+                <time>{dateTimeText(timeMs)}</time>{" "}
                 {device === undefined ? "" : <a href={`#/device/${device}`}>{device}</a>} {message}
               </li>
             ))}

@@ -1,79 +1,92 @@
 /** The page: which view the address names, around it the state of the connection and of whoever looks. */
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { Alerts } from "./alerts.tsx";
 import { Audit } from "./audit.tsx";
+import { Charts } from "./charts.tsx";
 import { Device } from "./device.tsx";
 import { Fleet } from "./fleet.tsx";
 import { Errors, Gateway } from "./gateway.tsx";
+import { Icon } from "./icons.tsx";
+import { Logs } from "./logs.tsx";
+import { useRoute, useScrollMemory } from "./route.ts";
 import { Settings } from "./settings.tsx";
 import { ApiError, ask, store, useStore } from "./store.ts";
+import { isUnanswered } from "./triage.ts";
 
 const THEME_KEY = "tardigrade-theme";
 
-function useRoute(): string {
-  const [route, setRoute] = useState(location.hash.slice(1) || "/");
-  useEffect(() => {
-    const changed = (): void => {
-      setRoute(location.hash.slice(1) || "/");
-      document.querySelector<HTMLElement>("main")?.focus();
-    };
-    addEventListener("hashchange", changed);
-    return () => removeEventListener("hashchange", changed);
-  }, []);
-  return route;
-}
-
-function View({ route }: { readonly route: string }) {
-  const device = /^\/device\/([a-z0-9-]+)$/.exec(route)?.[1];
-  if (device !== undefined) return <Device id={device} />;
-  if (route === "/gateway") return <Gateway />;
-  if (route === "/audit") return <Audit />;
-  if (route === "/settings") return <Settings />;
-  return route === "/errors" ? <Errors /> : <Fleet />;
-}
-
-const LINKS = [
-  ["/", "Fleet"],
-  ["/gateway", "Gateway"],
-  ["/errors", "Errors"],
-  ["/audit", "Audit"],
+const VIEWS = [
+  { path: "/", name: "Fleet", icon: "fleet", Content: Fleet },
+  { path: "/alerts", name: "Alerts", icon: "alerts", Content: Alerts },
+  { path: "/charts", name: "Charts", icon: "charts", Content: Charts },
+  { path: "/logs", name: "Logs", icon: "logs", Content: Logs },
+  { path: "/gateway", name: "Gateway", icon: "gateway", Content: Gateway },
+  { path: "/errors", name: "Errors", icon: "warned", Content: Errors },
+  { path: "/audit", name: "Audit", icon: "audit", Content: Audit },
 ] as const;
+const TAB_COLORS = { good: "seagreen", plain: "gray", warned: "orange", bad: "crimson" } as const;
+
+function View({ path }: { readonly path: string }) {
+  const device = /^\/device\/([a-z0-9-]+)$/.exec(path)?.[1];
+  if (device !== undefined) return <Device key={device} id={device} />;
+  if (path === "/settings") return <Settings />;
+  const { Content } = VIEWS.find((view) => view.path === path) ?? VIEWS[0];
+  return <Content />;
+}
+
+/** The tab's title and icon tell of trouble while another tab is in front. */
+function useTab(title: string, color: string): void {
+  useLayoutEffect(() => {
+    document.title = title;
+    const dot = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-8 -8 16 16"><circle r="7" fill="${color}"/></svg>`;
+    document
+      .querySelector('link[rel="icon"]')
+      ?.setAttribute("href", `data:image/svg+xml,${encodeURIComponent(dot)}`);
+  }, [title, color]);
+}
 
 function App() {
-  const { connection, session, model } = useStore();
-  const route = useRoute();
-  useEffect(() => {
-    const name = LINKS.find(([path]) => path === route)?.[1] ?? route.split("/").at(-1);
-    document.title = `${name} – ${model.info?.site ?? "Tardigrade"}`;
-  }, [route, model.info?.site]);
+  const { connection, session, model, verdict, isLoaded } = useStore();
+  const { path } = useRoute();
+  const waiting = connection === "login" ? 0 : model.alerts.filter(isUnanswered).length;
+  const name = VIEWS.find((view) => view.path === path)?.name ?? path.split("/").at(-1);
+  useTab(
+    `${waiting > 0 ? `(${waiting}) ` : ""}${name} – ${model.info?.site ?? "Tardigrade"}`,
+    TAB_COLORS[verdict.mood],
+  );
+  useScrollMemory(path);
   return (
     <>
-      <button type="button" class="skip" onClick={skip}>
-        Skip to content
-      </button>
       <header>
-        <strong class="brand">Tardigrade</strong>
+        <button type="button" class="skip" onClick={skip}>
+          Skip to content
+        </button>
+        <strong class="brand">
+          Tardigrade <small>{model.info?.site}</small>
+        </strong>
         <nav aria-label="Views">
-          {LINKS.filter(([path]) => path !== "/audit" || session?.role === "admin").map(([path, name]) => (
-            <a key={path} href={`#${path}`} aria-current={route === path ? "page" : undefined}>
-              {name}
+          {VIEWS.filter((view) => view.path !== "/audit" || session?.role === "admin").map((view) => (
+            <a key={view.path} href={`#${view.path}`} aria-current={view.path === path ? "page" : undefined}>
+              <Icon name={view.icon} />
+              {view.name}
+              {view.path === "/alerts" && waiting > 0 && <span class="badge">{waiting}</span>}
             </a>
           ))}
         </nav>
-        <span class="grow" />
         <span class={`connection ${connection}`}>{CONNECTIONS[connection]}</span>
         {session?.authentication ? <Who name={session.name} role={session.role} /> : null}
         <button type="button" class="theme" onClick={toggleTheme} aria-label="Light or dark">
-          ◐
+          <Icon name="theme" />
         </button>
       </header>
       <p role="status" class={connection === "lost" ? "banner" : "hidden"}>
         {connection === "lost"
           ? "The gateway does not answer. What you see may be old; the page goes on by itself when it is back."
-          : ""}
+          : waiting > 0 && `Unanswered alerts: ${waiting}`}
       </p>
       <main id="main" tabIndex={-1}>
-        {connection === "login" ? <Login /> : <View route={route} />}
+        {connection === "login" ? <Login /> : isLoaded ? <View path={path} /> : <p>Loading …</p>}
       </main>
     </>
   );
@@ -120,7 +133,7 @@ function Login() {
   };
   return (
     <form
-      class="login"
+      class="login panel"
       onSubmit={(event) => {
         event.preventDefault();
         logIn(event.currentTarget);
@@ -145,7 +158,9 @@ function Login() {
         Password or token
         <input name="secret" type="password" autocomplete="current-password" required />
       </label>
-      <button type="submit">Log in</button>
+      <button type="submit" class="primary">
+        Log in
+      </button>
       <p role="alert" class="status">
         {status}
       </p>
@@ -161,6 +176,7 @@ function toggleTheme(): void {
       : root.dataset.theme === "dark";
   root.dataset.theme = dark ? "light" : "dark";
   localStorage.setItem(THEME_KEY, root.dataset.theme);
+  store.changed();
 }
 
 const theme = localStorage.getItem(THEME_KEY);

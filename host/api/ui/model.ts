@@ -1,5 +1,6 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
 import type { SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import type { Silence } from "../../gateway/alert-service.ts";
 import type {
   AlertView,
   CommandView,
@@ -13,12 +14,6 @@ import type {
 
 export type ErrorRow = ErrorView & { readonly help: string };
 
-export interface LogLine {
-  readonly timeMs: number;
-  readonly severity: string;
-  readonly text: string;
-}
-
 export interface Model {
   readonly devices: Map<string, DeviceSummary>;
   /** Readings counted since the last tick, and a second before it. */
@@ -26,10 +21,12 @@ export interface Model {
   readonly rates: Map<string, number>;
   readonly shadows: Map<string, ShadowView>;
   readonly commands: Map<string, CommandView[]>;
-  readonly logs: Map<string, LogLine[]>;
+  /** Events, log lines and errors heard of: when it rises, a search may find more. */
+  logCount: number;
   /** Log offset at the start: events before it are replayed and count for no rate. */
   countFrom: number;
   alerts: readonly AlertView[];
+  silences: readonly Silence[];
   errors: readonly ErrorRow[];
   info: GatewayInfo | undefined;
   health: HealthView | undefined;
@@ -37,7 +34,6 @@ export interface Model {
   site: SiteBoxes | undefined;
 }
 
-export const LOG_LINES_MAX = 100;
 export const COMMANDS_MAX = 20;
 
 export function newModel(): Model {
@@ -47,9 +43,10 @@ export function newModel(): Model {
     rates: new Map(),
     shadows: new Map(),
     commands: new Map(),
-    logs: new Map(),
+    logCount: 0,
     countFrom: 0,
     alerts: [],
+    silences: [],
     errors: [],
     info: undefined,
     health: undefined,
@@ -69,20 +66,9 @@ export function apply(model: Model, event: GatewayEvent): void {
       return applyReadings(model, event);
     case "event":
     case "log":
-    case "error": {
-      const value = event.value === undefined ? "" : ` ${String(event.value)}`;
-      const text =
-        event.type === "log"
-          ? (event.text ?? "")
-          : `${event.name}${value}${event.text ? `: ${event.text}` : ""}`;
-      pushFront(
-        model.logs,
-        event.device,
-        { timeMs: event.timeMs, severity: event.severity, text },
-        LOG_LINES_MAX,
-      );
+    case "error":
+      model.logCount += 1;
       return;
-    }
     case "shadow":
       model.shadows.set(event.shadow.device, event.shadow);
       return;
@@ -93,12 +79,8 @@ export function apply(model: Model, event: GatewayEvent): void {
       return;
     }
     case "alert":
-      model.alerts = [
-        event.alert,
-        ...model.alerts.filter(
-          ({ id, raisedMs }) => id !== event.alert.id || raisedMs !== event.alert.raisedMs,
-        ),
-      ];
+      // A replayed one may be out of date: the store asks for the list instead.
+      return;
   }
 }
 
@@ -113,7 +95,7 @@ function applyReadings(model: Model, event: Extract<GatewayEvent, { type: "readi
     return { ...metric, value: newest.value, timeMs: newest.timeMs };
   });
   const timeMs = event.readings.at(-1)?.timeMs ?? 0;
-  const counts = { ...known.counts, readings: known.counts.readings + event.readings.length };
+  const counts = { ...known.counts, readings: known.counts.readings + fresh };
   model.devices.set(event.device, {
     ...known,
     metrics,
@@ -131,82 +113,4 @@ export function tick(model: Model, elapsedMs: number): void {
     model.rates.set(id, before === undefined ? rate : before + (rate - before) / 4);
   }
   model.counting.clear();
-}
-
-function pushFront<T>(lists: Map<string, T[]>, key: string, item: T, most: number): void {
-  lists.set(key, [item, ...(lists.get(key) ?? [])].slice(0, most));
-}
-
-export interface FleetQuery {
-  readonly search: string;
-  readonly state: "all" | "online" | "offline";
-  readonly group: string;
-  readonly tag: string;
-  readonly sort: SortKey;
-  readonly descending: boolean;
-}
-
-export type SortKey = "id" | "state" | "app" | "board" | "seen" | "rate" | "dropped" | "errors";
-
-const KEYS: Readonly<Record<SortKey, (device: DeviceSummary, model: Model) => number | string>> = {
-  id: ({ id }) => id,
-  state: ({ state }) => state,
-  app: ({ app, version }) => `${app} ${version}`,
-  board: ({ board }) => board,
-  seen: ({ lastSeenMs }) => -lastSeenMs,
-  rate: ({ id }, { rates }) => rates.get(id) ?? 0,
-  dropped: ({ counts }) => counts.dropped,
-  errors: ({ counts }) => counts.errors,
-};
-
-/** Every word of the search stands somewhere in the id, label, place, tags, board, app or version. */
-export function select(model: Model, query: FleetQuery): DeviceSummary[] {
-  const words = query.search.toLowerCase().split(/\s+/).filter(Boolean);
-  const key = KEYS[query.sort];
-  const sign = query.descending ? -1 : 1;
-  return [...model.devices.values()]
-    .filter(({ id, label, place, tags = [], state, servedBy, app, board, version }) => {
-      if (query.state !== "all" && (state === "online") !== (query.state === "online")) return false;
-      // Another gateway knows whether it is there.
-      if (query.state === "offline" && servedBy !== undefined) return false;
-      if (query.group !== "" && query.group !== `${app} on ${board}`) return false;
-      if (query.tag !== "" && !tags.includes(query.tag)) return false;
-      const notes = `${label ?? ""} ${place ?? ""} ${tags.join(" ")}`;
-      const text = `${id} ${notes} ${app} ${board} ${version}`.toLowerCase();
-      return words.every((word) => text.includes(word));
-    })
-    .map((device) => ({ device, value: key(device, model) }))
-    .sort((a, b) => {
-      const order = a.value < b.value ? -1 : a.value > b.value ? 1 : 0;
-      return order === 0 ? (a.device.id < b.device.id ? -1 : 1) : sign * order;
-    })
-    .map(({ device }) => device);
-}
-
-export function groupsOf(model: Model): string[] {
-  return [...new Set([...model.devices.values()].map(({ app, board }) => `${app} on ${board}`))].sort();
-}
-
-export function tagsIn(model: Model): string[] {
-  return [...new Set([...model.devices.values()].flatMap(({ tags = [] }) => tags))].sort();
-}
-
-export interface Window {
-  readonly first: number;
-  readonly end: number;
-}
-
-/** Rows to keep in the document: those seen and some around them, never more than `most`. */
-export function windowOf(options: {
-  readonly scrollPx: number;
-  readonly heightPx: number;
-  readonly rowPx: number;
-  readonly count: number;
-  readonly most: number;
-}): Window {
-  const { scrollPx, heightPx, rowPx, count, most } = options;
-  const seen = Math.ceil(heightPx / rowPx) + 1;
-  const around = Math.max(0, Math.floor((most - seen) / 4));
-  const first = Math.max(0, Math.min(Math.floor(scrollPx / rowPx) - around, count - 1));
-  return { first, end: Math.min(count, first + Math.min(most, seen + 2 * around)) };
 }

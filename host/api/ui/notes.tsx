@@ -35,7 +35,7 @@ export function Notes({ device }: { readonly device: DeviceSummary }) {
     }
   };
   return (
-    <section aria-labelledby="notes">
+    <section class="panel" aria-labelledby="notes">
       <h2 id="notes">Name and tags</h2>
       <form
         class="filters"

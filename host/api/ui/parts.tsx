@@ -1,8 +1,8 @@
 /** Small pieces that several views use. */
 import type { ComponentChildren } from "preact";
+import { moodOf } from "./triage.ts";
 
-/** State in words and a shape; the colour only repeats them. */
-/** `servedBy`: another gateway of the site knows the state. */
+/** State in words and a shape; the colour only repeats them. `servedBy`: another gateway knows it. */
 export function StateMark({
   state,
   servedBy,
@@ -20,11 +20,32 @@ export function StateMark({
 }
 
 export function Severity({ of }: { readonly of: string }) {
-  const shape = of === "info" ? "i" : of === "warning" || of === "warn" ? "!" : "‼";
+  return <span class={`pill ${moodOf(of)}`}>{of}</span>;
+}
+
+/** A text of the gateway's, in which commands stand between backticks. */
+export function Prose({ text }: { readonly text: string }) {
   return (
-    <span class={`severity ${of}`}>
-      <span aria-hidden="true">{shape}</span> {of}
-    </span>
+    <>{text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+  );
+}
+
+const RECENT_SHOWN = 5;
+
+/** A history, newest first, whose older items are folded away. */
+export function Recent({ children }: { readonly children: ComponentChildren[] }) {
+  if (children.length === 0) return null;
+  return (
+    <>
+      <h3>History</h3>
+      <ol class="past">{children.slice(0, RECENT_SHOWN)}</ol>
+      {children.length > RECENT_SHOWN && (
+        <details>
+          <summary>{children.length - RECENT_SHOWN} older</summary>
+          <ol class="past">{children.slice(RECENT_SHOWN)}</ol>
+        </details>
+      )}
+    </>
   );
 }
 

@@ -40,7 +40,7 @@ export function Settings() {
     <>
       <h1>Settings</h1>
       <form
-        class="search"
+        class="filters"
         onSubmit={(event) => {
           event.preventDefault();
           const fields = new FormData(event.currentTarget);

@@ -40,7 +40,7 @@ export function Shadow({ id }: { readonly id: string }) {
     ...new Set([...Object.keys(shadow?.desired ?? {}), ...Object.keys(shadow?.reported ?? {})]),
   ].sort();
   return (
-    <section aria-labelledby="shadow">
+    <section class="panel" aria-labelledby="shadow">
       <h2 id="shadow">Shadow</h2>
       {refusal === undefined ? null : <p class="refusal">{refusal}</p>}
       {shadow?.conflicts?.map((conflict) => (

@@ -3,11 +3,16 @@ import type { AskedBox } from "../../cluster/members/site-boxes.ts";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { nowMs } from "./clock.ts";
 import { countText } from "./format.ts";
+import { Prose } from "./parts.tsx";
 import { boxesOf, copiesWords, placeWords, siteWords, type Words } from "./site-words.ts";
 import { useStore } from "./store.ts";
 
 function Said({ words }: { readonly words: Words }) {
-  return <span class={`said ${words.mood}`}>{words.text}</span>;
+  return (
+    <span class={`said ${words.mood}`}>
+      <Prose text={words.text} />
+    </span>
+  );
 }
 
 /** For the first view: how the site is, and the way to its boxes. */

@@ -1,17 +1,21 @@
 /**
- * Brings what happens into the model and tells views to paint, once an animation frame at most. What a longer
- * absence left out is read anew as a whole.
+ * Brings what happens into the model and tells views to paint, a few times a second. What a longer absence
+ * left out is read anew as a whole.
  */
-import { useEffect, useReducer } from "preact/hooks";
+import { useLayoutEffect, useReducer } from "preact/hooks";
 import type { GatewayEvent } from "../../gateway/service.ts";
 import type { Devices, Session } from "../schemas.ts";
-import { after, every, nowMs, syncClock } from "./clock.ts";
+import { after, every, monotonicMs, syncClock } from "./clock.ts";
 import { apply, newModel, tick } from "./model.ts";
+import type { Words } from "./site-words.ts";
 import { openStream } from "./stream.ts";
+import { verdictOf } from "./triage.ts";
 
 export type Connection = "connecting" | "live" | "lost" | "login";
 
 const REFRESH_MS = 5000;
+/** Events of so long are painted together: a large fleet sends thousands a second. */
+const GATHER_MS = 300;
 const RETRY_MS = 2000;
 /** Part of the log that is read at the start, so that the lists are not empty. */
 const REPLAY_BYTES = 200_000;
@@ -32,15 +36,17 @@ export async function ask<T>(
     readonly method?: string;
     readonly body?: unknown;
     readonly headers?: Record<string, string>;
+    readonly signal?: AbortSignal;
     /** Hears the answer line by line, while it comes. */
     readonly onLine?: (line: string) => void;
   } = {},
 ): Promise<T> {
-  const { method = "GET", body, headers = {}, onLine } = options;
+  const { method = "GET", body, headers = {}, signal = null, onLine } = options;
   let response: Response;
   try {
     response = await fetch(path, {
       method,
+      signal,
       headers: body === undefined ? headers : { ...headers, "content-type": "application/json" },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
@@ -50,6 +56,7 @@ export async function ask<T>(
   syncClock(response.headers.get("date"));
   const answer = onLine === undefined ? response.json() : byLines(response, onLine);
   const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };
+  signal?.throwIfAborted();
   if (response.ok) return json;
   if (response.status === 401) store.lostLogin();
   throw new ApiError(
@@ -79,11 +86,17 @@ class Store {
   readonly model = newModel();
   session: Session | undefined;
   connection: Connection = "connecting";
+  /** False until all devices and alerts were read once. */
+  isLoaded = false;
   #closeStream: () => void = () => undefined;
   #painters = new Set<() => void>();
   #painting = false;
+  #isGathering = false;
+  #hasAlertNews = false;
+  /** Requests for alerts by number, so that a slow answer does not undo a newer one. */
+  readonly #alertRequests = { sent: 0, taken: 0 };
   readonly #readings = new Set<(event: ReadingsEvent) => void>();
-  #tickedMs = nowMs();
+  #tickedMs = monotonicMs();
 
   start(): void {
     every(1000, () => this.#tick());
@@ -107,6 +120,18 @@ class Store {
     }
   }
 
+  get verdict(): Words {
+    if (this.connection === "lost") return { mood: "bad", text: "The gateway does not answer" };
+    if (this.connection === "login") return { mood: "plain", text: "Log in to see the site" };
+    return this.isLoaded ? verdictOf(this.model) : { mood: "plain", text: "Loading" };
+  }
+
+  /** Resolves when the model has the change. */
+  async changeAlerts(...request: Parameters<typeof ask>): Promise<void> {
+    await ask(...request);
+    await this.#alerts();
+  }
+
   lostLogin(): void {
     this.#closeStream();
     this.session = undefined;
@@ -126,7 +151,8 @@ class Store {
   changed(): void {
     if (this.#painting) return;
     this.#painting = true;
-    requestAnimationFrame(() => {
+    // Not by animation frames: a tab in the background gets none, and its title must still tell of alerts.
+    after(0, () => {
       this.#painting = false;
       for (const paint of this.#painters) paint();
     });
@@ -152,22 +178,38 @@ class Store {
       after = page.next ?? "";
     } while (after !== "");
     for (const id of model.devices.keys()) if (!here.has(id)) model.devices.delete(id);
+    this.isLoaded = true;
     this.changed();
   }
 
   /** What no event tells of: the same few figures however large the fleet. */
   async #state(): Promise<void> {
     const { model } = this;
-    const [info, health, { errors }, { alerts }] = await Promise.all([
+    const [info, health, { errors }] = await Promise.all([
       ask<typeof model.info>("api/info"),
       ask<typeof model.health>("api/health"),
       ask<{ errors: typeof model.errors }>("api/errors"),
-      ask<{ alerts: typeof model.alerts }>("api/alerts"),
+      this.#alerts(),
     ]);
-    Object.assign(model, { info, health, errors, alerts });
+    Object.assign(model, { info, health, errors });
     this.changed();
     // Boxes that do not answer take a while: nothing waits for them.
     if (info?.shared !== undefined) this.#site().catch(() => undefined);
+  }
+
+  async #alerts(): Promise<void> {
+    const { model } = this;
+    const requests = this.#alertRequests;
+    requests.sent += 1;
+    const number = requests.sent;
+    const [{ alerts }, { silences }] = await Promise.all([
+      ask<Pick<typeof model, "alerts">>("api/alerts"),
+      ask<Pick<typeof model, "silences">>("api/silences"),
+    ]);
+    if (number < requests.taken) return;
+    requests.taken = number;
+    Object.assign(model, { alerts, silences });
+    this.changed();
   }
 
   async #site(): Promise<void> {
@@ -196,12 +238,20 @@ class Store {
   #take(event: GatewayEvent): void {
     apply(this.model, event);
     if (event.type === "readings") for (const listener of this.#readings) listener(event);
-    this.changed();
+    if (event.type === "alert") this.#hasAlertNews = true;
+    if (this.#isGathering) return;
+    this.#isGathering = true;
+    after(GATHER_MS, () => {
+      if (this.#hasAlertNews) this.#alerts().catch(() => undefined);
+      this.#isGathering = false;
+      this.#hasAlertNews = false;
+      this.changed();
+    });
   }
 
   /** Ages grow and rates fall although nothing happens. */
   #tick(): void {
-    const now = nowMs();
+    const now = monotonicMs();
     tick(this.model, now - this.#tickedMs);
     this.#tickedMs = now;
     this.changed();
@@ -213,6 +263,6 @@ export const store = new Store();
 /** Paints the component again whenever the store has something new. */
 export function useStore(): Store {
   const [, paint] = useReducer((count: number) => count + 1, 0);
-  useEffect(() => store.onPaint(() => paint(undefined)), []);
+  useLayoutEffect(() => store.onPaint(() => paint(undefined)), []);
   return store;
 }

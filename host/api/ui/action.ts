@@ -1,0 +1,21 @@
+/** Something that a click begins: one at a time, and with words for its failure. */
+import { useState } from "preact/hooks";
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+export function useAction(): { readonly failure: string; run(work: () => Promise<unknown>): void } {
+  const [{ isBusy, failure }, set] = useState({ isBusy: false, failure: "" });
+  return {
+    failure,
+    run: (work) => {
+      if (isBusy) return;
+      set({ isBusy: true, failure: "" });
+      work().then(
+        () => set({ isBusy: false, failure: "" }),
+        (error: unknown) => set({ isBusy: false, failure: messageOf(error) }),
+      );
+    },
+  };
+}

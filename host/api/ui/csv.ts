@@ -1,0 +1,9 @@
+/** Saves a table as CSV (RFC 4180). A text that a spreadsheet would run as a formula stays a text. */
+export async function saveCsv(name: string, rows: readonly (readonly unknown[])[]): Promise<void> {
+  const { default: papaparse } = await import("papaparse");
+  const text = papaparse.unparse([...rows], { escapeFormulae: /^[=+\-@\t\r]/ });
+  // Excel reads UTF-8 only after a byte order mark.
+  const href = URL.createObjectURL(new Blob(["\uFEFF", text, "\r\n"], { type: "text/csv" }));
+  Object.assign(document.createElement("a"), { href, download: `${name}.csv` }).click();
+  URL.revokeObjectURL(href);
+}

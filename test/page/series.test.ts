@@ -1,0 +1,56 @@
+/** A chart's ranges and lines, without a browser. */
+import { expect, test } from "vitest";
+import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/api/ui/series.ts";
+import { moved, rangeOf, spanOf } from "../../host/api/ui/time-range.ts";
+
+const HOUR_MS = 3_600_000;
+const raw = (timesMs: readonly number[], value = (timeMs: number) => timeMs) => [
+  { resolution: "raw" as const, points: timesMs.map((timeMs) => ({ timeMs, value: value(timeMs) })) },
+];
+
+test("a line is open where nothing was measured", () => {
+  const [timesMs, means] = columnsOf(raw([0, 1, 2, 3, 10, 11]), 1);
+  expect(means).toEqual([0, 1, 2, 3, null, 10, 11]);
+  expect(timesMs[4]).toBe(6.5);
+  expect(columnsOf(raw([]), 1)).toEqual([[], [], [], []]);
+});
+
+test("thinning keeps a spike, and weighs roll-ups by their readings", () => {
+  const [, means, , highs] = columnsOf(
+    raw([...Array(200).keys()], (ms) => (ms === 7 ? 100 : 0)),
+    100,
+  );
+  expect({ means, highs }).toEqual({ means: [1, 0], highs: [100, 0] });
+  expect(
+    merged([
+      { timeMs: 0, value: 0, count: 3 },
+      { timeMs: 1, value: 8 },
+    ]).value,
+  ).toBe(2);
+});
+
+test("where single readings have expired, roll-ups stand before them and do not overlap", async () => {
+  const kept = { raw: [HOUR_MS + 90_000], minute: [HOUR_MS, HOUR_MS + 60_000], hour: [0, HOUR_MS] };
+  const parts = await readParts({ fromMs: 0, toMs: 2 * HOUR_MS }, async (resolution, { toMs }) => ({
+    points: kept[resolution].filter((ms) => ms <= toMs).map((timeMs) => ({ timeMs, value: 1 })),
+  }));
+  expect(parts.map(({ points }) => points.map(({ timeMs }) => timeMs))).toEqual([[0], [HOUR_MS], kept.raw]);
+});
+
+test.each([
+  ["from=2h", 8 * HOUR_MS, 10 * HOUR_MS],
+  ["from=5&to=9000", 5, 9000],
+  ["from=9000&to=5", 9000, 10_000],
+  ["from=99y", 0, 10 * HOUR_MS],
+  ["from=soon&to=7", 9 * HOUR_MS, 10 * HOUR_MS],
+])("the address %s is a span", (query, fromMs, toMs) => {
+  expect(spanOf(rangeOf(new URLSearchParams(query), "1h"), 10 * HOUR_MS)).toEqual({ fromMs, toMs });
+});
+
+test("zooming out stops at now", () => {
+  expect(moved({ fromMs: 80, toMs: 100 }, [-0.5, 0.5], 100)).toEqual({ fromMs: 60, toMs: 100 });
+});
+
+test("the address names each line once, and only of devices", () => {
+  expect(seriesNamesOf(["a.pm2.5", "a.pm2.5", "../x.y", "b"])).toEqual([{ device: "a", metric: "pm2.5" }]);
+});

@@ -1,0 +1,39 @@
+/** What the page puts first. */
+import { expect, test } from "vitest";
+import { newModel } from "../../host/api/ui/model.ts";
+import { mostUrgent, openAlerts, verdictOf } from "../../host/api/ui/triage.ts";
+import type { AlertView } from "../../host/gateway/service.ts";
+import { device } from "../support/fake-service.ts";
+
+const alert = (id: string, more: Partial<AlertView> = {}): AlertView => ({
+  id,
+  code: "DISK_FULL",
+  severity: "warning",
+  message: "",
+  raisedMs: 1,
+  ...more,
+});
+
+test("the worst alert stands first, but none that is answered takes the room of one that is not", () => {
+  const open = openAlerts([
+    alert("old"),
+    alert("over", { clearedMs: 2 }),
+    alert("new", { raisedMs: 5 }),
+    alert("taken", { severity: "critical", state: "acknowledged" }),
+  ]);
+  expect(open.map(({ id }) => id)).toEqual(["taken", "new", "old"]);
+  expect(mostUrgent(open, 2).map(({ id }) => id)).toEqual(["new", "old"]);
+});
+
+test("all is well only without an alert and with every device there", () => {
+  const model = newModel();
+  model.devices.set("a", device("a", { state: "unknown", servedBy: "barn" }));
+  expect(verdictOf(model)).toEqual({ mood: "good", text: "All is well" });
+  expect(verdictOf({ ...model, alerts: [alert("x", { state: "silenced" })] }).mood).toBe("warned");
+  expect(verdictOf({ ...model, alerts: [alert("x", { severity: "error" })] })).toEqual({
+    mood: "bad",
+    text: "1 alert needs attention",
+  });
+  model.devices.set("b", device("b", { state: "offline" }));
+  expect(verdictOf(model)).toEqual({ mood: "warned", text: "1 device is not online" });
+});
