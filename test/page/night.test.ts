@@ -77,9 +77,12 @@ test("the dead board and its cause are on the first screen, and one click acknow
 });
 
 test("the keyboard keeps its place, silences the alert and takes that back", async () => {
+  const idle = () => page.locator('button[aria-busy="false"]:focus').waitFor();
+  await idle();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await button("End silence").waitFor();
+  await idle();
   expect(site.gateway.silences().map(({ fromMs, untilMs }) => untilMs - fromMs)).toEqual([3_600_000]);
   await page.keyboard.press("Enter");
   await button("Silence 1 h").waitFor();
@@ -146,7 +149,7 @@ test("one chart has two devices and units, their events and alerts, any range, a
   await plot.dragTo(plot, { sourcePosition: { x: 100, y: 50 }, targetPosition: { x: 200, y: 50 } });
   await sees(/^1,[0-9]{3} points/);
   await button("Earlier").click();
-  await page.getByRole("button", { name: / to / }).click();
+  await page.getByRole("button", { name: /[0-9] to / }).click();
   const day = new Date(site.clock.wallMs() - 400 * 86_400_000).toISOString().slice(0, 10);
   await page.getByLabel("From", { exact: true }).fill(`${day}T00:00`);
   await page.getByLabel("To", { exact: true }).fill(`${day}T23:59`);

@@ -5,9 +5,14 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-export function useAction(): { readonly failure: string; run(work: () => Promise<unknown>): void } {
+export function useAction(): {
+  readonly isBusy: boolean;
+  readonly failure: string;
+  run(work: () => Promise<unknown>): void;
+} {
   const [{ isBusy, failure }, set] = useState({ isBusy: false, failure: "" });
   return {
+    isBusy,
     failure,
     run: (work) => {
       if (isBusy) return;

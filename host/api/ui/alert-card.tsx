@@ -124,7 +124,7 @@ function Answers({
   duration,
 }: Props & { readonly comment: string; readonly duration: string }) {
   const refusal = useRefusal();
-  const { run, failure } = useAction();
+  const { run, failure, isBusy } = useAction();
   const { id, silence, history = [] } = alert;
   const remark = comment.trim() === "" ? {} : { comment: comment.trim() };
   const isTaken =
@@ -138,7 +138,9 @@ function Answers({
     const body = { match: { alert: id }, forMs: durationMsOf(duration), ...remark };
     return own === undefined ? store.changeAlerts("api/silences", { method: "POST", body }) : endSilence(own);
   };
-  const guard = { disabled: refusal !== undefined, title: refusal };
+  const guard = { disabled: refusal !== undefined, title: refusal, "aria-busy": isBusy };
+  // The second half of a double click would undo the first, or hit the alert that has moved up.
+  const once = (work: () => Promise<void>) => (click: MouseEvent) => click.detail > 1 || run(work);
   return (
     <>
       <button
@@ -146,12 +148,12 @@ function Answers({
         class={isUnanswered(alert) ? "primary" : ""}
         aria-disabled={isTaken}
         {...guard}
-        onClick={() => isTaken || run(acknowledge)}
+        onClick={isTaken ? undefined : once(acknowledge)}
       >
         {isTaken ? "Acknowledged" : "Acknowledge"}
       </button>
       {(silence === undefined || own !== undefined) && (
-        <button type="button" {...guard} onClick={({ detail: clicks }) => clicks > 1 || run(toggle)}>
+        <button type="button" {...guard} onClick={once(toggle)}>
           {own === undefined ? `Silence ${durationText(duration)}` : "End silence"}
         </button>
       )}

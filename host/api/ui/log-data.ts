@@ -65,9 +65,10 @@ export function useLogs(
     let known: LogResults | undefined;
     let heard = 0;
     const search = async (): Promise<void> => {
-      heard = store.model.logCount;
+      const news = store.model.logCount - heard;
+      heard += news;
       // What is new is among the newest: the whole index is searched only once.
-      const bound = known === undefined ? {} : { requestsMax: 1 };
+      const bound = known === undefined ? {} : { requestsMax: Math.ceil(news / PAGE_MAX) };
       let failure = "";
       try {
         const page = await findLogs({ ...query, ...timeQuery(range) }, { count, signal, ...bound });
