@@ -58,7 +58,7 @@ export function Audit() {
           or failed only
         </label>
         <button type="submit">Search</button>
-        <a href={`api/audit.csv?${query}`} download="audit.csv">
+        <a class="button" href={`api/audit.csv?${query}`} download="audit.csv">
           Download all of it as CSV
         </a>
       </form>

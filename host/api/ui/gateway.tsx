@@ -14,8 +14,7 @@ export function Gateway() {
   const { model, session } = useStore();
   const { info, health } = model;
   const scrape = useMetrics();
-  const memory = scrape?.get("tardigrade_process_resident_memory_bytes");
-  const delayS = scrape?.get("tardigrade_process_event_loop_delay_p99_seconds");
+  const { residentBytes: memory, eventLoopDelayMs: delayMs } = health?.resources ?? {};
   const rate = [...model.rates.values()].reduce((sum, it) => sum + it, 0);
   if (info === undefined || health === undefined) return <p>Loading …</p>;
   const { state, summary = state } = health;
@@ -46,7 +45,7 @@ export function Gateway() {
         <Figure label="Memory" value={memory === undefined ? "–" : bytesText(memory)} />
         <Figure
           label="Event loop delay"
-          value={delayS === undefined ? "–" : `${numberText(delayS * 1000)} ms`}
+          value={delayMs === undefined ? "–" : `${numberText(delayMs)} ms`}
           note="99th percentile"
         />
         <Figure

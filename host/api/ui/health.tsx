@@ -61,9 +61,10 @@ export function BoardHealth({ device }: { readonly device: DeviceSummary }) {
     `api/devices/${device.id}/health`,
     `${device.state} ${device.stopped}`,
   );
+  const [{ resources } = device] = usePolled<DeviceSummary>(`api/devices/${device.id}`);
   return (
     <>
-      {device.resources !== undefined && <Board {...device.resources} />}
+      {resources !== undefined && <Board {...resources} />}
       <div class="columns">
         {health !== undefined && <Checks title="Health" health={health} history={health.history} />}
         <Recovery device={device.id} />

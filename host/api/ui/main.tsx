@@ -109,7 +109,9 @@ function Who({ name, role }: { readonly name: string; readonly role: string }) {
   };
   return (
     <span class="who">
-      {name} ({role}){" "}
+      <span>
+        {name} ({role})
+      </span>{" "}
       <button type="button" onClick={logOut}>
         Log out
       </button>

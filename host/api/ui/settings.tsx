@@ -68,7 +68,7 @@ export function Settings() {
       </p>
       <History versions={versions} back={(version) => change("api/config/rollback", "POST", { version })} />
       <h2>In force</h2>
-      <table class="plain">
+      <table class="plain settings">
         <tbody>
           {settings?.settings.map(({ key, value, from }) => (
             <tr key={key} data-key={key}>
