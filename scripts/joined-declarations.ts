@@ -15,6 +15,8 @@ export function joinDeclarations(folder: string, entries: readonly string[]): vo
   const reached = new Map(entries.map((entry) => [entry, reachedFrom(folder, entry)]));
   const isOfOne = (path: string) => [...reached.values()].filter((files) => files.has(path)).length === 1;
   for (const [entry, files] of reached) {
+    // Another entry point passes it on.
+    if (!isOfOne(entry)) continue;
     const own = new Map([...files].filter(([path]) => isOfOne(path)));
     checkNames(own);
     for (const path of own.keys()) rmSync(join(folder, path));

@@ -56,14 +56,14 @@ const Silence = Type.Object(
   },
   { title: "Silence" },
 );
-const Acknowledgement = Type.Object({ id: Id, comment: Comment }, { ...closed, title: "Acknowledgement" });
+const Acknowledgement = Type.Object({ id: Id, comment: Comment }, closed);
 const NewSilence = Type.Object(
   {
     ...{ kind: Type.Optional(Kind), match: Match, comment: Comment },
     fromMs: Type.Optional(TimeMs("Begins, now without")),
     forMs: Type.Number({ minimum: 1000, maximum: SILENCE_MS_MAX }),
   },
-  { ...closed, title: "NewSilence" },
+  closed,
 );
 
 export function addAlertRoutes(

@@ -27,7 +27,7 @@ export async function sendMail(
   const transport = createTransport({
     ...{ host, secure, port: Number(url.port) || (secure ? 465 : user === undefined ? 25 : 587) },
     ...{ connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS },
-    // The machine's own relay mostly has a certificate that nobody signed; a password never leaves it in clear.
+    // A local relay's certificate is mostly self-signed. No password leaves the machine in clear.
     ...(user === undefined ? { ignoreTLS: isLocal } : { auth: { user, pass }, requireTLS: !isLocal }),
   });
   try {

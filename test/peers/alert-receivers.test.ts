@@ -1,6 +1,6 @@
 /**
- * Alertmanager and aiosmtpd from Debian, a webhook, and two gateway processes. The one that sends is killed while
- * the second of three alerts is on its way.
+ * Alertmanager and aiosmtpd from Debian, a webhook, and two gateway processes. The one that sends is killed
+ * while the second of three alerts is on its way.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

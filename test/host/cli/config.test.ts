@@ -85,6 +85,7 @@ alerts:
         topicPrefix: "farm-7/",
       },
       alerts: {
+        ...DEFAULTS.alerts,
         thresholds: [
           { code: "DISK_FULL", perMinute: 1 },
           { severity: "error", perMinute: 5 },

@@ -25,10 +25,12 @@ export class AlertManager {
   readonly notifier: Notifier;
   readonly #parts: ManagerParts;
   readonly #views = new WeakMap<KeptAlert, AlertView>();
+  readonly #startedMs: number;
   #isStoring = false;
 
   constructor(parts: ManagerParts) {
     this.#parts = parts;
+    this.#startedMs = parts.clock.wallMs();
     this.records = parts.records;
     this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
     this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
@@ -47,6 +49,7 @@ export class AlertManager {
       for (const step of history) serial = Math.max(serial, step.serial ?? 0);
     const changed = changedAlerts({
       ...{ alerts, serial, conditions: this.conditions.all(), silences: silences(), nowMs: clock.wallMs() },
+      startedMs: this.#startedMs,
       acknowledgements: records.all("acknowledgements"),
       settings: stores ? settings() : { ...settings(), receivers: [] },
     });

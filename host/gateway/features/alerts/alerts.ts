@@ -14,7 +14,7 @@ import { alertTopic } from "./alert-topic.ts";
 import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
 import { FileRecords } from "./file-records.ts";
-import { isOpen } from "./records.ts";
+import { isOpen, keyOf } from "./records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
 import { boxesWatch } from "./watches/boxes.ts";
@@ -23,9 +23,18 @@ import { Findings } from "./watches/findings.ts";
 import { machineWatch } from "./watches/machine.ts";
 import { readingsWatch } from "./watches/readings.ts";
 import { reportsWatch } from "./watches/reports.ts";
+import { resourcesWatch } from "./watches/resources.ts";
 import { silenceWatch } from "./watches/silence.ts";
 
-const WATCHES = [reportsWatch, boxesWatch, machineWatch, crashesWatch, silenceWatch, readingsWatch];
+const WATCHES = [
+  reportsWatch,
+  boxesWatch,
+  machineWatch,
+  crashesWatch,
+  silenceWatch,
+  readingsWatch,
+  resourcesWatch,
+];
 
 export function alerts(options: AlertsOptions = {}, machine: () => MachineResources = () => ({})): Feature {
   const settings = (): AlertSettings => ({ ...DEFAULT_SETTINGS, ...options.settings?.() });
@@ -38,6 +47,7 @@ export function alerts(options: AlertsOptions = {}, machine: () => MachineResour
       reportError(monitor, "alerts", error);
     });
     monitor.restore(projection.alerts);
+    const logged = new Set(projection.alerts.map(keyOf));
     const alertLog = new AlertLog(appender, monitor);
     const topic = alertTopic(host, () => alerting.alerts());
     const alerting: Alerting = new Alerting(host, {
@@ -46,7 +56,7 @@ export function alerts(options: AlertsOptions = {}, machine: () => MachineResour
         events.emit({ type: "alert", offset: -1, alert });
         topic.changed();
         host.meter.gauge("tardigrade_alerts_active", alerting.alerts().filter(isOpen).length);
-        if (!isTurn) return;
+        if (!isTurn || (isOpen(alert) && logged.has(keyOf(alert)))) return;
         alertLog.add(alert);
         const fields = { code: alert.code, alert: alert.id };
         if (alert.clearedMs === undefined) logger.warn(`alert raised: ${alert.message}`, fields);

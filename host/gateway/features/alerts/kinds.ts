@@ -56,6 +56,12 @@ export const KINDS = {
     cause: "The battery is nearly empty, or very cold.",
     advice: "Change or charge it.",
   },
+  STACK_LOW: {
+    severity: "warning",
+    when: "a board has used 90 % of its stack",
+    cause: "Its app calls deeply, and traps when it goes deeper.",
+    advice: "Take recursion out of the app.",
+  },
   READING_STALE: {
     severity: "warning",
     when: "a steady temperature, humidity or pressure misses ten readings and five minutes, while its device speaks",

@@ -13,6 +13,8 @@ import { describe } from "./wording.ts";
 
 /** Beyond it the oldest step that nobody is sent makes room. */
 const STEPS_MAX = 48;
+/** After a start the watches have looked again by then; what broke as the box shut down is over. */
+const RECHECK_MS = 45_000;
 const EXPLAINS_MAX = 32;
 
 export interface Facts {
@@ -24,6 +26,8 @@ export interface Facts {
   /** The highest that was given. */
   readonly serial: number;
   readonly nowMs: number;
+  /** When this gateway started. */
+  readonly startedMs: number;
 }
 
 /** The alerts that change, in the order of their serials. */
@@ -127,11 +131,12 @@ function notifyingSteps(
   { members, effects }: Incident,
   facts: Facts,
 ): KeptStep[] {
-  const { settings, nowMs } = facts;
+  const { settings, nowMs, startedMs } = facts;
   // Nobody could answer while it was silenced. Absolute, since the finder's clock may be ahead of ours.
   const began = history.findLast(({ step }) => step === "raised" || step === "unsilenced");
   const ageMs = Math.abs(nowMs - (began?.timeMs ?? 0));
-  if (ageMs < settings.waitSeconds * 1000 && severity !== "fatal") return [];
+  const isUnchecked = (began?.timeMs ?? 0) < startedMs && Math.abs(nowMs - startedMs) < RECHECK_MS;
+  if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && severity !== "fatal") return [];
   const all = [...members, ...effects];
   // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
   const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);

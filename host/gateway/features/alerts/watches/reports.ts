@@ -13,6 +13,11 @@ const AGAIN_MS = 30_000;
 /** A run of errors is over after so long without one. */
 const RUN_MS = 5 * MINUTE_MS;
 const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
+/** Conditions that name a device are those of its port. */
+const OF_PORT = {
+  cause: "Its cable is out, the board is off, or another program has the port.",
+  advice: "Check the cable; `tardi ports` lists what is plugged in.",
+};
 const MESSAGE_CHARS_MAX = 2000;
 
 /** Times are monotonic. */
@@ -45,7 +50,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     findings.ofBox(id, {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
-      ...(device && { device }),
+      ...(device && { device, ...OF_PORT }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     });
   };
