@@ -19,6 +19,7 @@ export const KINDS = {
   durableAck: 13,
   linkReceipt: 14,
   hold: 18,
+  resources: 19,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -338,6 +339,25 @@ export interface Hold {
   readonly ms: number;
 }
 
+/** How much of the board is used, as far as it can tell: a minute after boot, then every five while it is awake. Not sequenced. (up) */
+export interface Resources {
+  readonly kind: "resources";
+  /** The fullest that the outbox was since the last report. */
+  readonly outboxPermille: number;
+  /** The stack's high-water mark since boot. */
+  readonly stackUsedBytes?: number;
+  /** The stack's size. */
+  readonly stackBytes?: number;
+  /** Time not spent waiting, since the last report. */
+  readonly processorPermille?: number;
+  /** Records written to the journal since boot. */
+  readonly flashWrites?: number;
+  /** The chip's own sensor, not calibrated. */
+  readonly temperatureDecikelvin?: number;
+  /** At the board's supply input. */
+  readonly supplyMv?: number;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -353,4 +373,5 @@ export type Message =
   | CommandResult
   | DurableAck
   | LinkReceipt
-  | Hold;
+  | Hold
+  | Resources;

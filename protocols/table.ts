@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 9;
+export const PROTOCOL_MINOR = 10;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -1292,5 +1292,21 @@ export const MESSAGES = [
     since: 8,
     doc: "The log takes nothing, such as on a full disk: the device keeps what it has, and greets when the time is over.",
     fields: [uint(1, "ms", 60_000, "How long to send nothing.")],
+  },
+  {
+    kind: 19,
+    name: "resources",
+    direction: "up",
+    since: 10,
+    doc: "How much of the board is used, as far as it can tell: a minute after boot, then every five while it is awake. Not sequenced.",
+    fields: [
+      uint(4, "outboxPermille", 1000, "The fullest that the outbox was since the last report."),
+      optional(uint(5, "stackUsedBytes", U32, "The stack's high-water mark since boot.")),
+      optional(uint(6, "stackBytes", U32, "The stack's size.")),
+      optional(uint(7, "processorPermille", 1000, "Time not spent waiting, since the last report.")),
+      optional(uint(8, "flashWrites", U32, "Records written to the journal since boot.")),
+      optional(uint(9, "temperatureDecikelvin", 65535, "The chip's own sensor, not calibrated.")),
+      optional(uint(10, "supplyMv", 65535, "At the board's supply input.")),
+    ],
   },
 ] as const satisfies readonly MessageRow[];

@@ -3,7 +3,7 @@
 export * from "./limits.generated";
 
 export const PROTOCOL_MAJOR: u32 = 1;
-export const PROTOCOL_MINOR: u32 = 9;
+export const PROTOCOL_MINOR: u32 = 10;
 
 export const KIND_HELLO: u32 = 1;
 export const KIND_WELCOME: u32 = 2;
@@ -20,6 +20,7 @@ export const KIND_COMMAND_RESULT: u32 = 12;
 export const KIND_DURABLE_ACK: u32 = 13;
 export const KIND_LINK_RECEIPT: u32 = 14;
 export const KIND_HOLD: u32 = 18;
+export const KIND_RESOURCES: u32 = 19;
 
 /*
  * Schema rows, two u32 a field, since each device has them in flash and in RAM:
@@ -145,11 +146,18 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x102, 0xffffffff,
   0x103, 0x8,
   0x101, 0xea60,
+  0x104, 0x3e8,
+  0x10105, 0xffffffff,
+  0x10106, 0xffffffff,
+  0x10107, 0x3e8,
+  0x10108, 0xffffffff,
+  0x10109, 0xffff,
+  0x1010a, 0xffff,
 ]);
 
-export const SCHEMA_KIND_COUNT: i32 = 15;
+export const SCHEMA_KIND_COUNT: i32 = 16;
 
 export const SCHEMA_KINDS: usize = memory.data<u32>([
   0x150701, 0x81c02, 0x12403, 0x72804, 0x72f05, 0x63606, 0xc4107, 0x64d08,
-  0x35609, 0x45b0a, 0x7610b, 0x4680c, 0x46c0d, 0x3700e, 0x17312,
+  0x35609, 0x45b0a, 0x7610b, 0x4680c, 0x46c0d, 0x3700e, 0x17312, 0x77413,
 ]);

@@ -16,6 +16,11 @@ export declare function hal_capabilities(): u32;
 export declare function hal_identity(which: u32, ptr: usize, capacity: i32): i32;
 /** Number that the board's chip was made with, no other board's; 0 for none. */
 export declare function hal_chip_id(): u64;
+/**
+ * 0 stack used and 1 its size in bytes, 2 per mille of the time not spent waiting since the last call,
+ * 3 flash writes, 4 tenths of a kelvin, 5 millivolts of supply. Negative where the board cannot tell.
+ */
+export declare function hal_usage(which: u32): i32;
 
 /** 0: whole messages (MQTT). 1: a stream of bytes (serial), which the system frames. */
 export declare function hal_link_kind(): u32;

@@ -53,6 +53,7 @@ import { RETAINED_BASE, retainedBytes } from "./memory";
 import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "./outbox";
 import { parse, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
+import { resourcesSend } from "./resources";
 import {
   sessionAcknowledged,
   sessionDeadline,
@@ -283,6 +284,8 @@ function serveLink(now: u64): void {
       shadowAnnounce();
       pinsAnnounce();
     }
+    // Before a backlog fills the link.
+    resourcesSend(now);
     sessionSend(now);
     commandsSend();
     shadowSend();

@@ -5,7 +5,6 @@
  * outbox until that is acknowledged, and a gateway that knows it gets it whole.
  *
  * Hello goes to every gateway as it is: nothing is known of it then, and what is later in it is skipped.
- * While nothing is later than MINOR_UNSAID, NEWER_ROWS is 0 and none of this is in the image.
  */
 import {
   MAJOR_MAP,
@@ -32,11 +31,11 @@ let minor: u32 = MINOR_UNSAID;
 
 /** Takes the version from the parsed welcome. */
 export function gatewayWelcome(): void {
-  if (NEWER_ROWS > 0) minor = max(<u32>parseUint(MINOR_KEY), MINOR_UNSAID);
+  minor = max(<u32>parseUint(MINOR_KEY), MINOR_UNSAID);
 }
 /** Whether there may be something in a message that the gateway does not know. */
 export function gatewayIsOlder(): bool {
-  return NEWER_ROWS > 0 && minor < PROTOCOL_MINOR;
+  return minor < PROTOCOL_MINOR;
 }
 
 /** Whether the gateway knows the kind of an encoded message. */

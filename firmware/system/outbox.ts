@@ -51,6 +51,7 @@ let current: usize = RETAINED_BASE;
 let dropsSent: u32 = 0;
 let cursor: u32 = 0;
 let ringSent: u32 = 0;
+let peakBytes: u32 = 0;
 
 function field(offset: usize): u32 {
   return load<u32>(current + offset);
@@ -124,6 +125,18 @@ export function outboxDropped(): u32 {
 }
 export function outboxCount(): u32 {
   return field(20) + field(36);
+}
+
+/** Per mille of the ring that was used at most since the last call. */
+export function outboxTakePeak(): u32 {
+  const permille = (peakBytes * 1000) / RING_BYTES;
+  peakBytes = 0;
+  return permille;
+}
+/** After a push, so the ring is not empty. */
+function notePeak(): void {
+  const span = <i32>(field(12) - field(16));
+  peakBytes = max(peakBytes, span > 0 ? <u32>span : RING_BYTES + <u32>span);
 }
 
 function recordBytes(length: u32): u32 {
@@ -218,6 +231,7 @@ export function outboxPush(ptr: usize, length: u32, readings: u32): i32 {
   setField(20, field(20) + 1);
   setField(28, field(28) + 1);
   commit();
+  notePeak();
   return dropped;
 }
 

@@ -93,9 +93,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     part(
       "3.2",
       "Resources: memory, stack, CPU, event loop, storage, link, battery, temperature",
-      "",
-      ["host/observe/metrics.test.ts"],
-      "all but the gateway process and its disk",
+      "emulated",
+      ["host/observe/metrics.test.ts", "host/gateway/health.test.ts", "boards/native/resources.test.ts"],
+      "a radio's signal",
     ),
     done("3.3", "Performance: histograms that merge, throughput, quantiles", "emulated", [
       "assembly/quantiles.test.ts",

@@ -120,6 +120,7 @@ interface AppExports {
   on_shadow(ptr: number, length: number): undefined;
 }
 
+const RESOURCE_FLASH_WRITES = 3;
 const BOARD_NAME = "virtual";
 const PINS_DEFAULT = 30;
 const RETAINED_BYTES = 8192;
@@ -141,6 +142,7 @@ export class VirtualBoard {
   readonly #journal: Map<number, bigint>;
   #system: SystemExports | undefined;
   #app: AppExports | undefined;
+  #flashWrites = 0;
   #bootedNs = 0;
   #reason: ResetReason = "power-on";
   #linkUp = false;
@@ -289,6 +291,7 @@ export class VirtualBoard {
 
   #start(reason: ResetReason, retained: { base: number; bytes: Uint8Array } | undefined): void {
     this.#reason = reason;
+    this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();
     const instance = new WebAssembly.Instance(this.#options.system, { hal: this.#hal() });
     const system = instance.exports as unknown as SystemExports;
@@ -358,6 +361,8 @@ export class VirtualBoard {
       hal_capabilities: () => options.image.capabilities,
       hal_identity: (which: number, ptr: number, capacity: number) => this.#identity(which, ptr, capacity),
       hal_chip_id: () => options.chipId ?? 0n,
+      // Its stack and processor are the host's.
+      hal_usage: (which: number) => (which === RESOURCE_FLASH_WRITES ? this.#flashWrites : -1),
       hal_link_kind: () => (options.link.kind === "stream" ? 1 : 0),
       hal_link_room: () => options.link.room?.() ?? STREAM_ROOM,
       hal_link_send: (ptr: number, length: number) => this.#send(ptr, length),
@@ -396,7 +401,9 @@ export class VirtualBoard {
   }
 
   #writeJournal(key: number, value: bigint): number {
-    const cut = (this.#journal.get(key) ?? 0n) === value ? undefined : this.#options.onFlashWrite?.();
+    if ((this.#journal.get(key) ?? 0n) === value) return 0;
+    this.#flashWrites += 1;
+    const cut = this.#options.onFlashWrite?.();
     if (cut !== "cut-before") this.#journal.set(key, value);
     if (cut !== undefined) throw new PowerCut();
     return 0;

@@ -128,6 +128,22 @@ uint32_t hal_identity(uint32_t which, uint32_t to, uint32_t capacity) {
 uint64_t hal_chip_id(void) {
   return port_chip_id();
 }
+
+static uint64_t waited_us;
+static uint32_t take_busy_permille(void) {
+  static uint64_t since_us;
+  uint64_t all = port_now_us() - since_us;
+  uint64_t busy = all - waited_us;
+  since_us += all;
+  waited_us = 0;
+  /* Until the product fits 32 bits: a division of 64 would cost more flash than all of this. */
+  for (; all >> 21 != 0; all >>= 1) busy >>= 1;
+  return ((uint32_t)busy * 1000 + (uint32_t)all / 2) / ((uint32_t)all + 1);
+}
+uint32_t hal_usage(uint32_t which) {
+  if (which == RESOURCE_PROCESSOR) return take_busy_permille();
+  return which == RESOURCE_FLASH_WRITES ? journal_writes : (uint32_t)port_usage(which);
+}
 uint32_t hal_retained_bytes(void) {
   return SYSTEM_RETAINED_BYTES;
 }
@@ -238,6 +254,8 @@ _Noreturn void base_run(const struct app_image* app) {
   for (;;) {
     while (receive()) continue;
     uint64_t deadline = system_poll();
+    waited_us -= port_now_us();
     port_wait(deadline);
+    waited_us += port_now_us();
   }
 }

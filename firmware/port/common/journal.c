@@ -17,6 +17,7 @@ struct record {
   uint32_t crc;
 };
 
+uint32_t journal_writes;
 /** Index of each key's last record in the sector; 0, the header's, without one. */
 static uint8_t latest[JOURNAL_KEYS];
 static uint32_t sector;
@@ -38,6 +39,7 @@ static bool is_blank(const struct record* record) {
 static bool put(uint32_t in, uint32_t index, uint32_t first, uint32_t second, uint32_t third) {
   struct record record = {{first, second, third}, 0};
   record.crc = crc32_update(0, record.words, sizeof record.words);
+  journal_writes += 1;
   port_journal_program(in * PORT_FLASH_SECTOR + index * RECORD, (const uint8_t*)&record);
   return memcmp(record_at(in, index), &record, RECORD) == 0;
 }

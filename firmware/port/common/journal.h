@@ -20,6 +20,9 @@
 /** Eight are the base's. A small base keeps the apps' too, for whichever is flashed next. */
 #define JOURNAL_KEYS (8 + 2 * STORED_MAX)
 
+/** Records programmed since boot. */
+extern uint32_t journal_writes;
+
 void journal_open(void);
 uint64_t journal_read(uint32_t key);
 /** Durable when true. May erase a sector, which takes some 45 ms, when journal_is_due() was let pass. */

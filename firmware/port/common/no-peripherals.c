@@ -1,5 +1,6 @@
 /** What a board answers for a peripheral that it lacks. A port's own definition replaces each of these. */
 #include "peripherals.h"
+#include "port.h"
 #include "table.generated.h"
 
 #define UNLESS_PORTED __attribute__((weak))
@@ -36,6 +37,9 @@ UNLESS_PORTED int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
   return -ERROR_NOT_SUPPORTED;
 }
 UNLESS_PORTED int32_t port_uart_flush(void) {
+  return -ERROR_NOT_SUPPORTED;
+}
+UNLESS_PORTED int32_t port_usage(uint32_t which) {
   return -ERROR_NOT_SUPPORTED;
 }
 UNLESS_PORTED void port_sleep(bool is_asleep) {}

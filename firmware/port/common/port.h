@@ -36,6 +36,17 @@ __attribute__((noreturn)) void port_restart(uint32_t reason);
 /** A word that survives a restart but not a power cut, for base_panic(). */
 extern uint32_t port_panic_notes[4];
 extern const char port_board_name[];
+/** In the order and the units of the message `resources`. The base itself knows processor and flash. */
+enum {
+  RESOURCE_STACK_USED,
+  RESOURCE_STACK,
+  RESOURCE_PROCESSOR,
+  RESOURCE_FLASH_WRITES,
+  RESOURCE_TEMPERATURE,
+  RESOURCE_SUPPLY
+};
+/** Negative where the board cannot tell. A port may leave it out. */
+int32_t port_usage(uint32_t which);
 
 /* Link: a stream of bytes to the gateway */
 

@@ -5,6 +5,7 @@
 
 #include "../common/base.h"
 #include "../common/port.h"
+#include "../common/stack-mark.h"
 #include "mps2.h"
 #include "registers.h"
 #include "scheduler.h"
@@ -16,7 +17,7 @@
 #define RESET_WATCHDOG 2u
 #define KEPT __attribute__((section(".noinit")))
 
-extern uint8_t data_load[], data_start[], data_end[], bss_start[], bss_end[], stack_top[];
+extern uint8_t data_load[], data_start[], data_end[], bss_start[], bss_end[];
 extern uint8_t app_ram_start[], app_ram_end[], slot_a[];
 
 const char port_board_name[] = "mps2";
@@ -42,6 +43,7 @@ void reset(void) {
   next_reason = REASON_MAGIC | RESET_SOFTWARE;
   REGISTER(WATCHDOG_LOAD) = WATCHDOG_US * CYCLES_A_US;
   REGISTER(WATCHDOG_CONTROL) = WATCHDOG_ON;
+  stack_paint();
   pins_start();
   link_start();
   task_create(run_base, stack_top);
@@ -65,6 +67,9 @@ uint32_t port_random(void) {
   static uint32_t pool;
   pool = (pool + REGISTER(SYSTICK_VALUE)) * 0x915f77f5u + 1;
   return pool ^ pool >> 16;
+}
+int32_t port_usage(uint32_t which) {
+  return which <= RESOURCE_STACK ? stack_resource(which) : -1;
 }
 uint64_t port_chip_id(void) {
   return 0;

@@ -17,7 +17,7 @@ SECTIONS {
    * left to follow: an
    *      empty section once put memory into flash.
    */
-  .stack RAM_ADDRESS (NOLOAD) : { . += STACK_BYTES; stack_top = .; } > ram
+  .stack RAM_ADDRESS (NOLOAD) : { stack_bottom = .; . += STACK_BYTES; stack_top = .; } > ram
   .data RAM_ADDRESS + STACK_BYTES : { data_start = .; *(.data*) *(.ramcode*) . = ALIGN(4); data_end = .; } > ram AT> flash
   data_load = LOADADDR(.data);
   .bss ALIGN(8) (NOLOAD) : { bss_start = .; *(.bss*) *(COMMON) . = ALIGN(4); bss_end = .; } > ram

@@ -3,6 +3,7 @@
  * ADC 0 to 3.
  */
 #include "../common/port.h"
+#include "../common/stack-mark.h"
 #include "../common/table.generated.h"
 #include "registers.h"
 
@@ -14,6 +15,12 @@
 #define RESERVED (1u << 0 | 1u << 1 | 1u << 4 | 1u << 5 | 1u << 23 | 1u << 24)
 #define ADC_PIN 26
 #define ADC_CHANNELS 4
+/** A Pico has a third of VSYS there. */
+#define ADC_SUPPLY 3
+/** Channel 4, with the sensor's bias switched on. */
+#define ADC_TEMPERATURE (4u << 12 | 1u << 1)
+/** Conversions of 2 us that are thrown away while an input settles. */
+#define ADC_SETTLING 16
 
 /** Pins this far apart share a PWM channel (datasheet 4.5): each has the other's number but for one bit. */
 #define PWM_TWIN 16u
@@ -70,15 +77,35 @@ int32_t port_pin_read(uint32_t pin) {
 }
 
 /** Twelve bits, stretched so that full scale is 65535. A pin that drives something is left to it. */
+static uint32_t convert(uint32_t input) {
+  REGISTER(ADC_CS) = input | 1;
+  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
+  REGISTER(ADC_CS) = input | 1u << 2 | 1;
+  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
+  return REGISTER(ADC_RESULT) & 0xfffu;
+}
 int32_t port_adc_read(uint32_t channel) {
   uint32_t pin = ADC_PIN + channel;
   if (channel >= ADC_CHANNELS || modes[pin] >= OUTPUT) return -ERROR_PIN_INVALID;
   REGISTER(GPIO_CTRL(pin)) = FUNCTION_NONE;
   REGISTER(PAD(pin)) = PAD_OUTPUT_DISABLE;
-  REGISTER(ADC_CS) = channel << 12 | 1;
-  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
-  REGISTER(ADC_CS) = channel << 12 | 1u << 2 | 1;
-  while ((REGISTER(ADC_CS) & 1u << 8) == 0) continue;
-  uint32_t raw = REGISTER(ADC_RESULT) & 0xfffu;
+  uint32_t raw = convert(channel << 12);
   return (int32_t)(raw << 4 | raw >> 8);
+}
+
+/** What the board would not run at is left out: the input is wired otherwise, as on a Pico W. */
+int32_t port_usage(uint32_t which) {
+  if (which <= RESOURCE_STACK) return stack_resource(which);
+  bool is_supply = which == RESOURCE_SUPPLY;
+  if (is_supply && (modes[ADC_PIN + ADC_SUPPLY] != OFF || port_adc_read(ADC_SUPPLY) < 0)) return -1;
+  int32_t raw = 0;
+  for (int left = ADC_SETTLING; left >= 0; left -= 1)
+    raw = (int32_t)convert(is_supply ? ADC_SUPPLY << 12 : ADC_TEMPERATURE);
+  /* Off again: it draws current also while the board sleeps. */
+  REGISTER(ADC_CS) = 0;
+  int32_t millivolts = raw * 3 * 3300 >> 12;
+  if (is_supply) return millivolts >= 1700 && millivolts <= 6000 ? millivolts : -1;
+  /* 0.706 V at 27 degrees, 1.721 mV less for each further one (datasheet 4.9.5); -55 to 150 count. */
+  int32_t decikelvin = 7104 - (raw * 4794 >> 10);
+  return decikelvin >= 2182 && decikelvin <= 4232 ? decikelvin : -1;
 }

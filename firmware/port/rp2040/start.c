@@ -1,6 +1,7 @@
 /** From reset to board_main(): memory, clocks, peripherals. */
 #include <string.h>
 
+#include "../common/stack-mark.h"
 #include "../wasm/traps.h"
 #include "board.h"
 #include "registers.h"
@@ -37,6 +38,7 @@ static void start_adc_clock(void) {
 void reset(void) {
   memcpy(data_start, data_load, (uint32_t)(data_end - data_start));
   memset(bss_start, 0, (uint32_t)(bss_end - bss_start));
+  stack_paint();
   board_note_reset();
   /* A microsecond each twelve cycles of the crystal, for timer and watchdog. */
   REGISTER(WATCHDOG_TICK) = 1u << 9 | 12;

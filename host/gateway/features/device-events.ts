@@ -34,6 +34,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
           break;
         case "hello":
         case "pins":
+        case "resources":
         case "drop":
           emit(row.id, offset);
       }

@@ -21,6 +21,7 @@ export const ROUTES = {
   error: "numbered",
   drop: "numbered",
   pinStatus: "newest",
+  resources: "newest",
   shadow: "newest",
   commandResult: "newest",
   welcome: "ours",

@@ -29,6 +29,7 @@ type Handlers = {
 /** Each answers whether the message should be logged. */
 const HANDLERS: Handlers = {
   pinStatus: () => true,
+  resources: () => true,
   commandResult: ({ commandResult, meter }, device, result) => {
     // A repeated command is answered twice; the second answer has nobody waiting.
     if (!commandResult(device, result)) meter.count("tardigrade_command_results_unexpected_total");

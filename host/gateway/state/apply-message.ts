@@ -7,6 +7,7 @@ import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
+import { resourcesOf } from "./device-resources.ts";
 import {
   applyReadings,
   applySequence,
@@ -38,7 +39,7 @@ export function signed(
 /** What a record did, told after its transaction is committed. */
 export type Applied =
   | {
-      readonly type: "hello" | "reported" | "desired" | "replica" | "pins";
+      readonly type: "hello" | "reported" | "desired" | "replica" | "pins" | "resources";
       readonly offset: number;
       readonly row: DeviceRow;
     }
@@ -114,6 +115,11 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     if (source !== undefined && !isNewest(row, "pins", stamp)) return;
     row.pins = pins;
     effects.applied.push({ type: "pins", offset, row });
+  },
+  resources: (row, message, { offset, source, stamp, wallMs }, effects) => {
+    if (source !== undefined && !isNewest(row, "resources", stamp)) return;
+    row.resources = resourcesOf(message, wallMs);
+    effects.applied.push({ type: "resources", offset, row });
   },
   // Answered, and never stored.
   commandResult: () => undefined,

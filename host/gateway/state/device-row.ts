@@ -4,6 +4,7 @@
  * becomes state; they know no clock, so a rebuilt row equals the one that was lost.
  */
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
+import type { DeviceResources } from "../health-service.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import type { DeclaredArgument } from "../service.ts";
@@ -83,6 +84,7 @@ export interface DeviceRow {
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;
   pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
+  resources?: DeviceResources;
   lastCommandId: number;
   counts: {
     readings: number;
@@ -94,7 +96,7 @@ export interface DeviceRow {
   };
 }
 
-export type Stamped = "hello" | "desired" | "reported" | "pins" | "edit" | "tags" | "place";
+export type Stamped = "hello" | "desired" | "reported" | "pins" | "resources" | "edit" | "tags" | "place";
 
 /** Notes the stamp. False when something newer of its kind was told before. */
 export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean {

@@ -25,6 +25,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   desired: ["desired"],
   reported: ["reported"],
   pins: ["pins"],
+  resources: ["resources"],
   edit: ["givenLabel", "isRemoved"],
   tags: ["tags"],
   place: ["place"],

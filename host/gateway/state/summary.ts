@@ -25,6 +25,7 @@ export function summaryOf(
     ...labelOf(row),
     ...(row.tags?.length ? { tags: row.tags } : {}),
     ...(row.place ? { place: row.place } : {}),
+    ...(row.resources ? { resources: row.resources } : {}),
     pins: row.pins,
     counts: { ...row.counts, duplicates: live.duplicates },
   };

@@ -28,7 +28,9 @@ export class EmulatedPico implements SiteBoard {
     this.line = line;
     this.#clock = clock;
     this.#board = new PicoBoard({
-      ...{ flash, seed: random.u32(), analog: () => random.unit() },
+      ...{ flash, seed: random.u32() },
+      // Channels 3 and 4 are its supply and its temperature.
+      analog: (channel) => (channel < 3 ? random.unit() : Number.NaN),
       ...(options.circuit && { circuit: options.circuit() }),
       onUart: (uart, bytes) => {
         if (uart !== 0) return;

@@ -27,6 +27,8 @@ export class StreamRig {
   /** False: the line is cut, both ways. */
   connected = true;
   window = 8;
+  /** Version that a welcome says; by default none, as a gateway of 1.3. */
+  minor: number | undefined;
   /** What a welcome says of the time; by default nothing, so that the board stamps nothing. */
   time: { readonly wallMs: number; readonly hlc?: bigint } = { wallMs: 0 };
   /** Changes bytes on their way to the gateway, as a bad line does. */
@@ -70,7 +72,8 @@ export class StreamRig {
     if (message.kind === "hello") {
       const { session } = message;
       if (this.#durable.boot === 0) this.#durable = { boot: message.oldestBoot, seq: message.oldestSeq - 1 };
-      this.send({ kind: "welcome", session, code: 0, ...this.#durable, window: this.window, ...this.time });
+      const told = { ...this.time, ...(this.minor === undefined ? {} : { minor: this.minor }) };
+      this.send({ kind: "welcome", session, code: 0, ...this.#durable, window: this.window, ...told });
     } else if ("seq" in message && "uptimeUs" in message) this.#sequenced(message);
   }
 

@@ -50,7 +50,8 @@ export function health({ state: store, clock, queries }: GatewayHost): OpenFeatu
     name: "health",
     presence: lookAtDevice,
     applied: (applied) => {
-      for (const { type, row } of applied) if (type === "hello" || type === "edited") lookAtDevice(row.id);
+      for (const { type, row } of applied)
+        if (type === "hello" || type === "edited" || type === "resources") lookAtDevice(row.id);
     },
     tick: () => {
       lookAtGateway();

@@ -5,7 +5,7 @@
  *   app       app-restarts.ts                 three tries a day                     off
  *   link      links/reopening.ts              back-off up to 10 s                   on
  *   plugin    links/plain/plugin-decoder.ts   a breaker, then 15 minutes of rest    on
- *   takeover  host/cluster/ownership          not before the box's lease has ended  always; undone at its return
+ *   takeover  host/cluster/ownership          not before the box's lease has ended  always
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { RecoveryChange, RecoveryView } from "../../recovery-service.ts";

@@ -1,0 +1,64 @@
+/** What real firmware tells of its board, and what a gateway makes of it. */
+import { expect, test } from "vitest";
+import { resourcesOf } from "../../../host/gateway/state/device-resources.ts";
+import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import { PICO, picoTarget } from "../../support/boards/pico-target.ts";
+import { StreamRig } from "../../support/boards/stream-rig.ts";
+import { type TargetBoard, word12 } from "../../support/boards/target.ts";
+import { virtualTarget } from "../../support/boards/virtual-target.ts";
+import { DEVICE, SerialWorld } from "../../support/serial-world.ts";
+
+const APP = "firmware/apps/greenhouse/app.ts";
+
+async function firstReports(board: TargetBoard, minor: number) {
+  const rig = new StreamRig(board);
+  rig.minor = minor;
+  await board.powerOn();
+  await rig.open();
+  await rig.until(66_000, () => false);
+  await board.close();
+  return rig.received.flatMap((message) => (message.kind === "resources" ? resourcesOf(message, 0) : []));
+}
+
+test("a Pico tells its stack, processor, flash, temperature and supply", async () => {
+  // 4.8 V behind the divider, and the data sheet's sensor at 50 degrees.
+  const series = [1.6, 1.6, 1.6, 4.8 / 3, 0.706 - 23 * 0.001721].map((volts) => [word12(volts / 3.3)]);
+  const reports = await firstReports(await picoTarget({ app: APP, series }), PROTOCOL_MINOR);
+  const between = (low: number, high: number) =>
+    expect.toSatisfy((value: number) => value > low && value < high);
+  expect(reports).toMatchObject([
+    {
+      stackBytes: PICO.stackBytes,
+      stackUsedBytes: between(200, PICO.stackBytes * 0.9),
+      outboxShare: between(0, 0.2),
+      processorShare: between(0, 0.05),
+      flashWrites: between(1, 10),
+      temperatureC: between(49.4, 50.6),
+      supplyV: between(4.78, 4.82),
+    },
+  ]);
+});
+
+test("a gateway of protocol 1.9 is told nothing", async () => {
+  expect(await firstReports(await virtualTarget({ app: APP }), 9)).toEqual([]);
+});
+
+test("an outbox that ran full degrades its device until a report says otherwise", async () => {
+  const world = new SerialWorld();
+  await world.open(world.serialOptions());
+  await world.powerBoard();
+  await world.clock.advance(70_000);
+  const resources = () => world.gateway.device(DEVICE)?.resources;
+  expect(Object.keys(resources() ?? {})).toEqual(["timeMs", "flashWrites", "outboxShare"]);
+  world.line.unplug();
+  while (world.board.figures().readingsDropped === 0) await world.clock.advance(60_000);
+  world.line.plug();
+  await world.clock.advance(15 * 60_000);
+  expect(world.gateway.deviceHealth(DEVICE).history.slice(0, 2)).toMatchObject([
+    { state: "ok" },
+    { state: "degraded", reasons: [expect.stringMatching(/^outbox: (9\d|100) %/)] },
+  ]);
+  const before = resources();
+  await world.crashGateway("kill");
+  expect(resources()).toEqual(before);
+});
