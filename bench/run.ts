@@ -29,6 +29,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./virtual.ts")).virtualSuite,
   },
+  footprint: {
+    about:
+      "memory and processor of the gateway with ten boards, and of each further one (npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./virtual.ts")).footprintSuite,
+  },
   core: {
     about: "decisions of every policy, sampler and placement, beside cockatiel, opossum, limiter and others",
     rounds: 9,

@@ -16,6 +16,7 @@ import { type BenchRow, benchRow, type Peer } from "./rows.ts";
 
 const BOARDS = 2000;
 const FOOTPRINT_BOARDS = 10;
+const FURTHER_BOARDS = 500;
 const WINDOW_S = 60;
 const PERIOD_MS = 1000;
 /** Idle threads whose memory is compared. */
@@ -25,19 +26,25 @@ const SAMPLE_MS = 500;
 const QUIET_S = 10;
 const ON_TIME_GOAL = 0.99;
 const RSS_MB_MAX = 110;
-const CPU_PERCENT_MAX = 5;
+const CPU_PERCENT_MAX = 3;
+const FURTHER = "gateway, further boards";
 const MB = 1e6;
 const DIST_CLI = join(ROOT, "dist/cli.js");
 
-/** The footprint is that of dist/cli.js, which `npm run build` makes, where no other program is named. */
 export async function virtualSuite(options: SuiteOptions): Promise<BenchRow[]> {
+  const footprint = await footprintSuite(options);
+  return [...(await fleetRows(options)), ...footprint];
+}
+
+/** The footprint is that of dist/cli.js, which `npm run build` makes, where no other program is named. */
+export async function footprintSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const { cli = DIST_CLI } = options;
   if (!existsSync(cli)) {
     throw new Error(
-      "The suite virtual runs the gateway from dist/, which is not there: `npm run build`, then again.",
+      "This suite runs the gateway from dist/, which is not there: `npm run build`, then again.",
     );
   }
-  return [...(await fleetRows(options)), ...(await footprintRows({ ...options, cli }))];
+  return await footprintRows({ ...options, cli });
 }
 
 export async function fleetRows({ scale, folder, cli = SOURCE_CLI, say }: SuiteOptions): Promise<BenchRow[]> {
@@ -130,31 +137,33 @@ export async function fleetRows({ scale, folder, cli = SOURCE_CLI, say }: SuiteO
   }
 }
 
-/** Two gateways at once, each with its own ten boards: one alone, one that forwards as `npm start` has it. */
+/** Three gateways at once: with ten boards, the same forwarding as `npm start` has it, and with more. */
 export async function footprintRows(options: SuiteOptions & { readonly cli: string }): Promise<BenchRow[]> {
   const { scale, folder, say, cli } = options;
   const windowS = scaled(WINDOW_S, scale, 2);
   const image = await buildImage("firmware/apps/greenhouse/app.ts", join(folder, "greenhouse"));
   const downstream = Child.node("downstream broker", [join(ROOT, "bench/bare-broker.ts")]);
   const children = [downstream];
+  const further = scaled(FURTHER_BOARDS, scale, 10);
   try {
     const { port } = await downstream.next("ready");
     const runs: { what: string; gateway: GatewayProcess; boards: ReturnType<typeof startBoards> }[] = [];
-    for (const [what, forward] of [
-      ["gateway, ten boards", undefined],
-      ["gateway that forwards, ten boards", `mqtt://127.0.0.1:${port}`],
+    for (const [what, count, forward] of [
+      ["gateway, ten boards", FOOTPRINT_BOARDS, undefined],
+      ["gateway that forwards, ten boards", FOOTPRINT_BOARDS, `mqtt://127.0.0.1:${port}`],
+      [FURTHER, FOOTPRINT_BOARDS + further, undefined],
     ] as const) {
       const own = join(folder, `footprint-${runs.length}`);
       mkdirSync(own);
       const gateway = await startGateway({ folder: own, cli, ...(forward === undefined ? {} : { forward }) });
       children.push(gateway.child);
       const args = ["--csv", weatherCsv(), "--column", "temp_max:-40:85", "--column", "precipitation:-20:60"];
-      const boards = startBoards({ port: gateway.port, count: FOOTPRINT_BOARDS, image, cli, args });
+      const boards = startBoards({ port: gateway.port, count, image, cli, args });
       children.push(boards.child);
-      await boards.until(({ connected }) => connected === FOOTPRINT_BOARDS);
+      await boards.until(({ connected }) => connected === count);
       runs.push({ what, gateway, boards });
     }
-    say(`ten boards on each of two gateways from ${cli === DIST_CLI ? "dist/" : "source"}, ${windowS} s`);
+    say(`three gateways from ${cli === DIST_CLI ? "dist/" : "source"}, ${windowS} s`);
     await pause(scaled(QUIET_S, scale, 1));
     const books = runs.map(({ gateway }) => new LoadBook(gateway.child));
     await pause(windowS);
@@ -172,12 +181,36 @@ export async function footprintRows(options: SuiteOptions & { readonly cli: stri
         "produced by the boards": figures.produced - figures.dropped,
         "in the log": stored,
       });
-      rows.push(...useRows(what, uses[index] as Use, { checksum, windowS }));
+      const use = uses[index] as Use;
+      if (what === FURTHER) rows.push(...furtherRows(use, { ten: uses[0] as Use, further, checksum }));
+      else rows.push(...useRows(what, use, { checksum, windowS }));
     }
     return rows;
   } finally {
     await Promise.all(children.map((child) => child.stop()));
   }
+}
+
+function furtherRows(
+  use: Use,
+  told: { readonly ten: Use; readonly further: number; readonly checksum: string },
+): BenchRow[] {
+  const { ten, further, checksum } = told;
+  const figures = [
+    ["memory", "MB", "rssMedianMb"],
+    ["processor", "% of a core", "cpuPercent"],
+  ] as const;
+  return figures.map(([name, unit, key]) =>
+    benchRow({
+      claim: `gateway, ${FOOTPRINT_BOARDS + further} boards: ${name}`,
+      unit,
+      better: "less",
+      ours: use[key],
+      peer: { name: "with ten boards", version: "", value: ten[key] },
+      checksum,
+      note: `each further board: ${((use[key] - ten[key]) / further).toPrecision(2)} ${unit}`,
+    }),
+  );
 }
 
 function useRows(

@@ -6,7 +6,6 @@
  * A browser's cross-site form can send text/plain to this machine without asking; only application/json is
  * taken, which makes it ask, and nobody here says yes.
  */
-import cors from "@fastify/cors";
 import swagger from "@fastify/swagger";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { type TSchema, Type } from "typebox";
@@ -53,6 +52,13 @@ const CORS = {
   allowedHeaders: ["authorization", "content-type", "if-match", "idempotency-key", "last-event-id"],
   exposedHeaders: ["etag", "retry-after"],
   maxAge: 600,
+};
+/** Given at the start, so that fastify does not load its own, Ajv and fast-json-stringify. */
+const COMPILERS = {
+  buildValidator: () => (route: { readonly schema: TSchema; readonly httpPart?: HttpPart }) =>
+    validatorOf(route.schema, route.httpPart ?? "body"),
+  // The response schemas are documentation: a field that they lack is not worth losing.
+  buildSerializer: () => () => (value: unknown) => JSON.stringify(value),
 };
 /** Requests under way get so long when the server closes. */
 const CLOSE_GRACE_MS = 2000;
@@ -145,6 +151,7 @@ export async function buildApp(
     exposeHeadRoutes: false,
     trustProxy: options.trustedProxies === undefined ? false : [...options.trustedProxies],
     rewriteUrl: ({ url = "/" }) => pathWithin(options.publicUrl, url),
+    schemaController: { compilersFactory: COMPILERS as never },
     return503OnClosing: false,
     routerOptions: { maxParamLength: 64 },
     // A request line that cannot be decoded does not reach the error handler below.
@@ -155,11 +162,6 @@ export async function buildApp(
   });
   app.server.maxConnections = CONNECTIONS_MAX;
   app.removeContentTypeParser("text/plain");
-  app.setValidatorCompiler(({ schema, httpPart }) =>
-    validatorOf(schema as TSchema, (httpPart ?? "body") as HttpPart),
-  );
-  // The response schemas are documentation: a field that they lack is not worth losing.
-  app.setSerializerCompiler(() => (value) => JSON.stringify(value));
   app.setSchemaErrorFormatter(([first]) => first as unknown as Error);
   addErrors(app, options.logger);
   const isBeyond = !isLoopback(options.host) || !isLoopback(hostOf(options.publicUrl) ?? options.host);
@@ -167,7 +169,8 @@ export async function buildApp(
   addHeaders(app, identity, options.logger);
   addAccounts(app, options);
   const { corsOrigins = [] } = options;
-  if (corsOrigins.length > 0) await app.register(cors, { ...CORS, origin: [...corsOrigins] });
+  if (corsOrigins.length > 0)
+    await app.register((await import("@fastify/cors")).default, { ...CORS, origin: [...corsOrigins] });
   identity.addTo(app);
   addAudit(app, { ...options, identity });
   await app.register(swagger, openApiOptions({ ...options, identity }));

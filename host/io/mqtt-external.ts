@@ -79,6 +79,8 @@ class ExternalBroker implements ExternalBrokerLink {
       clean: false,
       manualConnect: options.isHeld ?? false,
       protocolVersion: 4,
+      // Its table of all 65,536 numbers as buffers would stay in memory.
+      writeCache: false,
       reconnectPeriod: 1000,
       reconnectOnConnackError: true,
       connectTimeout: 10_000,

@@ -320,6 +320,8 @@ class Connection {
       reconnectPeriod: 0,
       connectTimeout: CONNECT_MS,
       queueQoSZero: false,
+      // Its table of all 65,536 numbers as buffers would stay in memory.
+      writeCache: false,
       messageIdProvider: SUBSCRIBE_ID,
       ...options,
     });
