@@ -9,9 +9,10 @@
 const FLAGS = ["--max-semi-space-size=2", "--v8-pool-size=1"];
 /**
  * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of
- * them that are never used stay resident then depends on when the collector ran.
+ * them that are never used stay resident then depends on when the collector ran. At 128 KB, and not 4 MB,
+ * what the start has freed goes back too: 9 MB.
  */
-const MALLOC = { MALLOC_MMAP_THRESHOLD_: String(2 ** 22), MALLOC_TRIM_THRESHOLD_: String(2 ** 22) };
+const MALLOC = { MALLOC_MMAP_THRESHOLD_: String(2 ** 17), MALLOC_TRIM_THRESHOLD_: String(2 ** 17) };
 
 /** Called before anything large is loaded. */
 export function becomeSmall(): void {

@@ -124,9 +124,14 @@ class NodeFile implements DiskFile {
     return fstatSync(this.#descriptor).size;
   }
 
-  async read(offset: number, length: number): Promise<Uint8Array<ArrayBuffer>> {
+  async read(
+    offset: number,
+    length: number,
+    scratch?: Uint8Array<ArrayBuffer>,
+  ): Promise<Uint8Array<ArrayBuffer>> {
     this.#mustBeOpen();
-    const bytes = new Uint8Array(Math.max(0, Math.min(length, this.sizeBytes() - offset)));
+    const wanted = Math.max(0, Math.min(length, this.sizeBytes() - offset));
+    const bytes = scratch?.subarray(0, wanted) ?? new Uint8Array(wanted);
     let filled = 0;
     this.#busy += 1;
     try {

@@ -102,8 +102,11 @@ export interface HashedPassword {
 /** A random-access file. Paths are relative to the disk's root, with forward slashes. */
 export interface DiskFile {
   sizeBytes(): number;
-  /** Reads what is there; shorter than asked at the end of the file. */
-  read(offset: number, length: number): Promise<Uint8Array<ArrayBuffer>>;
+  /**
+   * Reads what is there; shorter than asked at the end of the file. The answer may lie in `scratch`, which
+   * has `length` bytes at least.
+   */
+  read(offset: number, length: number, scratch?: Uint8Array<ArrayBuffer>): Promise<Uint8Array<ArrayBuffer>>;
   /** Into the page cache; durable only after sync(). Throws DISK_FULL or DISK_IO. */
   write(offset: number, bytes: Uint8Array): void;
   /**

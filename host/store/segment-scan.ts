@@ -138,8 +138,10 @@ class Scanner {
 /** Position after the last byte that is not zero, at least `from`. */
 async function lastWritten(file: DiskFile, from: number, limit: number): Promise<number> {
   let found = from;
+  // Fresh buffers would hold a whole segment of zeros until the collector runs.
+  let bytes: Uint8Array<ArrayBuffer> | undefined;
   for (let at = from; at < limit; at += WINDOW_BYTES) {
-    const bytes = await file.read(at, Math.min(WINDOW_BYTES, limit - at));
+    bytes = await file.read(at, Math.min(WINDOW_BYTES, limit - at), bytes);
     const last = lastNonZero(bytes);
     if (last >= 0) found = at + last + 1;
   }
