@@ -155,3 +155,13 @@ test("what broke as the box went down wakes nobody after its start", async () =>
   await pass(2 * MINUTE);
   expect([open(), phone.got]).toEqual([[], []]);
 });
+
+test("a rule that is removed between a device's first reading and the first look is gone", async () => {
+  const settings = { rules: [{ name: "warm", metric: "temperature", above: 0, forSeconds: 0 }] };
+  const { world, device, pass } = await alertRig(settings);
+  await device("fridge", { everyMs: 1000 });
+  await pass(3000);
+  settings.rules = [];
+  await pass(MINUTE);
+  expect(world.gateway.alerts()).toEqual([]);
+});

@@ -24,20 +24,24 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
         rule.metric.toLowerCase() === metric.toLowerCase() && matches(rule, { ...row, device: row.id }),
     );
 
+  const basisOf = ({ app, version, tags, place }: DeviceRow): string =>
+    `${rulesVersion} ${app} ${version} ${tags} ${place}`;
+
   const begin = (row: DeviceRow, metric: string): readonly Check[] => {
     const unit = row.values[metric]?.unit ?? "";
     const checks = [
       ...builtInChecks(metric, unit),
       ...rulesOf(row, metric).map((rule) => new RuleCheck(rule, unit)),
     ];
+    devices.of(row.id).madeFor ??= basisOf(row);
     devices.of(row.id).metrics.set(metric, checks);
     return checks;
   };
 
   const lookAt = (row: DeviceRow, nowMs: number): void => {
     const watched = devices.of(row.id);
-    const madeFor = `${rulesVersion} ${row.app} ${row.version} ${row.tags} ${row.place}`;
-    if ((watched.madeFor ?? madeFor) !== madeFor) watched.metrics.clear();
+    const madeFor = basisOf(row);
+    if (watched.madeFor !== madeFor) watched.metrics.clear();
     watched.madeFor = madeFor;
     let newestMs = 0;
     for (const [metric, { value, timeMs }] of Object.entries(row.values)) {
