@@ -1,4 +1,6 @@
 /** What each gateway of a site has of its devices, asked over HTTP, and whether it is the same everywhere. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { errorFromJSON } from "../../../protocols/error-from-json.ts";
 import type { DeviceSummary, HistoryPoint } from "../../gateway/service.ts";
 import type { LogCount } from "./count-log.ts";
 
@@ -6,6 +8,7 @@ import type { LogCount } from "./count-log.ts";
 const POINTS_MAX = 10_000;
 /** So exactly do gateways that took the same reading agree on its time. */
 const SAME_MS = 100;
+const TOO_MANY_REQUESTS = 429;
 
 export interface SiteCount extends Omit<LogCount, "possibleGaps" | "records"> {
   /** Points that are not on all gateways, or not at the same time. */
@@ -39,9 +42,20 @@ export async function countSite(
 async function contentOf(httpPort: number, apart: ReadonlySet<string>): Promise<Content> {
   const ask = async <T>(path: string): Promise<T> => {
     const answer = await fetch(`http://127.0.0.1:${httpPort}${path}`);
-    return (await answer.json()) as T;
+    const body = await answer.json();
+    if (answer.ok) return body as T;
+    if (answer.status !== TOO_MANY_REQUESTS) throw errorFromJSON(Object(body).error);
+    await sleep(1000);
+    return ask(path);
   };
-  const { devices } = await ask<{ readonly devices: readonly DeviceSummary[] }>("/api/devices");
+  const devices: DeviceSummary[] = [];
+  for (let query: string | undefined = ""; query !== undefined; ) {
+    const page: { readonly devices: readonly DeviceSummary[]; readonly next?: string } = await ask(
+      `/api/devices${query}`,
+    );
+    devices.push(...page.devices);
+    query = page.next && `?after=${page.next}`;
+  }
   const series = new Map<string, readonly HistoryPoint[]>();
   const sums = { readings: 0, dropped: 0, apart: 0 };
   for (const { id, counts, metrics } of devices) {
