@@ -18,6 +18,7 @@ const ROOMS = [
   "host/store",
   "host/concurrency",
   "host/cluster",
+  "host/transactions",
   "host/gateway",
   "host/observe",
   "host/api",

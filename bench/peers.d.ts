@@ -12,3 +12,9 @@ declare module "hashring" {
     get(key: string): string;
   }
 }
+declare module "redlock" {
+  export default class Redlock {
+    constructor(clients: readonly unknown[]);
+    lock(name: string, ttlMs: number): Promise<{ unlock(): Promise<void> }>;
+  }
+}

@@ -72,6 +72,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./site/site.ts")).siteSuite,
   },
+  transactions: {
+    about: "commits of three processes with synced disks; locks beside their servers' own clients",
+    rounds: 5,
+    load: async () => (await import("./transactions/transactions.ts")).transactionsSuite,
+  },
   world: {
     about: "node-seconds with faults that a simulated cluster lives through in a minute",
     rounds: 3,

@@ -851,6 +851,10 @@ export const ERRORS = {
     920,
     "A gateway with this id lives already, or its lease has not ended yet; give each an id of its own.",
   ),
+  LOCK_LOST: cluster(
+    921,
+    "A lock ended while it was held, and another may have it; stop, and acquire it again.",
+  ),
 } as const satisfies Record<string, ErrorRow>;
 
 export type ErrorCode = keyof typeof ERRORS;

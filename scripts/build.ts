@@ -22,6 +22,8 @@ const { inputs } = await bundle(
   {
     ...PROGRAMS,
     cluster: "host/exports/cluster.ts",
+    locks: "host/exports/locks.ts",
+    transactions: "host/exports/transactions.ts",
     protocol: "host/exports/protocol.ts",
     virtual: "host/exports/virtual.ts",
     gateway: "host/exports/gateway.ts",

@@ -25,6 +25,7 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },
   { name: "nginx", proof: "/usr/sbin/nginx" },
+  { name: "redis-server", proof: "/usr/bin/redis-server" },
   { name: "socat", proof: "/usr/bin/socat" },
   { name: "iproute2", proof: "/usr/sbin/ip" },
   { name: "nftables", proof: "/usr/sbin/nft" },

@@ -1,14 +1,15 @@
 /**
  * Plants a bug at a time and shows what finds it: `npm run planted` in the lock-free structures, by the
  * exhaustive search of interleavings; `npm run planted -- raft` in Raft and what is around it, by simulated
- * clusters. `--only TEXT`: bugs whose name has it, more than once if need be; `--seeds N`: at most so many
- * each.
+ * clusters; `npm run planted -- transactions` in locks, event log and transactions. `--only TEXT`: bugs whose
+ * name has it, more than once if need be; `--seeds N`: at most so many each.
  */
 import { parseArgs } from "node:util";
 import { PLANTED_DRIVER } from "../test/host/world/planted-driver.ts";
 import { huntInWorlds } from "../test/host/world/planted-hunt.ts";
 import { PLANTED_RAFT } from "../test/host/world/planted-raft.ts";
 import { hunt, PLANTED } from "../test/interleavings/planted.ts";
+import { FAMILIES, type Family, hunt as huntInFamily } from "../test/support/worlds/planted.ts";
 import { buildWasm } from "./build-wasm.ts";
 
 const { values: options } = parseArgs({
@@ -41,6 +42,20 @@ if (process.argv.includes("raft")) {
 }
 
 let missed = 0;
+if (process.argv.includes("transactions")) {
+  for (const [family, bugs] of Object.entries(FAMILIES))
+    for (const bug of bugs.filter(({ name }) => options.only.some((text) => name.includes(text)))) {
+      const how = await huntInFamily(family as Family, bug, Number(options.seeds));
+      if (how === undefined) missed += 1;
+      console.log(
+        how === undefined
+          ? `MISSED  ${family}: ${bug.name}`
+          : `caught  ${family}: ${bug.name}\n        ${how}`,
+      );
+    }
+  process.exit(missed === 0 ? 0 : 1);
+}
+
 for (const bug of PLANTED) {
   const { case: name, states, violation } = await hunt(bug);
   if (violation === undefined) missed += 1;

@@ -362,6 +362,8 @@ export const INVITATION_INVALID: i32 = 917;
 export const MEMBER_INVALID: i32 = 918;
 /** A gateway with this id lives already, or its lease has not ended yet; give each an id of its own. */
 export const MEMBER_TAKEN: i32 = 920;
+/** A lock ended while it was held, and another may have it; stop, and acquire it again. */
+export const LOCK_LOST: i32 = 921;
 
 export const SEVERITY_INFO: u32 = 0;
 export const SEVERITY_WARNING: u32 = 1;
@@ -388,7 +390,7 @@ export const RECOVERY_DEGRADE: u32 = 4;
 export const RECOVERY_ESCALATE: u32 = 5;
 export const RECOVERY_IGNORE: u32 = 6;
 
-export const CODE_COUNT: i32 = 180;
+export const CODE_COUNT: i32 = 181;
 
 /**
  * Numbers rise: number << 6 | severity << 3 | recovery. Inside a function, so that the table is in no image
@@ -418,6 +420,6 @@ export function codeRows(): usize {
     0xb189, 0xb1c9, 0xc808, 0xc848, 0xc888, 0xc8c8, 0xc908, 0xc948,
     0xe108, 0xe148, 0xe188, 0xe1c8, 0xe208, 0xe248, 0xe288, 0xe2c8,
     0xe315, 0xe352, 0xe395, 0xe3d5, 0xe415, 0xe456, 0xe490, 0xe4d5,
-    0xe515, 0xe555, 0xe595, 0xe608,
+    0xe515, 0xe555, 0xe595, 0xe608, 0xe648,
   ]);
 }

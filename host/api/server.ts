@@ -20,6 +20,7 @@ import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls.ts";
 import { checkHost, isLoopback, requireSafeListen } from "./access.ts";
 import { addAlertRoutes } from "./alert-routes.ts";
+import { addApplyRoutes } from "./apply-routes.ts";
 import { addAudit } from "./audit-hook.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
 import { addConfigRoutes } from "./config-routes.ts";
@@ -178,6 +179,7 @@ export async function buildApp(
   await app.register(async (scope) => {
     addRoutes(scope, { ...options, streams, identity });
     addAlertRoutes(scope, { ...options, identity });
+    addApplyRoutes(scope, options);
     addGroupRoutes(scope, options);
     addPage(scope, readPage(), baseOf(options.publicUrl));
     addLogRoutes(scope, options);

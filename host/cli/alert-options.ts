@@ -1,7 +1,8 @@
 /** What `tardi alerts` takes. */
-import { type Command, InvalidArgumentError } from "commander";
+import type { Command } from "commander";
 import { duration, withPassword } from "./arguments.ts";
 import { fleet } from "./fleet-options.ts";
+import { moment } from "./moment.ts";
 
 export function addAlerts(program: Command): void {
   const commands = () => import("./alert-commands.ts");
@@ -36,11 +37,4 @@ export function addAlerts(program: Command): void {
   fleet(alerts.command("test").description("send each receiver a test")).action(async (options) => {
     process.exitCode = await (await commands()).testCommand(withPassword(options));
   });
-}
-
-/** ISO 8601 alone: 01.03. and 03/01 are read differently in different countries. */
-function moment(text: string): number {
-  const timeMs = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text) ? Date.parse(text.replace(" ", "T")) : Number.NaN;
-  if (Number.isNaN(timeMs)) throw new InvalidArgumentError("must be a time such as 2027-03-01T08:00.");
-  return timeMs;
 }

@@ -41,9 +41,9 @@ function open(options: ConfigOptions): ConfigFile {
 
 const author = (): Author => ({ who: whoIsHere(), via: "cli", timeMs: systemClock().wallMs() });
 
-export function configGet(key: string | undefined, options: ConfigOptions): void {
+export function configGet(key: string | undefined, options: ConfigOptions & { readonly at?: number }): void {
   const file = open(options);
-  const settings = settingsOf(file, key);
+  const settings = settingsOf(file, key, options.at);
   if (options.json) return printJson(settings);
   if (settings.length === 0) return note(`${key} has no value, and no default.`);
   const from = { default: "default", file: file.source, site: "site", set: "set" };

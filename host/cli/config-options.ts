@@ -1,6 +1,8 @@
 /** What `tardi config` takes. */
 import type { Command } from "commander";
-import { integer } from "./arguments.ts";
+import { integer, withPassword } from "./arguments.ts";
+import { fleet } from "./fleet-options.ts";
+import { pastMoment } from "./moment.ts";
 
 export function addConfig(program: Command): void {
   const commands = () => import("./config-commands.ts");
@@ -16,6 +18,9 @@ export function addConfig(program: Command): void {
       .option("--json", "JSON on standard output");
   place(config.command("get [key]"))
     .description("every value and where it comes from, or one: config get mqtt.port")
+    .option("--at <time>", "as it was set then, over the file of today: 3d, tuesday", (text) =>
+      pastMoment(text),
+    )
     .action(async (key, options) => (await commands()).configGet(key, options));
   shared(config.command("set <key> <value> [more...]"))
     .description(
@@ -24,6 +29,16 @@ export function addConfig(program: Command): void {
     .action(async (key, value, more, options) =>
       (await commands()).configSet([key, value, ...more], options),
     );
+  fleet(config.command("apply <group> <values...>"))
+    .description("change a setting on all devices of a tag, or on none: config apply greenhouses fanOnC=27")
+    .option("--id <text>", "called again with the same id, it acts once")
+    .action(async (group, values, options) => {
+      process.exitCode = await (await import("./apply-commands.ts")).applyCommand(
+        group,
+        values,
+        withPassword(options),
+      );
+    });
   shared(config.command("unset <keys...>"))
     .description("let the file decide again")
     .action(async (keys, options) => (await commands()).configUnset(keys, options));

@@ -1,5 +1,7 @@
 /** `tardi flash`: an app's source onto a board. */
-import { existsSync } from "node:fs";
+import { hash } from "node:crypto";
+import { existsSync, realpathSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
   type BoardDefinition,
@@ -10,6 +12,8 @@ import { chooseDrive, writeUf2 } from "../../boards/flashers/uf2-drive.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { codeOf } from "../gateway/ports.ts";
+import { takeLock } from "../io/lock-file.ts";
 import { nativeBuild } from "./build-command.ts";
 import { note, print, printJson, progress, yellow } from "./output.ts";
 
@@ -35,6 +39,7 @@ export async function flashCommand(named: string, options: FlashOptions): Promis
     title: definition.title,
     ...(options.drive === undefined ? {} : { path: options.drive }),
   });
+  await using _flasher = await onlyFlasherOf(drive.path);
   const building = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);
   const app = await buildApp({ path, board: options.board });
   const build = await nativeBuild(definition, app);
@@ -62,6 +67,21 @@ export async function flashCommand(named: string, options: FlashOptions): Promis
   print(
     `${app.manifest.name} ${app.manifest.version} is on the board, which starts it by itself. Its link is UART0 at 115200 baud; \`tardi ports\` lists what is plugged in.`,
   );
+}
+
+/**
+ * Blocks of two images would be mixed in the flash. A drive is on one machine, so its kernel keeps the lock.
+ */
+export async function onlyFlasherOf(drive: string): Promise<AsyncDisposable> {
+  const name = `tardigrade-flash-${hash("sha256", realpathSync(drive)).slice(0, 16)}`;
+  const lock = await takeLock(join(tmpdir(), name)).catch((cause: unknown) => {
+    if (codeOf(cause) !== "LOG_LOCKED") throw cause;
+    throw new TardigradeError(
+      "LOG_LOCKED",
+      `Another tardi flash is writing to ${drive}; wait until it has ended.`,
+    );
+  });
+  return { [Symbol.asyncDispose]: lock.release };
 }
 
 function flashable(definition: BoardDefinition): Required<NativeDefinition> {

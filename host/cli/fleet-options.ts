@@ -2,6 +2,7 @@
 import { Argument, type Command, Option } from "commander";
 import { isGroup } from "../gateway/tags.ts";
 import { brokerUrl, commaList, MQTT_PORT, SEED_HELP, seconds, withPassword } from "./arguments.ts";
+import { pastMoment } from "./moment.ts";
 
 export function addFleet(program: Command): void {
   const commands = () => import("./fleet-commands.ts");
@@ -63,6 +64,14 @@ function addDevice(program: Command): void {
       .command("tag <tag> <devices...>")
       .description("put devices in a group: device tag greenhouse-2 valve-01 valve-02"),
   ).action(async (tag, ids, options) => (await commands()).deviceTagCommand(tag, ids, withPassword(options)));
+  fleet(
+    device.command("at").description('its firmware and settings at a time: device at pump-1 "last tuesday"'),
+  )
+    .argument("<id>")
+    .argument("<time>", "such as 2027-03-01T08:00, 3d, yesterday", (text) => pastMoment(text))
+    .action(async (id, timeMs, options) =>
+      (await import("./apply-commands.ts")).deviceAtCommand(id, timeMs, withPassword(options)),
+    );
   fleet(device.command("untag <tag> <devices...>").description("take devices out of a group")).action(
     async (tag, ids, options) =>
       (await commands()).deviceTagCommand(tag, ids, { ...withPassword(options), isRemoved: true }),

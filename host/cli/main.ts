@@ -94,6 +94,11 @@ function addStart(program: Command): void {
       ).conflicts("coordination"),
     )
     .option("--kill-gateway <seconds>", "kill -9 a gateway on that beat and start it again", seconds)
+    .option(
+      "--apply <runs>",
+      "run `config apply` on the virtual boards so often, check each, and end",
+      integer(1, 1000),
+    )
     .option("--app <file>", "firmware", "firmware/apps/greenhouse/app.ts")
     .option("--csv <file>", "series to replay, with a header line")
     .option(

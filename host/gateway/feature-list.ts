@@ -1,5 +1,6 @@
 /** The features that every gateway has. */
 import { alerts } from "./features/alerts/alerts.ts";
+import { apply } from "./features/apply/apply.ts";
 import { bridge } from "./features/bridge.ts";
 import { commands } from "./features/commands/open-commands.ts";
 import { deviceEvents } from "./features/device-events.ts";
@@ -24,6 +25,7 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor }: Laye
     shadows,
     commands({ isShared: share !== undefined }),
     groups,
+    apply(options.transactions),
     health,
     recovery(supervisor),
     deviceEvents,

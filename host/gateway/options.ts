@@ -3,6 +3,7 @@ import type { Broker, Clock, Disk, Logger, Meter, Random } from "../io/seams.ts"
 import type { Resolution } from "../store/history/history.ts";
 import type { SegmentLogOptions } from "../store/segment-log.ts";
 import type { StateStore } from "../store/state-store.ts";
+import type { Store } from "../transactions/store.ts";
 import type { Audit } from "./access/audit.ts";
 import type { CopiesOptions } from "./copies/copies.ts";
 import type { ErrorMonitor, Threshold } from "./features/alerts/error-monitor.ts";
@@ -55,6 +56,8 @@ export interface GatewayOptions {
   readonly sources?: readonly ProxySource[];
   /** Where several gateways share the broker's devices; without it this one serves all. */
   readonly share?: OpenShare;
+  /** Where they keep their transactions; one that is alone has them on its disk. */
+  readonly transactions?: Store;
   /** Where the site's gateways copy each other's logs. */
   readonly copies?: CopiesOptions;
   /** DeviceEvent of each command and change of a shadow that came over MQTT. */

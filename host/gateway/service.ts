@@ -7,6 +7,7 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { AlertService, AlertView } from "./alert-service.ts";
+import type { ApplyService } from "./apply-service.ts";
 import type { DeviceResources, HealthService, HealthView } from "./health-service.ts";
 import type { LogQuery, LogResults } from "./log-search.ts";
 import type { RecoveryService } from "./recovery-service.ts";
@@ -314,7 +315,7 @@ export interface GatewayInfo {
   };
 }
 
-export interface GatewayService extends AlertService, HealthService, RecoveryService {
+export interface GatewayService extends AlertService, ApplyService, HealthService, RecoveryService {
   info(): GatewayInfo;
   devices(): readonly DeviceSummary[];
   /** Undefined when unknown. */

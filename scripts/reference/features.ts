@@ -158,10 +158,25 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "conform/coordination.test.ts",
       "peers/etcd-store.test.ts",
     ]),
-    none("5.2.1", "Saga, for staged firmware rollouts"),
-    none("5.2.2", "Event sourcing, for fleet history and audit"),
-    none("5.2.3", "TCC with its guards"),
-    none("5.2.4", "2PC and 3PC, for atomic configuration of a group"),
+    part(
+      "5.2.1",
+      "Saga, for staged firmware rollouts",
+      "",
+      ["host/transactions/worlds.test.ts", "host/transactions/transports.test.ts"],
+      "the rollouts",
+    ),
+    done("5.2.2", "Event sourcing, for fleet history and audit", "", [
+      "host/transactions/worlds.test.ts",
+      "host/gateway/apply.test.ts",
+    ]),
+    done("5.2.3", "TCC with its guards", "", [
+      "host/transactions/worlds.test.ts",
+      "host/transactions/transports.test.ts",
+    ]),
+    done("5.2.4", "2PC and 3PC, for atomic configuration of a group", "simulated", [
+      "host/transactions/worlds.test.ts",
+      "host/gateway/apply.test.ts",
+    ]),
     none("5.3.1", "Gossip, anti-entropy, SWIM with Lifeguard"),
     done("5.3.2", "Lamport, vector and dotted-version-vector clocks", "simulated", [
       "assembly/causality.test.ts",
@@ -186,13 +201,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "boards/native/placement.test.ts",
       "host/cluster/ownership/ownership-world.test.ts",
     ]),
-    part(
-      "5.6",
-      "Distributed locks with fencing tokens",
-      "",
-      ["conform/coordination.test.ts"],
-      "Redis, ZooKeeper, Redlock; locks for your own programs",
-    ),
+    done("5.6", "Distributed locks with fencing tokens", "", [
+      "conform/coordination.test.ts",
+      "peers/locks.test.ts",
+    ]),
   ],
   "Concurrency models": [
     none("6.1", "Actors with supervision, across threads"),

@@ -7,7 +7,7 @@ import { familyPage } from "./device-families.ts";
 import { driverPage } from "./drivers.ts";
 import { errorPage } from "./errors.ts";
 import { httpPage } from "./http.ts";
-import { libraryPage, policyPage } from "./library-api.ts";
+import { entryPage, libraryPage, policyPage } from "./library-api.ts";
 import { limitsPage } from "./limits.ts";
 import { messagePage } from "./messages.ts";
 import { metricPage } from "./metrics.ts";
@@ -27,6 +27,11 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/http.md", await httpPage()],
     ["docs/reference/library.md", libraryPage()],
     ["docs/reference/limits.md", limitsPage()],
+    ["docs/reference/locks.md", entryPage("locks", "Locks", ["transactions/press"])],
+    [
+      "docs/reference/transactions.md",
+      entryPage("transactions", "Transactions and events", ["transactions/watering"]),
+    ],
     ["docs/reference/messages.md", messagePage()],
     ["docs/reference/metrics.md", metricPage()],
     ["docs/reference/plugin.md", pluginPage()],

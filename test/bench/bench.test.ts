@@ -15,6 +15,7 @@ import { raftSuite } from "../../bench/raft.ts";
 import { benchRow, formatRows } from "../../bench/rows.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
+import { commitRows } from "../../bench/transactions/transactions.ts";
 import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
@@ -44,6 +45,8 @@ describe("suites, small", () => {
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
   });
+
+  test("transactions: both participants commit each", async () => expectRows(await commitRows(options)));
 
   test("virtual: without dist/ it says what to run", async () => {
     await expect(virtualSuite({ ...options, cli: join(folder, "none.js") })).rejects.toThrow("npm run build");

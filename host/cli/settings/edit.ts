@@ -21,6 +21,7 @@ import {
   effective,
   former,
   inForce,
+  inForceAt,
   latest,
   refused,
   type Settings,
@@ -123,8 +124,9 @@ export interface Setting {
 }
 
 /** Everything that has a value; or that key, and what stands below it. Throws CONFIG_INVALID. */
-export function settingsOf(file: ConfigFile, key?: string): readonly Setting[] {
-  const settings = latest(readVersions(file.data));
+export function settingsOf(file: ConfigFile, key?: string, atMs?: number): readonly Setting[] {
+  const all = readVersions(file.data);
+  const settings = atMs === undefined ? latest(all) : inForceAt(all, atMs);
   const overrides = effective(settings);
   const loaded = file.load(overrides);
   const path = key === undefined ? [] : pathOfKey(key);

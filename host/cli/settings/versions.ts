@@ -188,3 +188,13 @@ export function withoutOrphans(all: Versions): Versions {
 function withState(all: Versions, number: number, change: (one: Version) => Version): Versions {
   return { ...all, versions: all.versions.map((one) => (one.number === number ? change(one) : one)) };
 }
+
+/** Throws NOT_FOUND for a time before the versions that are kept. */
+export function inForceAt(all: Versions, timeMs: number): ReturnType<typeof inForce> {
+  const found = inForce({ ...all, versions: all.versions.filter((version) => version.timeMs <= timeMs) });
+  if (found.number > 0 || (all.versions[0]?.number ?? 1) === 1) return found;
+  throw new TardigradeError(
+    "NOT_FOUND",
+    `The last ${VERSIONS_MAX} versions are kept, and all are later; \`tardi audit\` has older changes.`,
+  );
+}

@@ -11,11 +11,14 @@ export async function siteOptions(
   access: SiteAccess | undefined,
   parts: ShareParts,
   { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
-): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder">> {
+): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder" | "transactions">> {
   if (access === undefined) return {};
   const { shareOf } = await import("../share-setup.ts");
   const share = shareOf(site, access, parts);
-  if (access.copies === undefined) return { share };
+  const kv = access.openKv();
+  closers.unshift(() => kv.close());
+  const transactions = (await import("../../transactions/store.ts")).clusterStore(kv, `site ${site}`);
+  if (access.copies === undefined) return { share, transactions };
   const { openCopies } = await import("../copies-setup.ts");
   const {
     copies: way,
@@ -26,7 +29,12 @@ export async function siteOptions(
   closers.unshift(close);
   const { catchUpKbPerSecond: budget } = limits;
   const copies = budget === undefined ? way : { ...way, catchUpBytesPerSecond: budget * 1000 };
-  return { share, copies, ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }) };
+  return {
+    share,
+    transactions,
+    copies,
+    ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }),
+  };
 }
 
 export async function siteAccess(

@@ -13,6 +13,8 @@ export interface StartOptions {
   readonly uno: boolean;
   /** The weather station, on one more virtual board. */
   readonly weather: boolean;
+  /** So many runs of `config apply`; it ends after the last. */
+  readonly apply?: number;
   readonly killGateway?: number;
   /** More than one: a site whose gateways copy each other's logs. */
   readonly gateways: number;

@@ -15,6 +15,7 @@ import { systemClock } from "../../io/clock.ts";
 import { deviceName } from "../boards-run.ts";
 import { LiveTable } from "../live-table.ts";
 import { note, printJson, progress } from "../output.ts";
+import { type ApplyCount, ApplyRuns } from "./apply-runs.ts";
 import {
   boardsArguments,
   boardsConfig,
@@ -50,6 +51,7 @@ export interface StartReport {
     /** Points of all histories together that are not the same on all gateways. */
     readonly different: number;
   };
+  readonly apply?: ApplyCount;
   readonly commands: { readonly sent: number; readonly acked: number };
   readonly gateway: { readonly rssMb: number; readonly cpuPercent: number; readonly restarts: number };
   readonly errors: Readonly<Record<string, number>>;
@@ -71,6 +73,7 @@ class StartRun {
   readonly #gateway: GatewayProcess | SiteProcesses;
   #boards: BoardsProcess | undefined;
   readonly #commands = { sent: 0, acked: 0 };
+  #applies: ApplyRuns | undefined;
   #failure: unknown;
 
   constructor(options: StartOptions, folder: string, downstream: Downstream, prepared: StartBoards) {
@@ -136,9 +139,19 @@ class StartRun {
     await this.#gateway.ask();
     const view = json || !process.stdout.isTTY ? undefined : new LiveTable(this.#gateway.client.client, site);
     await view?.open(() => this.#statusLine());
-    await this.#work();
+    await (this.#options.apply === undefined ? this.#work() : this.#workApplying(this.#options.apply));
     await view?.close();
     return this.#finish(boards);
+  }
+
+  async #workApplying(runs: number): Promise<void> {
+    const devices = Array.from({ length: this.#options.virtual }, (_, index) => deviceName(PREFIX, index));
+    this.#applies = new ApplyRuns(this.#gateway.client, devices);
+    await this.#applies.tag();
+    const running = this.#applies.run(runs).catch((error: unknown) => this.#failed(error));
+    await this.#work();
+    this.#applies.isOver = true;
+    await running;
   }
 
   /**
@@ -158,7 +171,12 @@ class StartRun {
     let nextKillMs = startMs + killGateway * 1000;
     let nextCommandMs = startMs;
     let nextLineMs = startMs;
-    while (!isInterrupted && this.#failure === undefined && clock.monotonicMs() < endMs) {
+    while (
+      !isInterrupted &&
+      !this.#applies?.isOver &&
+      this.#failure === undefined &&
+      clock.monotonicMs() < endMs
+    ) {
       const nowMs = clock.monotonicMs();
       if (nowMs >= nextKillMs) {
         await this.#gateway.kill();
@@ -197,7 +215,7 @@ class StartRun {
 
   #statusLine(): string {
     const { produced = 0, held = 0, dropped = 0 } = this.#boards?.figures ?? {};
-    return `produced ${produced}, waiting on boards ${held} messages, dropped ${dropped}, forwarded ${this.#downstream.readings}, gateway restarts ${this.#gateway.restarts}`;
+    return `produced ${produced}, waiting on boards ${held} messages, dropped ${dropped}, forwarded ${this.#downstream.readings}, gateway restarts ${this.#gateway.restarts}${this.#applies ? `, applied ${this.#applies.count.committed}` : ""}`;
   }
 
   /** Lets everything arrive, ends the processes, counts. */
@@ -289,6 +307,7 @@ class StartRun {
       ...(site === undefined
         ? {}
         : { site: { gateways: this.#options.gateways, different: site.different } }),
+      ...(this.#applies && { apply: this.#applies.count }),
       commands: this.#commands,
       gateway: this.#gateway.figures,
       errors: this.#gateway.errors,
@@ -336,8 +355,8 @@ export async function startCommand(options: StartOptions): Promise<number> {
     if (options.report !== undefined) await writeFile(options.report, `${JSON.stringify(report, null, 2)}\n`);
     if (options.json) printJson(report);
     else summarize(report);
-    const { telemetry, site } = report;
-    return telemetry.lost + telemetry.duplicated + (site?.different ?? 0) === 0 ? 0 : 1;
+    const { telemetry, site, apply } = report;
+    return telemetry.lost + telemetry.duplicated + (site?.different ?? 0) + (apply?.half ?? 0) === 0 ? 0 : 1;
   } finally {
     await run.close();
     await downstream.close();
@@ -345,7 +364,9 @@ export async function startCommand(options: StartOptions): Promise<number> {
   }
 }
 
-function summarize({ telemetry, firmata, commands, gateway, site }: StartReport): void {
+function summarize({ telemetry, firmata, commands, gateway, site, apply }: StartReport): void {
+  if (apply !== undefined)
+    note(`config apply: ${apply.committed} on all boards, ${apply.aborted} on none, ${apply.half} on some.`);
   note(
     `${telemetry.produced} readings produced, ${telemetry.stored} stored, ${telemetry.droppedByDevice} dropped by devices, ` +
       `${telemetry.lost} lost, ${telemetry.duplicated} duplicated, ${telemetry.forwarded} forwarded.`,

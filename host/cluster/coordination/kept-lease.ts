@@ -79,7 +79,7 @@ export class KeptLease implements Lease {
     const { clock, random } = this.#parts;
     const everyMs = (this.#ttlMs / RENEWALS) * (0.75 + random.u32() / 2 ** 33);
     // The end is told of when it comes.
-    const inMs = Math.min(everyMs, Math.max(0, this.#untilMs - passedMs(clock)));
+    const inMs = Math.min(everyMs, Math.max(0.001, this.#untilMs - passedMs(clock)));
     this.#alarm = clock.alarm(
       inMs,
       () => {

@@ -114,7 +114,8 @@ export class Bridge {
       }
       const request = parse(payload);
       transaction = request.transaction;
-      if (!(READING_VERBS as readonly string[]).includes(verb))
+      // A step does only what a config/apply has asked for, which is in the audit.
+      if (!(READING_VERBS as readonly string[]).includes(verb) && verb !== "config/step")
         ended = this.#audited(verb, request, delivery);
       if (verb === "history") {
         const { points, ...more } = this.#history(request);
@@ -244,6 +245,17 @@ export class Bridge {
         if (device === undefined) throw new TardigradeError("DEVICE_UNKNOWN", `There is no device "${id}".`);
         return device;
       }
+      case "device/at":
+        return queries.deviceAt(text(request, "device"), number(request, "timeMs", Number.NaN));
+      case "config/apply": {
+        const desired = values(request, "desired") as Readonly<Record<string, Value>>;
+        return queries.applyGroup(text(request, "tag"), {
+          desired,
+          ...("id" in request && { id: text(request, "id") }),
+        });
+      }
+      case "config/step":
+        return queries.applyStep(text(request, "device"), text(request, "id")).then(() => ({}));
       case "device/rename":
         return queries.rename(text(request, "device"), request.label === "" ? "" : text(request, "label"));
       case "device/note":

@@ -26,6 +26,7 @@ import {
   encodeJson,
   foreignState,
 } from "./checkpoint.ts";
+import { keepPast } from "./device-past.ts";
 import { type DeviceRow, decodeRow, encodeRow, entriesOf, newRow } from "./device-row.ts";
 import { Forwarded, standsAt } from "./forwarded.ts";
 import { Gathering, isWaitedFor } from "./gathering.ts";
@@ -326,6 +327,7 @@ export class Projection {
       if (row.isRemoved) effects.applied.push({ type: "edited", offset: record.offset, row });
       row.isRemoved = false;
     }
+    keepPast(transaction, record);
     applyRecord(row, record, effects);
   }
 

@@ -20,6 +20,7 @@ const ROUTES = [
   "GET /api/devices/{id} getDevice",
   "GET /api/devices/{id}/health getDeviceHealth",
   "GET /api/devices/{id}/histograms getHistograms",
+  "GET /api/devices/{id}/past getDevicePast",
   "GET /api/devices/{id}/shadow getShadow",
   "GET /api/devices/{id}/telemetry getTelemetry",
   "GET /api/errors getErrors",
@@ -48,6 +49,7 @@ const ROUTES = [
   "POST /api/devices/{id}/commands sendCommand",
   "POST /api/session logIn",
   "POST /api/silences addSilence",
+  "POST /api/tags/{tag}/apply applyToGroup",
   "POST /api/tags/{tag}/commands sendGroupCommand",
 ];
 

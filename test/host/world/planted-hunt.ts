@@ -53,7 +53,7 @@ export async function huntInWorlds(
 }
 
 /** Changed files, by their path. */
-function planted({ name, edits }: PlantedBug): Map<string, string> {
+export function planted({ name, edits }: PlantedBug): Map<string, string> {
   const sources = new Map<string, string>();
   for (const { file, from, to } of edits) {
     const source = sources.get(file) ?? readFileSync(join(ROOT, file), "utf8");
@@ -70,17 +70,17 @@ async function coreWith(sources: ReadonlyMap<string, string>): Promise<RunWorld>
 
 let worlds = 0;
 
-/** Modules that are asked for with a mark come as they are changed, and so do all that they import. */
-async function hostWith(sources: ReadonlyMap<string, string>): Promise<RunWorld> {
+/** Modules that it loads come as they are changed, and so do all that they import `within`. */
+export function loaderWith(sources: ReadonlyMap<string, string>, within = /^file:/) {
   worlds += 1;
   const mark = `?planted=${worlds}`;
   const changed = new Map(
     [...sources].map(([file, text]) => [pathToFileURL(join(ROOT, file)).href + mark, text]),
   );
-  registerHooks({
+  const hooks = registerHooks({
     resolve: (specifier, context, next) => {
       const resolved = next(specifier, context);
-      const isOurs = context.parentURL?.endsWith(mark) === true && resolved.url.startsWith("file:");
+      const isOurs = context.parentURL?.endsWith(mark) === true && within.test(resolved.url);
       return isOurs && !resolved.url.endsWith(mark) ? { ...resolved, url: resolved.url + mark } : resolved;
     },
     load: (url, context, next) => {
@@ -90,6 +90,11 @@ async function hostWith(sources: ReadonlyMap<string, string>): Promise<RunWorld>
     },
   });
   const load = (file: string): Promise<unknown> => import(pathToFileURL(join(ROOT, file)).href + mark);
+  return { load, [Symbol.dispose]: () => hooks.deregister() };
+}
+
+async function hostWith(sources: ReadonlyMap<string, string>): Promise<RunWorld> {
+  const { load } = loaderWith(sources);
   const world = (await load("host/world/world.ts")) as typeof import("../../../host/world/world.ts");
   const { openCore: open } = (await load("host/core/core.ts")) as typeof import("../../../host/core/core.ts");
   const core = open(new Uint8Array(readFileSync(join(ROOT, "build/core.wasm"))));

@@ -35,7 +35,8 @@ export async function reported(
 
 /** How it ended, for the audit: also of what is no group's report. */
 export function endOf(answer: unknown): string {
-  const { outcomes } = Object(answer) as Partial<GroupReport>;
+  const { outcomes, state } = Object(answer) as Partial<GroupReport> & { readonly state?: string };
+  if (state === "aborted") return state;
   const failed = outcomes?.filter(({ outcome }) => outcome !== "ok").length ?? 0;
   return failed === 0 ? "ok" : `${failed} of ${outcomes?.length} failed`;
 }

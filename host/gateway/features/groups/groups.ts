@@ -79,7 +79,6 @@ class Groups {
   run(text: string, deed: Deed, tell: (outcome: GroupOutcome) => void = () => undefined): GroupRun {
     const tag = tagOf(text);
     const devices = this.#devicesOf(tag);
-    if (devices.length === 0) throw this.#noneHas(tag);
     if (this.#running >= GROUPS_MAX)
       throw new TardigradeError("QUEUE_FULL", `${GROUPS_MAX} groups are being asked; try again soon.`);
     this.#running += 1;
@@ -90,24 +89,10 @@ class Groups {
     this.#neighbours.close();
   }
 
-  #noneHas(tag: string): TardigradeError {
-    const rows = [...this.#host.projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
-    const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))].sort().slice(0, TAGS_TOLD);
-    const advice =
-      known.length === 0
-        ? `Give it to some: tardi device tag ${tag} greenhouse-01`
-        : `There are ${known.join(", ")}.`;
-    const context = { component: "groups", tag };
-    return new TardigradeError("DEVICE_UNKNOWN", `No device has the tag "${tag}". ${advice}`, { context });
-  }
-
   /** Those that are there come first: nobody waits for one that is away. */
   #devicesOf(tag: string): readonly string[] {
     const { projection, presence } = this.#host;
-    const ids = [...projection.rows.values()]
-      .filter(({ isRemoved, tags }) => !isRemoved && tags?.includes(tag))
-      .map(({ id }) => id)
-      .sort();
+    const ids = devicesWith(projection, tag);
     const isHere = (id: string): boolean => presence(id) === "online";
     return [...ids.filter(isHere), ...ids.filter((id) => !isHere(id))];
   }
@@ -160,6 +145,20 @@ class Groups {
     const { result } = Object(await this.#neighbours.ask(question)) as { readonly result?: Value };
     return result;
   }
+}
+
+/** In the order of their ids. Throws DEVICE_UNKNOWN where none has the tag. */
+export function devicesWith(projection: Host["projection"], tag: string): readonly string[] {
+  const rows = [...projection.rows.values()].filter(({ isRemoved }) => !isRemoved);
+  const ids = rows.filter(({ tags }) => tags?.includes(tag)).map(({ id }) => id);
+  if (ids.length > 0) return ids.sort();
+  const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))].sort().slice(0, TAGS_TOLD);
+  const advice =
+    known.length === 0
+      ? `Give it to some: tardi device tag ${tag} greenhouse-01`
+      : `There are ${known.join(", ")}.`;
+  const context = { component: "groups", tag };
+  throw new TardigradeError("DEVICE_UNKNOWN", `No device has the tag "${tag}". ${advice}`, { context });
 }
 
 /** Not more than `most` at a time. */

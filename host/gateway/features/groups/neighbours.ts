@@ -21,7 +21,7 @@ export interface NeighboursOptions {
 }
 
 export interface Question {
-  readonly verb: "command" | "shadow/set";
+  readonly verb: "command" | "shadow/set" | "config/step";
   readonly device: string;
   /** That serves it. */
   readonly gateway: string;

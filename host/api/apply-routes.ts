@@ -1,0 +1,69 @@
+/** Settings of a group as one transaction, and what a device's were at a time. */
+import type { FastifyInstance } from "fastify";
+import { type Static, Type } from "typebox";
+import { type ApplyRequest, type ApplyService, PAST_PARTS } from "../gateway/apply-service.ts";
+import { endings } from "./audit-hook.ts";
+import { DeviceParams, NoQuery, TagParams } from "./request-schemas.ts";
+import { doc } from "./routes.ts";
+import { Count, closed, oneOf, ShadowValue, TimeMs } from "./schema-parts.ts";
+import { timeMsOf } from "./time.ts";
+
+const Change = Type.Object(
+  {
+    desired: Type.Object({}, { additionalProperties: ShadowValue }),
+    id: Type.Optional(Type.String({ description: "Asked again under it within a day, it is done once" })),
+  },
+  closed,
+);
+const Report = Type.Object(
+  {
+    id: Type.String(),
+    devices: Count,
+    state: oneOf(["committed", "aborted"]),
+    reason: Type.Optional(Type.String()),
+  },
+  { title: "ApplyReport" },
+);
+const At = Type.Object(
+  { at: Type.String({ maxLength: 40, description: "ISO 8601, or ms since 1970" }) },
+  closed,
+);
+const Part = Type.Optional(Type.Object({ sinceMs: TimeMs("Changed"), value: Type.Unknown() }));
+const Past = Type.Object(
+  {
+    device: Type.String(),
+    timeMs: TimeMs("Asked for"),
+    ...Object.fromEntries(PAST_PARTS.map((part) => [part, Part])),
+  },
+  { title: "DevicePast" },
+);
+
+export function addApplyRoutes(app: FastifyInstance, { service }: { readonly service: ApplyService }): void {
+  app.post<{ Params: TagParams; Body: ApplyRequest }>(
+    "/api/tags/:tag/apply",
+    {
+      schema: {
+        ...doc("applyToGroup", "Changes settings of all devices of a tag, or of none", Report),
+        params: TagParams,
+        querystring: NoQuery,
+        body: Change,
+      },
+    },
+    async (request) => {
+      const report = await service.applyGroup(request.params.tag, request.body);
+      if (report.state === "aborted") endings.set(request, () => report.state);
+      return report;
+    },
+  );
+  app.get<{ Params: DeviceParams; Querystring: Static<typeof At> }>(
+    "/api/devices/:id/past",
+    {
+      schema: {
+        ...doc("getDevicePast", "Firmware, settings and notes as they were at a time", Past),
+        params: DeviceParams,
+        querystring: At,
+      },
+    },
+    ({ params, query }) => service.deviceAt(params.id, timeMsOf("at", query.at)),
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * tardigrade/locks: one holder at a time, across processes and machines. Each lock is a lease that is renewed
+ * while it is held; when that fails, the holder's `signal` aborts before anybody else gets it.
+ *
+ * No lock can stop a process that stood still between asking and acting. So each gives a `token` above all
+ * before: send it with every write, and let what is written to refuse a lower one than it has seen.
+ *
+ * The site's store, etcd and ZooKeeper agree by consensus. Their tokens rise whatever clocks do, and they
+ * serve waiters in turn.
+ *
+ * **What Redis and Redlock cannot promise.** Two hold at once when a server's clock jumps ahead, or a server
+ * restarts without its data, or a replica takes over. Tokens still rise in the first case. In the second they
+ * do only if that server's clock is not behind; after a failover, or a restart from an older snapshot, one
+ * can be given twice. Waiters are in no order. Run each server with `appendfsync always`, `noeviction` and no
+ * replica, or take these locks only to save work, never to keep data right.
+ */
+import { openClient, openEtcdStore } from "../cluster/client/open-client.ts";
+import type { SharedStore } from "../cluster/client/shared-store.ts";
+import { KvCoordination } from "../cluster/coordination/kv-coordination.ts";
+import type { LockSeams } from "../cluster/locks/leased.ts";
+import { Locks } from "../cluster/locks/locks.ts";
+import { type RedisClient, redisServer } from "../cluster/locks/redis-server.ts";
+import { Redlock } from "../cluster/locks/redlock.ts";
+import { type ZooKeeperClient, ZooKeeperLocks } from "../cluster/locks/zookeeper.ts";
+import { openCore } from "../core/core.ts";
+import { readCoreBytes } from "../core/core-bytes.ts";
+import { checkOptions } from "../core/policy/options.ts";
+import { argument } from "../core/policy/policy.ts";
+import { systemClock } from "../io/clock.ts";
+import type { EtcdTls } from "../io/etcd-http.ts";
+import { systemRandom } from "../io/random.ts";
+
+export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export type { WaitOptions } from "../cluster/coordination/coordination.ts";
+export type { HeldLock, Locks } from "../cluster/locks/locks.ts";
+
+export interface StoreLocksOptions {
+  /** HOST:PORT of the nodes, or URLs of etcd's members. */
+  readonly endpoints: readonly string[];
+  /** Locks of two sites do not meet; home by default. */
+  readonly site?: string;
+}
+
+/** In the replicated store of `tardi cluster run`. */
+export function clusterLocks(options: StoreLocksOptions): Locks {
+  checkOptions("locks", options, { endpoints: "object", site: "string" });
+  return storeLocks(openClient(options.endpoints), options);
+}
+
+/** In etcd 3.4 or later. */
+export function etcdLocks(options: StoreLocksOptions & { readonly tls?: EtcdTls }): Locks {
+  checkOptions("locks", options, { endpoints: "object", site: "string", tls: "object" });
+  return storeLocks(openEtcdStore(options.endpoints, options.tls), options);
+}
+
+/** In one Redis 5 or later, by your client of ioredis or node-redis, which stays open. */
+export function redisLocks(client: RedisClient): Locks {
+  return new Locks(new Redlock(seams(), [redisServer(client)]));
+}
+
+/** In a majority of three or more Redis that know nothing of each other. */
+export function redlock(clients: readonly RedisClient[]): Locks {
+  if (!Array.isArray(clients) || clients.length < 3 || new Set(clients).size < clients.length)
+    throw argument(
+      "locks",
+      "redlock() takes clients of three or more servers; for one there is redisLocks().",
+    );
+  return new Locks(new Redlock(seams(), clients.map(redisServer)));
+}
+
+/**
+ * `() => createClient(hosts, { sessionTimeout })` of node-zookeeper-client; that time-out stands for `ttlMs`.
+ */
+export function zooKeeperLocks(createClient: () => ZooKeeperClient): Locks {
+  if (typeof createClient !== "function")
+    throw argument(
+      "locks",
+      "zooKeeperLocks() takes a function that makes a client: a session that has ended needs a new one.",
+    );
+  return new Locks(new ZooKeeperLocks(seams(), createClient, Buffer.alloc(0)));
+}
+
+function storeLocks(kv: SharedStore, { site = "home" }: StoreLocksOptions): Locks {
+  const coordination = new KvCoordination({ ...seams(), core: openCore(readCoreBytes()) }, { kv, site });
+  return new Locks({
+    lock: (name, options) => coordination.lock(name, options),
+    close: () => coordination.close().finally(() => kv.close()),
+  });
+}
+
+function seams(): LockSeams {
+  return { clock: systemClock(), random: systemRandom() };
+}

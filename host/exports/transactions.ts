@@ -1,0 +1,143 @@
+/**
+ * tardigrade/transactions: several services do something together or not at all, whichever of them dies; and
+ * a log of events. Both keep their records in a folder, or in the site's replicated store.
+ *
+ * A service writes three handlers, the same for every protocol. Its participant takes lost, late and repeated
+ * requests off them. Only the call that a crash interrupted comes again, with the same `key`.
+ *
+ * Take a **saga** where steps take long and can be undone; others see them meanwhile. Take **TCC** where
+ * things can be reserved, **2PC** where they can be locked, and **3PC** where three or more must not wait for
+ * a coordinator that is gone. Read `state` of the result: an abort is an outcome, and does not reject.
+ *
+ * A participant in another language answers each POST of a `Request` with a `Reply`.
+ */
+import { mkdir } from "node:fs/promises";
+import type { RequestListener } from "node:http";
+import { resolve } from "node:path";
+import { checkOptions } from "../core/policy/options.ts";
+import { argument } from "../core/policy/policy.ts";
+import { systemClock } from "../io/clock.ts";
+import { nodeDisk } from "../io/disk.ts";
+import { type HttpOptions, jsonClient, jsonListener } from "../io/json-http.ts";
+import { systemRandom } from "../io/random.ts";
+import { SagaService, type SagaServiceOptions } from "../transactions/choreography.ts";
+import { Coordinator } from "../transactions/coordinator.ts";
+import { EventLog, type EventLogOptions } from "../transactions/event-log.ts";
+import { FolderStore } from "../transactions/folder-store.ts";
+import type { Endpoint, Request, Send } from "../transactions/messages.ts";
+import { Participant, type ParticipantOptions } from "../transactions/participant.ts";
+import type { Seams } from "../transactions/runtime.ts";
+import type { Store } from "../transactions/store.ts";
+import type { ParkingOptions } from "../transactions/transaction.ts";
+import { type MqttClient, mqttSend } from "../transactions/transports.ts";
+
+export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export type { HttpOptions } from "../io/json-http.ts";
+export type { SagaService } from "../transactions/choreography.ts";
+export type { Coordinator, Try } from "../transactions/coordinator.ts";
+export type {
+  AppendOptions,
+  EventLog,
+  EventLogOptions,
+  NewEvent,
+  Projected,
+  Projection,
+  StoredEvent,
+} from "../transactions/event-log.ts";
+export type { Branch, Endpoint, Reply, Request, Send } from "../transactions/messages.ts";
+export {
+  type Call,
+  type Participant,
+  type ParticipantOptions,
+  Refusal,
+} from "../transactions/participant.ts";
+export type { CommonOptions } from "../transactions/runtime.ts";
+export { clusterStore, type Store } from "../transactions/store.ts";
+export type { ParkingOptions, Transaction, TransactionOptions } from "../transactions/transaction.ts";
+export { inProcess, serveMqtt } from "../transactions/transports.ts";
+
+const COMMON = { store: "object", send: "function", callMs: "number", keepMs: "number", onError: "function" };
+const PARKING = { ...COMMON, parkMs: "number", onParked: "function" };
+const HANDLERS = {
+  ...COMMON,
+  name: "string",
+  prepare: "function",
+  commit: "function",
+  abort: "function",
+  doubtMs: "number",
+};
+
+/** For one process at a time, which holds all of it in memory, 512 MB at most. Rejects with LOG_LOCKED. */
+export async function folderStore(folder: string): Promise<Store & { close(): Promise<void> }> {
+  await mkdir(folder, { recursive: true });
+  return FolderStore.open({ ...seams(), disk: nodeDisk(resolve(folder)), folder: "log" });
+}
+
+/** Goes on with what it finds unfinished in its store. */
+export async function openCoordinator(
+  options: ParkingOptions & { readonly send: Send },
+): Promise<Coordinator> {
+  const coordinator = new Coordinator(seams(), checked(options, PARKING, ["send"]));
+  await coordinator.recover().catch((error: unknown) => {
+    coordinator.close();
+    throw error;
+  });
+  return coordinator;
+}
+
+/** With `send` it asks its peers in 2PC and 3PC when the coordinator is silent. */
+export function participant<Data>(options: ParticipantOptions<Data>): Participant<Data> {
+  return new Participant(seams(), checked(options, HANDLERS, ["name", "prepare"]));
+}
+
+/** A participant that passes sagas on by itself, without a coordinator. */
+export function sagaService<Data>(
+  options: SagaServiceOptions<Data> & { readonly send: Send },
+): SagaService<Data> {
+  return new SagaService(seams(), checked(options, { ...HANDLERS, ...PARKING }, ["name", "prepare", "send"]));
+}
+
+/** Streams of events, with snapshots, projections and upcasters. */
+export function eventLog(options: EventLogOptions): EventLog {
+  return new EventLog(
+    systemClock(),
+    checked(options, { store: "object", upcasters: "object", snapshotEvery: "number" }, []),
+  );
+}
+
+/** Participants are URLs. */
+export function overHttp(options: HttpOptions = {}): Send {
+  checkOptions("transactions", options, { token: "string" });
+  return jsonClient(options) as Send;
+}
+
+/** For `createServer()` of node:http or node:https. */
+export function httpListener(endpoint: Endpoint, options: HttpOptions = {}): RequestListener {
+  checkOptions("transactions", options, { token: "string" });
+  return jsonListener((request) => endpoint.handle(request as Request), options);
+}
+
+/** Participants are the names given to serveMqtt(). */
+export function overMqtt(client: MqttClient): Promise<Send> {
+  return mqttSend(client, crypto.randomUUID());
+}
+
+function checked<T extends { readonly store: Store }>(
+  options: T,
+  kinds: object,
+  needed: readonly (keyof T & string)[],
+): T {
+  checkOptions("transactions", options, kinds);
+  if (typeof options.store?.swap !== "function")
+    throw argument("transactions", "store is `await folderStore(path)` or `clusterStore(kv, name)`.");
+  for (const name of needed)
+    if (!options[name]) throw argument("transactions", `The option ${name} is missing.`);
+  for (const [name, value] of Object.entries(options))
+    if (typeof value === "number" && !(value >= 1))
+      throw argument("transactions", `${name} is 1 or more, not ${value}.`);
+  return options;
+}
+
+function seams(): Seams {
+  return { clock: systemClock(), random: systemRandom() };
+}

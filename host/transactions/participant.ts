@@ -1,0 +1,239 @@
+/**
+ * Stands between the network and a service's three handlers, the same in every protocol.
+ *
+ *   (none) ──► preparing ──► prepared ──► committed      each written before it is told
+ *      └───────────┴────────────┴───────► aborted
+ *
+ * A repeated request gets the same reply without a second call (idempotency). An abort of what never came
+ * calls nothing (empty rollback), and refuses the prepare that comes after it (suspension). A prepare that
+ * began is aborted by its handler even when it threw, since it may have done half.
+ */
+import { TardigradeError } from "../../protocols/error.ts";
+import type { Dispose } from "../io/seams.ts";
+import { Journal } from "./journal.ts";
+import {
+  type Address,
+  type Decision,
+  type Endpoint,
+  isDecision,
+  isRequest,
+  type Prepare,
+  type Reply,
+  type Request,
+  reasonOf,
+} from "./messages.ts";
+import { type CommonOptions, closed, Runtime, type Seams } from "./runtime.ts";
+import { jsonWithin } from "./store.ts";
+import { terminateThreePhase, terminateTwoPhase } from "./termination.ts";
+
+export const RESULT_BYTES_MAX = 4096;
+
+/** Thrown by `prepare` to say no. After any other error it is called again, until the deadline. */
+export class Refusal extends Error {
+  override readonly name = "Refusal";
+}
+
+export interface Call<Data> {
+  /** The same in all calls for one branch. After a crash the last call comes again: know it by this. */
+  readonly key: string;
+  readonly data: Data;
+  /** In a saga, what the step before gave. */
+  readonly previous: unknown;
+  /** What `prepare` gave, if it got that far. */
+  readonly result: unknown;
+}
+
+export interface ParticipantOptions<Data = unknown> extends CommonOptions {
+  /** Its records go by it; one process at a time has a name. */
+  readonly name: string;
+  /** A saga's step, TCC's try, 2PC's vote. May give 4 KB of JSON. */
+  prepare(call: Call<Data>): unknown;
+  /** TCC's confirm. Called until it does not throw, as is `abort`. */
+  commit?(call: Call<Data>): unknown;
+  /** A saga's compensation, TCC's cancel. */
+  abort?(call: Call<Data>): unknown;
+  /** In 2PC and 3PC it asks its peers after so long without a decision; 30,000 by default. */
+  readonly doubtMs?: number;
+}
+
+interface Entry
+  extends Address,
+    Partial<Pick<Prepare, "protocol" | "data" | "previous" | "peers">>,
+    Omit<Reply, "state"> {
+  readonly state: "preparing" | "prepared" | Decision;
+  /** Decided, and the handler has not returned yet. */
+  readonly isDue?: boolean;
+  /** The coordinator knows the decision. Until then it may ask for it. */
+  readonly isTold?: boolean;
+}
+
+export class Participant<Data = unknown> implements Endpoint {
+  readonly #options: ParticipantOptions<Data>;
+  readonly #runtime: Runtime;
+  readonly #journal: Journal<Entry>;
+  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #doubts = new Map<string, Dispose>();
+  readonly #opened: Promise<void>;
+
+  constructor(seams: Seams, options: ParticipantOptions<Data>) {
+    this.#options = options;
+    this.#runtime = new Runtime(seams, options);
+    const name = `participants/${encodeURIComponent(options.name)}`;
+    this.#journal = new Journal(this.#runtime, {
+      ...options,
+      name,
+      isOver: ({ isTold, isDue }) => isTold === true && !isDue,
+    });
+    this.#opened = this.#runtime.retry(async () => {
+      for (const entry of await this.#journal.open()) this.#doubt(entry);
+    });
+    this.#opened.catch(() => undefined);
+  }
+
+  async handle(request: Request): Promise<Reply> {
+    if (!isRequest(request) || request.type === "pass" || request.type === "return")
+      throw new TardigradeError("REQUEST_INVALID", "That is no request for a participant of a transaction.");
+    return this.#inTurn(request, async (entry) => {
+      if (entry === undefined && this.#journal.isForgotten(request)) return { state: "forgotten" };
+      if (request.type === "prepare") return replyOf(await this.#prepare(entry, request));
+      if (request.type === "decide")
+        return replyOf(await this.#decide(entry, request, { state: request.decision, isTold: true }));
+      if (entry === undefined || entry.state === "preparing")
+        return replyOf(await this.#decide(entry, request, { state: "aborted" }));
+      if (entry.state !== "prepared" || request.ballot === undefined) return replyOf(entry);
+      const { ballot } = request;
+      // A promise is given once, so no two win the same ballot.
+      if (request.type === "inquire" ? ballot <= (entry.promised ?? 0) : ballot < (entry.promised ?? 0))
+        return replyOf(entry);
+      const accepted = request.type === "accept" ? { ballot, decision: request.decision } : entry.accepted;
+      return {
+        ...replyOf(await this.#write(entry, { ...entry, promised: ballot, accepted })),
+        granted: true,
+      };
+    });
+  }
+
+  /** Resolves when no handler runs any more. The store stays open. */
+  async close(): Promise<void> {
+    this.#runtime.close();
+    await Promise.all(this.#turns.values());
+  }
+
+  /** One request at a time for a branch: an abort must not overtake its prepare. */
+  #inTurn<T>(address: Address, work: (entry: Entry | undefined) => Promise<T>): Promise<T> {
+    const key = keyOf(address);
+    const done = (this.#turns.get(key) ?? this.#opened).then(async () => {
+      if (this.#runtime.isClosed) throw closed();
+      return work(await this.#journal.read(key));
+    });
+    const leave = (): unknown => this.#turns.get(key) === turn && this.#turns.delete(key);
+    const turn = done.then(leave, leave);
+    this.#turns.set(key, turn);
+    return done;
+  }
+
+  async #prepare(
+    known: Entry | undefined,
+    { id, branch, deadlineMs, protocol, data, previous, peers }: Prepare,
+  ): Promise<Entry> {
+    const entry =
+      known ??
+      (await this.#write(undefined, {
+        id,
+        branch,
+        deadlineMs,
+        protocol,
+        data,
+        previous,
+        peers,
+        state: "preparing",
+      }));
+    if (entry.state !== "preparing") return entry;
+    this.#doubt(entry);
+    let result: unknown;
+    try {
+      result = await this.#options.prepare(callOf(entry));
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      return this.#decide(entry, entry, { state: "aborted", reason: reasonOf(error) });
+    }
+    try {
+      jsonWithin("What prepare() gives", result, RESULT_BYTES_MAX);
+    } catch (error) {
+      return this.#decide(entry, entry, { state: "aborted", reason: reasonOf(error) });
+    }
+    return this.#write(entry, { ...entry, state: "prepared", result });
+  }
+
+  async #decide(
+    known: Entry | undefined,
+    { id, branch, deadlineMs }: Address,
+    news: Pick<Entry, "isTold" | "reason"> & { readonly state: Decision },
+  ): Promise<Entry> {
+    const state = known?.state ?? "unknown";
+    if (state !== news.state && (isDecision(state) || (news.state === "committed" && state !== "prepared")))
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `${id} is ${state} here and cannot be ${news.state}: was its id used twice, or a store lost?`,
+      );
+    if (known === undefined) return this.#write(undefined, { id, branch, deadlineMs, ...news });
+    // Once abort() has begun, no prepare may come. What is prepared needs no write for that.
+    const entry =
+      state === "preparing" ? await this.#write(known, { ...known, ...news, isDue: true }) : known;
+    if (entry.state === "prepared" || entry.isDue)
+      await this.#options[news.state === "committed" ? "commit" : "abort"]?.(callOf(entry));
+    else if (entry.isTold || !news.isTold) return entry;
+    const ended = await this.#write(entry, {
+      id,
+      branch,
+      deadlineMs,
+      reason: entry.reason,
+      isTold: entry.isTold === true,
+      ...news,
+    });
+    this.#doubts.get(keyOf(entry))?.();
+    this.#doubts.delete(keyOf(entry));
+    return ended;
+  }
+
+  #doubt(entry: Entry): void {
+    const { doubtMs = 30_000, send } = this.#options;
+    const { protocol, peers } = entry;
+    const [runtime, key] = [this.#runtime, keyOf(entry)];
+    if (peers === undefined || send === undefined || this.#doubts.has(key)) return;
+    const terminate = async (): Promise<void> => {
+      if (!this.#doubts.has(key)) return;
+      const state = await (protocol === "3pc" ? terminateThreePhase : terminateTwoPhase)(runtime, {
+        ...entry,
+        peers,
+      });
+      await this.#inTurn(entry, async (now) => now && this.#decide(now, entry, { state }));
+    };
+    this.#doubts.set(
+      key,
+      runtime.later(doubtMs * (1 + runtime.random.unit() / 2), () => runtime.retry(terminate)),
+    );
+  }
+
+  async #write(before: Entry | undefined, next: Entry): Promise<Entry> {
+    if ((await this.#journal.write(keyOf(next), before, next)) === next) return next;
+    throw new TardigradeError(
+      "KV_REFUSED",
+      `Another process is the participant ${this.#options.name} too: give each its own name.`,
+    );
+  }
+}
+
+export function keyOf({ id, branch }: Pick<Address, "id" | "branch">): string {
+  return `${id}/${branch}`;
+}
+
+/** Copies, since the entry is compared with what is stored. */
+function callOf<Data>(entry: Entry): Call<Data> {
+  const { data, previous, result } = entry;
+  return JSON.parse(JSON.stringify({ key: keyOf(entry), data, previous, result }));
+}
+
+function replyOf({ state, result, reason, promised, accepted }: Entry): Reply {
+  return { state: state as Reply["state"], result, reason, promised, accepted };
+}

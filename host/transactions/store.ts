@@ -1,0 +1,77 @@
+/** Where transactions and events are kept: texts by key, each write durable and conditional. */
+import { TardigradeError } from "../../protocols/error.ts";
+import type { SharedStore } from "../cluster/client/shared-store.ts";
+import { VALUE_BYTES_MAX } from "../cluster/kv/limits.ts";
+
+const PAGE_KEYS = 256;
+const utf8 = new TextEncoder();
+const text = new TextDecoder();
+
+export interface KeyRange {
+  readonly from: string;
+  /** Not included. */
+  readonly to: string;
+  readonly limit: number;
+  readonly reverse?: boolean;
+}
+
+/** Reads show what is durable, and every write that has resolved. */
+export interface Store {
+  get(key: string): Promise<string | undefined>;
+  /** May be fewer than `limit`; none only where there are none. */
+  range(range: KeyRange): Promise<readonly (readonly [key: string, value: string])[]>;
+  /** Undefined is no such key. False where it has another value. After a rejection it may have been done. */
+  swap(key: string, expected: string | undefined, value: string | undefined): Promise<boolean>;
+}
+
+/** In the site's replicated store or etcd, below `stores/NAME/`. */
+export function clusterStore(kv: Pick<SharedStore, "get" | "range" | "put" | "delete">, name: string): Store {
+  const prefix = `stores/${encodeURIComponent(name)}/`;
+  return {
+    get: async (key) => {
+      const item = await kv.get(prefix + key);
+      return item && text.decode(item.value);
+    },
+    range: async (range) => {
+      const { items } = await kv.range({ ...range, from: prefix + range.from, to: prefix + range.to });
+      return items.map(({ key, value }) => [key.slice(prefix.length), text.decode(value)]);
+    },
+    swap: async (key, expected, value) => {
+      const when = expected === undefined ? { revision: 0 } : { value: utf8.encode(expected) };
+      const write =
+        value === undefined
+          ? kv.delete(prefix + key, when)
+          : kv.put(prefix + key, utf8.encode(value), { when });
+      return (await write).done;
+    },
+  };
+}
+
+/** The keys below a prefix that ends in a slash. */
+export function below(prefix: string): Pick<KeyRange, "from" | "to"> {
+  return { from: prefix, to: `${prefix.slice(0, -1)}0` };
+}
+
+export async function* entriesOf(
+  store: Store,
+  { from, to }: Pick<KeyRange, "from" | "to">,
+): AsyncGenerator<readonly [string, string]> {
+  for (let next = from; ; ) {
+    const page = await store.range({ from: next, to, limit: PAGE_KEYS });
+    if (page.length === 0) return;
+    yield* page;
+    next = `${page.at(-1)?.[0]}\u0000`;
+  }
+}
+
+/**
+ * Throws PAYLOAD_OVERSIZE. The bound is the replicated store's in a folder too, so that a program can move.
+ */
+export function jsonWithin(what: string, value: unknown, bytesMax = VALUE_BYTES_MAX): string {
+  const json = JSON.stringify(value) ?? "null";
+  if (json.length * 3 <= bytesMax || utf8.encode(json).length <= bytesMax) return json;
+  throw new TardigradeError(
+    "PAYLOAD_OVERSIZE",
+    `${what} has at most ${bytesMax} bytes of JSON; keep large things elsewhere, and name them.`,
+  );
+}
