@@ -62,3 +62,6 @@ export async function startGateway(config: GatewayConfig = {}): Promise<RunningG
   ]);
   return await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn));
 }
+export type { AlertMatch, Silence, SilenceRequest } from "../gateway/alert-service.ts";
+export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/apply-service.ts";
+export type { AlertSettings, Notification, Receiver, Rule } from "../gateway/features/alerts/settings.ts";

@@ -20,6 +20,7 @@ import { Silences } from "./silences.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { Findings } from "./watches/findings.ts";
+import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
 import { readingsWatch } from "./watches/readings.ts";
 import { reportsWatch } from "./watches/reports.ts";
@@ -33,6 +34,7 @@ const WATCHES = [
   crashesWatch,
   silenceWatch,
   readingsWatch,
+  idleRulesWatch,
   resourcesWatch,
 ];
 

@@ -98,6 +98,12 @@ export const KINDS = {
     cause: "The reading is out of bounds too often; going on so, it misses the month's objective.",
     advice: "Look in its chart for when it leaves the bounds.",
   },
+  RULE_IDLE: {
+    severity: "warning",
+    when: "a rule fits no metric of any device for ten minutes",
+    cause: "A name in it is misspelt, or its devices are gone.",
+    advice: "Correct or remove it in alerts.rules.",
+  },
   CLOCK_OFF: {
     severity: "warning",
     when: "a box's clock is more than a minute from the others'",

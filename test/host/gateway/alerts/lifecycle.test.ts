@@ -165,3 +165,15 @@ test("a rule that is removed between a device's first reading and the first look
   await pass(MINUTE);
   expect(world.gateway.alerts()).toEqual([]);
 });
+
+test("a rule that guards nothing says so, until it is corrected", async () => {
+  const settings = { rules: [{ name: "frost", metric: "temprature", below: 0 }] };
+  const { pass, open } = await withBoards(settings);
+  await pass(10 * MINUTE);
+  expect(open()).toMatchObject([
+    { code: "RULE_IDLE", cause: expect.stringContaining('did you mean "temperature"') },
+  ]);
+  settings.rules = [{ name: "frost", metric: "temperature", below: 0 }];
+  await pass(11_000);
+  expect(open()).toEqual([]);
+});

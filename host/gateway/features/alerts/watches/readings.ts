@@ -56,7 +56,9 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
           findings.ofDevice(id, row, {
             ...{ ...verdict, group: check.name, values: valuesOf(row, metric) },
             summary: `${metric} of ${nameOf(row)} ${verdict.summary}`,
-            ...(check instanceof RuleCheck && { follows: [`sensor ${row.id} ${metric}`] }),
+            ...(check instanceof RuleCheck && {
+              follows: [`sensor ${row.id} ${metric}`, `silent ${row.id}`],
+            }),
           });
       }
   };
