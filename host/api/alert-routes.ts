@@ -109,7 +109,9 @@ export function addAlertRoutes(
   );
   app.delete<{ Params: { readonly id: string } }>(
     "/api/silences/:id",
-    route(doc("endSilence", "Ends a silence now", Nothing), { params: Type.Object({ id: Id }, closed) }),
+    route(doc("endSilence", "Ends a silence now", Nothing), {
+      params: Type.Object({ id: Type.String({ maxLength: 64, description: "The silence's id" }) }, closed),
+    }),
     async (request) => {
       await service.unsilence(request.params.id, { by: whoOf(request) });
       return {};

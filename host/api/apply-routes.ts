@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { type ApplyRequest, type ApplyService, PAST_PARTS } from "../gateway/apply-service.ts";
+import type { Clock } from "../io/seams.ts";
 import { endings } from "./audit-hook.ts";
 import { DeviceParams, NoQuery, TagParams } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
@@ -25,7 +26,9 @@ const Report = Type.Object(
   { title: "ApplyReport" },
 );
 const At = Type.Object(
-  { at: Type.String({ maxLength: 40, description: "ISO 8601, or ms since 1970" }) },
+  {
+    at: Type.Optional(Type.String({ maxLength: 40, description: "ISO 8601, or ms since 1970; now without" })),
+  },
   closed,
 );
 const Part = Type.Optional(Type.Object({ sinceMs: TimeMs("Changed"), value: Type.Unknown() }));
@@ -38,7 +41,10 @@ const Past = Type.Object(
   { title: "DevicePast" },
 );
 
-export function addApplyRoutes(app: FastifyInstance, { service }: { readonly service: ApplyService }): void {
+export function addApplyRoutes(
+  app: FastifyInstance,
+  { service, clock }: { readonly service: ApplyService; readonly clock: Clock },
+): void {
   app.post<{ Params: TagParams; Body: ApplyRequest }>(
     "/api/tags/:tag/apply",
     {
@@ -64,6 +70,7 @@ export function addApplyRoutes(app: FastifyInstance, { service }: { readonly ser
         querystring: At,
       },
     },
-    ({ params, query }) => service.deviceAt(params.id, timeMsOf("at", query.at)),
+    ({ params, query }) =>
+      service.deviceAt(params.id, query.at === undefined ? clock.wallMs() : timeMsOf("at", query.at)),
   );
 }

@@ -36,8 +36,7 @@ export function incidentsOf(
   const causes = new Set<string>();
   for (const alert of alerts.toSorted((a, b) => a.raisedMs - b.raisedMs)) {
     if (isOpen(alert)) begin(alert.group, { alert, sinceMs: alert.sinceMs });
-    if (Math.abs(nowMs - (alert.clearedMs ?? nowMs)) < AFTERMATH_MS)
-      for (const cause of alert.explains) causes.add(cause);
+    for (const [cause] of lingering(alert, nowMs)) causes.add(cause);
   }
   for (const [key, { explains = [] }] of conditions)
     for (const cause of [key, ...explains]) causes.add(cause);
@@ -52,7 +51,7 @@ export function incidentsOf(
     const { group, sinceMs, follows = [], explains = [] } = condition;
     const known = groups.get(group) ?? [];
     let incident = known.find((one) => beganWith(condition, one.sinceMs));
-    if (incident === undefined && follows.some((cause) => causes.has(cause))) {
+    if (!isNamedIn(incident?.alert, condition) && follows.some((cause) => causes.has(cause))) {
       effects.push(condition);
       continue;
     }
@@ -66,6 +65,21 @@ export function incidentsOf(
   for (const effect of effects)
     explainers.get(effect.follows?.find((cause) => explainers.has(cause)) ?? "")?.effects.push(effect);
   return [...groups.values()].flat();
+}
+
+/** What the alert explained and whose effects may still last, as if all of it had ended by now. */
+export function lingering({ explains, clearedMs }: KeptAlert, nowMs: number): KeptAlert["explains"] {
+  return explains
+    .map(([cause, endedMs]) => [cause, endedMs ?? clearedMs ?? nowMs] as const)
+    .filter(([, endedMs]) => Math.abs(nowMs - endedMs) < AFTERMATH_MS);
+}
+
+/** Who has an alert keeps it, whatever breaks later. A long list does not name all. */
+function isNamedIn(alert: KeptAlert | undefined, { device }: Condition): boolean {
+  const { devices = [], deviceCount = 0 } = alert ?? {};
+  return (
+    alert !== undefined && (device === undefined || devices.includes(device) || deviceCount > devices.length)
+  );
 }
 
 function beganWith({ sinceMs, slackMs = 0 }: Condition, atMs: number): boolean {

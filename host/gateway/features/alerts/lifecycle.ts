@@ -5,7 +5,7 @@
  *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called
  *      └── silenced, maintenance: nothing is sent until that ends
  */
-import { type Incident, incidentsOf } from "./grouping.ts";
+import { type Incident, incidentsOf, lingering } from "./grouping.ts";
 import { matches, rankOf } from "./match.ts";
 import { type Condition, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
@@ -91,7 +91,10 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
     state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
     ...(silence && { silence: silence.id }),
     ...(notifiedAs && { notifiedAs }),
-    explains: [...incident.explains].slice(0, EXPLAINS_MAX),
+    explains: [
+      ...[...incident.explains].map((cause) => [cause, null] as const),
+      ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
+    ].slice(0, EXPLAINS_MAX),
     history: [...history, ...steps],
   };
 }

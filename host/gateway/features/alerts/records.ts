@@ -38,7 +38,8 @@ export interface KeptStep extends AlertStep {
 export interface KeptAlert extends AlertView {
   readonly group: string;
   readonly sinceMs: number;
-  readonly explains: readonly string[];
+  /** What effects may follow from, and when each ended; null while it lasts. */
+  readonly explains: readonly (readonly [cause: string, endedMs: number | null])[];
   readonly history: readonly KeptStep[];
   readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
 }

@@ -90,3 +90,20 @@ test("a lost broker is the one alert; who does not come back after it gets its o
   await pass(11_000);
   expect(open()).toEqual([]);
 });
+
+test("one whose cable is out is not put with another that died at that time", async () => {
+  const { world, device, pass, open } = await alertRig();
+  const boards = [await device("air"), await device("wire")];
+  await pass(MINUTE);
+  for (const board of boards) board.die();
+  world.gateway.errorMonitor.raise("serial wire", {
+    code: "SERIAL_OPEN",
+    device: "wire",
+    message: "No port.",
+  });
+  await pass(2 * MINUTE);
+  expect(open()).toMatchObject([
+    { summary: "air is silent" },
+    { id: "serial wire", effects: ["wire is silent"] },
+  ]);
+});
