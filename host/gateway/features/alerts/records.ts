@@ -48,6 +48,8 @@ export interface KeptAlert extends AlertView {
 export interface Patience {
   readonly quietMs: number;
   readonly goneMs: number;
+  /** It is no sleeper. */
+  readonly stays?: boolean;
 }
 
 export interface Tables {

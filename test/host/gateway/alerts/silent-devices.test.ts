@@ -107,3 +107,12 @@ test("one whose cable is out is not put with another that died at that time", as
     { id: "serial wire", effects: ["wire is silent"] },
   ]);
 });
+
+test("a link that flaps right after a restart is no sleeper's", async () => {
+  const { device, pass, open, powerCut } = await alertRig();
+  const board = await device("pot");
+  await pass(6 * MINUTE);
+  await powerCut();
+  for (let turn = 0; turn < 12; turn += 1) await pass(20_000).then(turn % 2 ? board.revive : board.die);
+  expect(open()).toMatchObject([{ code: "DEVICE_FLAPPING" }]);
+});

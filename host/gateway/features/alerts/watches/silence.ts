@@ -50,6 +50,7 @@ export function silenceWatch({ host, findings, alerting, settings }: WatchParts)
 
   const patienceOf = ({ id }: DeviceRow, habit: Habit, heard: Heard | undefined): Patience => {
     const known = kept.get(id);
+    habit.stays ||= known?.stays === true && known.goneMs === 0;
     const learnt = heard && learntPatience(habit, heard);
     if (learnt === undefined) return known ?? { quietMs: NO_RHYTHM_MS, goneMs: NO_RHYTHM_MS };
     // A sleeper's first seconds after a restart say nothing of its sleep.
@@ -149,6 +150,7 @@ function learntPatience(habit: Habit, { hasRhythm, limitMs }: Heard): Patience |
   if (!hasRhythm && !stays && pausesMs.length < PATIENCE) return undefined;
   const absencesMs = pausesMs.filter((ms) => ms < 0).map(Math.abs);
   return {
+    stays,
     quietMs: Math.min(Math.max(limitMs, PATIENCE * usualMs(pausesMs.map(Math.abs), habit)), NEVER),
     goneMs: stays && absencesMs.length < PATIENCE ? 0 : PATIENCE * usualMs(absencesMs, habit),
   };
@@ -161,7 +163,7 @@ function usualMs(someMs: number[], { pausesMs }: Habit): number {
 
 function differs(one: Patience, other: Patience): boolean {
   const isFar = (a: number, b: number): boolean => Math.max(a, b) > 1.5 * Math.min(a, b) + MINUTE_MS;
-  return isFar(one.quietMs, other.quietMs) || isFar(one.goneMs, other.goneMs);
+  return one.stays !== other.stays || isFar(one.quietMs, other.quietMs) || isFar(one.goneMs, other.goneMs);
 }
 
 function whySilent({ values }: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
