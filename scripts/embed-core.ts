@@ -7,12 +7,17 @@ import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
 import { ROOT } from "./run-steps.ts";
 
-const READERS = { core: "readCoreBytes", shared: "readSharedBytes", replica: "readReplicaBytes" } as const;
+const READERS = {
+  core: "readCoreBytes",
+  shared: "readSharedBytes",
+  models: "readModelsBytes",
+  replica: "readReplicaBytes",
+} as const;
 type ModuleName = keyof typeof READERS;
 /** Those that tardigrade-core carries. */
-export type CoreName = Exclude<ModuleName, "replica">;
+export type CoreName = Exclude<ModuleName, "models" | "replica">;
 /** host/core/core-bytes.ts and its like. */
-export const BYTES_MODULE = /[\\/]host[\\/]core[\\/](core|shared|replica)-bytes\.ts$/;
+export const BYTES_MODULE = /[\\/]host[\\/]core[\\/](core|shared|models|replica)-bytes\.ts$/;
 
 export function embedCore(): Plugin {
   return {

@@ -90,6 +90,14 @@ export function dequeCount(at: usize): u32 {
   return count < 0 ? 0 : <u32>count;
 }
 
+/** Anybody's. False also for a number that is just being pushed or taken. */
+export function dequeHas(at: usize, value: u32): bool {
+  const bottom = atomic.load<u32>(at, BOTTOM);
+  for (let index = atomic.load<u32>(at, TOP); <i32>(bottom - index) > 0; ++index)
+    if (atomic.load<u32>(numberAt(at, index)) == value) return true;
+  return false;
+}
+
 function numberAt(at: usize, index: u32): usize {
   return at + NUMBERS + ((<usize>(index & (load<u32>(at, CAPACITY) - 1))) << 2);
 }

@@ -4,6 +4,9 @@ export type Value = number | bigint;
 const S64 = (value: bigint) => BigInt.asIntN(64, value);
 const U64 = (value: bigint) => BigInt.asUintN(64, value);
 
+export const bitsOf = (value: number) => new BigInt64Array(Float64Array.of(value).buffer)[0] as bigint;
+export const floatOf = (bits: bigint) => new Float64Array(BigInt64Array.of(bits).buffer)[0] as number;
+
 /** The result, or undefined for an opcode that is not one of them. Throws on a trap. */
 export function binary(op: number, x: Value, y: Value): Value | undefined {
   if (typeof x === "number" && typeof y === "number") return binary32(op, x, y);
@@ -163,6 +166,10 @@ export function unary(op: number, x: Value): Value | undefined {
       return BigInt(ones(U64(x)));
     case 0xa7:
       return Number(BigInt.asIntN(32, x));
+    case 0xb0:
+      return BigInt(Math.trunc(floatOf(x)));
+    case 0xb9:
+      return bitsOf(Number(x));
     case 0xc2:
       return BigInt.asIntN(8, x);
     case 0xc3:

@@ -59,6 +59,7 @@ export const OP = {
   atomic: 0x300,
 } as const;
 
+const F64 = 0x7c;
 const I64 = 0x7e;
 
 interface FunctionType {
@@ -229,7 +230,9 @@ class Body {
   function(name: string): WasmFunction {
     const locals = this.#reader
       .list(() => [this.#reader.unsigned(), this.#reader.byte()] as const)
-      .flatMap(([count, type]) => new Array<number | bigint>(count).fill(type === I64 ? 0n : 0));
+      .flatMap(([count, type]) =>
+        new Array<number | bigint>(count).fill(type === I64 || type === F64 ? 0n : 0),
+      );
     const results = this.#type.results.length;
     this.#enter("block", 0, results);
     while (this.#reader.at < this.#end) this.#instruction(name);
@@ -390,8 +393,20 @@ class Body {
         this.#emit(op, { big: reader.signed() });
         this.#moves(0, 1);
         return;
+      // An f64 is kept as its bits: a constant is an i64's, and reinterpreting does nothing.
+      case 0x44:
+        this.#emit(OP.i64Const, { big: Buffer.from(reader.bytes).readBigInt64LE(reader.at) });
+        reader.at += 8;
+        this.#moves(0, 1);
+        return;
+      case 0xbd:
+      case 0xbf:
+        return;
+      case 0xb9:
+        return void this.#emit(op);
       case 0xfc: {
         const second = reader.unsigned();
+        if (second === 6) return void this.#emit(0xb0);
         if (second !== 10 && second !== 11) break;
         reader.byte();
         if (second === 10) reader.byte();

@@ -1,0 +1,27 @@
+// A thread samples; the main one uploads full batches, or what it has after a quiet second.
+import { isMainThread, Worker, workerData } from "node:worker_threads";
+import { attach, select, sharedChannels } from "tardigrade/channels";
+
+type Pipes = { readings: { celsius: number } };
+
+if (isMainThread) {
+  const pipes = sharedChannels<Pipes>({ readings: { capacity: 64 } });
+  const sampler = new Worker(import.meta.filename, { workerData: pipes.handle });
+  pipes.abandonOnExit(sampler, ["readings"]);
+
+  const batch = [];
+  let uploaded = 0;
+  while (true) {
+    const { name, value } = await select(
+      { reading: pipes.channels.readings.receiving() },
+      { timeoutMs: 1000 },
+    );
+    if (value !== undefined && batch.push(value) < 100) continue;
+    uploaded += batch.splice(0).length; // Await the upload here: the sampler then waits too.
+    if (name === "reading" && value === undefined) break;
+  }
+  console.log(`${uploaded} readings uploaded`);
+} else {
+  const { readings } = attach<Pipes>(workerData).channels;
+  for (let count = 0; count < 250; count += 1) await readings.send({ celsius: 21.5 });
+}
