@@ -16,6 +16,8 @@ const ENTRY_POINTS = new Set([
   "host/cli/state-check.ts",
   "host/cli/uno-worker.ts",
   "host/cli/world-thread.ts",
+  "host/concurrency/actors/actor-thread.ts",
+  "host/concurrency/tasks/task-thread.ts",
   "host/core/embedded-bytes.ts",
   "host/io/plugin-thread.ts",
   "host/io/plugin-transpile-process.ts",
