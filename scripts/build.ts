@@ -21,6 +21,11 @@ rmSync(join(DIST, "ui/.hash"), { force: true });
 const { inputs } = await bundle(
   {
     ...PROGRAMS,
+    "actor-thread": "host/concurrency/actors/actor-thread.ts",
+    actors: "host/exports/actors.ts",
+    channels: "host/exports/channels.ts",
+    stm: "host/exports/stm.ts",
+    tasks: "host/exports/tasks.ts",
     cluster: "host/exports/cluster.ts",
     locks: "host/exports/locks.ts",
     transactions: "host/exports/transactions.ts",

@@ -1,0 +1,89 @@
+/** What the users of actors see. */
+import type { WaitOptions } from "../waiting.ts";
+
+export type Actor<Handlers, Args = undefined> = (
+  context: Context,
+  args: Args,
+) => Handlers | Promise<Handlers>;
+
+type Sent<Handler, Rest extends unknown[] = []> = Handler extends () => unknown
+  ? [message?: Handler extends (message: infer Message) => unknown ? Message : never, ...Rest]
+  : Handler extends (message: infer Message) => unknown
+    ? [message: Message, ...Rest]
+    : never;
+type Awaiting<Handler> = Sent<Handler, [options?: WaitOptions]>;
+type Reply<Handler> = Handler extends (message: never) => infer Result ? Awaited<Result> : never;
+export type AnyHandlers = Record<string, (message?: unknown) => unknown>;
+
+export interface Ref<Handlers = AnyHandlers> {
+  readonly name: string;
+  /** Resolves at its end, with the failure if there was one. */
+  readonly stopped: Promise<unknown>;
+  /** False if refused. */
+  tell<Name extends keyof Handlers>(name: Name, ...message: Sent<Handlers[Name]>): boolean;
+  /** Waits for room. */
+  send<Name extends keyof Handlers>(name: Name, ...message: Awaiting<Handlers[Name]>): Promise<void>;
+  ask<Name extends keyof Handlers>(
+    name: Name,
+    ...message: Awaiting<Handlers[Name]>
+  ): Promise<Reply<Handlers[Name]>>;
+  stop(): Promise<void>;
+}
+
+export interface Supervision {
+  readonly strategy?: "one-for-one" | "one-for-all" | "rest-for-one";
+  /** Default 3, within 5,000 ms (at least 1,000). */
+  readonly restartsMax?: number;
+  readonly withinMs?: number;
+  /** Pause before a restart. */
+  readonly delayMs?: number;
+}
+
+export interface SpawnOptions {
+  readonly name?: string;
+  /** Default 1,024. */
+  readonly mailboxMax?: number;
+  readonly whenFull?: "refuse" | "drop-oldest";
+  /** With false, a failure ends it. */
+  readonly restart?: boolean;
+  /** For each step of stopping; default 5,000. */
+  readonly stopMs?: number;
+  /** Threads, or a connection. */
+  readonly on?: Host;
+}
+
+type Start<Args> = undefined extends Args
+  ? [args?: Args, options?: SpawnOptions]
+  : [args: Args, options?: SpawnOptions];
+
+export interface Parent {
+  /** `spawn(actor, args, options)` */
+  spawn<Handlers, Args = undefined>(
+    actor: Actor<Handlers, Args>,
+    ...start: Start<NoInfer<Args>>
+  ): Ref<Handlers>;
+}
+
+export interface Context extends Parent {
+  readonly self: Ref;
+  /** Aborts at a restart or stop. */
+  readonly signal: AbortSignal;
+  supervise(supervision: Supervision): void;
+  after(delayMs: number, call: () => unknown): () => void;
+  every(periodMs: number, call: () => unknown): () => void;
+  watch<Handlers>(ref: Ref<Handlers>, call: (failure: unknown) => unknown): () => void;
+  onStop(call: () => unknown): void;
+}
+
+/** Where an actor's handlers run, if not in its parent's thread. */
+export interface Host {
+  /** Starts one incarnation, which is not restarted there. */
+  start(request: StartRequest): Promise<Ref>;
+}
+
+export interface StartRequest {
+  readonly actor: string;
+  readonly args: unknown;
+  readonly self: Ref;
+  readonly stopMs: number;
+}
