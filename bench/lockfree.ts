@@ -23,6 +23,7 @@ import {
 import { type BenchRow, benchRow } from "./rows.ts";
 
 const CAPACITY = 4096;
+const RECORD_BATCHES = "records of 100 bytes in place, in batches of 100";
 const MOODYCAMEL = "/usr/include/concurrentqueue/concurrentqueue.h";
 
 interface Timed {
@@ -44,6 +45,14 @@ export async function lockfreeSuite(options: SuiteOptions): Promise<BenchRow[]> 
   } finally {
     await bench.close();
   }
+}
+
+/** The one row that the suite `concurrency` has too. */
+export async function recordBatchRow(options: SuiteOptions): Promise<BenchRow> {
+  const { comparisons, close } = await open();
+  return compared(comparisons.find(({ claim }) => claim === RECORD_BATCHES) as Comparison, options).finally(
+    close,
+  );
 }
 
 interface Side {
@@ -216,7 +225,7 @@ async function open(): Promise<Bench> {
         note: "each is written and published by itself",
       },
       {
-        claim: "records of 100 bytes in place, in batches of 100",
+        claim: RECORD_BATCHES,
         ours: { count: 300_000, run: inPlace("recordBatches") },
         theirs: { count: 300_000, run: postRecords("postBatches") },
         peer: "postMessage of 100 records, transferred",

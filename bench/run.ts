@@ -56,6 +56,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 7,
     load: async () => (await import("./lockfree.ts")).lockfreeSuite,
   },
+  concurrency: {
+    about: "actors, transactional memory, channels and tasks, beside nact, Effect, piscina and bare workers",
+    rounds: 7,
+    load: async () => (await import("./concurrency.ts")).concurrencySuite,
+  },
   raft: {
     about: "puts into three nodes with their logs synced, beside three etcd (Debian package etcd-server)",
     rounds: 5,

@@ -3,6 +3,7 @@
  * exhaustive search of interleavings; `npm run planted -- raft` in Raft and what is around it, by simulated
  * clusters; `npm run planted -- transactions` in locks, event log and transactions. `--only TEXT`: bugs whose
  * name has it, more than once if need be; `--seeds N`: at most so many each.
+ * `npm run planted -- models`: in actors, channels, transactional memory and tasks.
  */
 import { parseArgs } from "node:util";
 import { PLANTED_DRIVER } from "../test/host/world/planted-driver.ts";
@@ -11,6 +12,7 @@ import { PLANTED_RAFT } from "../test/host/world/planted-raft.ts";
 import { hunt, PLANTED } from "../test/interleavings/planted.ts";
 import { FAMILIES, type Family, hunt as huntInFamily } from "../test/support/worlds/planted.ts";
 import { buildWasm } from "./build-wasm.ts";
+import { huntInModels } from "./planted-models.ts";
 
 const { values: options } = parseArgs({
   allowPositionals: true,
@@ -20,6 +22,11 @@ const { values: options } = parseArgs({
     seeds: { type: "string", default: "1000" },
   },
 });
+
+if (process.argv.includes("models")) {
+  await buildWasm();
+  process.exit((await huntInModels(options.only)) ? 0 : 1);
+}
 
 if (process.argv.includes("raft")) {
   await buildWasm();

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { concurrencySuite } from "../../bench/concurrency.ts";
 import { coreSuite } from "../../bench/core.ts";
 import { failoverSuite } from "../../bench/failover.ts";
 import { ingestSuite } from "../../bench/ingest.ts";
@@ -63,6 +64,10 @@ describe("suites, small", () => {
     const rows = await lockfreeSuite(options);
     expectRows(rows);
     expect(rows.filter(({ goal }) => goal !== null)).toHaveLength(5);
+  });
+
+  test("concurrency: the four models and their peers do the same work", async () => {
+    expectRows(await concurrencySuite(options));
   });
 
   test("raft: three nodes hold what was put into them", async () => {
