@@ -238,7 +238,7 @@ async function open(): Promise<Bench> {
         theirs: { count: 5_000, run: postPingPong },
         peer: "MessagePort",
         goal: 1,
-        note: "both threads sleep when nothing comes",
+        note: "ours spins briefly before it sleeps",
       },
     ],
     mpmc: { count: 5_000_000, run: through("mpmc") },

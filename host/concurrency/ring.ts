@@ -91,6 +91,7 @@ export class RingProducer<S extends Schema> {
   readonly #at: number;
   readonly #view: Cursor<S>;
   readonly #endpoints: Endpoints;
+  readonly #stride: number;
   readonly #room: SharedEvent;
   readonly #hasRoom: () => boolean;
 
@@ -99,6 +100,7 @@ export class RingProducer<S extends Schema> {
     this.#at = at;
     this.#view = layout.view(space.words.buffer);
     this.#endpoints = endpoints;
+    this.#stride = layout.stride;
     this.#room = new SharedEvent(space, at + ROOM_EVENT);
     this.#hasRoom = () => this.#raw.spscReserve(at, 1) !== 0 || endpoints.isAway("consumer");
   }
@@ -141,9 +143,13 @@ export class RingProducer<S extends Schema> {
   /** Writes as many as there is room for, one view after the other, and publishes them at once. How many. */
   pushBatch(count: number, fill: (record: View<S>, index: number) => void): number {
     const room = this.#raw.spscReserve(this.#at, countOf(count)) >>> 0;
+    const view = this.#view;
+    const first = this.#raw.spscWriteAt(this.#at, 0);
+    // Slots lie in a row unless the batch passes the ring's end.
+    const isRow = this.#raw.spscWriteAt(this.#at, room - 1) >= first;
     for (let index = 0; index < room; index += 1) {
-      this.#view[AT] = this.#raw.spscWriteAt(this.#at, index);
-      fill(this.#view, index);
+      view[AT] = isRow ? first + index * this.#stride : this.#raw.spscWriteAt(this.#at, index);
+      fill(view, index);
     }
     if (room > 0) this.#raw.spscPublish(this.#at, room);
     return room;
@@ -164,6 +170,7 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   readonly #at: number;
   readonly #view: Cursor<S>;
   readonly #endpoints: Endpoints;
+  readonly #stride: number;
   readonly #items: SharedEvent;
   readonly #hasItems: () => boolean;
 
@@ -172,6 +179,7 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
     this.#at = at;
     this.#view = layout.view(space.words.buffer);
     this.#endpoints = endpoints;
+    this.#stride = layout.stride;
     this.#items = new SharedEvent(space, at + ITEMS_EVENT);
     this.#hasItems = () => this.#raw.spscReady(at, 1) !== 0 || endpoints.isAway("producer");
   }
@@ -179,9 +187,12 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   /** Reads up to `count` records in place and frees them; returns how many. Views end with `read`. */
   shiftBatch(count: number, read: (record: View<S>, index: number) => void): number {
     const ready = this.#raw.spscReady(this.#at, countOf(count)) >>> 0;
+    const view = this.#view;
+    const first = this.#raw.spscReadAt(this.#at, 0);
+    const isRow = this.#raw.spscReadAt(this.#at, ready - 1) >= first;
     for (let index = 0; index < ready; index += 1) {
-      this.#view[AT] = this.#raw.spscReadAt(this.#at, index);
-      read(this.#view, index);
+      view[AT] = isRow ? first + index * this.#stride : this.#raw.spscReadAt(this.#at, index);
+      read(view, index);
     }
     if (ready > 0) this.#raw.spscRelease(this.#at, ready);
     return ready;

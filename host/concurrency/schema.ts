@@ -29,7 +29,6 @@ export type RecordOf<S extends Schema> = {
 
 /** Address of a view's record. A symbol, so that every name is free for fields. */
 export const AT = Symbol("at");
-const ARRAYS = Symbol("arrays");
 const NAMES = Symbol("names");
 
 /** A view that can be moved. */
@@ -52,7 +51,7 @@ export function write<S extends Schema>(view: Cursor<S>, record: Write<S>): void
 const FIELDS_MAX = 64;
 const BYTES_MAX = 1 << 20;
 /** Taken by views themselves. */
-const RESERVED = new Set(["constructor", "__proto__", "toJSON"]);
+const RESERVED = new Set(["constructor", "__proto__", "toJSON", "__place__"]);
 const ALIGN_MAX = 8;
 
 export interface Layout<S extends Schema> {
@@ -116,8 +115,9 @@ function measure(name: string, field: Field): { readonly size: number; readonly 
   return { size: bytes, align: 1 };
 }
 
-/** The typed arrays over one memory. */
-class Arrays {
+/** Where a record lies: its address, and the typed arrays over its memory. */
+class Place {
+  at = 0;
   readonly u8: Uint8Array<SharedArrayBuffer>;
   readonly i8: Int8Array;
   readonly u16: Uint16Array;
@@ -144,12 +144,18 @@ class Arrays {
 }
 
 class RecordView {
-  [AT] = 0;
-  readonly [ARRAYS]: Arrays;
+  /** A name, since accessors that load by a symbol are slower. */
+  declare readonly __place__: Place;
   readonly [NAMES]: readonly string[];
   constructor(buffer: SharedArrayBuffer, names: readonly string[]) {
-    this[ARRAYS] = new Arrays(buffer);
+    Object.defineProperty(this, "__place__", { value: new Place(buffer) });
     this[NAMES] = names;
+  }
+  get [AT](): number {
+    return this.__place__.at;
+  }
+  set [AT](at: number) {
+    this.__place__.at = at;
   }
 }
 
@@ -196,92 +202,92 @@ function misfit(value: unknown, type: Scalar): TardigradeError {
 const ACCESSORS: { readonly [Type in Scalar]: (offset: number) => Accessor<ValueOf<Type>> } = {
   u8: (offset) => ({
     get() {
-      return this[ARRAYS].u8[this[AT] + offset];
+      return this.__place__.u8[this.__place__.at + offset];
     },
     set(value) {
       if ((value & 0xff) !== value) throw misfit(value, "u8");
-      this[ARRAYS].u8[this[AT] + offset] = value;
+      this.__place__.u8[this.__place__.at + offset] = value;
     },
   }),
   i8: (offset) => ({
     get() {
-      return this[ARRAYS].i8[this[AT] + offset];
+      return this.__place__.i8[this.__place__.at + offset];
     },
     set(value) {
       if ((value << 24) >> 24 !== value) throw misfit(value, "i8");
-      this[ARRAYS].i8[this[AT] + offset] = value;
+      this.__place__.i8[this.__place__.at + offset] = value;
     },
   }),
   u16: (offset) => ({
     get() {
-      return this[ARRAYS].u16[(this[AT] + offset) >>> 1];
+      return this.__place__.u16[(this.__place__.at + offset) >>> 1];
     },
     set(value) {
       if ((value & 0xffff) !== value) throw misfit(value, "u16");
-      this[ARRAYS].u16[(this[AT] + offset) >>> 1] = value;
+      this.__place__.u16[(this.__place__.at + offset) >>> 1] = value;
     },
   }),
   i16: (offset) => ({
     get() {
-      return this[ARRAYS].i16[(this[AT] + offset) >>> 1];
+      return this.__place__.i16[(this.__place__.at + offset) >>> 1];
     },
     set(value) {
       if ((value << 16) >> 16 !== value) throw misfit(value, "i16");
-      this[ARRAYS].i16[(this[AT] + offset) >>> 1] = value;
+      this.__place__.i16[(this.__place__.at + offset) >>> 1] = value;
     },
   }),
   u32: (offset) => ({
     get() {
-      return this[ARRAYS].u32[(this[AT] + offset) >>> 2];
+      return this.__place__.u32[(this.__place__.at + offset) >>> 2];
     },
     set(value) {
       if (value >>> 0 !== value) throw misfit(value, "u32");
-      this[ARRAYS].u32[(this[AT] + offset) >>> 2] = value;
+      this.__place__.u32[(this.__place__.at + offset) >>> 2] = value;
     },
   }),
   i32: (offset) => ({
     get() {
-      return this[ARRAYS].i32[(this[AT] + offset) >>> 2];
+      return this.__place__.i32[(this.__place__.at + offset) >>> 2];
     },
     set(value) {
       if ((value | 0) !== value) throw misfit(value, "i32");
-      this[ARRAYS].i32[(this[AT] + offset) >>> 2] = value;
+      this.__place__.i32[(this.__place__.at + offset) >>> 2] = value;
     },
   }),
   f32: (offset) => ({
     get() {
-      return this[ARRAYS].f32[(this[AT] + offset) >>> 2];
+      return this.__place__.f32[(this.__place__.at + offset) >>> 2];
     },
     set(value) {
       if (typeof value !== "number") throw misfit(value, "f32");
-      this[ARRAYS].f32[(this[AT] + offset) >>> 2] = value;
+      this.__place__.f32[(this.__place__.at + offset) >>> 2] = value;
     },
   }),
   u64: (offset) => ({
     get() {
-      return this[ARRAYS].u64[(this[AT] + offset) >>> 3];
+      return this.__place__.u64[(this.__place__.at + offset) >>> 3];
     },
     set(value) {
       if (typeof value !== "bigint" || value < 0n || value > U64_MAX) throw misfit(value, "u64");
-      this[ARRAYS].u64[(this[AT] + offset) >>> 3] = value;
+      this.__place__.u64[(this.__place__.at + offset) >>> 3] = value;
     },
   }),
   i64: (offset) => ({
     get() {
-      return this[ARRAYS].i64[(this[AT] + offset) >>> 3];
+      return this.__place__.i64[(this.__place__.at + offset) >>> 3];
     },
     set(value) {
       if (typeof value !== "bigint" || value < I64_MIN || value > I64_MAX) throw misfit(value, "i64");
-      this[ARRAYS].i64[(this[AT] + offset) >>> 3] = value;
+      this.__place__.i64[(this.__place__.at + offset) >>> 3] = value;
     },
   }),
   f64: (offset) => ({
     get() {
-      return this[ARRAYS].f64[(this[AT] + offset) >>> 3];
+      return this.__place__.f64[(this.__place__.at + offset) >>> 3];
     },
     set(value) {
       if (typeof value !== "number") throw misfit(value, "f64");
-      this[ARRAYS].f64[(this[AT] + offset) >>> 3] = value;
+      this.__place__.f64[(this.__place__.at + offset) >>> 3] = value;
     },
   }),
 };
@@ -289,15 +295,15 @@ const ACCESSORS: { readonly [Type in Scalar]: (offset: number) => Accessor<Value
 function bytesAccessor(offset: number, bytes: number): Accessor<Uint8Array> {
   return {
     get() {
-      const from = this[AT] + offset;
-      return this[ARRAYS].u8.subarray(from, from + bytes);
+      const from = this.__place__.at + offset;
+      return this.__place__.u8.subarray(from, from + bytes);
     },
     set(value: Uint8Array) {
       wantedBytes("lockfree", "A field of bytes", value);
       if (value.length > bytes) throw argument(`${value.length} bytes do not fit a field of ${bytes}.`);
-      const from = this[AT] + offset;
-      this[ARRAYS].u8.set(value, from);
-      this[ARRAYS].u8.fill(0, from + value.length, from + bytes);
+      const from = this.__place__.at + offset;
+      this.__place__.u8.set(value, from);
+      this.__place__.u8.fill(0, from + value.length, from + bytes);
     },
   };
 }
