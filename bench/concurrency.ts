@@ -87,7 +87,7 @@ async function* actors(): AsyncGenerator<Comparison> {
   yield {
     ...common,
     claim: "actors, messages",
-    count: 100_000,
+    count: 300_000,
     ours: ours({}),
     goal: 20,
     note: `one thread; a question after ${WINDOW} messages`,

@@ -36,6 +36,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: "host/cli/entry.ts",
   "uno-worker": "host/cli/uno-worker.ts",
   "world-thread": "host/cli/world-thread.ts",
+  "task-thread": "host/concurrency/tasks/task-thread.ts",
   "state-check": "host/cli/state-check.ts",
   "plugin-thread": "host/io/plugin-thread.ts",
   "plugin-transpile-process": "host/io/plugin-transpile-process.ts",
@@ -92,6 +93,7 @@ function sourcesHash(): string {
   const built = [
     "build/core.wasm",
     "build/shared.wasm",
+    "build/models.wasm",
     "build/replica.wasm",
     "scripts/bundle.ts",
     "package-lock.json",

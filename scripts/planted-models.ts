@@ -1,4 +1,6 @@
-/** Plants the bugs of the concurrency models, one at a time, in a copy of the sources, and runs their tests. */
+/**
+ * Plants the bugs of the concurrency models, one at a time, in a copy of the sources, and runs their tests.
+ */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Entry of the build behind transactional memory, channels and tasks. The rule of assembly/shared.ts holds; it
- * is a module apart so that tardigrade-core need not carry it.
+ * Entry of the build behind transactional memory, channels and tasks. The rule of assembly/shared.ts holds;
+ * it is a module apart so that tardigrade-core need not carry it.
  */
 export { eventAnnounce, eventLeave, eventWake } from "./event";
 export {

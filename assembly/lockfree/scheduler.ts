@@ -79,7 +79,9 @@ export function taskSubmit(at: usize, slot: u32, priority: u32, parent: i32): vo
   eventSignal(at + WORKERS);
 }
 
-/** A slot that `thread` now runs, or -1. Within a priority: its newest fork, others' oldest, then new work. */
+/**
+ * A slot that `thread` now runs, or -1. Within a priority: its newest fork, others' oldest, then new work.
+ */
 export function taskTake(at: usize, thread: u32): i32 {
   const workers = load<u32>(at) - 1;
   for (let priority: u32 = 0; priority < PRIORITIES; ++priority) {

@@ -19,13 +19,14 @@
  * late, and after 255 such deaths commits throw `SHARED_FULL`.
  *
  * A transaction that was set back eight times gets a turn, first come first served, so a long one gets past
- * many short ones. Other writers block meanwhile, up to `turnMs` for each turn: keep it above your longest body.
+ * many short ones. Other writers block meanwhile, up to `turnMs` for each turn: keep it above your longest
+ * body.
  *
  * ## Limits
  *
- * Readers run in parallel, commits one after the other; declare unrelated variables apart. A number or boolean
- * takes one cell, a cloned value one for six bytes. There are up to 2^22 cells, of which a transaction writes
- * up to 8,192.
+ * Readers run in parallel, commits one after the other; declare unrelated variables apart. A number or
+ * boolean takes one cell, a cloned value one for six bytes. There are up to 2^22 cells, of which a
+ * transaction writes up to 8,192.
  */
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export {

@@ -207,10 +207,22 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     ]),
   ],
   "Concurrency models": [
-    none("6.1", "Actors with supervision, across threads"),
-    none("6.2", "CSP: channels, select, across threads"),
-    none("6.3", "Software transactional memory"),
-    none("6.4", "Fork-join with work stealing"),
+    done("6.1", "Actors with supervision, across threads", "", [
+      "host/concurrency/actors.test.ts",
+      "interleavings/actors.test.ts",
+    ]),
+    done("6.2", "CSP: channels, select, across threads", "", [
+      "host/concurrency/channels.test.ts",
+      "interleavings/channels.test.ts",
+    ]),
+    done("6.3", "Software transactional memory", "", [
+      "host/concurrency/stm.test.ts",
+      "interleavings/stm.test.ts",
+    ]),
+    done("6.4", "Fork-join with work stealing", "", [
+      "host/concurrency/tasks.test.ts",
+      "interleavings/tasks.test.ts",
+    ]),
     part(
       "6.5",
       "Lock-free structures between threads, and between interrupt and main",

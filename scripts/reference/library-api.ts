@@ -11,7 +11,7 @@ const LIBRARY_INTRO =
   "What the other entry points of the [library](../library.md) export. `?` marks what may be left out.";
 const OTHERS = ["stats", "trace", "clock", "hash", "lockfree", "replica", "cluster", "sim"] as const;
 /** Every entry point has them. */
-const COMMON = ["TardigradeError", "isTardigradeError"];
+export const COMMON = ["TardigradeError", "isTardigradeError"];
 
 export function policyPage(): string {
   const tables = tablesOf("policy", new Set(COMMON));
@@ -38,7 +38,7 @@ export function entryPage(name: string, title: string, examples: readonly string
 }
 
 /** What is called, then the types. Adds to `told`, and leaves out what is there. */
-function tablesOf(name: string, told: Set<string>): readonly string[] {
+export function tablesOf(name: string, told: Set<string>): readonly string[] {
   const entries = allOf(`host/exports/${name}.ts`).filter((entry) => !told.has(entry.name));
   for (const entry of entries) told.add(entry.name);
   const isType = ({ name: type }: Entry) => /^[A-Z][a-z]/.test(type);

@@ -2,6 +2,7 @@
 import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
+import { concurrencyPages } from "./concurrency.ts";
 import { configurationPage } from "./configuration.ts";
 import { familyPage } from "./device-families.ts";
 import { driverPage } from "./drivers.ts";
@@ -19,6 +20,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ["docs/reference/alerts.md", alertsPage()],
     ["docs/reference/commands.md", commandPage()],
+    ...concurrencyPages(),
     ["docs/reference/configuration.md", configurationPage()],
     ["docs/reference/device-families.md", familyPage()],
     ["docs/reference/drivers.md", driverPage()],

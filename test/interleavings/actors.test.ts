@@ -1,6 +1,6 @@
 /**
- * Actors share no memory: their steps between threads are frames. Here two ends get theirs in every order, and
- * the wire breaks before each.
+ * Actors share no memory: their steps between threads are frames. Here two ends get theirs in every order,
+ * and the wire breaks before each.
  */
 import { expect, test } from "vitest";
 import { type Frame, Link } from "../../host/concurrency/actors/link.ts";

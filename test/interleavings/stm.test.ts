@@ -53,9 +53,9 @@ test("no increment is lost, also where two threads want the same log", () => {
     threads: [1, 256].map(
       (thread) =>
         ({ raw }) =>
-          run(raw, thread, increment),
+          run(raw, thread, (engine) => engine.write(0, engine.read(0) + thread)),
     ),
-    check: (_, raw) => assert.equal(run(raw, 3, both), "2 0"),
+    check: (_, raw) => assert.equal(run(raw, 3, both), "257 0"),
   });
 });
 

@@ -126,6 +126,7 @@ describe("in an empty folder", () => {
   });
   test("require(), and the types of every entry point without the DOM library", async () => {
     const names = ["policy", "hash", "stats", "clock", "trace", "lockfree", "cluster", "protocol", "replica"];
+    names.push("actors", "channels", "stm", "tasks");
     const entries = [...names, "virtual", "gateway", "sim", "testing"].map((name) => `tardigrade/${name}`);
     const required = `console.log(${names.map((name) => `typeof require("tardigrade/${name}")`).join(", ")})`;
     const ran = await run(process.execPath, ["--input-type=commonjs", "-e", required], { cwd: folder });
@@ -137,6 +138,14 @@ describe("in an empty folder", () => {
     const tsc = join(ROOT, "node_modules/typescript-native/bin/tsc");
     const checked = await run(process.execPath, [tsc, ...options, ...types], { cwd: folder });
     expect(checked).toMatchObject({ code: 0, stdout: "" });
+  });
+  test.each([
+    ["actors", "1200 W"],
+    ["tasks", "90 minutes"],
+  ])("the example of %s finds its threads", async (name, told) => {
+    cpSync(join(ROOT, `docs/examples/concurrency/${name}.ts`), join(folder, `${name}.mts`));
+    const ran = await run(process.execPath, [`${name}.mts`], { cwd: folder });
+    expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining(told) });
   });
   test("the example of simulation: its types, and its run in Vitest", async () => {
     const home = join(folder, "simulation");

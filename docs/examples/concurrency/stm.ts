@@ -1,4 +1,4 @@
-// Two controllers switch heavy loads. Each takes solar power if there is enough, else the grid, else it waits.
+// Two controllers switch heavy loads. Each takes solar power if it suffices, else the grid, else it waits.
 import { once } from "node:events";
 import { isMainThread, Worker, workerData } from "node:worker_threads";
 import { attach, sharedVariables, type Transaction, type Variable } from "tardigrade/stm";

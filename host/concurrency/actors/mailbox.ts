@@ -1,4 +1,6 @@
-/** An actor's messages in the order in which they came, and senders that wait for room. It outlives restarts. */
+/**
+ * An actor's messages in the order in which they came, and senders that wait for room. It outlives restarts.
+ */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { Fifo } from "../fifo.ts";
 import { whole } from "../space.ts";

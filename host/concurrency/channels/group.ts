@@ -1,4 +1,6 @@
-/** One thread's side of channels that share a region: their transactions, and one sleeper for all its waits. */
+/**
+ * One thread's side of channels that share a region: their transactions, and one sleeper for all its waits.
+ */
 import { THREAD_ID } from "../../io/threads.ts";
 import type { Region } from "../stm/region.ts";
 import { type Layout, type Match, type Offer, SharedQueues } from "./shared-queues.ts";

@@ -62,7 +62,10 @@ const KIND = "variables";
 const WRITES_MAX = 8192;
 const UNCHANGED = "What the transaction waits for did not happen";
 
-/** A variable for each number, boolean or `cloned` value, also within arrays. `turnMs`: 1 to 60,000, default 100. */
+/**
+ * A variable for each number, boolean or `cloned` value, also within arrays. `turnMs`: 1 to 60,000, default
+ * 100.
+ */
 export function sharedVariables<Shape extends Record<string, Initial | readonly Initial[]>>(
   initial: Shape,
   options: { readonly turnMs?: number } = {},

@@ -223,7 +223,10 @@ class RunningTask implements Task {
   }
 }
 
-/** A fork that runs as a call within its parent: its result goes nowhere, and its progress is not the parent's. */
+/**
+ * A fork that runs as a call within its parent: its result goes nowhere, and its progress is not the
+ * parent's.
+ */
 function inlineTask(parent: RunningTask): Task {
   return {
     shared: parent.shared,

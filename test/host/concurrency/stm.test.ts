@@ -1,5 +1,7 @@
 /** tardigrade/stm as its users have it; test/interleavings/stm.test.ts searches its steps. */
 import { expect, test } from "vitest";
+import { exportsOf } from "../../../host/concurrency/models-space.ts";
+import { Space } from "../../../host/concurrency/space.ts";
 import {
   attach,
   cloned,
@@ -131,6 +133,19 @@ test("a history of two threads is opaque: attempts that did not commit fit into 
         ? writes.reduce((all, write) => all.with(...write), state)
         : undefined,
   });
+});
+
+test("after eight setbacks a transaction has a turn, which a rival waits out and then ends", () => {
+  const { handle, variables, atomicallySync } = sharedVariables({ a: 0 }, { turnMs: 1 });
+  const rival = attach(handle);
+  const turnsEnded: number[] = [];
+  atomicallySync((tx) => {
+    tx.set(variables.a, tx.get(variables.a));
+    if (turnsEnded.length === 9) return;
+    rival.atomicallySync((theirs) => theirs.set(rival.variables.a, turnsEnded.length + 1));
+    turnsEnded.push(exportsOf(Space.of(handle)).stmServing(handle.at));
+  });
+  expect(turnsEnded).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 1]);
 });
 
 test("a long transaction gets past a thread that commits without pause", async () => {
