@@ -1,7 +1,4 @@
 /** docs/reference/policies.md and library.md: what programs import, with every option. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { ROOT } from "../run-steps.ts";
 import { allOf, type Entry, entryTable } from "./exported-names.ts";
 import { code, page } from "./markdown.ts";
 
@@ -22,19 +19,6 @@ export function libraryPage(): string {
   const told = new Set(COMMON);
   const sections = OTHERS.flatMap((name) => [`## ${code(`tardigrade/${name}`)}`, ...tablesOf(name, told)]);
   return page("host/exports", "Library: every option", [LIBRARY_INTRO, ...sections]);
-}
-
-/** The entry point's module comment, examples that tests run, and its exports. */
-export function entryPage(name: string, title: string, examples: readonly string[]): string {
-  const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
-  const source = `host/exports/${name}.ts`;
-  const [comment = ""] = read(source).slice("/**\n".length).split("\n */");
-  const programs = examples.map((example) => `\`\`\`ts\n${read(`docs/examples/${example}.ts`)}\`\`\``);
-  return page(source, title, [
-    comment.replaceAll(/^ \* ?/gm, ""),
-    ...programs,
-    ...tablesOf(name, new Set(COMMON)),
-  ]);
 }
 
 /** What is called, then the types. Adds to `told`, and leaves out what is there. */

@@ -2,13 +2,13 @@
 import { alertsPage } from "./alerts.ts";
 import { firmwarePage, pluginPage } from "./assembly-api.ts";
 import { commandPage } from "./commands.ts";
-import { concurrencyPages } from "./concurrency.ts";
 import { configurationPage } from "./configuration.ts";
 import { familyPage } from "./device-families.ts";
 import { driverPage } from "./drivers.ts";
+import { entryPages } from "./entry-pages.ts";
 import { errorPage } from "./errors.ts";
 import { httpPage } from "./http.ts";
-import { entryPage, libraryPage, policyPage } from "./library-api.ts";
+import { libraryPage, policyPage } from "./library-api.ts";
 import { limitsPage } from "./limits.ts";
 import { messagePage } from "./messages.ts";
 import { metricPage } from "./metrics.ts";
@@ -20,7 +20,7 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ["docs/reference/alerts.md", alertsPage()],
     ["docs/reference/commands.md", commandPage()],
-    ...concurrencyPages(),
+    ...entryPages(),
     ["docs/reference/configuration.md", configurationPage()],
     ["docs/reference/device-families.md", familyPage()],
     ["docs/reference/drivers.md", driverPage()],
@@ -29,11 +29,6 @@ export async function referencePages(): Promise<ReadonlyMap<string, string>> {
     ["docs/reference/http.md", await httpPage()],
     ["docs/reference/library.md", libraryPage()],
     ["docs/reference/limits.md", limitsPage()],
-    ["docs/reference/locks.md", entryPage("locks", "Locks", ["transactions/press"])],
-    [
-      "docs/reference/transactions.md",
-      entryPage("transactions", "Transactions and events", ["transactions/watering"]),
-    ],
     ["docs/reference/messages.md", messagePage()],
     ["docs/reference/metrics.md", metricPage()],
     ["docs/reference/plugin.md", pluginPage()],

@@ -1,0 +1,26 @@
+/** Entry points with a page of their own: the module comment, an example that a test runs, the exports. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { COMMON, tablesOf } from "./library-api.ts";
+import { page } from "./markdown.ts";
+
+const PAGES = [
+  ["actors", "Actors", "concurrency/actors"],
+  ["channels", "Channels", "concurrency/channels"],
+  ["stm", "Transactional memory", "concurrency/stm"],
+  ["tasks", "Tasks", "concurrency/tasks"],
+  ["locks", "Locks", "transactions/press"],
+  ["transactions", "Transactions and events", "transactions/watering"],
+] as const;
+const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
+
+export function entryPages(): readonly (readonly [string, string])[] {
+  return PAGES.map(([name, title, program]) => {
+    const entry = `host/exports/${name}.ts`;
+    const [comment = ""] = read(entry).split("\n */");
+    const [intro = "", ...sections] = comment.replaceAll(/^\/\*\*\n|^ \* ?/gm, "").split("\n\n");
+    const example = `\`\`\`ts\n${read(`docs/examples/${program}.ts`)}\`\`\``;
+    const parts = [intro, example, ...sections, "## Exports", ...tablesOf(name, new Set(COMMON))];
+    return [`docs/reference/${name}.md`, page(entry, title, parts)];
+  });
+}
