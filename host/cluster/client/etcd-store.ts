@@ -17,6 +17,7 @@ import {
 import type { KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
 import type { KvItem, KvRange, KvRangeOptions } from "../kv/read.ts";
+import type { WriteResult } from "./kv-client.ts";
 import type { SharedStore } from "./shared-store.ts";
 
 const READ = { isRepeatable: true } as const;
@@ -70,6 +71,21 @@ export class EtcdStore implements SharedStore {
     return this.#write(key, when, { request_put: put });
   }
 
+  /** Puts a new key and counts those of a range, in one round trip. */
+  async putAndCount(
+    key: string,
+    value: Uint8Array,
+    { lease, from, to }: { readonly lease: number; readonly from: string; readonly to: string },
+  ): Promise<WriteResult & { readonly count?: number }> {
+    const put = { key: encoded(key), value: encoded(value), lease: String(lease) };
+    return this.#write(
+      key,
+      { revision: 0 },
+      { request_put: put },
+      { request_range: { ...rangeFields(from, to), count_only: true } },
+    );
+  }
+
   delete(key: string, when?: KvCondition): ReturnType<SharedStore["delete"]> {
     return this.#write(key, when, { request_delete_range: { key: encoded(key), prev_kv: true } });
   }
@@ -112,23 +128,28 @@ export class EtcdStore implements SharedStore {
   }
 
   /** Done when the condition holds; else the answer says what there is. */
-  async #write(key: string, when: KvCondition | undefined, request: Json): ReturnType<SharedStore["put"]> {
+  async #write(
+    key: string,
+    when: KvCondition | undefined,
+    ...success: readonly Json[]
+  ): Promise<WriteResult & { readonly count?: number }> {
     const answer = await this.#ask(
       "kv/txn",
       {
         compare: when === undefined ? [] : [compareFields(key, when)],
-        success: [request],
+        success,
         failure: [{ request_range: { key: encoded(key) } }],
       },
       WRITE,
     );
-    const [response = {}] = (answer.responses ?? []) as Json[];
+    const [response = {}, counted] = (answer.responses ?? []) as Json[];
     const { prev_kv, prev_kvs, kvs } = Object.values(response)[0] as Json;
     const [before] = itemsIn(prev_kv === undefined ? (prev_kvs ?? kvs) : [prev_kv]);
     return {
       done: answer.succeeded === true,
       revision: revisionOf(answer),
       previousRevision: before?.modRevision ?? 0,
+      ...(counted && { count: Number(Object(counted.response_range).count) }),
     };
   }
 

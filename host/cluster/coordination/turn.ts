@@ -14,6 +14,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { EtcdStore } from "../client/etcd-store.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import type { KvItem } from "../kv/read.ts";
 import type { Change, Lock } from "./coordination.ts";
@@ -22,7 +23,7 @@ import { type KeptLease, leaseEnded } from "./kept-lease.ts";
 import { rangeOf } from "./layout.ts";
 
 export interface TurnParts {
-  readonly kv: Pick<KvClient, "put" | "range">;
+  readonly kv: Pick<KvClient, "put" | "range"> & Partial<Pick<EtcdStore, "putAndCount">>;
   readonly clock: Clock;
   readonly backoff: Backoff;
   readonly feed: Feed;
@@ -42,12 +43,17 @@ const AGAIN: ReadonlySet<ErrorCode> = new Set(["TIMED_OUT", "KV_SESSION_EXPIRED"
 export async function takeTurn(parts: TurnParts, options: TurnOptions): Promise<Lock> {
   const { lease, prefix, value } = options;
   const key = `${prefix}${lease.id}`;
-  const put = await insist(parts, options, () =>
-    parts.kv.put(key, value, { lease: lease.id, when: { revision: 0 } }),
+  const put = await insist(
+    parts,
+    options,
+    () =>
+      parts.kv.putAndCount?.(key, value, { lease: lease.id, ...rangeOf(prefix) }) ??
+      parts.kv.put(key, value, { lease: lease.id, when: { revision: 0 } }),
   );
   // An earlier try whose answer was lost may have put it.
   const token = put.done ? put.revision : put.previousRevision;
-  await waitFor(parts, options, token);
+  const isAlone = "count" in put && put.count === 1;
+  if (!isAlone) await waitFor(parts, options, token);
   return {
     token,
     get isHeld() {
