@@ -31,9 +31,11 @@ export async function alertRig(settings: Partial<AlertSettings> = {}) {
     ...{ world, phone },
     pass: (ms: number) => world.clock.advance(ms),
     open: () => world.gateway.alerts().filter(({ clearedMs }) => clearedMs === undefined),
-    powerCut: async () => {
+    jumpWall: (ms: number) => clock.jumpWall(ms),
+    powerCut: async (clockOffMs = 0) => {
       clock.end();
       clock = new SkewedClock(world.clock);
+      clock.jumpWall(clockOffMs);
       await world.crash("power", { alerts, clock });
     },
     device: async (id: string, { everyMs = 10_000, value = (): number => 4 + world.random.unit() } = {}) => {

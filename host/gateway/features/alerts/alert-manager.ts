@@ -26,11 +26,13 @@ export class AlertManager {
   readonly #parts: ManagerParts;
   readonly #views = new WeakMap<KeptAlert, AlertView>();
   readonly #startedMs: number;
+  /** The monotonic times of the steps whose age was asked for last. */
+  #stepsMs = new Map<string, number>();
   #isStoring = false;
 
   constructor(parts: ManagerParts) {
     this.#parts = parts;
-    this.#startedMs = parts.clock.wallMs();
+    this.#startedMs = parts.clock.monotonicMs();
     this.records = parts.records;
     this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
     this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
@@ -49,7 +51,8 @@ export class AlertManager {
       for (const step of history) serial = Math.max(serial, step.serial ?? 0);
     const changed = changedAlerts({
       ...{ alerts, serial, conditions: this.conditions.all(), silences: silences(), nowMs: clock.wallMs() },
-      startedMs: this.#startedMs,
+      uptimeMs: clock.monotonicMs() - this.#startedMs,
+      ageOf: this.#ages(),
       acknowledgements: records.all("acknowledgements"),
       settings: stores ? settings() : { ...settings(), receivers: [] },
     });
@@ -73,6 +76,19 @@ export class AlertManager {
     if (!records.all("acknowledgements").has(keyOf(alert)))
       await records.write("acknowledgements", keyOf(alert), { timeMs: clock.wallMs(), ...remark });
     await records.flush();
+  }
+
+  /** The wall clock is believed once, when a step is first seen: a jump must not call the next person. */
+  #ages(): Facts["ageOf"] {
+    const { clock } = this.#parts;
+    const [known, nowMs] = [this.#stepsMs, clock.monotonicMs()];
+    this.#stepsMs = new Map();
+    return (id, timeMs) => {
+      const key = `${timeMs} ${id}`;
+      const atMs = known.get(key) ?? nowMs - Math.max(clock.wallMs() - timeMs, 0);
+      this.#stepsMs.set(key, atMs);
+      return Math.round(nowMs - atMs);
+    };
   }
 
   async #store(changed: ReadonlyMap<string, KeptAlert>): Promise<void> {

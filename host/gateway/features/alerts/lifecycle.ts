@@ -26,8 +26,9 @@ export interface Facts {
   /** The highest that was given. */
   readonly serial: number;
   readonly nowMs: number;
-  /** When this gateway started. */
-  readonly startedMs: number;
+  readonly uptimeMs: number;
+  /** How long ago a step of an alert was, whatever the wall clock did since. */
+  readonly ageOf: (id: string, timeMs: number) => number;
 }
 
 /** The alerts that change, in the order of their serials. */
@@ -130,15 +131,16 @@ function unsilencedStep({ silence = "" }: KeptAlert, { silences, nowMs }: Facts)
 }
 
 function notifyingSteps(
-  { history, severity }: KeptAlert,
+  { id, history, severity }: KeptAlert,
   { members, effects }: Incident,
   facts: Facts,
 ): KeptStep[] {
-  const { settings, nowMs, startedMs } = facts;
-  // Nobody could answer while it was silenced. Absolute, since the finder's clock may be ahead of ours.
-  const began = history.findLast(({ step }) => step === "raised" || step === "unsilenced");
-  const ageMs = Math.abs(nowMs - (began?.timeMs ?? 0));
-  const isUnchecked = (began?.timeMs ?? 0) < startedMs && Math.abs(nowMs - startedMs) < RECHECK_MS;
+  const { settings, nowMs, uptimeMs } = facts;
+  // Nobody could answer while it was silenced.
+  const beganMs = history.findLast(({ step }) => step === "raised" || step === "unsilenced")?.timeMs ?? 0;
+  const ageMs = facts.ageOf(id, beganMs);
+  // For a box without a clock battery, what began before its start lies in the future.
+  const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
   if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && severity !== "fatal") return [];
   const all = [...members, ...effects];
   // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
