@@ -46,6 +46,8 @@ export class RuleCheck implements Check {
       this.#missed ??= this.#breach(this.#timeMs ?? timeMs);
       this.#sinceMs = timeMs;
     }
+    // The clock may have been set back.
+    this.#sinceMs = Math.min(this.#sinceMs, timeMs);
     this.#bound = bound;
     this.#value = value;
     this.#timeMs = timeMs;
