@@ -49,6 +49,9 @@ class Sensor implements Check {
   #sameMax = 0;
   #pauseMs = 0;
   #steady = 0;
+  /** For how long the device has spoken without it, as of `#heardMs`. */
+  #missedMs = 0;
+  #heardMs = 0;
   #impossible = 0;
   #impossibleMs = 0;
 
@@ -74,6 +77,16 @@ class Sensor implements Check {
     this.#pauseMs = pauseMs;
     this.#value = value;
     this.#timeMs = timeMs;
+    this.#heardMs = timeMs;
+    this.#missedMs = 0;
+  }
+
+  /** No one gap is enough: after an outage another metric may come first. */
+  #isStale(newestMs: number): boolean {
+    const limitMs = Math.max(5 * MINUTE_MS, 10 * this.#pauseMs);
+    this.#missedMs += Math.min(Math.max(newestMs - this.#heardMs, 0), limitMs / 2);
+    this.#heardMs = newestMs;
+    return this.#steady >= LEARNT && this.#missedMs >= limitMs;
   }
 
   /** 0 and 100 are where sensors saturate. */
@@ -93,7 +106,7 @@ class Sensor implements Check {
         summary: `cannot be ${quantity(this.#value, this.#unit)}`,
         sinceMs: this.#impossibleMs,
       };
-    if (this.#steady >= LEARNT && newestMs - this.#timeMs >= Math.max(5 * MINUTE_MS, 10 * this.#pauseMs))
+    if (this.#isStale(newestMs))
       return { code: "READING_STALE", ofMany, summary: "has stopped coming", sinceMs: this.#timeMs };
     if (this.#isStuck)
       return {
