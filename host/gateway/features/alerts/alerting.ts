@@ -101,9 +101,14 @@ export class Alerting {
   }
 
   async acknowledge(id: string, remark: Remark): Promise<AlertView> {
-    const alert = this.alerts().find((one) => one.id === id && isOpen(one));
-    if (alert === undefined)
-      throw new TardigradeError("NOT_FOUND", `No alert "${id.slice(0, 100)}" is open; it may have ended.`);
+    const open = this.alerts().filter(isOpen);
+    const alert = open.find((one) => one.id === id);
+    if (alert === undefined) {
+      // An alert of several devices goes by the name of its first.
+      const meant = open.find(({ devices }) => id.split(" ").some((word) => devices?.includes(word)));
+      const hint = meant ? `that device is in the alert "${meant.id}"` : "it may have ended";
+      throw new TardigradeError("NOT_FOUND", `No alert "${id.slice(0, 100)}" is open; ${hint}.`);
+    }
     const manager = this.own.records.all("alerts").has(keyOf(alert)) ? this.own : this.site;
     await manager.acknowledge(alert, checkedRemark(remark));
     return this.alerts().find((one) => keyOf(one) === keyOf(alert)) ?? alert;

@@ -73,6 +73,9 @@ test("a silence hides nobody else, and not before it begins", async () => {
   for (const board of [pot, pump]) board.die();
   await pass(2 * MINUTE);
   expect(phone.lines()).toEqual(["firing 2 devices are silent: pot, pump"]);
+  await expect(world.gateway.acknowledge("silent pump", { by: "ana" })).rejects.toThrow(
+    'in the alert "silent pot"',
+  );
   for (const [wrong, says] of [
     [{ match: { device: "pmup" } }, 'did you mean "pump"'],
     [{ match: { devices: "pump" } }, '"devices" is none'],
