@@ -97,3 +97,21 @@ test("a device as it was, also from a state that was built anew; what is too old
   );
   expect(world.gateway.deviceAt("a", 5)).toEqual({ device: "a", timeMs: 5 });
 });
+
+test("a change that a power cut left undecided is ended, though the box starts in the past", async () => {
+  const { world, clock, apply } = await group();
+  await apply({ fanOnC: 20 });
+  clock.end();
+  const ahead = new SkewedClock(world.clock);
+  ahead.jumpWall(DAY);
+  await world.crash("kill", { clock: ahead });
+  // Unheard since the start, the devices do not vote.
+  world.broker.setUp(false);
+  world.gateway.applyGroup("house", { desired: { fanOnC: 25 } }).catch(() => undefined);
+  await world.clock.advance(1000);
+  ahead.end();
+  world.broker.setUp(true);
+  await world.crash("power");
+  await world.clock.advance(11_000);
+  expect(await apply({ fanOnC: 26 })).toMatchObject({ state: "committed" });
+});

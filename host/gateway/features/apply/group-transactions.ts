@@ -92,15 +92,16 @@ export class GroupTransactions {
     };
   }
 
-  /** One that is undecided and still in time may have a living coordinator. */
+  /** In a shared store, one that is undecided and still in time may have a living coordinator. */
   async recover(): Promise<void> {
     const last = this.#isRecovered
       ? await this.#coordinator.get((await this.#store.get(TURN)) ?? "")
       : undefined;
     const open = this.#isRecovered ? [last ?? []].flat() : await this.#coordinator.unfinished();
     this.#isRecovered = true;
+    const isAlone = this.#store instanceof FolderStore;
     for (const { id, state, isEnded, deadlineMs } of open)
-      if (!isEnded && (state !== "running" || deadlineMs < this.#host.clock.wallMs()))
+      if (!isEnded && (isAlone || state !== "running" || deadlineMs < this.#host.clock.wallMs()))
         this.#coordinator.resume(id).catch(() => undefined);
   }
 
