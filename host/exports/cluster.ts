@@ -10,7 +10,8 @@
  */
 
 import type { KvClient } from "../cluster/client/kv-client.ts";
-import { openClient } from "../cluster/client/open-client.ts";
+import { openClient, openEtcdStore } from "../cluster/client/open-client.ts";
+import type { SharedStore } from "../cluster/client/shared-store.ts";
 import {
   createFleetRateLimit,
   type FleetRateLimit,
@@ -22,6 +23,7 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { COMMON, checkOptions, type Kinds } from "../core/policy/options.ts";
 import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
+import type { EtcdTls } from "../io/etcd-http.ts";
 import { systemRandom } from "../io/random.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -53,6 +55,15 @@ export interface OpenClusterOptions {
 /** Connects with the first request. Close it when it is not needed any more. */
 export function openCluster({ endpoints, timeoutMs }: OpenClusterOptions): KvClient {
   return openClient(endpoints, timeoutMs);
+}
+
+/** A client of etcd 3.4 or later, by the URLs of its members, for `clusterStore()`. Close it too. */
+export function openEtcd(options: {
+  readonly endpoints: readonly string[];
+  readonly tls?: EtcdTls;
+}): SharedStore {
+  checkOptions("cluster", options, { endpoints: "object", tls: "object" });
+  return openEtcdStore(options.endpoints, options.tls);
 }
 
 export interface SeamOptions {

@@ -24,7 +24,7 @@ export interface Store {
   swap(key: string, expected: string | undefined, value: string | undefined): Promise<boolean>;
 }
 
-/** In the site's replicated store or etcd, below `stores/NAME/`. */
+/** In `openCluster()` or `openEtcd()` of tardigrade/cluster, below `stores/NAME/`. */
 export function clusterStore(kv: Pick<SharedStore, "get" | "range" | "put" | "delete">, name: string): Store {
   const prefix = `stores/${encodeURIComponent(name)}/`;
   return {

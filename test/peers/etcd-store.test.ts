@@ -4,10 +4,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Cluster, etcdBinary, startEtcd } from "../../bench/etcd.ts";
 import { openEtcdStore } from "../../host/cluster/client/open-client.ts";
 import type { KvEvent } from "../../host/cluster/kv/events.ts";
+import { openEtcd } from "../../host/exports/cluster.ts";
+import { clusterStore, eventLog } from "../../host/exports/transactions.ts";
 import { codeOfRejection } from "../support/policy-rig.ts";
 import { until } from "../support/until.ts";
 
@@ -58,6 +60,16 @@ test("keys, conditions and ranges are those of our store", async () => {
   expect(await store.delete("b", { revision: 1 })).toMatchObject({ done: false });
   expect(await store.delete("b")).toMatchObject({ done: true });
   expect(await store.delete("b")).toMatchObject({ previousRevision: 0 });
+});
+
+test("a program keeps its events there, with what the package exports", async () => {
+  const kv = openEtcd({ endpoints: cluster.ports.map((port) => `http://127.0.0.1:${port}`) });
+  onTestFinished(() => kv.close());
+  const log = eventLog({ store: clusterStore(kv, "shop") });
+  await Promise.all([1, 2, 3].map((data) => log.append("till", [{ type: "paid", data }])));
+  const paid: unknown[] = [];
+  for await (const { data } of log.read("till")) paid.push(data);
+  expect(paid.sort()).toEqual([1, 2, 3]);
 });
 
 test("a lease takes its keys with it; who watches is told, by a member that is left when one dies", async () => {
