@@ -17,6 +17,7 @@ export function pastMoment(text: string, nowMs: number = Date.now()): number {
     .trim()
     .toLowerCase()
     .replace(/^last | ago$/, "");
+  if (words === "now") return nowMs;
   const [, count, unit = ""] = /^(\d+)([smhd])$/.exec(words) ?? [];
   if (count !== undefined) return nowMs - Number(count) * (UNIT_MS[unit] ?? 0);
   const [, day = "", hours, minutes] = /^([a-z]+)(?: ([01]?\d|2[0-3]):([0-5]\d))?$/.exec(words) ?? [];

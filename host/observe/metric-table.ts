@@ -77,7 +77,7 @@ export const METRICS: readonly MetricRow[] = [
   gauge("tardigrade_alerts_active", "Alerts raised and not cleared."),
   counter(
     "tardigrade_notifications_total",
-    "Attempts to tell a receiver of an alert: sent, failed, or dropped after a day.",
+    "Attempts to tell a receiver of an alert: sent, failed, or dropped.",
     ["receiver", "outcome"],
   ),
   gauge("tardigrade_devices", "Devices known to the gateway."),

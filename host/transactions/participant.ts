@@ -27,6 +27,8 @@ import { jsonWithin } from "./store.ts";
 import { terminateThreePhase, terminateTwoPhase } from "./termination.ts";
 
 export const RESULT_BYTES_MAX = 4096;
+/** Requests under way, and their repeats behind handlers that hang. */
+const WAITING_MAX = 20_000;
 
 /** Thrown by `prepare` to say no. After any other error it is called again, until the deadline. */
 export class Refusal extends Error {
@@ -74,6 +76,7 @@ export class Participant<Data = unknown> implements Endpoint {
   readonly #turns = new Map<string, Promise<unknown>>();
   readonly #doubts = new Map<string, Dispose>();
   readonly #opened: Promise<void>;
+  #waiting = 0;
 
   constructor(seams: Seams, options: ParticipantOptions<Data>) {
     this.#options = options;
@@ -122,11 +125,17 @@ export class Participant<Data = unknown> implements Endpoint {
   /** One request at a time for a branch: an abort must not overtake its prepare. */
   #inTurn<T>(address: Address, work: (entry: Entry | undefined) => Promise<T>): Promise<T> {
     const key = keyOf(address);
+    if (this.#waiting >= WAITING_MAX)
+      throw new TardigradeError("QUEUE_FULL", `${WAITING_MAX} requests wait: does a handler hang?`);
+    this.#waiting += 1;
     const done = (this.#turns.get(key) ?? this.#opened).then(async () => {
       if (this.#runtime.isClosed) throw closed();
       return work(await this.#journal.read(key));
     });
-    const leave = (): unknown => this.#turns.get(key) === turn && this.#turns.delete(key);
+    const leave = (): void => {
+      this.#waiting -= 1;
+      if (this.#turns.get(key) === turn) this.#turns.delete(key);
+    };
     const turn = done.then(leave, leave);
     this.#turns.set(key, turn);
     return done;

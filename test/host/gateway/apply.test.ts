@@ -115,3 +115,18 @@ test("a change that a power cut left undecided is ended, though the box starts i
   await world.clock.advance(11_000);
   expect(await apply({ fanOnC: 26 })).toMatchObject({ state: "committed" });
 });
+
+test("a device whose shadow fills between vote and commit is an alert, and holds up no later change", async () => {
+  const { world, apply } = await group();
+  await apply({ unknown: 1 });
+  const all = (value: number | null) =>
+    Object.fromEntries(Array.from({ length: 16 }, (_, at) => [`k${at}`, value]));
+  world.disk.syncMs = 100;
+  const applied = world.gateway.applyGroup("house", { desired: { fanOnC: 25 } });
+  await world.clock.advance(150);
+  await world.settle(Promise.all([world.gateway.setDesired("c", all(1)), applied]));
+  expect(world.gateway.alerts()).toMatchObject([{ code: "SHADOW_INVALID", id: "apply c" }]);
+  await world.settle(world.gateway.setDesired("c", all(null)));
+  await world.clock.advance(1000);
+  expect((await apply({ fanOnC: 26 })).reason).not.toContain("another change");
+});

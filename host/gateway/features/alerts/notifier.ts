@@ -4,13 +4,14 @@
  * took in the moment when its sender died comes again, under the same id.
  */
 import type { Clock, Dispose, Logger, Meter } from "../../../io/seams.ts";
+import { codeOf } from "../../ports.ts";
 import { isOpen, type KeptAlert, type KeptStep, type Records, viewOf } from "./records.ts";
 import type { Notification, Receiver } from "./settings.ts";
 
 const RETRY_MS = { first: 1_000, most: 60_000 };
 const REFRESH_MS = 60_000;
 /** A notification that fails for so long no longer holds up the ones behind it. */
-const GIVE_UP_MS = 86_400_000;
+const GIVE_UP_MS = { unreached: 86_400_000, refused: 600_000 };
 
 export interface NotifierParts {
   readonly site: string;
@@ -92,9 +93,9 @@ export class Notifier {
         await receiver.send(this.#notificationOf(...next));
         meter.count("tardigrade_notifications_total", { receiver: name, outcome: "sent" });
       } catch (error) {
-        if (clock.monotonicMs() - (line.failure?.sinceMs ?? Number.POSITIVE_INFINITY) < GIVE_UP_MS)
-          throw error;
-        logger.error("a notification is given up after a day", { receiver: name, alert: next[0].id });
+        const giveUpMs = GIVE_UP_MS[codeOf(error) === "REQUEST_INVALID" ? "refused" : "unreached"];
+        if (clock.monotonicMs() - (line.failure?.sinceMs ?? Number.POSITIVE_INFINITY) < giveUpMs) throw error;
+        logger.error("a notification is given up", { receiver: name, alert: next[0].id });
         meter.count("tardigrade_notifications_total", { receiver: name, outcome: "dropped" });
       }
       line.failure = undefined;

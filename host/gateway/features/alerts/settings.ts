@@ -36,7 +36,7 @@ export interface Receiver extends DeviceMatch {
   readonly severity?: Severity;
   /** It gets only what nobody has acknowledged for so long. */
   readonly afterMinutes?: number;
-  /** Resolves when the other side has it. Must end by itself. */
+  /** Resolves when the other side has it. Must end by itself; REQUEST_INVALID says that it never will. */
   send(notification: Notification): Promise<void>;
   /** Called each minute with what is still firing, for a receiver that forgets. */
   refresh?(firing: readonly Notification[]): Promise<void>;

@@ -107,7 +107,7 @@ export class GroupTransactions {
 
   /** Votes, or commits. A no is SHADOW_INVALID. */
   async step(device: string, id: string): Promise<void> {
-    const { ownership, queries, copies } = this.#host;
+    const { ownership, queries, copies, monitor } = this.#host;
     ownership.mustServe(device);
     // Before the store is asked: a change that comes between makes the write fail.
     const { version } = queries.shadow(device);
@@ -121,7 +121,13 @@ export class GroupTransactions {
     const { desired } = transaction.data as Pick<ApplyRequest, "desired">;
     if (transaction.state === "running") return this.#vote(device, desired);
     if (transaction.state === "aborted") return;
-    await queries.setDesired(device, desired, { ifVersion: version });
+    monitor.clear(`apply ${device}`);
+    await queries.setDesired(device, desired, { ifVersion: version }).catch((error: unknown) => {
+      if (codeOf(error) !== "SHADOW_INVALID") throw error;
+      // Other firmware since its vote. It can never take this, and must not hold up every later change.
+      const message = `${device} is not what it was when it agreed to ${id}, and lacks that change. ${reasonOf(error)}`;
+      monitor.raise(`apply ${device}`, { code: "SHADOW_INVALID", message });
+    });
     if (copies !== undefined) await new Promise<void>((resolve) => copies.whenMirrored(resolve));
   }
 

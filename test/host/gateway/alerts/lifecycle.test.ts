@@ -1,6 +1,7 @@
 /** Acknowledged, silenced, escalated, sent again: with who and when, and across power cuts. */
 import { expect, test } from "vitest";
 import type { AlertSettings } from "../../../../host/gateway/features/alerts/settings.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
 import { alertRig, HOUR, MINUTE, pager } from "../../../support/alert-rig.ts";
 
 async function withBoards(settings: Partial<AlertSettings> = {}) {
@@ -179,4 +180,14 @@ test("a rule that guards nothing says so, until it is corrected", async () => {
   settings.rules = [{ name: "frost", metric: "temperature", below: 0 }];
   await pass(11_000);
   expect(open()).toEqual([]);
+});
+
+test("a notification that its receiver refuses holds up the others for minutes, not a day", async () => {
+  const { pot, pump, pass, phone } = await withBoards();
+  const { send } = phone;
+  phone.send = (one) =>
+    one.alert.id === "silent pot" ? Promise.reject(new TardigradeError("REQUEST_INVALID", "413")) : send(one);
+  for (const board of [pot, pump]) await pass(2 * MINUTE).then(board.die);
+  await pass(12 * MINUTE);
+  expect(phone.lines()[0]).toBe("firing pump is silent");
 });
