@@ -5,15 +5,13 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { buildApp } from "../boards/toolchain/build.ts";
+import { type BuiltApp, buildApp } from "../boards/toolchain/build.ts";
 import { capabilityBits } from "../boards/toolchain/manifest.ts";
-import {
-  buildNative,
-  buildPeer,
-  type NativeBuild,
-  type NativeImage,
-} from "../boards/toolchain/native/image.ts";
+import { buildAppWithGcc, buildPeer } from "../boards/toolchain/native/gcc.ts";
+import { buildNative, type NativeBuild } from "../boards/toolchain/native/image.ts";
+import type { NativeImage } from "../boards/toolchain/native/slot.ts";
 import { ROOT } from "./child.ts";
+import { compilerRows } from "./compiler-rows.ts";
 import { EmulatedPico, gccVersion, pico } from "./emulated-pico.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled, short } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
@@ -104,11 +102,18 @@ export async function deviceSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const rows = POLICIES.flatMap(({ kernels }) => kernels).flatMap((kernel) => cycleRows(kernel, sides, gcc));
   rows.push(...stateRows(sides, gcc));
   rows.push(...(await flashRows({ ours: ours.app, theirs }, gcc, options)));
-  return rows;
+  const byGcc = await buildAppWithGcc(pico(), ours.source);
+  const gccSide = new Side(ours.base, byGcc, rounds);
+  const compared = POLICIES.flatMap(({ kernels }) => kernels).map(({ k, claim }) => ({
+    claim,
+    ours: sides.ours.kernel(k),
+    gcc: gccSide.kernel(k),
+  }));
+  return [...rows, ...compilerRows(compared, { ours: ours.app.flashBytes, gcc: byGcc.flashBytes }, gcc)];
 }
 
 /** The app with one policy alone; a copy, since the number stands in its source. */
-async function built(only: number, folder: string): Promise<NativeBuild> {
+async function built(only: number, folder: string): Promise<NativeBuild & { readonly source: BuiltApp }> {
   const app = join(folder, `only${only}`);
   mkdirSync(app, { recursive: true });
   cpSync(join(APP, "app.json"), join(app, "app.json"));
@@ -116,7 +121,8 @@ async function built(only: number, folder: string): Promise<NativeBuild> {
     .replace("const ONLY: i32 = -1;", `const ONLY: i32 = ${only};`)
     .replaceAll("../../../assembly/", "tardigrade/assembly/");
   writeFileSync(join(app, "app.ts"), source);
-  return buildNative(pico(), await buildApp({ path: join(app, "app.ts"), board: "pico" }));
+  const compiled = await buildApp({ path: join(app, "app.ts"), board: "pico" });
+  return { ...(await buildNative(pico(), compiled)), source: compiled };
 }
 
 function peer(only: number): Promise<NativeImage> {
@@ -139,15 +145,15 @@ class Side {
     this.#rounds = rounds;
     this.#around = this.#measured(EMPTY).cycles;
   }
-  #measured(k: number): { readonly cycles: number; readonly digest: number } {
+  #measured(k: number): { readonly cycles: number; readonly checksum: number } {
     const n = this.#rounds;
     const once = this.#board.command("run", { k, n });
     const twice = this.#board.command("run", { k, n: 2 * n });
-    return { cycles: (twice.cycles - once.cycles) / n, digest: (twice.result + once.result) >>> 0 };
+    return { cycles: (twice.cycles - once.cycles) / n, checksum: (twice.result + once.result) >>> 0 };
   }
-  kernel(k: number): { readonly cycles: number; readonly digest: number; readonly rounds: number } {
-    const { cycles, digest } = this.#measured(k);
-    return { cycles: cycles - this.#around, digest, rounds: this.#rounds };
+  kernel(k: number): { readonly cycles: number; readonly checksum: number; readonly rounds: number } {
+    const { cycles, checksum } = this.#measured(k);
+    return { cycles: cycles - this.#around, checksum, rounds: this.#rounds };
   }
   stateBytes(k: number): number {
     return this.#board.command("bytes", { k }).result;
@@ -161,7 +167,7 @@ interface Sides {
 function cycleRows({ k, claim, bounded }: Kernel, sides: Sides, gcc: string): readonly BenchRow[] {
   const ours = sides.ours.kernel(k);
   const theirs = sides.theirs.kernel(k);
-  const checksum = sameChecksum({ ours: ours.digest, C: theirs.digest });
+  const checksum = sameChecksum({ ours: ours.checksum, C: theirs.checksum });
   const common = { unit: "cycles", better: "less", ours: ours.cycles, checksum } as const;
   const row = benchRow({
     ...common,

@@ -1,7 +1,7 @@
 /** An emulated Pico for measurements: an app's image on it, and a gateway of few lines at its link. */
 import { boardNamed, type NativeDefinition } from "../boards/definitions/definition.ts";
 import { PicoBoard } from "../boards/simulators/pico/board.ts";
-import type { NativeImage } from "../boards/toolchain/native/image.ts";
+import type { NativeImage } from "../boards/toolchain/native/slot.ts";
 import { armTools } from "../boards/toolchain/native/tools.ts";
 import { StreamLink } from "../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../protocols/message.ts";

@@ -6,8 +6,11 @@
 import { join } from "node:path";
 import type { NativeDefinition } from "../boards/definitions/definition.ts";
 import { type BuiltApp, buildApp } from "../boards/toolchain/build.ts";
-import { buildNative, buildPeer, type NativeImage } from "../boards/toolchain/native/image.ts";
+import { buildAppWithGcc, buildPeer } from "../boards/toolchain/native/gcc.ts";
+import { buildNative } from "../boards/toolchain/native/image.ts";
+import type { NativeImage } from "../boards/toolchain/native/slot.ts";
 import { ROOT } from "./child.ts";
+import { compilerRows } from "./compiler-rows.ts";
 import { EmulatedPico, gccVersion, pico } from "./emulated-pico.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled, short } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
@@ -26,8 +29,10 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const gcc = await gccVersion();
   const app = await buildApp({ path: join(ROOT, "bench/apps/native/app.ts"), board: "pico" });
   const built = await buildNative(board, app);
+  const byGcc = await buildAppWithGcc(board, app);
   const sides: { readonly name: string; readonly image: NativeImage }[] = [
     { name: "ours", image: built.app },
+    { name: "gcc", image: byGcc },
   ];
   for (const level of ["-O2", "-Os"])
     sides.push({ name: `C ${level}`, image: await peerImage(board, app, level) });
@@ -50,11 +55,17 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
           peer: { name: `gcc ${level}`, version: gcc, value: peer.cycles },
           ...(level === "-O2" ? { goal } : {}),
           checksum: sameChecksum({ ours: ours.checksum, [level]: peer.checksum }),
-          note: `difference of two runs, ${short(ours.rounds)} rounds apart, on the emulated M0+; ours at -Os with every access checked and the base's arithmetic, C with the compiler's own`,
+          note: `difference of two runs, ${short(ours.rounds)} rounds apart, on the emulated M0+; ours with every access checked and the base's arithmetic, C with the compiler's own`,
         }),
       );
     }
   }
+  const compared = KERNELS.map(({ claim }, index) => ({
+    claim,
+    ours: results.get("ours")?.[index] as Measured,
+    gcc: results.get("gcc")?.[index] as Measured,
+  }));
+  rows.push(...compilerRows(compared, { ours: built.app.flashBytes, gcc: byGcc.flashBytes }, gcc));
   options.say("Picos in real time");
   rows.push(await realTime(board, await buildApp({ path: join(ROOT, GREENHOUSE), board: "pico" }), options));
   return rows;

@@ -6,9 +6,11 @@ import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
 import { measureSetup } from "./arena.ts";
 import { allocationPath, lateDeclarationPath } from "./call-graph.ts";
-import { compile, packageRoot } from "./compile.ts";
+import { type Compiled, compile, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
+import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
+import type { SourceLines } from "./source-map.ts";
 import { checkWear } from "./wear.ts";
 
 export interface BuiltApp {
@@ -21,6 +23,8 @@ export interface BuiltApp {
   readonly watched: Uint8Array<ArrayBuffer>;
   /** Names of its functions by index. */
   readonly names: readonly string[];
+  /** Where in the sources each instruction of `wasm` comes from. */
+  readonly lines?: SourceLines;
   /** Linear memory that it uses: data, and what top level and setup() allocate. */
   readonly arenaBytes: number;
   /** Capabilities that the app's calls need, found in its imports. */
@@ -75,7 +79,7 @@ export async function buildApp(options: {
       `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
     );
   const manifest = readManifest(path);
-  const { wasm, watched, names, listing } = await compileApp(path, options.path);
+  const { wasm, watched, names, lines, text: listing } = await compileApp(path, options.path);
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
   const { arenaBytes, stored } = await measureSetup({ watched, listing, names, shown: options.path });
@@ -89,6 +93,7 @@ export async function buildApp(options: {
     wasm,
     watched,
     names,
+    lines,
     arenaBytes,
     used,
     warnings: [
@@ -122,30 +127,17 @@ function uncalledLoop(path: string, shown: string): readonly string[] {
   return [`${shown}: nothing calls loop(). Write every(100, loop) in setup() to run it ten times a second.`];
 }
 
-interface CompiledApp {
-  readonly wasm: Uint8Array<ArrayBuffer>;
-  readonly watched: Uint8Array<ArrayBuffer>;
-  readonly names: readonly string[];
-  readonly listing: string;
-}
-
-async function compileApp(path: string, shown: string): Promise<CompiledApp> {
+async function compileApp(path: string, shown: string): Promise<Compiled> {
   const root = process.cwd();
   const entry = join(root, "tardigrade-entry.ts");
   const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
   const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
-  const {
-    wasm,
-    watched,
-    text: listing,
-    names,
-    diagnostics,
-  } = await compile({ entry, root, virtual: new Map([[entry, text]]), isWatched: true });
-  const errors = withoutEchoes(diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
+  const compiled = await compile({ entry, root, virtual: new Map([[entry, text]]), isWatched: true });
+  const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);
-  const allocation = allocationPath(listing);
+  const allocation = allocationPath(compiled.text);
   if (allocation) throw allocates(shown, allocation);
-  return { wasm, watched, names, listing };
+  return compiled;
 }
 
 function refused(shown: string, errors: readonly Explained[]): TardigradeError {
@@ -205,11 +197,21 @@ export interface BuiltSystem {
   readonly names: readonly string[];
 }
 
-/** `system.wasm`, from the package's own sources. */
-export async function buildSystem(): Promise<BuiltSystem> {
+const OWN_MODULES = { system: "firmware/system/index.ts", runtime: "firmware/port/cortex-m0plus/runtime.ts" };
+
+/** `system.wasm`, as the package's own sources give it. */
+export function buildSystem(): Promise<BuiltSystem> {
+  return buildOwn("system");
+}
+
+export async function buildOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
+  return prebuiltModule(name) ?? compileOwn(name);
+}
+
+export async function compileOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
   const root = packageRoot();
-  const { wasm, names, diagnostics } = await compile({ entry: join(root, "firmware/system/index.ts"), root });
+  const { wasm, names, sources, diagnostics } = await compile({ entry: join(root, OWN_MODULES[name]), root });
   const error = diagnostics.find((diagnostic) => diagnostic.isError);
   if (error) throw new TardigradeError("BUILD_FAILED", formatExplained(explain(error)));
-  return { wasm, names };
+  return { wasm, names, sources };
 }

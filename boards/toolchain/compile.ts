@@ -9,6 +9,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { withCallHooks } from "./call-hooks.ts";
 import { fromCache } from "./compile-cache.ts";
+import { type Declared, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
 
 export interface Diagnostic {
   readonly file: string;
@@ -32,6 +33,10 @@ export interface Compiled {
   /** Names of the functions by index, imports first, as they are after optimization. */
   readonly names: readonly string[];
   readonly diagnostics: readonly Diagnostic[];
+  /** Files that were read, relative to the root. */
+  readonly sources: readonly string[];
+  /** Empty unless the watched form was asked for. */
+  readonly lines: SourceLines;
 }
 
 const DEVICE_FLAGS = [
@@ -68,21 +73,26 @@ interface AscDiagnostic {
   readonly code: number;
   readonly category: number;
   readonly message: string;
-  readonly range: {
-    readonly start: number;
-    readonly source: {
-      readonly normalizedPath: string;
-      lineAt(position: number): number;
-      columnAt(): number;
-    };
-  } | null;
+  readonly range: AscRange | null;
+}
+
+interface AscRange {
+  readonly start: number;
+  readonly end: number;
+  readonly source: { readonly normalizedPath: string; lineAt(position: number): number };
 }
 
 interface AscProgram {
   readonly elementsByName: ReadonlyMap<string, { setType?(type: unknown): void }>;
+  readonly instancesByName: ReadonlyMap<
+    string,
+    { readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
+  >;
 }
 
 const CATEGORY_ERROR = 3;
+/** Changes when `Compiled` does, so that older entries of the cache are not taken. */
+const CACHE_FORMAT = "with lines";
 
 let ownRoot: string | undefined;
 
@@ -124,6 +134,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     // Apps share the path of an entry that is on no disk; its text names the app.
     key: [
       version,
+      CACHE_FORMAT,
       relative(root, entry),
       virtual?.get(entry) ?? "",
       ...flags,
@@ -164,6 +175,7 @@ async function compileAnew(
   const outputs = new Map<string, Uint8Array | string>();
   const sources = new Map<string, string>();
   let text = "";
+  let instances: AscProgram["instancesByName"] = new Map();
   const { root } = options;
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
@@ -181,6 +193,7 @@ async function compileAnew(
       "--baseDir",
       root,
       ...(options.flags ?? DEVICE_FLAGS),
+      ...(options.isWatched ? ["--sourceMap", MAP_URL] : []),
     ],
     {
       readFile,
@@ -198,6 +211,7 @@ async function compileAnew(
         class {
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
+            instances = program.instancesByName;
           }
           afterCompile(module: {
             emitText(): string;
@@ -228,13 +242,24 @@ async function compileAnew(
       offset: 0,
     });
   }
+  const { sources: files = [], mappings = "" } = JSON.parse(`${outputs.get(MAP_URL) ?? "{}"}`);
   return {
-    wasm: wasm instanceof Uint8Array ? Uint8Array.from(wasm) : new Uint8Array(0),
+    wasm: wasm instanceof Uint8Array ? Uint8Array.from(withoutMapUrl(wasm)) : new Uint8Array(0),
     watched: new Uint8Array(0),
     text,
     names,
     diagnostics,
+    sources: [...sources.keys()].map((path) => relative(root, path).replaceAll("\\", "/")).sort(),
+    lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };
+}
+
+function declaredFunctions(instances: AscProgram["instancesByName"]): readonly Declared[] {
+  return [...instances].flatMap(([name, { declaration }]) => {
+    if (!declaration?.body) return [];
+    const { source, start, end } = declaration.range;
+    return { name, file: source.normalizedPath, first: source.lineAt(start), last: source.lineAt(end) };
+  });
 }
 
 /**

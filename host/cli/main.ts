@@ -70,7 +70,7 @@ function addStart(program: Command): void {
     .option("--port <n>", "MQTT port", integer(1, 65535), MQTT_PORT)
     .option("--http-port <n>", "HTTP port", integer(1, 65535), HTTP_PORT)
     .option("--virtual <n>", "virtual boards", integer(1, 5000), 10)
-    .option("--pico <n>", "emulated Picos, where the ARM toolchain is installed", integer(0, 16), 1)
+    .option("--pico <n>", "emulated Picos", integer(0, 16), 1)
     .option("--no-uno", "without the emulated Arduino Uno")
     .option("--no-weather", "without the weather station")
     .option(

@@ -40,7 +40,7 @@ export function addWorld(program: Command): void {
     .option("--copies", "the site's gateways share the boards, and copy each other's logs")
     .option("--boards <n>", "boards of the site, dealt out among its gateways", integer(1, 1_000), 20)
     .option("--serial <n>", "so many of the boards hang at serial ports", integer(0, 1_000), 0)
-    .option("--picos <n>", "so many others are emulated Picos; needs the ARM toolchain", integer(0, 20), 0)
+    .option("--picos <n>", "so many others are emulated Picos", integer(0, 20), 0)
     .addOption(
       new Option("--app <file>", "what those boards run").default(
         join(packageRoot(), "firmware/apps/greenhouse/app.ts"),

@@ -6,8 +6,8 @@
  */
 import { fileURLToPath } from "node:url";
 import { Circuit, type Part } from "../../boards/parts/circuit.ts";
-import { functionIn, HungApp } from "../../boards/simulators/virtual/hung-app.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
+import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { openGatewayWith } from "../gateway/gateway.ts";
 import { SimulatedBroker } from "../world/broker.ts";
@@ -25,7 +25,7 @@ import { wiringBeside } from "./wiring-file.ts";
 
 export interface FirmwareOptions {
   /**
-   * TARDIGRADE_TEST_BOARD, or "virtual". The emulated Pico needs the ARM toolchain, and its traps are noticed
+   * TARDIGRADE_TEST_BOARD, or "virtual". The emulated Pico's traps are noticed
    * when their record reaches the gateway.
    */
   readonly board?: "virtual" | "pico";
@@ -115,7 +115,7 @@ async function start(
   const target = await open({
     ...{ clock, broker, circuit, random: random.fork("board") },
     analog: (channel) => analog[channel] ?? 0,
-    onTrap: (error) => trapped(trapText(error as Error, built)),
+    onTrap: (error) => trapped(virtualTrapText(built, error as Error)),
   });
   const time = new VirtualTime(clock, () => {
     target.catchUp?.();
@@ -137,7 +137,7 @@ async function start(
   gateway.events((event) => {
     if (event.type !== "event" && event.type !== "log" && event.type !== "error") return;
     records.push(event);
-    if (isCrash(event)) trapped(event.text ?? event.name);
+    if (isCrash(event)) trapped(target.trapText?.(event) ?? event.text ?? event.name);
   });
   const greeted = async (): Promise<void> => {
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];
@@ -164,9 +164,4 @@ function wallMsOf(at: string | Date): number {
 function isCrash({ type, name, severity }: BoardRecord): boolean {
   if (type !== "error") return false;
   return name === "APP_TRAP" || name === "BOARD_PANIC" || (name === "RESTARTED" && severity === "critical");
-}
-
-function trapText(error: Error, { names }: BuiltApp): string {
-  const where = error instanceof HungApp ? "" : functionIn(error, names);
-  return `${error.message}${where && `, in ${where}.`}`;
 }

@@ -4,6 +4,7 @@ import { PicoBoard } from "../../boards/simulators/pico/board.ts";
 import type { BuiltApp } from "../../boards/toolchain/build.ts";
 import { buildNative } from "../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
+import { recordedTrapText } from "../../boards/toolchain/trap-text.ts";
 import { SimulatedSerial } from "../world/serial.ts";
 import { DEVICE, type OpenTarget } from "./target.ts";
 
@@ -14,7 +15,8 @@ const REOPEN_MS = 250;
 
 export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
   const pico = boardNamed("pico") as NativeDefinition;
-  const flash = flashOf(pico, await buildNative(pico, built));
+  const build = await buildNative(pico, built);
+  const flash = flashOf(pico, build);
   return async ({ clock, random, circuit, analog }) => {
     const serial = new SimulatedSerial({ clock, random });
     const line = serial.line(PORT);
@@ -40,6 +42,7 @@ export async function picoTarget(built: BuiltApp): Promise<OpenTarget> {
     return {
       board,
       catchUp,
+      trapText: (record) => recordedTrapText(build.app, record),
       gatewayOptions: { serial: { ports: serial.ports(), links, backoff: () => REOPEN_MS } },
       setLink: (isUp) => (isUp ? line.plug() : line.unplug()),
     };

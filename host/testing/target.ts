@@ -27,6 +27,8 @@ export interface Target {
     reset(): void;
   };
   readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
+  /** Line and function of a trap, from a board that tells of it by a record only. */
+  trapText?(record: { readonly name: string; readonly text?: string }): string | undefined;
   setLink(isUp: boolean): void;
   /** Brings the board to the clock's time, and lets it notice what was done to it. */
   catchUp?(): void;

@@ -1,6 +1,6 @@
 /**
- * The device suite runs small here, so that it cannot rot; cycles are exact, but nothing is asserted about
- * how many.
+ * The device suite runs small here, so that it cannot rot. Cycles are exact, so the compiler is held to its
+ * share of gcc's.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,10 +16,12 @@ test("device: every policy decides in AssemblyScript as in C on the emulated M0+
     expectRows(rows);
     const units = (unit: string) => rows.filter((row) => row.unit === unit).length;
     // 18 decisions, four of them also against 400 cycles; 13 policies, and a goal in bytes of each kind.
-    expect([units("cycles"), units("bytes of RAM"), units("bytes of flash")]).toEqual([22, 14, 15]);
+    // Beside gcc's route: the decisions, their mean, the image.
+    expect([units("cycles"), units("bytes of RAM"), units("bytes of flash")]).toEqual([22 + 19, 14, 15 + 1]);
     // Those in cycles are reported, with what limits them, in docs/benchmarks.md.
     const inBytes = rows.filter(({ unit, goal }) => unit.startsWith("bytes") && goal !== null);
-    expect(inBytes).toHaveLength(2);
+    expect(inBytes).toHaveLength(3);
+    expect(rows.find(({ claim }) => claim === "compiler: geometric mean")?.ratio).toBeGreaterThan(1 / 0.85);
     expect(inBytes.filter(({ goal, ratio }) => ratio < (goal ?? 0)).map(({ claim }) => claim)).toEqual([]);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -10,7 +10,7 @@ import { expectRows } from "../support/bench-rows.ts";
 test("native: AssemblyScript and C compute the same on the emulated M0+", async () => {
   const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
   expectRows(rows);
-  expect(rows).toHaveLength(7);
+  expect(rows).toHaveLength(12);
   // Kernels: each with C at -O2, which has the goal, and at -Os.
   expect(rows.filter(({ goal }) => goal === 0.4).map(({ unit }) => unit)).toEqual([
     "cycles",

@@ -1,6 +1,6 @@
 /*
- * An app that breaks out of what the toolchain guarantees: its command reads a word at an odd address, which
- * is a HardFault.
+ * An app that breaks out of what the toolchain guarantees: its command reads a word at an odd address of the
+ * base's RAM, which is a HardFault.
  */
 #include <stdint.h>
 #include <string.h>

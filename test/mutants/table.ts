@@ -165,6 +165,27 @@ export const MUTANTS: readonly Mutant[] = [
     test: "test/conform/board.test.ts",
   },
   {
+    name: "compiled code reaches one byte beyond its arena",
+    file: "boards/toolchain/thumb/memory.ts",
+    find: "arena.bytes - offset - bytes;",
+    replace: "arena.bytes - offset - bytes + 1;",
+    test: "test/boards/thumb/compile.test.ts",
+  },
+  {
+    name: "a compiled recursion does not ask for the stack",
+    file: "boards/toolchain/thumb/compile.ts",
+    find: "unit.isReentered || ",
+    replace: "",
+    test: "test/boards/thumb/compile.test.ts",
+  },
+  {
+    name: "a sum's low word overwrites the high word of its operand",
+    file: "boards/toolchain/thumb/interference.ts",
+    find: "separate(def, uses[3]);",
+    replace: "",
+    test: "test/boards/thumb/compile.test.ts",
+  },
+  {
     name: "the toolchain does not count the accesses it rewrote",
     file: "boards/toolchain/native/translate.ts",
     find: "if (accesses !== facts.accesses)",

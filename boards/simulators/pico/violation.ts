@@ -4,6 +4,7 @@
  * counts and goes on as well as it can.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { boardNamed, type FlashRegion, type NativeDefinition } from "../../definitions/definition.ts";
 
 export const VIOLATIONS = [
   /** A write through the XIP window: flash changes by erase and program only. */
@@ -91,6 +92,15 @@ export class Violations {
         ...(address === undefined ? {} : { address: hex(address) }),
       },
     });
-    throw this.#on === "deliver" && FAULTS.has(kind) ? new FaultSignal(error, pc) : error;
+    const isDelivered = this.#on === "deliver" || (kind === "unaligned" && isAppAccess(pc, address ?? 0));
+    throw isDelivered && FAULTS.has(kind) ? new FaultSignal(error, pc) : error;
   }
+}
+
+const { flash, ram } = boardNamed("pico") as NativeDefinition;
+const isIn = ({ offset, bytes }: FlashRegion, at: number) => at >= offset && at < offset + bytes;
+
+/** An app may use its own memory unaligned: the base's HardFault handler completes the access. */
+function isAppAccess(pc: number, address: number): boolean {
+  return flash.slots.some((slot) => isIn(slot, pc - flash.address)) && isIn(ram.app, address - ram.address);
 }

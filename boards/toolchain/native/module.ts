@@ -1,7 +1,7 @@
 /** A module's way from wasm to C, the same for every port. */
 import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { packageRoot } from "../compile.ts";
 import { wasm2c } from "./tools.ts";
 import { type Translated, type TranslateOptions, translate } from "./translate.ts";
@@ -11,13 +11,14 @@ export function portFolder(): string {
   return join(packageRoot(), "firmware/port");
 }
 
-/** Every source that an image is made of, for its digest. */
-export function sources(folders: readonly string[]): readonly (string | Uint8Array)[] {
+/** Every source that an image is made of, for its digest: the same on every system. */
+export function sources(folders: readonly string[]): readonly string[] {
   return folders.flatMap((folder) =>
     readdirSync(join(portFolder(), folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => extname(name) !== "")
+      .filter((name) => /\.([chS]|ld|def)$/.test(name))
+      .map((name) => name.replaceAll("\\", "/"))
       .sort()
-      .flatMap((name) => [name, readFileSync(join(portFolder(), folder, name))]),
+      .flatMap((name) => [name, readFileSync(join(portFolder(), folder, name), "utf8").replaceAll("\r", "")]),
   );
 }
 

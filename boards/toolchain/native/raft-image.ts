@@ -7,9 +7,10 @@ import { join } from "node:path";
 import type { NativeDefinition } from "../../definitions/definition.ts";
 import { cached, digestOf } from "../cache.ts";
 import { buildRaftModule, type RaftModule } from "../raft-module.ts";
-import { ARITHMETIC, CFLAGS, LDFLAGS, link, type NativeImage, ramBytes, sealBoot2 } from "./image.ts";
+import { ARITHMETIC, CFLAGS, LDFLAGS, link, ramBytes, sealBoot2 } from "./gcc.ts";
 import { portFolder, portInputs, sources, translated } from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
+import type { NativeImage } from "./slot.ts";
 import { sizesOf } from "./stats.ts";
 import { armTools } from "./tools.ts";
 

@@ -5,7 +5,7 @@
  */
 import { encodeBlock, UF2Flags } from "uf2";
 import type { NativeDefinition } from "../../definitions/definition.ts";
-import type { NativeImage } from "./image.ts";
+import type { NativeImage } from "./slot.ts";
 
 const PAGE = 256;
 const PAGES_A_SECTOR = 16;

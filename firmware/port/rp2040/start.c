@@ -54,7 +54,10 @@ void unexpected(void) {
   base_panic(TRAP_NONE, 0);
 }
 
-/** The stacked program counter says where. */
+#ifdef ABI_ENTRIES
+#include "../cortex-m0plus/unaligned.h"
+#else
+/** A board among peers has no app in a slot. The stacked program counter says where. */
 __attribute__((naked)) void hard_fault(void) {
   __asm__ volatile(
       "mrs r0, msp\n"
@@ -63,3 +66,4 @@ __attribute__((naked)) void hard_fault(void) {
       "ldr r2, =base_panic\n"
       "bx r2\n");
 }
+#endif

@@ -7,7 +7,7 @@ export interface StartOptions {
   readonly port: number;
   readonly httpPort: number;
   readonly virtual: number;
-  /** Emulated Picos wanted; none without the ARM toolchain. */
+  /** Emulated Picos. */
   readonly pico: number;
   /** An emulated Arduino Uno with Firmata. */
   readonly uno: boolean;

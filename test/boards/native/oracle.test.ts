@@ -3,23 +3,21 @@
  * says the same on every board, byte for byte above the session; random programs compute the same and trap
  * alike.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
-import { ERRORS, TRAP_KINDS } from "../../../protocols/table.ts";
-import { picoTarget } from "../../support/boards/pico-target.ts";
+import { gccPicoTarget, picoTarget } from "../../support/boards/pico-target.ts";
 import { posixTarget } from "../../support/boards/posix-target.ts";
+import { type Open, results, writePrograms } from "../../support/boards/program-runs.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
-import { type TargetBoard, type TargetOptions, word12 } from "../../support/boards/target.ts";
+import { type TargetOptions, word12 } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
-import { randomPrograms } from "../../support/random-programs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
-type Open = (options: TargetOptions) => Promise<TargetBoard>;
 
 describe("greenhouse", () => {
   /** A day's swing, noise, and spikes that the detector flags. */
@@ -120,73 +118,25 @@ test("the histograms that an app reports are the same bytes on virtual and pico"
 });
 
 describe("random programs", () => {
-  const PROGRAMS_A_MODULE = 30;
-  const SEEDS_A_PROGRAM = 3;
-  /** Errors of one kind that a board tells one by one; then it counts. */
-  const TOLD_MAX = 8;
   mkdirSync(join(ROOT, "build"), { recursive: true });
   const folder = mkdtempSync(join(ROOT, "build/programs-"));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-  function write(seed: number): string {
-    const at = join(folder, `${seed}`);
-    mkdirSync(at);
-    writeFileSync(join(at, "app.ts"), randomPrograms(seededRandom(seed), PROGRAMS_A_MODULE));
-    writeFileSync(
-      join(at, "app.json"),
-      JSON.stringify({ name: "programs", version: "1.0.0", capabilities: ["commands"] }),
-    );
-    return relative(ROOT, join(at, "app.ts"));
-  }
-
-  /** A line for each program and seed: its hash, or how it trapped. */
-  async function results(open: Open, app: string): Promise<readonly string[]> {
-    const board = await open({ app });
-    try {
-      const rig = new StreamRig(board);
-      await board.powerOn();
-      await rig.open();
-      const lines: string[] = [];
-      const traps = () =>
-        rig.accepted.flatMap((message) =>
-          message.kind === "error" && message.code === ERRORS.APP_TRAP.number ? [message] : [],
-        );
-      for (let program = 0; program < PROGRAMS_A_MODULE; program += 1) {
-        for (let seed = 1; seed <= SEEDS_A_PROGRAM; seed += 1) {
-          const before = traps().length;
-          const { code, result } = await rig.command("run", { program, seed: seed * 7919 });
-          if (code === ERRORS.APP_TRAP.number) {
-            const isTold = before < TOLD_MAX;
-            if (isTold) await rig.until(5000, () => traps().length > before);
-            const kind = TRAP_KINDS[Math.floor((traps().at(-1)?.detail ?? 0) / 2 ** 32)];
-            lines.push(`program ${program} seed ${seed}: trap ${isTold ? kind : ""}`);
-            // After a few traps within a minute it would be left stopped.
-            await rig.command("restart-app");
-          } else {
-            expect(code).toBe(0);
-            lines.push(`program ${program} seed ${seed}: ${result}`);
-          }
-        }
-      }
-      return lines;
-    } finally {
-      await board.close();
-    }
-  }
 
   const modules = DEEP ? 100 : 1;
   const first = DEEP ? 1000 : 1;
   for (let module = 0; module < modules; module += 1) {
     test(`of seed ${first + module}: thirty compute the same on the emulated Pico`, async () => {
-      const app = write(first + module);
+      const app = writePrograms(folder, first + module);
       const virtual = await results(virtualTarget, app);
       expect(virtual.filter((line) => !line.includes("trap")).length).toBeGreaterThan(30);
       expect(await results(picoTarget, app)).toEqual(virtual);
+      // A second opinion; `npm run differences` asks for it on many more.
+      if (module === 0) expect(await results(gccPicoTarget, app)).toEqual(virtual);
     });
   }
 
   test("on posix too", async () => {
-    const app = write(first + modules);
+    const app = writePrograms(folder, first + modules);
     const posix = (options: TargetOptions) => posixTarget({ ...options, timeScale: 10 });
     expect(await results(posix, app)).toEqual(await results(virtualTarget, app));
   });

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
-import { buildPeer } from "../../../boards/toolchain/native/image.ts";
+import { buildPeer } from "../../../boards/toolchain/native/gcc.ts";
 import { CAPABILITIES, ERRORS, RESET_REASONS } from "../../../protocols/table.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { posixTarget } from "../../support/boards/posix-target.ts";

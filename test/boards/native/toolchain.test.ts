@@ -2,16 +2,17 @@
  * From an app's source to images of a Pico: sizes, same input same bytes, and what a user is told when
  * something is wrong.
  */
-import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, afterEach, describe, expect, test } from "vitest";
 import {
   boardNamed,
   type NativeDefinition,
   parseDefinition,
 } from "../../../boards/definitions/definition.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
 import { cached, digestOf, ENTRIES_MAX } from "../../../boards/toolchain/cache.ts";
 import { compile } from "../../../boards/toolchain/compile.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
@@ -19,6 +20,8 @@ import { wasm2c } from "../../../boards/toolchain/native/tools.ts";
 import { translate } from "../../../boards/toolchain/native/translate.ts";
 import { flashOf, uf2Of } from "../../../boards/toolchain/native/uf2.ts";
 import { wasmFacts } from "../../../boards/toolchain/native/wasm-facts.ts";
+import { prebuiltPath } from "../../../boards/toolchain/prebuilt.ts";
+import { prebuiltFiles } from "../../../scripts/build-base.ts";
 import { builtApp } from "../../support/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
@@ -56,16 +59,20 @@ describe("images", () => {
     expect((await bytes("bme280")) - (await bytes("least"))).toBeLessThanOrEqual(2 * KB);
   });
 
-  test("the same input gives the same bytes, whatever the folder", async () => {
-    const app = await builtApp(GREENHOUSE);
-    const builds = [];
-    for (let build = 0; build < 2; build += 1) {
-      process.env.TARDIGRADE_CACHE = temporary();
-      builds.push(await buildNative(PICO, app));
-    }
-    const [first, second] = builds;
-    expect(Buffer.compare(first?.base.bytes as Uint8Array, second?.base.bytes as Uint8Array)).toBe(0);
-    expect(Buffer.compare(first?.app.bytes as Uint8Array, second?.app.bytes as Uint8Array)).toBe(0);
+  test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async () => {
+    const files = await prebuiltFiles();
+    expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
+    const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
+    expect(stale.map(([file]) => file)).toEqual([]);
+  }, 180_000);
+
+  test("the same app gives the same bytes from another folder, with no compiler on the PATH", async () => {
+    const folder = temporary();
+    cpSync(dirname(GREENHOUSE), folder, { recursive: true });
+    const here = uf2Of(PICO, await nativeBuild(GREENHOUSE));
+    process.env.PATH = folder;
+    const there = await buildNative(PICO, await buildApp({ path: join(folder, "app.ts"), board: "pico" }));
+    expect(Buffer.compare(uf2Of(PICO, there), here)).toBe(0);
   });
 
   test("sizes are told by the sources' names", async () => {
@@ -108,9 +115,11 @@ describe("what a user is told", () => {
   test("a board that is none", () => {
     expect(() => boardNamed("nano")).toThrow(/no board "nano"; there is virtual, pico, posix/);
   });
-  test("no compiler: which packages to install", async () => {
+  test("a base that is not prebuilt, and no compiler: which packages to install", async () => {
     process.env.PATH = temporary();
-    await expect(buildNative(PICO, await builtApp(GREENHOUSE))).rejects.toMatchObject({
+    await expect(
+      buildNative({ ...PICO, stackBytes: 4096 }, await builtApp(GREENHOUSE)),
+    ).rejects.toMatchObject({
       code: "DEPENDENCY_MISSING",
       message: expect.stringContaining("gcc-arm-none-eabi"),
     });

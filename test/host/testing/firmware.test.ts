@@ -9,7 +9,9 @@ const station = await build("firmware/apps/weather-station");
 test("a trap fails the wait and each after it, without a link too, unless it is allowed", async () => {
   const app = await build("test/fixtures/apps/trap");
   const { board, clock } = await app.start();
-  await expect(board.cutLink("24h")).rejects.toThrow(/trapped at 1\.\d+ s: unreachable, in .*tick/);
+  await expect(board.cutLink("24h")).rejects.toThrow(
+    /trapped at 1\.\d+ s: app\.ts:\d+, a throw.*, in .*tick/,
+  );
   await expect(clock.until(() => true)).rejects.toMatchObject({ code: "APP_TRAP" });
   const allowed = await app.start({ allowTraps: true });
   await allowed.clock.advance("1s");

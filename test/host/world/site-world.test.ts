@@ -50,7 +50,7 @@ describe("all faults", () => {
 
 describe("gateways that copy each other's logs, disks that die among all faults", () => {
   const COPIED_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 8;
-  /** Beyond the first eight, which need no ARM toolchain; boards/native/site-world.test.ts has one always. */
+  /** Beyond the first eight; boards/native/site-world.test.ts has one always. */
   const PICO_EVERY = 20;
   test.each(Array.from({ length: COPIED_SEEDS / 8 }, (_, at) => at * 8 + 1))(
     "seeds from %i on",

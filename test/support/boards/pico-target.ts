@@ -2,6 +2,7 @@
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";
 import type { FlashCut, FlashOperation } from "../../../boards/simulators/pico/flash.ts";
+import { buildAppWithGcc } from "../../../boards/toolchain/native/gcc.ts";
 import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { builtApp } from "../board-rig.ts";
@@ -71,4 +72,11 @@ export async function picoTarget(
     close: async () => pico.powerCut(),
   };
   return target;
+}
+
+/** The same board, its app compiled by way of C. */
+export async function gccPicoTarget(options: TargetOptions): Promise<PicoTarget> {
+  const { base } = await nativeBuild(options.app);
+  const app = await buildAppWithGcc(PICO, await builtApp(options.app));
+  return picoTarget({ ...options, flash: flashOf(PICO, { base, app }) });
 }

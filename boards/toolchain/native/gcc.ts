@@ -1,0 +1,309 @@
+/**
+ * Images by way of C and arm-none-eabi-gcc: bases, which users get prebuilt, and apps as a second opinion on
+ * our own compiler. Same input, same bytes.
+ */
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { NativeDefinition } from "../../definitions/definition.ts";
+import type { BuiltApp, BuiltSystem } from "../build.ts";
+import { cached, digestOf } from "../cache.ts";
+import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
+import {
+  type AbiEntry,
+  abiEntries,
+  type BaseKind,
+  baseKindOf,
+  portFolder,
+  portInputs,
+  retainedBaseOf,
+  sources,
+  translated,
+} from "./module.ts";
+import { toolchainDigest } from "./own-digest.ts";
+import { baseAddresses, IMAGE_AT, type NativeImage, placeOf, sealApp } from "./slot.ts";
+import { sizesOf } from "./stats.ts";
+import { armTools, type CrossTools, run } from "./tools.ts";
+
+const CPU = ["-mcpu=cortex-m0plus", "-mthumb"];
+export const CFLAGS = [
+  ...CPU,
+  ...MEANING_FLAGS,
+  "-Os",
+  "-ffunction-sections",
+  "-fdata-sections",
+  '-DSTACK_REGISTER="sp"',
+];
+/**
+ * Flags of the base, whose loops wait more than they compute: what moves out of a loop takes registers, and
+ * code that saves them.
+ */
+const BASE_FLAGS = ["-fno-move-loop-invariants", "-fno-tree-loop-im"];
+export const LDFLAGS = [
+  ...CPU,
+  "-nostartfiles",
+  "--specs=nano.specs",
+  "-Wl,--gc-sections",
+  "-Wl,--build-id=none",
+];
+/** Rings of UART1, where it is the console. */
+const CONSOLE = { CONSOLE_IN_BYTES: 32, CONSOLE_OUT_BYTES: 128 };
+/** Small, seldom used functions that each image has itself; the base's jump table has the rest. */
+const ROUNDING = ["float-pack.c", "float-round.c"];
+export const ARITHMETIC = [...ROUNDING, "float32.c", "float64.c", "float-convert.c", "integer.c"];
+const BOOT2_BYTES = 252;
+const BOOT2_WORDS_AT = 244;
+const BOOT2_SUM_AT = 248;
+
+/** All that decides a base's bytes, but for the compiler. */
+export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: BaseKind) {
+  const { flash, ram } = board;
+  const { slot } = placeOf(board);
+  const entries = abiEntries(kind);
+  const defines = {
+    ABI_ENTRIES: entries.length,
+    FULL_BASE: Number(kind === "full"),
+    SLOT_BYTES: slot.bytes,
+    JOURNAL_ADDRESS: flash.address + flash.journal.offset,
+    JOURNAL_BYTES: flash.journal.bytes,
+    LINK_IN_BYTES: board.linkInBytes,
+    LINK_OUT_BYTES: board.linkOutBytes,
+    ...CONSOLE,
+    SYSTEM_RETAINED_BYTES: board.retainedBytes,
+  };
+  const symbols = {
+    FLASH_ADDRESS: flash.address + flash.base.offset,
+    FLASH_BYTES: flash.base.bytes,
+    RAM_ADDRESS: ram.address + ram.base.offset,
+    RAM_BYTES: ram.base.bytes,
+    STACK_BYTES: board.stackBytes,
+    slot_a: flash.address + slot.offset,
+    app_ram_start: ram.address + ram.app.offset,
+    app_ram_end: ram.address + ram.app.offset + ram.app.bytes,
+  };
+  const digest = digestOf([
+    JSON.stringify([CFLAGS, BASE_FLAGS, LDFLAGS, defines, symbols]),
+    system.wasm,
+    ...sources(["common", "cortex-m0plus", "wasm", board.port]),
+  ]);
+  return { defines, symbols, digest };
+}
+
+export async function buildBase(
+  board: NativeDefinition,
+  system: BuiltSystem,
+  kind: BaseKind,
+): Promise<NativeImage> {
+  const tools = await armTools();
+  const retainedBase = await retainedBaseOf(system.wasm, board.retainedBytes);
+  const { flash, ram } = board;
+  const { defines, symbols, digest } = baseRecipe(board, system, kind);
+  const key = digestOf(["base", tools.version, digest, toolchainDigest()]);
+  const files = ["image.bin", "image.elf", "nm.txt"];
+  const [bin, , nm] = (await cached(key, files, async (folder) => {
+    const result = await translated(folder, system.wasm, {
+      module: "system",
+      arenaBytes: retainedBase + board.retainedBytes,
+      arenaSection: ".noinit.system",
+      clearedBytes: retainedBase,
+      checked: false,
+    });
+    await writeFile(join(folder, "hal.h"), result.importsHeader);
+    const port = portFolder();
+    const inputs = [
+      "system.c",
+      ...COMMON_SOURCES.map((name) => join(port, "common", name)),
+      ...portInputs(board.port, kind),
+      ...ARITHMETIC.map((name) => join(port, "cortex-m0plus", name)),
+    ];
+    await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, symbols, BASE_FLAGS);
+    if (board.hasBoot2) await sealBoot2(folder);
+  })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];
+  const sizes = sizesOf(new TextDecoder().decode(nm), "system", system.names, ram);
+  return {
+    offset: flash.base.offset,
+    bytes: bin,
+    flashBytes: bin.length,
+    ramBytes: ramBytes(nm, symbols.RAM_ADDRESS, "ram_end"),
+    sizes,
+  };
+}
+
+export async function buildAppWithGcc(board: NativeDefinition, app: BuiltApp): Promise<NativeImage> {
+  const tools = await armTools();
+  const { ram } = board;
+  const place = placeOf(board);
+  const defines = {
+    ABI_ENTRIES: abiEntries(baseKindOf(app.wasm)).length,
+    APP_ARENA_BYTES: app.arenaBytes,
+    APP_CAPABILITIES: app.capabilities,
+    APP_NAME: JSON.stringify(app.manifest.name),
+    APP_VERSION: JSON.stringify(app.manifest.version),
+  };
+  const key = digestOf([
+    "app",
+    tools.version,
+    JSON.stringify([CFLAGS, LDFLAGS, defines, place.symbols]),
+    app.wasm,
+    toolchainDigest(),
+    ...sources(["common", "cortex-m0plus", "wasm", board.port]),
+  ]);
+  const [bin, , nm] = (await cached(key, ["image.bin", "image.elf", "nm.txt"], async (folder) => {
+    await translated(folder, app.wasm, {
+      module: "app",
+      arenaBytes: app.arenaBytes,
+      arenaSection: ".noinit.app",
+      clearedBytes: app.arenaBytes,
+      checked: true,
+    });
+    await writeAbi(board, folder, abiEntries());
+    const arithmetic = ROUNDING.map((name) => join(portFolder(), "cortex-m0plus", name));
+    await linkApp(board, tools, folder, ["app.c", ...arithmetic], defines);
+  })) as [Uint8Array<ArrayBuffer>, unknown, Uint8Array];
+  return {
+    offset: place.slot.offset,
+    bytes: bin,
+    flashBytes: bin.length,
+    ramBytes: ramBytes(nm, place.symbols.RAM_ADDRESS, "ram_end"),
+    sizes: sizesOf(new TextDecoder().decode(nm), "app", app.names, ram),
+  };
+}
+
+/** Names of the base's functions at the addresses of its jump table. */
+async function writeAbi(
+  board: NativeDefinition,
+  folder: string,
+  entries: readonly AbiEntry[],
+): Promise<void> {
+  const addresses = baseAddresses(board);
+  const lines = entries.flatMap(({ name }) => [
+    `.global ${name}`,
+    `.type ${name}, %function`,
+    `.thumb_set ${name}, 0x${addresses.get(name)?.toString(16)} + 1`,
+  ]);
+  await writeFile(join(folder, "abi.s"), `.syntax unified\n.thumb\n${lines.join("\n")}\n`);
+}
+
+/** Links an app's image with its header, and writes length and CRC into it. */
+async function linkApp(
+  board: NativeDefinition,
+  tools: CrossTools,
+  folder: string,
+  inputs: readonly string[],
+  defines: Readonly<Record<string, string | number>>,
+  flags: readonly string[] = [],
+): Promise<void> {
+  const all = [...inputs, "abi.s", join(portFolder(), "common/app-image.c")];
+  const script = join(portFolder(), "cortex-m0plus/app.ld");
+  await link(tools, folder, all, script, defines, placeOf(board).symbols, flags);
+  const image = await readFile(join(folder, "image.bin"));
+  sealApp(image);
+  await writeFile(join(folder, "image.bin"), image);
+}
+
+/**
+ * An app written in C: an image as any other, without a sandbox and with the compiler's own arithmetic. What
+ * our code is measured beside; users' apps are never built so.
+ */
+export async function buildPeer(
+  board: NativeDefinition,
+  options: {
+    readonly source: string;
+    readonly arenaBytes: number;
+    readonly capabilities: number;
+    readonly flags: readonly string[];
+  },
+): Promise<NativeImage> {
+  const tools = await armTools();
+  const folder = await mkdtemp(join(tmpdir(), "tardigrade-peer-"));
+  try {
+    await writeAbi(
+      board,
+      folder,
+      abiEntries("small").filter(({ name }) => name.startsWith("tardi_") || name === "app_trap"),
+    );
+    const defines = {
+      ABI_ENTRIES: abiEntries("small").length,
+      APP_ARENA_BYTES: options.arenaBytes,
+      APP_CAPABILITIES: options.capabilities,
+      APP_NAME: '"peer"',
+      APP_VERSION: '"1.0.0"',
+    };
+    await linkApp(board, tools, folder, [options.source], defines, options.flags);
+    const bytes = Uint8Array.from(await readFile(join(folder, "image.bin")));
+    return { offset: placeOf(board).slot.offset, bytes, flashBytes: bytes.length, ramBytes: 0, sizes: [] };
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Tells the second stage what the image behind it must be (boot2.S), and the boot ROM what the second stage
+ * must be.
+ */
+export async function sealBoot2(folder: string): Promise<void> {
+  const image = await readFile(join(folder, "image.bin"));
+  const view = new DataView(image.buffer, image.byteOffset);
+  const words = (image.length - IMAGE_AT) >>> 2;
+  let sum = 0;
+  for (let word = 0; word < words; word += 1)
+    sum = (((sum >>> 1) | (sum << 31)) + view.getUint32(IMAGE_AT + 4 * word, true)) | 0;
+  view.setUint32(BOOT2_WORDS_AT, words, true);
+  view.setInt32(BOOT2_SUM_AT, sum, true);
+  view.setUint32(BOOT2_BYTES, boot2Crc(image.subarray(0, BOOT2_BYTES)), true);
+  await writeFile(join(folder, "image.bin"), image);
+}
+
+/** Compiles and links `inputs` to image.elf and image.bin, and lists its symbols in nm.txt. */
+export async function link(
+  { prefix }: CrossTools,
+  folder: string,
+  inputs: readonly string[],
+  script: string,
+  defines: Readonly<Record<string, string | number>>,
+  symbols: Readonly<Record<string, number>>,
+  flags: readonly string[] = [],
+): Promise<void> {
+  const port = portFolder();
+  await run(
+    `${prefix}gcc`,
+    [
+      ...CFLAGS,
+      ...flags,
+      `-ffile-prefix-map=${port}=port`,
+      "-I.",
+      `-I${port}`,
+      `-I${join(port, "common")}`,
+      ...Object.entries(defines).map(([name, value]) => `-D${name}=${value}`),
+      ...inputs,
+      ...LDFLAGS,
+      ...Object.entries(symbols).map(([name, value]) => `-Wl,--defsym=${name}=0x${value.toString(16)}`),
+      `-Wl,-T,${script}`,
+      "-o",
+      "image.elf",
+      "-lm",
+    ],
+    folder,
+  );
+  await run(`${prefix}objcopy`, ["-O", "binary", "image.elf", "image.bin"], folder);
+  const { stdout } = await run(`${prefix}nm`, ["-S", "-n", "image.elf"], folder);
+  await writeFile(join(folder, "nm.txt"), stdout);
+}
+
+export function ramBytes(nm: Uint8Array, start: number, end: string): number {
+  const line = new RegExp(`^([0-9a-f]+) .*\\b${end}$`, "m").exec(new TextDecoder().decode(nm));
+  return line === null ? 0 : Number.parseInt(line[1] as string, 16) - start;
+}
+
+/**
+ * CRC-32 as the boot ROM wants it behind the second stage: 0x04c11db7, not reflected, no final inversion. The
+ * emulated ROM has its own: one checks the other.
+ */
+export function boot2Crc(bytes: Uint8Array): number {
+  let crc = 0xffff_ffff;
+  for (const byte of bytes) {
+    crc ^= byte << 24;
+    for (let bit = 0; bit < 8; bit += 1) crc = crc & 0x8000_0000 ? (crc << 1) ^ 0x04c1_1db7 : crc << 1;
+  }
+  return crc >>> 0;
+}

@@ -1,0 +1,60 @@
+/** From an offset in an app's WebAssembly to function and line, through the compiler's source map. */
+import { SourceMap, type SourceMapPayload } from "node:module";
+
+/** The lines that a function is written on. */
+export interface Declared {
+  readonly name: string;
+  readonly file: string;
+  readonly first: number;
+  readonly last: number;
+}
+export interface SourceLines {
+  readonly files: readonly string[];
+  readonly mappings: string;
+  readonly functions: readonly Declared[];
+}
+export interface SourceFrame {
+  /** The compiler's name, with its path. */
+  readonly name: string;
+  /** Unknown for a function that the optimizer has put the frame before it into. */
+  readonly place?: { readonly file: string; readonly line: number };
+}
+
+export const MAP_URL = "map";
+const URL_SECTION = Buffer.from(`\x00\x15\x10sourceMappingURL\x03${MAP_URL}`);
+
+/** Drops the last section, which says where the map is: it travels beside the module. */
+export function withoutMapUrl(wasm: Uint8Array): Uint8Array {
+  return URL_SECTION.equals(wasm.subarray(-URL_SECTION.length))
+    ? wasm.subarray(0, -URL_SECTION.length)
+    : wasm;
+}
+
+/** Gives the frames of an instruction, innermost first: two where the optimizer has inlined a function. */
+export function locator(app: { readonly names: readonly string[]; readonly lines?: SourceLines }) {
+  const { files = [], mappings = "", functions = [] } = app.lines ?? {};
+  const map = new SourceMap({ version: 3, sources: [...files], mappings } as SourceMapPayload);
+  const byFile = Map.groupBy(
+    functions.toSorted((a, b) => a.last - a.first - (b.last - b.first)),
+    ({ file }) => file,
+  );
+  return (functionIndex: number, at: number): readonly SourceFrame[] => {
+    const name = app.names[functionIndex] ?? "";
+    const entry = map.findEntry(0, at);
+    if (!("originalSource" in entry) || entry.originalSource === undefined) return [{ name }];
+    const place = { file: entry.originalSource, line: entry.originalLine + 1 };
+    const written = byFile
+      .get(place.file)
+      ?.find(({ first, last }) => first <= place.line && place.line <= last);
+    if (written === undefined || shortName(written.name) === shortName(name)) return [{ name, place }];
+    return [{ name: written.name, place }, { name }];
+  };
+}
+
+/** `~lib/array/Array<u8>#push` is Array.push. */
+export function shortName(name: string): string {
+  return name
+    .replace(/<.*>/, "")
+    .replace(/^.*\//, "")
+    .replace(/#([gs]et:)?/, ".");
+}

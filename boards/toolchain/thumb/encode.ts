@@ -1,0 +1,246 @@
+/**
+ * Pass 6: a function's instructions to halfwords, and to items for what depends on addresses (link.ts). A
+ * check that passes costs a branch not taken; the call that traps lies out of the way:
+ *
+ *       push {r4, lr}
+ *       cmp  r0, r9
+ *       bhi  1f ────────╮
+ *       …               │
+ *       pop  {r4, pc}   │
+ *   1:  bl   trap  ◄────╯    its return address tells the line
+ */
+import type { TrapKind } from "../../../protocols/table.ts";
+import type { Frame } from "./allocate.ts";
+import * as thumb from "./instructions.ts";
+import {
+  type Block,
+  CONDITIONS,
+  type Code,
+  type Condition,
+  type Instruction,
+  isRegister,
+  isSigned,
+  LOW_REGISTERS,
+  type Operand,
+  type Register,
+  type Site,
+  SP,
+} from "./ir.ts";
+import type { Item, Label, TrapCall } from "./link.ts";
+import type { Pinned } from "./select.ts";
+import { log2 } from "./words.ts";
+
+export interface Surroundings {
+  readonly pinned: Pinned;
+  readonly baseAddress: (name: string) => number;
+  /** What reports a trap of a function whose return address lies so far above sp. */
+  readonly trapHandler: (kind: TrapKind, returnOffset: number) => Label;
+}
+export interface StackCheck {
+  /** The least that sp may be once registers are saved. */
+  readonly floor: number;
+  readonly site: Site;
+}
+
+export function encode(code: Code, frame: Frame, around: Surroundings, check?: StackCheck): readonly Item[] {
+  const encoder = new Encoder(frame, around);
+  encoder.prologue(check);
+  const blocks = code.blocks.filter((block, index) => index === 0 || trapOf(block) === undefined);
+  for (const [index, block] of blocks.entries()) {
+    encoder.items.push({ is: "label", label: block });
+    for (const one of block.instructions) encoder.add(one, blocks[index + 1]);
+  }
+  return encoder.items;
+}
+
+const trapOf = ({ instructions: [first] }: Block) => (first?.op === "trap" ? first : undefined);
+const id = (operand: Operand | undefined): number => (operand as Register).id;
+
+class Encoder {
+  readonly items: Item[] = [];
+  readonly #frame: Frame;
+  readonly #around: Surroundings;
+  /** By kind and line: those that wait for a place where nothing runs into them. */
+  readonly #traps = new Map<string, TrapCall>();
+
+  constructor(frame: Frame, around: Surroundings) {
+    this.#frame = frame;
+    this.#around = around;
+  }
+
+  prologue(check: StackCheck | undefined): void {
+    const { bytes, saved, localBytes } = this.#frame;
+    if (bytes > 0) this.items.push(thumb.pushWithLr(saved));
+    if (check !== undefined) {
+      this.#move(thumb.IP, 0);
+      this.#constant(0, check.floor);
+      this.items.push(thumb.anyRegisters("cmp", SP.id, 0));
+      this.#move(0, thumb.IP);
+      this.#trapIf("lo", { kind: "stack", site: check.site }, bytes - localBytes);
+    }
+    this.#moveStack("sub");
+  }
+
+  add(one: Instruction, next: Block | undefined): void {
+    const { items } = this;
+    const [to, high] = one.defs.map(id) as [number, number];
+    const [x, y, third, fourth] = one.uses as [Operand, Operand, Operand, Operand];
+    switch (one.op) {
+      case "parameters":
+        return;
+      case "move":
+        return isRegister(x) ? this.#move(to, x.id) : this.#constant(to, x);
+      case "add":
+      case "sub":
+        return this.#sum(one.op, to, id(x), y);
+      case "add64":
+      case "sub64":
+        this.#sum(one.op === "add64" ? "add" : "sub", to, id(x), y);
+        return this.#overwriting(one.op === "add64" ? "adc" : "sbc", high, id(third), id(fourth));
+      case "lsl":
+      case "lsr":
+      case "asr":
+        if (isRegister(y)) return this.#overwriting(one.op, to, id(x), y.id);
+        return void items.push(thumb.shift(one.op, to, id(x), y));
+      case "load":
+      case "store": {
+        const register = one.op === "load" ? to : id(third);
+        if (isRegister(y)) items.push(thumb.accessIndexed(one.op, one.bytes, register, id(x), y.id));
+        else if (x === SP) items.push(thumb.accessStack(one.op, register, y));
+        else items.push(thumb.accessAt(one.op, one.bytes, register, id(x), y));
+        return;
+      }
+      case "set":
+        this.#constant(to, 1);
+        this.#compare(one);
+        return this.#unless(one.condition, thumb.immediate("mov", to, 0));
+      case "check":
+        this.#compare(one);
+        return this.#trapIf(one.condition, one);
+      case "branch":
+        this.#compare(one);
+        return this.#branch(one.condition, one.targets as [Block, Block], next);
+      case "jump":
+        return this.#jump(one.targets[0] as Block, next);
+      case "call":
+        return this.#call(one);
+      case "trap":
+        items.push({
+          is: "call",
+          to: this.#around.trapHandler(one.kind, this.#frame.bytes - 4),
+          site: one.site,
+        });
+        return this.#gap();
+      case "return":
+        this.#moveStack("add");
+        items.push(this.#frame.bytes > 0 ? thumb.popWithPc(this.#frame.saved) : thumb.bx(thumb.LR));
+        return this.#gap();
+      default:
+        if (one.uses.length === 2) return this.#overwriting(one.op, to, id(x), id(y));
+        items.push(thumb.twoRegisters(one.op, to, id(x)));
+    }
+  }
+
+  #call({ callee, site, uses }: Instruction & { op: "call" }): void {
+    if (callee.kind === "indirect") this.items.push({ is: "call-register", register: id(uses.at(-1)), site });
+    else if (callee.kind === "own") this.items.push({ is: "call", to: callee.function, site });
+    else this.items.push({ is: "call", to: this.#around.baseAddress(callee.name), site: [] });
+  }
+
+  #move(to: number, from: number): void {
+    if (to !== from) this.items.push(thumb.anyRegisters("mov", to, from));
+  }
+
+  #constant(to: number, value: number): void {
+    const pinned = this.#around.pinned.get(value);
+    const zeros = log2(value & -value);
+    const set = (byte: number, ...then: number[]) =>
+      this.items.push(thumb.immediate("mov", to, byte), ...then);
+    if (value <= 255) set(value);
+    else if (pinned !== undefined) this.#move(to, pinned.id);
+    else if (value >>> zeros <= 255) set(value >>> zeros, thumb.shift("lsl", to, to, zeros));
+    else if (~value >>> 0 <= 255) set(~value, thumb.twoRegisters("not", to, to));
+    else this.items.push({ is: "literal", register: to, value });
+  }
+
+  #sum(op: "add" | "sub", to: number, x: number, y: Operand): void {
+    if (isRegister(y) && y.id < LOW_REGISTERS) this.items.push(thumb.sum(op, to, x, y.id));
+    else if (!isRegister(y) && y <= 7) this.items.push(thumb.sumImmediate(op, to, x, y));
+    else {
+      this.#move(to, x);
+      this.items.push(isRegister(y) ? thumb.anyRegisters("add", to, y.id) : thumb.immediate(op, to, y));
+    }
+  }
+
+  /** The result shares the second operand's register only where the order does not matter. */
+  #overwriting(op: thumb.TwoRegisters, to: number, x: number, y: number): void {
+    if (to !== y) this.#move(to, x);
+    this.items.push(thumb.twoRegisters(op, to, to === y ? x : y));
+  }
+
+  #compare({ condition, defs, uses }: Instruction & { condition: Condition }): void {
+    const [x, y, xHigh, yHigh] = uses as [Register, Operand, Register, Operand];
+    if (uses.length === 2) this.items.push(comparison(x, y));
+    else if (isSigned(condition)) {
+      this.items.push(comparison(x, y));
+      this.#overwriting("sbc", id(defs.at(-1)), xHigh.id, id(yHigh));
+    } else {
+      this.items.push(comparison(xHigh, yHigh));
+      this.#unless("ne", comparison(x, y));
+    }
+  }
+
+  #unless(condition: Condition, halfword: number): void {
+    const label = {};
+    this.items.push({ is: "branch", condition, to: label }, halfword, { is: "label", label });
+  }
+
+  #branch(condition: Condition, [yes, no]: readonly [Block, Block], next: Block | undefined): void {
+    const trap = trapOf(yes);
+    if (trap !== undefined) this.#trapIf(condition, trap);
+    else if (yes !== no) {
+      if (yes === next || trapOf(no)) return this.#branch(CONDITIONS[condition].not, [no, yes], next);
+      this.items.push({ is: "branch", condition, to: yes });
+    }
+    this.#jump(no, next);
+  }
+
+  #jump(to: Block, next: Block | undefined): void {
+    if (to === next) return;
+    const [first] = to.instructions;
+    if (first?.op === "trap" || (first?.op === "return" && this.#frame.localBytes === 0))
+      return this.add(first, next);
+    this.items.push({ is: "branch", to });
+    this.#gap();
+  }
+
+  #trapIf(
+    condition: Condition,
+    { kind, site }: { kind: TrapKind; site: Site },
+    frameBytes = this.#frame.bytes,
+  ): void {
+    const key = JSON.stringify([kind, site]);
+    const trap = this.#traps.get(key) ?? {
+      is: "trap-call",
+      to: this.#around.trapHandler(kind, frameBytes - 4),
+      site,
+    };
+    this.#traps.set(key, trap);
+    this.items.push({ is: "trap-if", condition, trap });
+  }
+
+  #gap(): void {
+    this.items.push(...this.#traps.values(), { is: "gap" });
+    this.#traps.clear();
+  }
+
+  #moveStack(op: "add" | "sub"): void {
+    for (let left = this.#frame.localBytes; left > 0; left -= thumb.STACK_STEP_BYTES_MAX)
+      this.items.push(thumb.moveStack(op, Math.min(left, thumb.STACK_STEP_BYTES_MAX)));
+  }
+}
+
+function comparison(x: Register, y: Operand): number {
+  if (!isRegister(y)) return thumb.immediate("cmp", x.id, y);
+  return (y.id < LOW_REGISTERS ? thumb.twoRegisters : thumb.anyRegisters)("cmp", x.id, y.id);
+}

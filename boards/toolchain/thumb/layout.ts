@@ -1,0 +1,102 @@
+/**
+ * Where a module's data lies. Constants come before the code, so their addresses are known while it is made.
+ *
+ *   flash   │ tables of functions and switches, initial memory │ code and its literals │
+ *   RAM     │ globals that change │ arena: the module's linear memory │
+ */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Module, Signature, WasmFunction } from "./decode.ts";
+import type { Arena } from "./memory.ts";
+
+/** Zeros in initial memory from which on a new run is cheaper than going on. */
+const GAP_BYTES = 128;
+
+/** The functions of one type from index `first` on, as addresses; 0 where the module has another or none. */
+export interface FunctionTable {
+  readonly address: number;
+  readonly first: number;
+  readonly entries: readonly (WasmFunction | undefined)[];
+}
+
+export const alignUp = (value: number, to: number): number => Math.ceil(value / to) * to;
+
+export class Layout {
+  readonly arena: Arena;
+  /** Address of each global; unused for one that never changes. */
+  readonly globals: readonly number[];
+  readonly ram: Arena;
+  readonly constants: number[] = [];
+  readonly tables = new Map<string, FunctionTable>();
+  readonly #module: Module;
+  readonly #flashAddress: number;
+
+  constructor(module: Module, place: { flashAddress: number; ramAddress: number; arenaBytes: number }) {
+    this.#module = module;
+    this.#flashAddress = place.flashAddress;
+    let end = place.ramAddress;
+    this.globals = module.globals.map(({ isMutable, words }) => {
+      const address = end;
+      if (isMutable) end += 4 * words.length;
+      return address;
+    });
+    this.arena = { address: alignUp(end, 8), bytes: place.arenaBytes };
+    this.ram = { address: place.ramAddress, bytes: this.arena.address + place.arenaBytes - place.ramAddress };
+  }
+
+  /** Gives their address. */
+  addConstants(bytes: Iterable<number>): number {
+    const address = this.#flashAddress + this.constants.length;
+    for (const byte of bytes) this.constants.push(byte);
+    while (this.constants.length % 4 !== 0) this.constants.push(0);
+    return address;
+  }
+
+  tableOf({ key }: Signature): FunctionTable {
+    const known = this.tables.get(key);
+    if (known !== undefined) return known;
+    const fitting = new Map([...this.#module.table].filter(([, one]) => one.signature.key === key));
+    const last = Math.max(0, ...fitting.keys());
+    const first = Math.min(last, ...fitting.keys());
+    const entries = Array.from({ length: last - first + 1 }, (_, index) => fitting.get(first + index));
+    const table = { address: this.addConstants(new Uint8Array(4 * entries.length)), first, entries };
+    this.tables.set(key, table);
+    return table;
+  }
+
+  /** The parts of RAM that are not zero at the start. */
+  initialRuns(): readonly { readonly address: number; readonly bytes: Uint8Array }[] {
+    const ram = new Uint8Array(this.ram.bytes);
+    const view = new DataView(ram.buffer);
+    for (const [index, { isMutable, words }] of this.#module.globals.entries()) {
+      const at = (this.globals[index] as number) - this.ram.address;
+      if (isMutable) for (const [half, word] of words.entries()) view.setUint32(at + 4 * half, word, true);
+    }
+    for (const { address, bytes } of this.#module.data) {
+      if (address + bytes.length > this.arena.bytes)
+        throw new TardigradeError("INTERNAL", "The app's data lies beyond its measured memory.");
+      ram.set(bytes, this.arena.address - this.ram.address + address);
+    }
+    const runs: { from: number; to: number }[] = [];
+    ram.forEach((byte, at) => {
+      if (byte === 0) return;
+      const last = runs.at(-1);
+      if (last !== undefined && at - last.to < GAP_BYTES) last.to = at + 1;
+      else runs.push({ from: at, to: at + 1 });
+    });
+    return runs.map(({ from, to }) => ({ address: this.ram.address + from, bytes: ram.subarray(from, to) }));
+  }
+}
+
+/**
+ * Texts are UTF-16 and objects have headers, so most initial bytes are zero. Each eight become a byte that
+ * says which are not, and those; the runtime's `unpack` undoes it.
+ */
+export function pack(bytes: Uint8Array): number[] {
+  const packed: number[] = [];
+  for (let at = 0; at < bytes.length; at += 8) {
+    const group = bytes.subarray(at, at + 8);
+    packed.push(group.reduce((mask, byte, bit) => (byte === 0 ? mask : mask | (1 << bit)), 0));
+    packed.push(...group.filter((byte) => byte !== 0));
+  }
+  return packed;
+}

@@ -1,0 +1,374 @@
+/**
+ * Pass 2: WebAssembly's stack and locals to registers. The body is walked once, with operands in place of
+ * values; getting and setting a local makes no instruction. Small functions are walked where they are called.
+ *
+ *   local.get 0     stack: v1          locals: v1
+ *   i32.const 3     stack: v1 3
+ *   i32.add         stack: v2                          v2 = add v1, 3
+ *   local.set 0     stack:             locals: v2
+ */
+import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
+import { Builder, type Edge } from "./builder.ts";
+import {
+  flatten,
+  type Module,
+  type Node,
+  type Signature,
+  type Structured,
+  type WasmFunction,
+} from "./decode.ts";
+import {
+  type Code,
+  isRegister,
+  jump,
+  move,
+  type Operand,
+  type Register,
+  SIGN,
+  type Site,
+  type Value,
+  WORD_MAX,
+} from "./ir.ts";
+import { type Layout, pack } from "./layout.ts";
+import { counterOf, localsSetIn } from "./loops.ts";
+import { load, store, UNCHECKED, WORD } from "./memory.ts";
+import { numeric } from "./numeric.ts";
+import { binary, compare, isZero } from "./words.ts";
+
+/** A function of so many nodes is about as large as a call of it. */
+const INLINE_NODES_MAX = 6;
+const INLINE_DEPTH_MAX = 3;
+/** A br_table with more runs of one target than this many for each target looks its target up. */
+const RUNS_A_TARGET_MAX = 8;
+/** Imports of the runtime that are no functions of the base. */
+const INTRINSICS = ["trap", "arena_address", "arena_bytes"];
+
+export interface Program {
+  readonly runtime: Module;
+  readonly layout: Layout;
+  readonly locate: (functionIndex: number, at: number) => Site;
+}
+
+export function lower(program: Program, one: WasmFunction): Code {
+  const b = new Builder();
+  const parameters = one.signature.parameters.map((words) => b.registers(words));
+  b.emit({ op: "parameters", defs: parameters.flat(), uses: [] });
+  const result = new Walk(program, b, one, []).run(parameters);
+  b.emit({ op: "return", defs: [], uses: [...result] });
+  return b.code;
+}
+
+/** The function that gives memory and globals their initial values. */
+export function lowerInstantiate({ layout, runtime }: Program): Code {
+  const b = new Builder();
+  b.call({ kind: "base", name: "memset" }, [layout.ram.address, 0, layout.ram.bytes], 0);
+  const unpack = { kind: "own", function: runtime.exports.get("unpack") as WasmFunction } as const;
+  for (const { address, bytes } of layout.initialRuns()) {
+    const packed = pack(bytes);
+    if (packed.length < bytes.length)
+      b.call(unpack, [address, layout.addConstants(packed), packed.length], 0);
+    else b.call({ kind: "base", name: "memcpy" }, [address, layout.addConstants(bytes), bytes.length], 0);
+  }
+  b.emit({ op: "return", defs: [], uses: [] });
+  return b.code;
+}
+
+/** Methods that answer a boolean say whether what follows can be reached. */
+class Walk {
+  readonly #program: Program;
+  readonly #b: Builder;
+  readonly #function: WasmFunction;
+  /** The calls that it is inlined at, innermost first. */
+  readonly #callers: readonly Site[];
+  readonly #isRuntime: boolean;
+  readonly #stack: Value[] = [];
+  /** Each ends the current block with a branch to its label. */
+  readonly #labels: (() => void)[] = [];
+  #locals: Value[] = [];
+  #at = 0;
+
+  constructor(program: Program, b: Builder, one: WasmFunction, callers: readonly Site[]) {
+    this.#program = program;
+    this.#b = b;
+    this.#function = one;
+    this.#callers = callers;
+    this.#isRuntime = one.module === program.runtime;
+  }
+
+  run(parameters: readonly Value[]): Value {
+    const { locals, body, signature, index } = this.#function;
+    const b = this.#b;
+    const outer = b.site;
+    b.site = () => [
+      ...(this.#isRuntime ? [] : this.#program.locate(index, this.#at)),
+      ...(this.#callers[0] ?? []),
+    ];
+    this.#locals = [...parameters, ...locals.map(zeros)];
+    const hasResult = signature.resultWords > 0;
+    const returns = this.#block({ op: "block", hasResult, body, otherwise: [] });
+    b.site = outer;
+    // What is put behind a trap or an endless loop, flow.ts drops.
+    return returns && hasResult ? this.#pop() : zeros(signature.resultWords);
+  }
+
+  #pop(): Value {
+    return this.#stack.pop() as Value;
+  }
+  #popWord(): Operand {
+    return this.#pop()[0] as Operand;
+  }
+  #popMany(count: number): Value[] {
+    return this.#stack.splice(this.#stack.length - count);
+  }
+  #push(value: Value): void {
+    if (value.length > 0) this.#stack.push(value);
+  }
+
+  #sequence(body: readonly Node[]): boolean {
+    return body.every((node) => {
+      this.#at = node.at;
+      return this.#control(node);
+    });
+  }
+
+  #control(node: Node): boolean {
+    switch (node.op) {
+      case "block":
+      case "if":
+        return this.#block(node);
+      case "loop":
+        return this.#loop(node);
+      case "br":
+        return this.#leave(node.index);
+      case "return":
+        return this.#leave(this.#labels.length - 1);
+      case "br_if":
+        return this.#leaveIf(this.#popWord(), () => this.#leave(node.index));
+      case "br_table":
+        return this.#switch(this.#popWord(), node.depths, node.fallback);
+      case "unreachable":
+        this.#b.trapIf(1, "unreachable");
+        return false;
+      default:
+        this.#push(this.#value(node));
+        return true;
+    }
+  }
+
+  /** Empty for an instruction without a result. */
+  #value(node: Node): Value {
+    const b = this.#b;
+    const { module } = this.#function;
+    const arena = this.#isRuntime ? UNCHECKED : this.#program.layout.arena;
+    switch (node.op) {
+      case "const":
+        return node.words;
+      case "numeric":
+        return numeric(b, node, this.#popMany(node.operands), (name, values) => this.#runtime(name, values));
+      case "select":
+        return b.choose(this.#popWord(), this.#popMany(2) as [Value, Value]);
+      case "local.get":
+        return this.#locals[node.index] as Value;
+      case "local.set":
+      case "local.tee":
+        this.#locals[node.index] = node.op === "local.set" ? this.#pop() : (this.#stack.at(-1) as Value);
+        return [];
+      case "global.get":
+        return this.#getGlobal(node.index);
+      case "global.set":
+        this.#setGlobal(node.index, this.#pop());
+        return [];
+      case "load":
+        return load(b, arena, node, this.#popWord());
+      case "store": {
+        const value = this.#pop();
+        store(b, arena, node, this.#popWord(), value);
+        return [];
+      }
+      case "memory.size":
+        return [module.pages];
+      // A device has no more to give, and the specification lets growth fail.
+      case "memory.grow":
+        return b.choose(this.#popWord(), [[WORD_MAX], [module.pages]]);
+      case "memory.copy":
+      case "memory.fill":
+        return this.#runtime(node.op.replace(".", "_"), this.#popMany(3));
+      case "call": {
+        const callee = module.functions[node.index] as WasmFunction;
+        return this.#call(callee, this.#popMany(callee.signature.parameters.length));
+      }
+      case "call_indirect":
+        return this.#callIndirect(module.types[node.index] as Signature, this.#popWord());
+      case "drop":
+        this.#pop();
+        return [];
+      default:
+        return [];
+    }
+  }
+
+  #getGlobal(index: number): Value {
+    const { isMutable, words } = this.#function.module.globals[index] as Module["globals"][number];
+    if (!isMutable) return words;
+    const { globals } = this.#b.current;
+    return words.map((_, half) => {
+      const address = (this.#program.layout.globals[index] as number) + 4 * half;
+      const word = globals.get(address) ?? (load(this.#b, UNCHECKED, WORD, address)[0] as Operand);
+      globals.set(address, word);
+      return word;
+    });
+  }
+
+  #setGlobal(index: number, value: Value): void {
+    for (const [half, word] of value.entries()) {
+      const address = (this.#program.layout.globals[index] as number) + 4 * half;
+      store(this.#b, UNCHECKED, WORD, address, [word]);
+      this.#b.current.globals.set(address, word);
+    }
+  }
+
+  #block({ op, hasResult, body, otherwise }: Structured): boolean {
+    const b = this.#b;
+    const condition = op === "if" ? this.#popWord() : 1;
+    const height = this.#stack.length;
+    const before = this.#locals;
+    const edges: Edge[] = [];
+    const leave = () =>
+      edges.push({
+        from: b.current,
+        values: [...this.#locals, hasResult ? (this.#stack.at(-1) as Value) : []],
+      });
+    const arm = (nodes: readonly Node[]) => {
+      this.#locals = [...before];
+      if (this.#sequence(nodes)) leave();
+      this.#stack.length = height;
+    };
+    this.#labels.push(leave);
+    if (isRegister(condition)) {
+      const [yes, no] = b.branch(condition);
+      b.enter(yes);
+      arm(body);
+      b.enter(no);
+      arm(otherwise);
+    } else arm(condition === 0 ? otherwise : body);
+    this.#labels.pop();
+    if (edges.length === 0) return false;
+    this.#locals = b.join(edges);
+    this.#push(this.#locals.pop() as Value);
+    return true;
+  }
+
+  #loop({ body }: Structured): boolean {
+    const b = this.#b;
+    const counter = counterOf(body);
+    const changed = [...new Set(localsSetIn(body))];
+    const copy = (word: Operand, max = WORD_MAX): Register => {
+      const register = b.code.register(max);
+      b.emit(move(register, word));
+      return register;
+    };
+    for (const index of changed)
+      this.#locals[index] = (this.#locals[index] as Value).map((word) =>
+        copy(word, index === counter && b.max(word) < SIGN ? SIGN - 1 : WORD_MAX),
+      );
+    const words = () => changed.flatMap((index) => this.#locals[index] as Value);
+    const carried = words();
+    const outer = b.loop;
+    const header = b.beginLoop();
+    this.#labels.push(() => {
+      // All at once: one may be set from another.
+      const next = words().map((word, index) =>
+        word !== carried[index] && carried.includes(word) ? copy(word) : word,
+      );
+      for (const [index, word] of next.entries())
+        if (word !== carried[index]) b.emit(move(carried[index] as Register, word));
+      b.emit(jump(header));
+    });
+    const ends = this.#sequence(body);
+    this.#labels.pop();
+    b.loop = outer;
+    if (ends) b.join([{ from: b.current, values: [] }]);
+    return ends;
+  }
+
+  #leave(depth: number): false {
+    this.#labels.at(-1 - depth)?.();
+    return false;
+  }
+
+  #leaveIf(condition: Operand, leave: () => false): boolean {
+    if (!isRegister(condition)) return condition === 0 || leave();
+    const [yes, no] = this.#b.branch(condition);
+    this.#b.enter(yes);
+    leave();
+    this.#b.enter(no);
+    return true;
+  }
+
+  /** A binary search among the runs of indices that have one target. */
+  #switch(index: Operand, depths: readonly number[], fallback: number): false {
+    const b = this.#b;
+    const all = [...depths, fallback];
+    const starts = [...all.keys()].filter((at) => all[at] !== all[at - 1]);
+    const targets = [...new Set(depths)];
+    if (depths.length > 0 && starts.length > RUNS_A_TARGET_MAX * targets.length && targets.length <= 256) {
+      if (!this.#leaveIf(compare(b, "hs", [index], [depths.length]), () => this.#leave(fallback)))
+        return false;
+      const offset = this.#program.layout.addConstants(depths.map((depth) => targets.indexOf(depth)));
+      const [target] = load(b, UNCHECKED, { ...WORD, bytes: 1, offset }, index);
+      return this.#switch(target as Operand, targets.slice(0, -1), targets.at(-1) as number);
+    }
+    const search = (runs: readonly number[]): false => {
+      const half = runs.length >> 1;
+      const start = runs[half] as number;
+      if (half === 0) return this.#leave(all[start] as number);
+      return (
+        this.#leaveIf(compare(b, "lo", [index], [start]), () => search(runs.slice(0, half))) &&
+        search(runs.slice(half))
+      );
+    };
+    return search(starts);
+  }
+
+  #runtime(name: string, values: readonly Value[]): Value {
+    return this.#call(this.#program.runtime.exports.get(name) as WasmFunction, values);
+  }
+
+  #call(callee: WasmFunction, values: readonly Value[]): Value {
+    const b = this.#b;
+    const { imported, signature, body } = callee;
+    if (imported === undefined) {
+      if (this.#callers.length < INLINE_DEPTH_MAX && flatten(body).length <= INLINE_NODES_MAX)
+        return new Walk(this.#program, b, callee, [b.site(), ...this.#callers]).run(values);
+      return b.call({ kind: "own", function: callee }, values.flat(), signature.resultWords);
+    }
+    if (this.#isRuntime && INTRINSICS.includes(imported.name))
+      return this.#intrinsic(imported.name, values.flat());
+    // The base is C, where a pair begins at an even word (AAPCS, 6.5); our own functions leave no gaps.
+    const words: Operand[] = [];
+    for (const value of values) words.push(...zeros(words.length % value.length), ...value);
+    const name = this.#isRuntime ? imported.name : `${imported.from}_${imported.name}`;
+    return b.call({ kind: "base", name }, words, signature.resultWords);
+  }
+
+  #intrinsic(name: string, [kind]: Value): Value {
+    const { arena } = this.#program.layout;
+    if (name !== "trap") return [name === "arena_address" ? arena.address : arena.bytes];
+    this.#b.trapIf(1, TRAP_KINDS[kind as number] as TrapKind);
+    return [];
+  }
+
+  #callIndirect(signature: Signature, index: Operand): Value {
+    const b = this.#b;
+    const { address, first, entries } = this.#program.layout.tableOf(signature);
+    const candidates = entries.filter((entry) => entry !== undefined);
+    const words = this.#popMany(signature.parameters.length).flat();
+    const row = binary(b, "sub", index, first);
+    b.trapIf(candidates.length === 0 ? 1 : compare(b, "hs", [row], [entries.length]), "call-indirect");
+    const target = load(b, UNCHECKED, { ...WORD, offset: address }, binary(b, "lsl", row, 2));
+    if (candidates.length < entries.length) b.trapIf(isZero(b, target), "call-indirect");
+    return b.call({ kind: "indirect", candidates }, [...words, ...target], signature.resultWords);
+  }
+}
+
+const zeros = (words: number): Value => new Array<number>(words).fill(0);

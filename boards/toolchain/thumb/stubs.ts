@@ -1,0 +1,65 @@
+/** The ways between base and app, written by hand: in through an entry, and out through a trap. */
+import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
+import * as thumb from "./instructions.ts";
+import type { Item, Label } from "./link.ts";
+import type { Pinned } from "./select.ts";
+
+const R3_TO_R7 = 0b1111_1000;
+
+/**
+ * Entries for C, of two arguments at most. They fill r8 to r11 (select.ts); C's own wait in r4 to r7, which
+ * every function preserves. After a trap the base's longjmp restores them.
+ */
+export function entryStubs(entries: readonly { label: Label; target: Label }[], pinned: Pinned): Item[] {
+  const enter = {};
+  return [
+    ...entries.flatMap(({ label, target }): Item[] => [
+      { is: "label", label },
+      { is: "literal", register: 3, value: target },
+      { is: "branch", to: enter },
+    ]),
+    { is: "label", label: enter },
+    thumb.pushWithLr(R3_TO_R7),
+    ...[...pinned].flatMap(([value, { id }]): Item[] => [
+      thumb.anyRegisters("mov", id - 4, id),
+      { is: "literal", register: 2, value },
+      thumb.anyRegisters("mov", id, 2),
+    ]),
+    thumb.blx(3),
+    ...[...pinned.values()].map(({ id }) => thumb.anyRegisters("mov", id, id - 4)),
+    thumb.popWithPc(R3_TO_R7),
+    { is: "gap" },
+  ];
+}
+
+export interface TrapHandler {
+  readonly kind: TrapKind;
+  readonly returnOffset: number;
+}
+
+/**
+ * A trap has one word to say where it was. A slot has 64 KB, so the word holds the low halves of two return
+ * addresses:
+ *
+ *   31                          16 15                           0
+ *   │ the call of the function    │ the check that failed       │
+ */
+export function trapStubs(handlers: Iterable<TrapHandler>, appTrap: number): Item[] {
+  const report = {};
+  return [
+    ...[...handlers].flatMap((handler): Item[] => [
+      { is: "label", label: handler },
+      thumb.accessStack("load", 2, handler.returnOffset),
+      thumb.immediate("mov", 0, TRAP_KINDS.indexOf(handler.kind)),
+      { is: "branch", to: report },
+      { is: "gap" },
+    ]),
+    { is: "label", label: report },
+    thumb.anyRegisters("mov", 1, thumb.LR),
+    thumb.twoRegisters("uxth", 1, 1),
+    thumb.shift("lsl", 2, 2, 16),
+    thumb.twoRegisters("or", 1, 2),
+    { is: "call", to: appTrap, site: [] },
+    { is: "gap" },
+  ];
+}

@@ -1,0 +1,37 @@
+/** `npm run build:base`: firmware/prebuilt from its sources. Needs arm-none-eabi-gcc. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { BOARDS, boardNamed } from "../boards/definitions/definition.ts";
+import { compileOwn } from "../boards/toolchain/build.ts";
+import { baseRecipe, buildBase } from "../boards/toolchain/native/gcc.ts";
+import { armTools } from "../boards/toolchain/native/tools.ts";
+import { type Digests, prebuiltPath, sha256, sourcesDigest } from "../boards/toolchain/prebuilt.ts";
+
+/** Contents by file name. */
+export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
+  const { version: compiler } = await armTools();
+  const files = new Map<string, Uint8Array>();
+  const add = (file: string, bytes: Uint8Array, madeFrom: string, facts: object) => {
+    const digests: Digests = { sha256: sha256(bytes), madeFrom };
+    const lines = Object.entries({ ...digests, ...facts }).map(
+      ([key, value]) => `  "${key}": ${JSON.stringify(value)}`,
+    );
+    files.set(file, bytes).set(file.replace(/\w+$/, "json"), Buffer.from(`{\n${lines.join(",\n")}\n}\n`));
+  };
+  const modules = { system: await compileOwn("system"), runtime: await compileOwn("runtime") };
+  for (const [name, { wasm, ...facts }] of Object.entries(modules))
+    add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);
+  for (const board of BOARDS.map(boardNamed).filter((one) => one.kind === "native"))
+    for (const kind of ["small", "full"] as const) {
+      const { bytes, ...facts } = await buildBase(board, modules.system, kind);
+      add(`${board.name}-${kind}.bin`, bytes, baseRecipe(board, modules.system, kind).digest, {
+        compiler,
+        ...facts,
+      });
+    }
+  return files;
+}
+
+if (import.meta.main) {
+  mkdirSync(prebuiltPath(""), { recursive: true });
+  for (const [file, bytes] of await prebuiltFiles()) writeFileSync(prebuiltPath(file), bytes);
+}

@@ -1,0 +1,105 @@
+/**
+ * A module on the emulated Cortex-M0+ alone, its exports called directly. The Pico's base is in flash for its
+ * arithmetic and its HardFault handler, and is not started.
+ */
+import { RP2040 } from "rp2040js";
+import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
+import { installBus } from "../../../boards/simulators/pico/bus.ts";
+import { installCore, strictLogger } from "../../../boards/simulators/pico/core.ts";
+import { createThumb } from "../../../boards/simulators/pico/thumb.ts";
+import { FaultSignal, Violations } from "../../../boards/simulators/pico/violation.ts";
+import { buildOwn } from "../../../boards/toolchain/build.ts";
+import { baseImage } from "../../../boards/toolchain/native/image.ts";
+import { baseAddresses, IMAGE_AT, placeOf } from "../../../boards/toolchain/native/slot.ts";
+import { compileThumb, INSTANTIATE, type MachineCode } from "../../../boards/toolchain/thumb/compile.ts";
+import { decode } from "../../../boards/toolchain/thumb/decode.ts";
+import { Layout } from "../../../boards/toolchain/thumb/layout.ts";
+import { TRAP_KINDS, type TrapKind } from "../../../protocols/table.ts";
+
+const PICO = boardNamed("pico") as NativeDefinition;
+const { slot, symbols } = placeOf(PICO);
+const HARD_FAULT = 3;
+const CYCLES_MAX = 50_000_000;
+/** Breakpoints before the slot, at which a call ends. */
+const RETURNED = symbols.SLOT_ADDRESS - 4;
+const TRAPPED = symbols.SLOT_ADDRESS - 2;
+const BREAKPOINT = 0xbe;
+/** All the base's RAM is stack here. */
+const STACK_TOP = symbols.RAM_ADDRESS - 1024;
+const PRESERVED = [4, 5, 6, 7];
+
+const runtime = (await buildOwn("runtime")).wasm;
+const base = new Map([...baseAddresses(PICO), ["app_trap", TRAPPED]]);
+const flash = new Uint8Array(PICO.flash.bytes).fill(BREAKPOINT);
+flash.set((await baseImage(PICO, "small")).bytes);
+
+const chip = new RP2040();
+const { core } = chip;
+const violations = new Violations("throw");
+const xip = { open: true, why: "" };
+installBus({
+  ...{ chip, violations, xip, rom: new Uint8Array(0), flash: new DataView(flash.buffer) },
+  ...{ flashTouched: undefined, held: () => false, peripherals: new Map() },
+  systemControl: { has: () => false, readUint32: () => 0, writeUint32Atomic: () => {} },
+});
+violations.pc = installCore(chip, violations);
+chip.logger = strictLogger(chip, violations);
+core.VTOR = PICO.flash.address + IMAGE_AT;
+const clock = { nanos: 0 };
+const runMany = createThumb({ chip, flash, xip, clock });
+
+export interface Loaded {
+  readonly arena: Uint8Array;
+  /** Gives r0 and r1, or how it trapped. */
+  call(name: string, words: readonly number[]): readonly [number, number] | TrapKind;
+}
+
+/** It takes the place of the module before. */
+export function loadModule(wasm: Uint8Array<ArrayBuffer>, arenaBytes: number): Loaded {
+  const code = compileThumb({
+    ...{ wasm, runtime, base, arenaBytes, entries: [], names: [], locate: () => [] },
+    flashAddress: symbols.SLOT_ADDRESS,
+    // A whole page fills the RAM for apps, so the globals lie before it.
+    ramAddress:
+      symbols.RAM_ADDRESS -
+      new Layout(decode(wasm), { flashAddress: 0, ramAddress: 0, arenaBytes }).arena.address,
+    stackLimit: symbols.app_stack_limit,
+  });
+  flash.set(code.bytes, slot.offset);
+  call(code, INSTANTIATE, []);
+  const from = code.arena.address - PICO.ram.address;
+  return {
+    arena: chip.sram.subarray(from, from + arenaBytes),
+    call: (name, words) => call(code, name, words),
+  };
+}
+
+function call(code: MachineCode, name: string, words: readonly number[]): ReturnType<Loaded["call"]> {
+  const { registers } = core;
+  registers.fill(0xdead_beef).set(words.slice(0, 4));
+  for (const [index, word] of words.slice(4).entries()) chip.writeUint32(STACK_TOP + 4 * index, word);
+  for (const [value, { id }] of code.pinned) registers[id] = value;
+  core.SP = STACK_TOP;
+  core.LR = RETURNED + 1;
+  core.PC = code.exports.get(name) as number;
+  for (clock.nanos = 0; ; clock.nanos += 1) {
+    runMany(CYCLES_MAX, 1);
+    if (core.PC === TRAPPED) return TRAP_KINDS[registers[0] as number] as TrapKind;
+    if (core.PC === RETURNED) break;
+    if (clock.nanos >= CYCLES_MAX) throw new Error(`${name} does not end`);
+    step();
+  }
+  if (core.SP !== STACK_TOP || PRESERVED.some((id) => registers[id] !== 0xdead_beef))
+    throw new Error(`${name} has changed its caller's registers`);
+  return [registers[0] as number, registers[1] as number];
+}
+
+function step(): void {
+  try {
+    core.executeInstruction();
+  } catch (error) {
+    if (!(error instanceof FaultSignal)) throw error;
+    core.PC = error.pc;
+    core.exceptionEntry(HARD_FAULT);
+  }
+}
