@@ -50,6 +50,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./device.ts")).deviceSuite,
   },
+  develop: {
+    about: "from `tardi run`, and from a save under `tardi dev`, to running code (npm run build first)",
+    rounds: 9,
+    load: async () => (await import("./develop.ts")).developSuite,
+  },
   lockfree: {
     about:
       "queues on shared memory between two threads, beside MessagePort and moodycamel (g++, libconcurrentqueue-dev)",

@@ -6,7 +6,7 @@ import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
 import { measureSetup } from "./arena.ts";
 import { allocationPath, lateDeclarationPath } from "./call-graph.ts";
-import { type Compiled, compile, packageRoot } from "./compile.ts";
+import { type Compiled, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
@@ -61,16 +61,18 @@ const NEEDS: Readonly<Record<string, Capability>> = {
 };
 
 /** Throws BUILD_* with a message that says what to write instead. */
-export async function buildApp(options: {
-  readonly path: string;
-  readonly board: string;
-}): Promise<BuiltApp> {
+export async function buildApp(
+  options: EditOptions & {
+    readonly path: string;
+    readonly board: string;
+  },
+): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
   const path = resolve(options.path);
   if (!existsSync(path)) {
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `There is no file ${options.path}. Name an app.ts, for example firmware/apps/blink/app.ts.`,
+      `There is no file ${options.path}. Name an app.ts, for example firmware/apps/blink/app.ts; \`tardi init\` writes one.`,
     );
   }
   if (statSync(path).isDirectory())
@@ -79,7 +81,7 @@ export async function buildApp(options: {
       `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
     );
   const manifest = readManifest(path);
-  const { wasm, watched, names, lines, text: listing } = await compileApp(path, options.path);
+  const { wasm, watched, names, lines, text: listing } = await compileApp(path, options.path, options);
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
   const { arenaBytes, stored } = await measureSetup({ watched, listing, names, shown: options.path });
@@ -127,12 +129,18 @@ function uncalledLoop(path: string, shown: string): readonly string[] {
   return [`${shown}: nothing calls loop(). Write every(100, loop) in setup() to run it ten times a second.`];
 }
 
-async function compileApp(path: string, shown: string): Promise<Compiled> {
+async function compileApp(path: string, shown: string, edit: EditOptions): Promise<Compiled> {
   const root = process.cwd();
   const entry = join(root, "tardigrade-entry.ts");
   const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
   const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
-  const compiled = await compile({ entry, root, virtual: new Map([[entry, text]]), isWatched: true });
+  const compiled = await compile({
+    ...edit,
+    entry,
+    root,
+    virtual: new Map([[entry, text]]),
+    isWatched: true,
+  });
   const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);
   const allocation = allocationPath(compiled.text);

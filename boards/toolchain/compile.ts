@@ -39,12 +39,9 @@ export interface Compiled {
   readonly lines: SourceLines;
 }
 
-const DEVICE_FLAGS = [
+const DRAFT_FLAGS = [
   ["--runtime", "stub"],
   ["--exportStart", "start"],
-  ["--optimizeLevel", "3"],
-  ["--shrinkLevel", "2"],
-  ["--converge"],
   ["--noAssert"],
   ["--lowMemoryLimit", "65536"],
   ["--initialMemory", "1"],
@@ -52,6 +49,7 @@ const DEVICE_FLAGS = [
   ["--use", "abort="],
   ["--disable", "nontrapping-f2i"],
 ].flat();
+const DEVICE_FLAGS = [...DRAFT_FLAGS, "--optimizeLevel", "3", "--shrinkLevel", "2", "--converge"];
 
 /** The stub allocator's first free byte. */
 const HEAP_END = "$~lib/rt/stub/offset";
@@ -115,7 +113,15 @@ function findPackageRoot(): string {
   }
 }
 
-interface CompileOptions {
+/** For one who compiles at each save. */
+export interface EditOptions {
+  /** Not optimized, in a fraction of the time; nor cached, so the first one has the compiler loaded. */
+  readonly isDraft?: boolean;
+  /** Hears of each file outside this package that the compiler looks for. */
+  readonly beforeRead?: (path: string) => void;
+}
+
+interface CompileOptions extends EditOptions {
   readonly entry: string;
   readonly root: string;
   readonly virtual?: ReadonlyMap<string, string>;
@@ -128,7 +134,14 @@ interface CompileOptions {
  * sources gave before. Diagnostics are returned, never printed; `wasm` is empty when one is an error.
  */
 export function compile(options: CompileOptions): Promise<Compiled> {
-  const { entry, root, virtual, flags = DEVICE_FLAGS, isWatched = false } = options;
+  const {
+    entry,
+    root,
+    virtual,
+    isDraft,
+    flags = isDraft ? DRAFT_FLAGS : DEVICE_FLAGS,
+    isWatched = false,
+  } = options;
   const { version } = createRequire(import.meta.url)("assemblyscript/package.json") as { version: string };
   return fromCache<Compiled>({
     // Apps share the path of an entry that is on no disk; its text names the app.
@@ -143,11 +156,12 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     root,
     read: (path) => {
       const inPackage = PACKAGE_PATH.exec(path)?.[1];
+      if (inPackage === undefined) options.beforeRead?.(path);
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
     make: async (read) => {
-      const made = await compileAnew(options, read);
+      const made = await compileAnew({ ...options, flags }, read);
       return isWatched && made.wasm.length > 0 ? { ...made, watched: await withCallHooks(made.wasm) } : made;
     },
     names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm"] : [])],
@@ -162,7 +176,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       wasm: wasm as Uint8Array<ArrayBuffer>,
       watched,
     }),
-    isKept: ({ diagnostics }) => !diagnostics.some(({ isError }) => isError),
+    isKept: ({ diagnostics }) => !isDraft && !diagnostics.some(({ isError }) => isError),
   });
 }
 
@@ -192,7 +206,7 @@ async function compileAnew(
       "out.wat",
       "--baseDir",
       root,
-      ...(options.flags ?? DEVICE_FLAGS),
+      ...(options.flags ?? []),
       ...(options.isWatched ? ["--sourceMap", MAP_URL] : []),
     ],
     {

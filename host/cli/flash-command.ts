@@ -11,6 +11,7 @@ import {
 import { chooseDrive, writeUf2 } from "../../boards/flashers/uf2-drive.ts";
 import { buildApp } from "../../boards/toolchain/build.ts";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
+import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { codeOf } from "../gateway/ports.ts";
 import { takeLock } from "../io/lock-file.ts";
@@ -30,7 +31,7 @@ export function appPath(app: string): string {
   return existsSync(own) ? own : app;
 }
 
-export async function flashCommand(named: string, options: FlashOptions): Promise<void> {
+export async function flashCommand(named: string, options: FlashOptions): Promise<NativeBuild> {
   const path = appPath(named);
   const definition = flashable(boardNamed(options.board));
   // Before the build: a missing drive is what fails most often.
@@ -61,12 +62,13 @@ export async function flashCommand(named: string, options: FlashOptions): Promis
       flash,
       warnings: app.warnings,
     });
-    return;
+    return build;
   }
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
   print(
     `${app.manifest.name} ${app.manifest.version} is on the board, which starts it by itself. Its link is UART0 at 115200 baud; \`tardi ports\` lists what is plugged in.`,
   );
+  return build;
 }
 
 /**

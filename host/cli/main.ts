@@ -11,6 +11,7 @@ import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./argument
 import { addCheck } from "./check/check-options.ts";
 import { addCluster } from "./cluster-options.ts";
 import { addConfig } from "./config-options.ts";
+import { addDevelop } from "./develop/options.ts";
 import { addFleet } from "./fleet-options.ts";
 import { printError } from "./output.ts";
 import { becomeSmall } from "./small-process.ts";
@@ -151,7 +152,9 @@ function addBuild(program: Command): void {
     .requiredOption("--board <name>", "board, such as pico")
     .option("--drive <path>", "drive of its boot loader; found by itself without")
     .option("--json", "JSON on standard output")
-    .action(async (app, options) => (await import("./flash-command.ts")).flashCommand(app, options));
+    .action(async (app, options) => {
+      await (await import("./flash-command.ts")).flashCommand(app, options);
+    });
   const boards = program.command("boards").description("run virtual boards, check a real one");
   addCheck(boards, version);
   boards
@@ -375,6 +378,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
     .showSuggestionAfterError();
   addStart(program);
   addBuild(program);
+  addDevelop(program);
   addTest(program);
   addPorts(program);
   addGateway(program);

@@ -298,7 +298,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "11.1",
       "One `.wasm` for the virtual board and, compiled ahead of time, for each processor",
       "emulated",
-      ["boards/native/oracle.test.ts", "conform/board-suite.ts"],
+      ["boards/thumb/wasm-core.test.ts", "boards/native/oracle.test.ts", "conform/board-suite.ts"],
     ),
     part(
       "11.2",
@@ -333,7 +333,10 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       "host/gateway/firmata.test.ts",
       "boards/uno/machine.test.ts",
     ]),
-    none("11.8", "A new project from a template in one command"),
+    done("11.8", "A new project from a template in one command", "", [
+      "host/cli/develop.test.ts",
+      "peers/pack.test.ts",
+    ]),
     done("11.9", "Plugins as sandboxed WebAssembly components", "", [
       "host/gateway/plugin.test.ts",
       "host/io/plugin-worker.test.ts",

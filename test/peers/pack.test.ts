@@ -153,7 +153,7 @@ describe("in an empty folder", () => {
     symlinkSync(join(ROOT, "node_modules/vitest"), join(folder, "node_modules/vitest"));
     const types = await run(process.execPath, [join(ROOT, "node_modules/typescript/bin/tsc"), "-p", home]);
     expect(types).toMatchObject({ code: 0, stdout: "" });
-    // The test of an app beside it compiles the system anew, which takes seconds.
+    // The test of an app beside it takes seconds to compile.
     const isDeep = process.env.TARDIGRADE_DEEP === "1";
     if (isDeep)
       cpSync(join(folder, "node_modules/tardigrade/firmware/apps/light"), home, { recursive: true });
@@ -214,18 +214,29 @@ describe("in an empty folder", () => {
     expect(without).toMatchObject({ code: 1, stderr: expect.stringContaining("DEPENDENCY_MISSING") });
     expect(without.stderr).toContain("npm install @bytecodealliance/jco-transpile");
   });
-  test("a firmware import, built by the command", async () => {
-    mkdirSync(join(folder, "hello"));
-    writeFileSync(
-      join(folder, "hello/app.json"),
-      '{ "name": "hello", "version": "0.1.0", "capabilities": ["log"] }',
-    );
-    writeFileSync(
-      join(folder, "hello/app.ts"),
-      'import { every, line } from "tardigrade/firmware";\nfunction tick(): void { line("hello").info(); }\nexport function setup(): void { every(1000, tick); }\n',
-    );
-    const ran = await run(TARDI, ["build", "hello/app.ts", "--json"], { cwd: folder });
-    expect(ran.code, ran.stderr).toBe(0);
-    expect(JSON.parse(ran.stdout)).toMatchObject({ name: "hello", used: ["log"], warnings: [] });
+  test("a new project: its tests pass, its types hold, and Node alone builds and runs it for a Pico", async () => {
+    const cwd = join(folder, "hello");
+    expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });
+    const tested = await npm(["test"], cwd);
+    expect(tested).toMatchObject({ code: 0, stdout: expect.stringMatching(/1 passed.*pass 1/s) });
+    const tsc = join(ROOT, "node_modules/typescript-native/bin/tsc");
+    for (const part of [".", "test"])
+      expect(await run(process.execPath, [tsc, "-p", part], { cwd })).toMatchObject({ code: 0, stdout: "" });
+    const alone = (...args: string[]) =>
+      run("env", [`PATH=${cwd}`, process.execPath, join(folder, TARDI), ...args, "--board", "pico"], {
+        cwd,
+        whenOut: (text, stop) => text.includes("ready") && stop(),
+      });
+    const built = await alone("build", "app.ts", "--json");
+    expect(built.code, built.stderr).toBe(0);
+    expect(JSON.parse(built.stdout)).toMatchObject({
+      name: "hello",
+      used: ["commands", "log", "pins", "telemetry"],
+      warnings: [],
+    });
+    expect(await alone("run", "--emulated")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("ready"),
+    });
   });
 });

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { PicoBoard } from "../../boards/simulators/pico/board.ts";
 import { RealTimePico } from "../../boards/simulators/pico/real-time.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
@@ -15,10 +15,12 @@ import { UartSniffer } from "../../host/cli/uart-sniffer.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import type { ByteStream } from "../../host/io/seams.ts";
 import { systemSerial } from "../../host/io/serial.ts";
+import { FakeDrive } from "../support/boards/fake-drive.ts";
 import { nativeBuild, PICO } from "../support/boards/pico-target.ts";
 import { PtyPair } from "../support/pty-pair.ts";
 import { serialGateway } from "../support/serial-gateway.ts";
 import { until } from "../support/until.ts";
+import { watchedCommand } from "../support/watched-command.ts";
 
 const DEVICE = "pico-01";
 
@@ -78,5 +80,37 @@ test("the cable of an emulated Pico is pulled: nothing is lost, nothing stored t
     stream?.close();
     await pair.close();
     rmSync(folder, { recursive: true, force: true });
+  }
+});
+
+test("tardi run copies an app to the drive, and shows what the board then says at its port", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-run-"));
+  const pair = new PtyPair();
+  onTestFinished(() => pair.close().finally(() => rmSync(folder, { recursive: true })));
+  await pair.plug();
+  const drive = new FakeDrive(join(folder, "RPI-RP2"));
+  const run = watchedCommand([
+    "run",
+    "blink",
+    "--board",
+    "pico",
+    "--drive",
+    drive.folder,
+    "--port",
+    pair.host,
+  ]);
+  await run.says("is on the board");
+  const flash = drive.take(new Uint8Array(PICO.flash.bytes).fill(0xff))?.flash as Uint8Array;
+  const stream = await systemSerial().open(pair.board, { baudRate: 115_200 });
+  const board = new PicoBoard({ flash, onUart: (uart, bytes) => uart === 0 && stream.write(bytes) });
+  const pico = new RealTimePico(board, systemClock());
+  stream.onData((bytes) => pico.receiveUart(0, bytes));
+  try {
+    pico.powerOn();
+    await run.says("blink on pin 25");
+    expect(await run.interrupt()).toBe(0);
+  } finally {
+    pico.freeze();
+    stream.close();
   }
 });

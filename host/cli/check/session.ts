@@ -7,7 +7,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { StreamLink } from "../../../protocols/link.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
-import type { Command, CommandResult, Hello, Message } from "../../../protocols/messages.generated.ts";
+import type { Command, CommandResult, Hello, Message, Value } from "../../../protocols/messages.generated.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 
 /** Longer than any backoff of a hello that was lost. */
@@ -24,6 +24,10 @@ export interface BoardSessionOptions {
   readonly clock: Clock;
   /** A board answers a repeated id from memory: each run begins at another. */
   readonly firstId: number;
+  /** Whether the board learns the time of day. */
+  readonly tellsTime?: boolean;
+  /** Takes each numbered message once; `lines` then stays empty. */
+  readonly onRecord?: (message: Message) => void;
 }
 
 export interface LineCounts {
@@ -45,7 +49,7 @@ export class BoardSession {
   #frames = 0;
   #damaged = 0;
   #repeated = 0;
-  readonly #stream: ByteStream;
+  readonly #options: BoardSessionOptions;
   readonly #link: StreamLink;
   readonly #answers = new Map<number, CommandResult>();
   #nextId: number;
@@ -57,9 +61,10 @@ export class BoardSession {
   #lost: Error | undefined;
   #wake: () => void = () => {};
 
-  constructor({ stream, clock, firstId }: BoardSessionOptions) {
+  constructor(options: BoardSessionOptions) {
+    const { stream, clock, firstId } = options;
+    this.#options = options;
     this.clock = clock;
-    this.#stream = stream;
     this.#nextId = firstId;
     this.#link = new StreamLink({
       send: (bytes) => {
@@ -125,14 +130,15 @@ export class BoardSession {
   /** Runs a command of the app; throws BoardSilent when no answer comes. */
   async command(
     name: string,
-    args: Readonly<Record<string, number | string>> = {},
+    args: Readonly<Record<string, Value>> = {},
     ms = ANSWER_MS,
   ): Promise<CommandResult> {
     const id = this.#nextId;
     this.#nextId += 1;
     const list: Command["args"] = Object.entries(args).map(([key, value]) => ({ key, value }));
-    this.#asked = { kind: "command", id, name, args: list };
-    this.#send(this.#asked);
+    const command: Command = { kind: "command", id, name, args: list };
+    this.#send(command);
+    this.#asked = command;
     const isAnswered = await this.until(ms, () => this.#answers.has(id));
     this.#asked = undefined;
     if (!isAnswered) throw new BoardSilent(`no answer to "${name}" within ${Math.round(ms / 1000)} s`);
@@ -154,7 +160,8 @@ export class BoardSession {
   }
 
   close(): void {
-    this.#stream.close();
+    this.#lost ??= new TardigradeError("SERIAL_LOST", "The port was closed.");
+    this.#options.stream.close();
   }
 
   #send(message: Message): void {
@@ -175,7 +182,8 @@ export class BoardSession {
     this.hello = hello;
     if (this.#durable.boot === 0) this.#durable = { boot: hello.oldestBoot, seq: hello.oldestSeq - 1 };
     const { session } = hello;
-    this.#send({ kind: "welcome", session, code: 0, ...this.#durable, window: WINDOW, wallMs: 0 });
+    const wallMs = this.#options.tellsTime ? this.clock.wallMs() : 0;
+    this.#send({ kind: "welcome", session, code: 0, ...this.#durable, window: WINDOW, wallMs });
     if (this.#asked !== undefined) this.#send(this.#asked);
   }
 
@@ -184,7 +192,8 @@ export class BoardSession {
     const isNew = message.boot > boot || (message.boot === boot && message.seq > seq);
     if (isNew) {
       this.#durable = { boot: message.boot, seq: message.seq };
-      if (message.kind === "log") this.lines.push(message.text);
+      if (this.#options.onRecord) this.#options.onRecord(message);
+      else if (message.kind === "log") this.lines.push(message.text);
     }
     this.#send({ kind: "durableAck", ...this.#durable });
   }

@@ -7,7 +7,7 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { wireErrorJson } from "../../../protocols/error-json.ts";
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { bridgeTopic } from "../../../protocols/topic.ts";
+import { bridgeTopic, checkDeviceId } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { READING_VERBS, VERBS } from "../bridge-verbs.ts";
@@ -34,6 +34,7 @@ import { StateTopics } from "./state-topics.ts";
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
 const HISTORY_POINTS_MAX = 10_000;
+const LOG_ENTRIES_MAX = 100;
 
 /**
  * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
@@ -225,6 +226,12 @@ export class Bridge {
         return queries.info();
       case "devices":
         return queries.devices();
+      case "logs":
+        return queries.logs({
+          device: checkDeviceId(text(request, "device")),
+          limit: Math.max(1, Math.min(number(request, "limit", LOG_ENTRIES_MAX), LOG_ENTRIES_MAX)),
+          ...(request.before === undefined ? {} : { before: text(request, "before") }),
+        });
       case "errors":
         return queries.errors();
       case "alerts":

@@ -1,0 +1,112 @@
+/** `tardi logs`: what a device of the fleet has said and says, as its gateway has stored it. */
+import { boardNamed } from "../../../boards/definitions/definition.ts";
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { type AppImage, buildNative } from "../../../boards/toolchain/native/image.ts";
+import { recordedTrapText } from "../../../boards/toolchain/trap-text.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { checkDeviceId } from "../../../protocols/topic.ts";
+import type { LogEntry, LogResults } from "../../gateway/log-search.ts";
+import type { DeviceSummary } from "../../gateway/service.ts";
+import { systemClock } from "../../io/clock.ts";
+import { BridgeClient } from "../bridge-client.ts";
+import type { FleetOptions } from "../fleet-commands.ts";
+import { note, print } from "../output.ts";
+import { Ending } from "./ending.ts";
+import { logLine } from "./log-line.ts";
+
+export interface LogsOptions extends FleetOptions {
+  readonly lines: number;
+  readonly follow: boolean;
+  readonly app?: string;
+}
+
+const POLL_MS = 500;
+const PAGE_ENTRIES = 50;
+/** Entries of one look; when more have come, it says so. */
+const ENTRIES_MAX = 5000;
+
+export async function logsCommand(device: string, options: LogsOptions): Promise<void> {
+  checkDeviceId(device);
+  const bridge = await BridgeClient.open(options, options.follow);
+  try {
+    const summary = (await bridge.request("device", { device })) as DeviceSummary;
+    const image = options.app === undefined ? undefined : await imageOf(options.app, summary);
+    const show = (entry: LogEntry) => {
+      const text = (image && recordedTrapText(image, entry)) ?? entry.text;
+      if (options.json) return print(JSON.stringify({ ...entry, text }));
+      const said = `${entry.type === "log" ? "" : `${entry.name} `}${text ?? entry.value ?? ""}`;
+      print(logLine({ time: new Date(entry.timeMs).toISOString(), level: entry.level, text: said }));
+    };
+    const tail = new LogTail(bridge, device);
+    (await tail.unseen(options.lines)).forEach(show);
+    if (options.follow) await follow(tail, show);
+  } finally {
+    await bridge.close();
+  }
+}
+
+async function follow(tail: LogTail, show: (entry: LogEntry) => void): Promise<void> {
+  const ending = new Ending();
+  for (let isAway = false; !ending.isOver; ) {
+    try {
+      const entries = await tail.unseen(ENTRIES_MAX);
+      if (entries.length === ENTRIES_MAX)
+        note(`More came than these ${ENTRIES_MAX}; the page has the earlier ones.`);
+      entries.forEach(show);
+      isAway = false;
+    } catch (error) {
+      if (!isTardigradeError(error) || error.code !== "GATEWAY_UNREACHABLE") throw error;
+      if (!isAway) note("The gateway does not answer; waiting for it.");
+      isAway = true;
+    }
+    await new Promise<void>((resolve) => systemClock().alarm(POLL_MS, resolve));
+  }
+}
+
+/** Pages back from the newest entry to a page with one that the look before had. */
+class LogTail {
+  readonly #bridge: BridgeClient;
+  readonly #device: string;
+  #seen = new Set<string>();
+
+  constructor(bridge: BridgeClient, device: string) {
+    this.#bridge = bridge;
+    this.#device = device;
+  }
+
+  /** The newest `count` at most, oldest first. */
+  async unseen(count: number): Promise<LogEntry[]> {
+    const found: LogEntry[] = [];
+    const isSeen = ({ id }: LogEntry) => this.#seen.has(id);
+    let before: string | undefined;
+    do {
+      const page = (await this.#bridge.request("logs", {
+        device: this.#device,
+        limit: PAGE_ENTRIES,
+        before,
+      })) as LogResults;
+      found.push(...page.entries);
+      before = page.entries.some(isSeen) ? undefined : page.next;
+    } while (before !== undefined && found.length < count);
+    const unseen = found.filter((entry) => !isSeen(entry));
+    this.#seen = new Set(found.map(({ id }) => id));
+    return unseen.slice(0, count).reverse();
+  }
+}
+
+async function imageOf(path: string, device: DeviceSummary): Promise<AppImage> {
+  const board = boardNamed(device.board);
+  if (board.kind !== "native")
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${device.id} is a ${board.name} board, whose records name no place. \`tardi run ${path}\` shows the line.`,
+    );
+  const app = await buildApp({ path, board: board.name });
+  const [runs, given] = [`${device.app} ${device.version}`, `${app.manifest.name} ${app.manifest.version}`];
+  if (runs !== given)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${device.id} runs ${runs}, and ${path} is ${given}. Name the source that it runs.`,
+    );
+  return (await buildNative(board, app)).app;
+}

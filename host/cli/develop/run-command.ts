@@ -1,0 +1,70 @@
+/** `tardi run`: from an app's source to its log. */
+import { buildApp } from "../../../boards/toolchain/build.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { appPath, flashCommand } from "../flash-command.ts";
+import { note, progress, yellow } from "../output.ts";
+import { BoardConsole } from "./board-console.ts";
+import { Ending } from "./ending.ts";
+import { type AttachedBoard, localBoard } from "./local-board.ts";
+import { eachTypedLine } from "./typed-lines.ts";
+
+export interface RunOptions {
+  readonly board: "virtual" | "pico";
+  readonly emulated?: boolean;
+  readonly drive?: string;
+  readonly port?: string;
+  /** Seconds. */
+  readonly for?: number;
+}
+
+const BAUD = 115_200;
+
+/** Resolves with the exit code: 1 when the app has trapped. */
+export async function runCommand(named: string, options: RunOptions): Promise<number> {
+  const isReal = options.board === "pico" && !options.emulated;
+  const board = await (isReal ? flashed : simulated)(appPath(named), options);
+  if (board === undefined) return 0;
+  const ending = new Ending();
+  const monitor = new BoardConsole(board);
+  const running = monitor.run(() => {
+    note(`Running on ${board.title}. Type a command as NAME KEY=VALUE; Ctrl-C ends.`);
+    ending.after(options.for);
+    void eachTypedLine(ending, (line) => monitor.command(line));
+  });
+  try {
+    await Promise.race([running, ending.over]);
+  } finally {
+    ending.end();
+    monitor.close();
+  }
+  return monitor.hasTrapped ? 1 : 0;
+}
+
+async function simulated(path: string, options: RunOptions): Promise<AttachedBoard> {
+  if ((options.drive ?? options.port) !== undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      "--drive and --port are for a real board: --board pico, without --emulated.",
+    );
+  const building = progress(`Building ${path}`);
+  const app = await buildApp({ path, board: options.emulated ? "pico" : "virtual" }).finally(building.clear);
+  for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
+  return localBoard(app, path);
+}
+
+async function flashed(path: string, options: RunOptions): Promise<AttachedBoard | undefined> {
+  const { port } = options;
+  if (port === undefined) {
+    await flashCommand(path, options);
+    note("To see what it says, name that port with --port.");
+    return undefined;
+  }
+  // First, since a wrong port would cost another press of BOOTSEL.
+  const stream = await (await import("../../io/serial.ts")).systemSerial().open(port, { baudRate: BAUD });
+  try {
+    return { title: `the Pico at ${port}`, stream, image: (await flashCommand(path, options)).app };
+  } catch (error) {
+    stream.close();
+    throw error;
+  }
+}

@@ -1,0 +1,113 @@
+/** The files of a new project. Its tests need no package but this one. */
+
+export const SCRIPTS = { dev: "tardi dev", test: 'tardi test && node --test "test/*.test.mts"' };
+
+const APP = `/** A lamp that a button or the command \`lamp on=1\` switches. */
+import { Args, every, line, metric, Output, onCommand, sendBatch } from "tardigrade/firmware";
+import { Button } from "tardigrade/firmware/drivers/button";
+
+const lamp = new Output(25); // the Pico's own LED
+const button = new Button(15);
+const switches = metric("switches", "count");
+let isOn: bool = false;
+let count: u32 = 0;
+
+function turn(on: bool): void {
+  isOn = on;
+  count += 1;
+  lamp.write(on);
+  line(on ? "lamp on" : "lamp off").info();
+}
+
+function toggle(): void {
+  turn(!isOn);
+}
+
+function commanded(args: Args): i32 {
+  turn(args.number("on", 1) != 0);
+  return 0;
+}
+
+function report(): void {
+  switches.record(f64(count));
+  sendBatch();
+}
+
+export function setup(): void {
+  button.onClick(toggle);
+  onCommand("lamp", commanded);
+  every(10_000, report);
+  line("ready; try: lamp on=1").info();
+}
+`;
+
+const TEST = `import assert from "node:assert/strict";
+import { test } from "node:test";
+import { buildFirmware } from "tardigrade/testing";
+
+const app = await buildFirmware(new URL("../app.ts", import.meta.url));
+
+test("no reading is lost while the link is down", async () => {
+  const { board, gateway } = await app.start();
+  await gateway.command("lamp", { on: 1 });
+  await board.cutLink("1m");
+  assert.deepEqual(gateway.values("switches"), [1, 1, 1, 1, 1, 1]);
+});
+`;
+
+const SCENARIO = `name: A click turns the lamp on
+steps:
+  - set-control: { part-id: button, control: pressed, value: 1 }
+  - delay: 100ms
+  - set-control: { part-id: button, control: pressed, value: 0 }
+  - wait-serial: lamp on
+`;
+
+const WORKFLOW = `name: firmware
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 24 }
+      - run: npm ci
+      - run: npm test
+      - run: npm test
+        env: { TARDIGRADE_TEST_BOARD: pico }
+      - run: npx --no tardi build app.ts --board pico --out image
+      - uses: actions/upload-artifact@v4
+        with: { name: firmware, path: image/*.uf2 }
+`;
+
+const json = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
+
+/** Firmware and tests are two languages to an editor, so each has its folder and tsconfig.json. */
+export function appFiles(name: string): Readonly<Record<string, string>> {
+  const compilerOptions = {
+    target: "es2024",
+    module: "nodenext",
+    types: ["node"],
+    strict: true,
+    skipLibCheck: true,
+    noEmit: true,
+  };
+  return {
+    "app.ts": APP,
+    "app.json": json({ name, version: "0.1.0", capabilities: ["pins", "log", "telemetry", "commands"] }),
+    "wiring.yaml": "parts:\n  button: { type: button, pin: 15 }\n",
+    "click.test.yaml": SCENARIO,
+    "tsconfig.json": json({ extends: "tardigrade/firmware/tsconfig.json", include: ["**/*.ts"] }),
+    "test/app.test.mts": TEST,
+    "test/tsconfig.json": json({ compilerOptions }),
+  };
+}
+
+/** Written where they are missing. */
+export const SURROUNDINGS = {
+  ".github/workflows/firmware.yml": WORKFLOW,
+  ".gitignore": "node_modules\n/image\n",
+};
