@@ -9,6 +9,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { withCallHooks } from "./call-hooks.ts";
 import { fromCache } from "./compile-cache.ts";
+import { type Declared, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
 
 export interface Diagnostic {
   readonly file: string;
@@ -32,14 +33,15 @@ export interface Compiled {
   /** Names of the functions by index, imports first, as they are after optimization. */
   readonly names: readonly string[];
   readonly diagnostics: readonly Diagnostic[];
+  /** Files that were read, relative to the root. */
+  readonly sources: readonly string[];
+  /** Empty unless the watched form was asked for. */
+  readonly lines: SourceLines;
 }
 
-const DEVICE_FLAGS = [
+const DRAFT_FLAGS = [
   ["--runtime", "stub"],
   ["--exportStart", "start"],
-  ["--optimizeLevel", "3"],
-  ["--shrinkLevel", "2"],
-  ["--converge"],
   ["--noAssert"],
   ["--lowMemoryLimit", "65536"],
   ["--initialMemory", "1"],
@@ -47,6 +49,7 @@ const DEVICE_FLAGS = [
   ["--use", "abort="],
   ["--disable", "nontrapping-f2i"],
 ].flat();
+const DEVICE_FLAGS = [...DRAFT_FLAGS, "--optimizeLevel", "3", "--shrinkLevel", "2", "--converge"];
 
 /** The stub allocator's first free byte. */
 const HEAP_END = "$~lib/rt/stub/offset";
@@ -68,21 +71,26 @@ interface AscDiagnostic {
   readonly code: number;
   readonly category: number;
   readonly message: string;
-  readonly range: {
-    readonly start: number;
-    readonly source: {
-      readonly normalizedPath: string;
-      lineAt(position: number): number;
-      columnAt(): number;
-    };
-  } | null;
+  readonly range: AscRange | null;
+}
+
+interface AscRange {
+  readonly start: number;
+  readonly end: number;
+  readonly source: { readonly normalizedPath: string; lineAt(position: number): number };
 }
 
 interface AscProgram {
   readonly elementsByName: ReadonlyMap<string, { setType?(type: unknown): void }>;
+  readonly instancesByName: ReadonlyMap<
+    string,
+    { readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
+  >;
 }
 
 const CATEGORY_ERROR = 3;
+/** Changes when `Compiled` does, so that older entries of the cache are not taken. */
+const CACHE_FORMAT = "with lines";
 
 let ownRoot: string | undefined;
 
@@ -105,7 +113,15 @@ function findPackageRoot(): string {
   }
 }
 
-interface CompileOptions {
+/** For one who compiles at each save. */
+export interface EditOptions {
+  /** Not optimized, in a fraction of the time; nor cached, so the first one has the compiler loaded. */
+  readonly isDraft?: boolean;
+  /** Hears of each file outside this package that the compiler looks for. */
+  readonly beforeRead?: (path: string) => void;
+}
+
+interface CompileOptions extends EditOptions {
   readonly entry: string;
   readonly root: string;
   readonly virtual?: ReadonlyMap<string, string>;
@@ -118,12 +134,20 @@ interface CompileOptions {
  * sources gave before. Diagnostics are returned, never printed; `wasm` is empty when one is an error.
  */
 export function compile(options: CompileOptions): Promise<Compiled> {
-  const { entry, root, virtual, flags = DEVICE_FLAGS, isWatched = false } = options;
+  const {
+    entry,
+    root,
+    virtual,
+    isDraft,
+    flags = isDraft ? DRAFT_FLAGS : DEVICE_FLAGS,
+    isWatched = false,
+  } = options;
   const { version } = createRequire(import.meta.url)("assemblyscript/package.json") as { version: string };
   return fromCache<Compiled>({
     // Apps share the path of an entry that is on no disk; its text names the app.
     key: [
       version,
+      CACHE_FORMAT,
       relative(root, entry),
       virtual?.get(entry) ?? "",
       ...flags,
@@ -132,11 +156,12 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     root,
     read: (path) => {
       const inPackage = PACKAGE_PATH.exec(path)?.[1];
+      if (inPackage === undefined) options.beforeRead?.(path);
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
     make: async (read) => {
-      const made = await compileAnew(options, read);
+      const made = await compileAnew({ ...options, flags }, read);
       return isWatched && made.wasm.length > 0 ? { ...made, watched: await withCallHooks(made.wasm) } : made;
     },
     names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm"] : [])],
@@ -151,7 +176,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       wasm: wasm as Uint8Array<ArrayBuffer>,
       watched,
     }),
-    isKept: ({ diagnostics }) => !diagnostics.some(({ isError }) => isError),
+    isKept: ({ diagnostics }) => !isDraft && !diagnostics.some(({ isError }) => isError),
   });
 }
 
@@ -164,6 +189,7 @@ async function compileAnew(
   const outputs = new Map<string, Uint8Array | string>();
   const sources = new Map<string, string>();
   let text = "";
+  let instances: AscProgram["instancesByName"] = new Map();
   const { root } = options;
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
@@ -180,7 +206,8 @@ async function compileAnew(
       "out.wat",
       "--baseDir",
       root,
-      ...(options.flags ?? DEVICE_FLAGS),
+      ...(options.flags ?? []),
+      ...(options.isWatched ? ["--sourceMap", MAP_URL] : []),
     ],
     {
       readFile,
@@ -198,6 +225,7 @@ async function compileAnew(
         class {
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
+            instances = program.instancesByName;
           }
           afterCompile(module: {
             emitText(): string;
@@ -228,13 +256,24 @@ async function compileAnew(
       offset: 0,
     });
   }
+  const { sources: files = [], mappings = "" } = JSON.parse(`${outputs.get(MAP_URL) ?? "{}"}`);
   return {
-    wasm: wasm instanceof Uint8Array ? Uint8Array.from(wasm) : new Uint8Array(0),
+    wasm: wasm instanceof Uint8Array ? Uint8Array.from(withoutMapUrl(wasm)) : new Uint8Array(0),
     watched: new Uint8Array(0),
     text,
     names,
     diagnostics,
+    sources: [...sources.keys()].map((path) => relative(root, path).replaceAll("\\", "/")).sort(),
+    lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };
+}
+
+function declaredFunctions(instances: AscProgram["instancesByName"]): readonly Declared[] {
+  return [...instances].flatMap(([name, { declaration }]) => {
+    if (!declaration?.body) return [];
+    const { source, start, end } = declaration.range;
+    return { name, file: source.normalizedPath, first: source.lineAt(start), last: source.lineAt(end) };
+  });
 }
 
 /**
