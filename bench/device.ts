@@ -247,7 +247,7 @@ async function flashRows(
       note: "an app with it, less one without any",
     });
   const rows: BenchRow[] = [];
-  for (const { name, policy } of POLICIES) {
+  for (const { name, policy } of POLICIES.slice(0, scaled(POLICIES.length, options.scale))) {
     options.say(`${name} alone`);
     const ours = await built(policy, options.folder);
     rows.push(row(`${name}, code`, ours.app.flashBytes, (await peer(policy)).flashBytes));

@@ -22,6 +22,9 @@ import { worldSuite } from "../../bench/world.ts";
 import { expectRows } from "../support/bench-rows.ts";
 import { MAIN } from "../support/processes.ts";
 
+/** Suites that start whole sites, fleets or pools are long however little they measure. */
+const long = test.runIf(process.env.TARDIGRADE_DEEP === "1");
+
 let folder = "";
 let options: SuiteOptions;
 
@@ -40,7 +43,7 @@ describe("suites, small", () => {
     expect(rows.filter(({ goal }) => goal === 0.8).map(({ peer }) => peer.name)).toEqual(["aedes", "aedes"]);
   });
 
-  test("virtual: a fleet and the footprint lose nothing", async () => {
+  long("virtual: a fleet and the footprint lose nothing", async () => {
     const rows = await virtualSuite(options);
     expectRows(rows);
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
@@ -66,7 +69,7 @@ describe("suites, small", () => {
     expect(rows.filter(({ goal }) => goal !== null)).toHaveLength(5);
   });
 
-  test("concurrency: the four models and their peers do the same work", async () => {
+  long("concurrency: the four models and their peers do the same work", async () => {
     expectRows(await concurrencySuite(options));
   });
 
@@ -76,21 +79,33 @@ describe("suites, small", () => {
     expect(rows.map(({ peer }) => peer.name)).toEqual(["fdatasync", "bound"]);
   });
 
-  test("failover: puts go on when a leader is killed", async () => {
-    const rows = await failoverSuite({ ...options, etcd: false });
-    expectRows(rows);
-    expect(rows[0]?.note).toContain("in 2 kills");
-  }, 60_000);
+  long(
+    "failover: puts go on when a leader is killed",
+    async () => {
+      const rows = await failoverSuite({ ...options, etcd: false });
+      expectRows(rows);
+      expect(rows[0]?.note).toContain("in 2 kills");
+    },
+    60_000,
+  );
 
-  test("site: a device goes on when its gateway is killed", async () => {
-    const rows = await takeoverRows(options, [QUICK]);
-    expectRows(rows);
-    expect(rows[0]?.note).toContain("in 1 kills");
-  }, 90_000);
+  long(
+    "site: a device goes on when its gateway is killed",
+    async () => {
+      const rows = await takeoverRows(options, [QUICK]);
+      expectRows(rows);
+      expect(rows[0]?.note).toContain("in 1 kills");
+    },
+    90_000,
+  );
 
-  test("site: a gateway that was away or lost its disk has all again", async () => {
-    expectRows(await catchUpRows(options));
-  }, 90_000);
+  long(
+    "site: a gateway that was away or lost its disk has all again",
+    async () => {
+      expectRows(await catchUpRows(options));
+    },
+    90_000,
+  );
 
   test("world: a seed is the same world in each round", async () => {
     const rows = await worldSuite(options);

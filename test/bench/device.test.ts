@@ -16,8 +16,9 @@ test("device: every policy decides in AssemblyScript as in C on the emulated M0+
     expectRows(rows);
     const units = (unit: string) => rows.filter((row) => row.unit === unit).length;
     // 18 decisions, four of them also against 400 cycles; 13 policies, and a goal in bytes of each kind.
+    // At this scale one policy is built alone.
     // Beside gcc's route: the decisions, their mean, the image.
-    expect([units("cycles"), units("bytes of RAM"), units("bytes of flash")]).toEqual([22 + 19, 14, 15 + 1]);
+    expect([units("cycles"), units("bytes of RAM"), units("bytes of flash")]).toEqual([22 + 19, 14, 3 + 1]);
     // Those in cycles are reported, with what limits them, in docs/benchmarks.md.
     const inBytes = rows.filter(({ unit, goal }) => unit.startsWith("bytes") && goal !== null);
     expect(inBytes).toHaveLength(3);

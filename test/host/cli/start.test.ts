@@ -223,3 +223,15 @@ describe("says what to do", () => {
     expect(existsSync(join(folder, "doc"))).toBe(false);
   });
 });
+
+if (process.env.TARDIGRADE_DEEP === "1")
+  test("config apply on 200 boards, a hundred times while gateways die: never half", {
+    timeout: 900_000,
+  }, async () => {
+    const ran = await tardi([
+      ...["start", "--gateways", "3", "--virtual", "200", "--apply", "100", "--kill-gateway", "20", "--json"],
+      ...["--port", `${await freePort()}`, "--http-port", `${await freePort(3)}`],
+    ]);
+    const { apply } = JSON.parse(ran.stdout);
+    expect([ran.code, apply.half, apply.committed + apply.aborted]).toEqual([0, 0, 100]);
+  });

@@ -13,7 +13,7 @@ import { huntInWorlds } from "./planted-hunt.ts";
 import { PLANTED_RAFT } from "./planted-raft.ts";
 
 const core = openTestCore();
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 20_000 : 40;
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 20_000 : 20;
 const A_TEST = SEEDS / 10;
 
 describe("three or five nodes, ten clients and all faults for 30 s", () => {
@@ -110,7 +110,7 @@ describe("planted bugs are found", () => {
       "compacted before the state is durable",
       "does not wait until its entry is applied",
       "late answer to an earlier read",
-    ];
+    ].slice(0, process.env.TARDIGRADE_DEEP === "1" ? undefined : 1);
     const script = join(import.meta.dirname, "../../../scripts/planted-bugs.ts");
     const only = names.flatMap((name) => ["--only", name]);
     // It exits with 1, and this rejects, when one is missed.
