@@ -2,9 +2,6 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import * as Effect from "effect/Effect";
-import * as Queue from "effect/Queue";
-import * as TxRef from "effect/TxRef";
 import nact from "nact";
 import { Piscina } from "piscina";
 import { actorSystem, actorThreads, type SpawnOptions } from "../host/exports/actors.ts";
@@ -15,6 +12,7 @@ import { History } from "../host/store/history/history.ts";
 import { HOUR_MS } from "../host/store/history/streams.ts";
 import { openLmdbState } from "../host/store/lmdb-state.ts";
 import * as tasks from "./concurrency-tasks.ts";
+import { EFFECT, effectModule } from "./effect.ts";
 import { recordBatchRow } from "./lockfree.ts";
 import {
   interleave,
@@ -103,6 +101,7 @@ async function* actors(): AsyncGenerator<Comparison> {
 }
 
 function* transactions(): Generator<Comparison> {
+  const [Effect, TxRef] = [effectModule("Effect"), effectModule("TxRef")];
   const {
     variables: { from, to },
     atomically,
@@ -118,11 +117,11 @@ function* transactions(): Generator<Comparison> {
   };
   const theirs: Side = (count) =>
     Effect.runPromise(
-      Effect.gen(function* () {
+      Effect.gen(function* (): Generator {
         const [a, b] = [yield* TxRef.make(0), yield* TxRef.make(0)];
         for (let n = 0; n < count; n += 1)
           yield* Effect.tx(
-            Effect.gen(function* () {
+            Effect.gen(function* (): Generator {
               yield* TxRef.set(a, (yield* TxRef.get(a)) - 1);
               yield* TxRef.set(b, (yield* TxRef.get(b)) + 1);
             }),
@@ -135,13 +134,14 @@ function* transactions(): Generator<Comparison> {
     count: 50_000,
     ours,
     theirs,
-    peer: packaged("effect"),
+    peer: EFFECT,
     goal: 10,
     note: "two reads and two writes, awaited, in one thread; ours in shared memory",
   };
 }
 
 function* channels(): Generator<Comparison> {
+  const [Effect, Queue] = [effectModule("Effect"), effectModule("Queue")];
   const awaited =
     (numbers: Channel<number>): Side =>
     async (count) => {
@@ -164,10 +164,10 @@ function* channels(): Generator<Comparison> {
   };
   const theirs: Side = (count) =>
     Effect.runPromise(
-      Effect.gen(function* () {
-        const numbers = yield* Queue.bounded<number>(WINDOW);
+      Effect.gen(function* (): Generator {
+        const numbers = yield* Queue.bounded(WINDOW);
         yield* Effect.forkChild(
-          Effect.gen(function* () {
+          Effect.gen(function* (): Generator {
             for (let n = 1; n <= count; n += 1) yield* Queue.offer(numbers, n);
           }),
         );
@@ -176,7 +176,7 @@ function* channels(): Generator<Comparison> {
         return sum;
       }),
     );
-  const common = { theirs, peer: packaged("effect"), count: 200_000 };
+  const common = { theirs, peer: EFFECT, count: 200_000 };
   const { numbers } = sharedChannels<{ numbers: number }>({ numbers: { capacity: WINDOW } }).channels;
   yield {
     ...common,

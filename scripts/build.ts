@@ -53,19 +53,7 @@ function declarations(): void {
   const types = join(DIST, "types");
   const { status } = spawnSync(
     process.execPath,
-    [
-      "node_modules/typescript-native/bin/tsc",
-      "-p",
-      "tsconfig.json",
-      "--noEmit",
-      "false",
-      "--emitDeclarationOnly",
-      "--declaration",
-      "--rootDir",
-      ".",
-      "--outDir",
-      types,
-    ],
+    ["node_modules/typescript-native/bin/tsc", "-p", "scripts/tsconfig.declarations.json", "--outDir", types],
     { cwd: ROOT, stdio: "inherit" },
   );
   if (status !== 0) process.exit(1);
