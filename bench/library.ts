@@ -13,7 +13,7 @@ import { type BenchRow, benchRow } from "./rows.ts";
 
 const CALLS = 10_000_000;
 /** A start lasts milliseconds, and two of the same side may differ twofold: a median needs many. */
-const STARTS_A_ROUND = 5;
+const STARTS_A_ROUND = 25;
 const MB = 1e6;
 /** Built anew for each measurement. */
 const PROGRAM = join(ROOT, "build/library-bench");
