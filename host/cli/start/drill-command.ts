@@ -43,7 +43,9 @@ export async function drillCommand(options: DrillCommandOptions): Promise<number
     line?.done();
     if (!options.json) printFaults(faults);
     const quietMs = options.for === undefined ? 7 * DAY_MS : options.for * 1000;
-    const week = options.json ? undefined : progress(`${duration(quietMs)} without faults`);
+    const week = options.json
+      ? undefined
+      : progress(`${duration(quietMs)} without faults, about a minute a day`);
     for (let doneMs = 0; doneMs < quietMs; doneMs += DAY_MS) {
       week?.update(`day ${doneMs / DAY_MS + 1}`);
       falseAlerts.push(...(await drill.rest(Math.min(DAY_MS, quietMs - doneMs))));
