@@ -1,5 +1,5 @@
 /**
- * One node of the replicated key-value store: the machine, run by a Raft driver, with what the machine leaves
+ * One node of the replicated key-value store: the machine, run by the driver, with what the machine leaves
  * to its host. While it leads it gives the log its time, by which leases end; and it knows where the other
  * nodes are, which stands in the store itself, under keys that begin with `$` and that clients may read and
  * not write.
@@ -16,10 +16,10 @@ import type { Clock, Dispose } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
 import { writeBehind } from "../store/write-behind.ts";
 import { parseAddress } from "./address.ts";
+import { ConsensusDriver } from "./driver/driver.ts";
 import { kvReplica } from "./driver/kv-replica.ts";
-import type { DriverStatus, RaftDriverOptions } from "./driver/options.ts";
+import type { DriverOptions, DriverStatus } from "./driver/options.ts";
 import type { ProposalListener } from "./driver/proposals.ts";
-import { RaftDriver } from "./driver/raft-driver.ts";
 import { Identities, replaced } from "./identities.ts";
 import { encodeCommand } from "./kv/command.ts";
 import { KvMachine, type KvMachineOptions } from "./kv/machine.ts";
@@ -38,7 +38,7 @@ const CLIENTS = "$clients/";
 const LEASE_TICK_MS = 500;
 
 export interface KvNodeOptions
-  extends Omit<RaftDriverOptions<KvResults>, "machine">,
+  extends Omit<DriverOptions<KvResults>, "machine">,
     Pick<KvMachineOptions, "limits" | "watch"> {
   /** Durable after flush(). It is written behind the log: what it lacks after a crash comes from there. */
   readonly store: StateStore;
@@ -75,7 +75,7 @@ export class KvNode {
   readonly id: number;
   readonly replica: Replica | undefined;
   readonly #machine: KvMachine;
-  readonly #driver: RaftDriver<KvResults>;
+  readonly #driver: ConsensusDriver<KvResults>;
   readonly #clock: Clock;
   readonly #store: StateStore;
   readonly #transport: PeerTransport;
@@ -114,7 +114,7 @@ export class KvNode {
       ...{ machine: this.#machine, store, clock, onApplied },
       wake: () => this.#driver.wake(),
     });
-    this.#driver = new RaftDriver(
+    this.#driver = new ConsensusDriver(
       this.replica === undefined
         ? { ...options, machine: kvReplica(this.#machine, store) }
         : { ...common, machine: this.replica.machine, protocol: this.replica.protocol },
@@ -147,11 +147,11 @@ export class KvNode {
   get machine(): KvMachine {
     return this.#machine;
   }
-  get driver(): RaftDriver<KvResults> {
+  get driver(): ConsensusDriver<KvResults> {
     return this.#driver;
   }
 
-  /** A command of kv/command.ts. Throws as RaftDriver.propose(). */
+  /** A command of kv/command.ts. Throws as ConsensusDriver.propose(). */
   propose(command: Uint8Array, listener: ProposalListener<KvResults>): void {
     this.#driver.propose(command, listener);
   }
@@ -166,7 +166,7 @@ export class KvNode {
     });
   }
 
-  /** Linearizable, at any node. Rejects as RaftDriver.read(). */
+  /** Linearizable, at any node. Rejects as ConsensusDriver.read(). */
   async get(key: string): Promise<KvItem | undefined> {
     await this.#driver.read();
     return this.#machine.get(key);

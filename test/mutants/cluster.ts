@@ -26,14 +26,14 @@ export const CLUSTER_MUTANTS = [
   },
   {
     name: "a leader whose disk is full goes on leading",
-    file: "host/cluster/driver/raft-driver.ts",
+    file: "host/cluster/driver/driver.ts",
     find: "if (isLeading && !isFit) this.#handOver(nowMs);",
     replace: "",
     test: FULL_DISK,
   },
   {
     name: "a node without room campaigns",
-    file: "host/cluster/driver/raft-driver.ts",
+    file: "host/cluster/driver/driver.ts",
     find: "if (isLeading || isFit) this.#node.tick",
     replace: "this.#node.tick",
     test: FULL_DISK,

@@ -1,5 +1,5 @@
 /**
- * The key-value machine as a Raft driver runs it: with its store, in which the mark of the newest snapshot
+ * The key-value machine as the driver runs it: with its store, in which the mark of the newest snapshot
  * stands beside the state.
  */
 import { TardigradeError } from "../../../protocols/error.ts";

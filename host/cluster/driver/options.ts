@@ -1,4 +1,4 @@
-/** Options and status of a Raft driver. */
+/** Options and status of the driver. */
 import type { Core } from "../../core/core.ts";
 import type { RaftMember, RaftOptions, RaftStatus } from "../../core/raft.ts";
 import type { Clock, Logger, Meter, Random } from "../../io/seams.ts";
@@ -14,7 +14,7 @@ export const DRIVER_DEFAULTS = {
   retryMs: 1000,
 } as const;
 
-export interface RaftDriverOptions<Results> {
+export interface DriverOptions<Results> {
   readonly id: number;
   readonly core: Core;
   /** Opened; the caller closes it after stop(). */

@@ -3,7 +3,7 @@
  * else touch the machine meanwhile.
  */
 import type { Consensus } from "./consensus.ts";
-import { DRIVER_DEFAULTS, type RaftDriverOptions } from "./options.ts";
+import { DRIVER_DEFAULTS, type DriverOptions } from "./options.ts";
 import type { ReplicatedMachine } from "./replicated-machine.ts";
 import { CHUNK_BYTES, IncomingSnapshot, OutgoingSnapshot } from "./snapshots.ts";
 
@@ -18,7 +18,7 @@ const YIELD_BYTES = 1024 * 1024;
 export interface ExchangeParts {
   readonly consensus: Consensus;
   readonly machine: ReplicatedMachine<unknown>;
-  readonly options: Pick<RaftDriverOptions<unknown>, "clock" | "logger" | "meter" | "snapshotBytesMax">;
+  readonly options: Pick<DriverOptions<unknown>, "clock" | "logger" | "meter" | "snapshotBytesMax">;
   readonly electionMs: number;
   isStopped(): boolean;
   /** Tries until it succeeds; undefined when the node stopped. */

@@ -138,7 +138,7 @@ export const PLANTED_DRIVER: readonly PlantedBug[] = [
     name: "a leader that lost its office acknowledges what another wrote in its entry's place",
     edits: [
       {
-        file: `${DRIVER}/raft-driver.ts`,
+        file: `${DRIVER}/driver.ts`,
         from: '    this.#proposals.failAll("RAFT_OUTCOME_UNKNOWN");\n',
         to: "",
       },

@@ -24,7 +24,7 @@ import { decodeBatch } from "./batch.ts";
 import { Compaction } from "./compaction.ts";
 import type { Consensus, ConsensusNode } from "./consensus.ts";
 import { Fitness } from "./fitness.ts";
-import { DRIVER_DEFAULTS, type DriverStatus, type RaftDriverOptions } from "./options.ts";
+import { DRIVER_DEFAULTS, type DriverOptions, type DriverStatus } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { type ProposalListener, Proposals, refusal } from "./proposals.ts";
 import { ReadQueue } from "./reads.ts";
@@ -34,10 +34,10 @@ import { SnapshotExchange } from "./snapshot-exchange.ts";
 /** Peers learn that entries are committed with the next entries, or after so long. */
 const NEWS_MS = 1;
 
-export class RaftDriver<Results> {
+export class ConsensusDriver<Results> {
   readonly id: number;
   readonly #node: ConsensusNode;
-  readonly #options: RaftDriverOptions<Results>;
+  readonly #options: DriverOptions<Results>;
   readonly #machine: ReplicatedMachine<Results>;
   readonly #clock: Clock;
   readonly #electionMs: number;
@@ -69,7 +69,7 @@ export class RaftDriver<Results> {
   #proposalEpoch = 0;
 
   /** Throws RAFT_STATE_LOST, or ARGUMENT for sizes and times that Raft does not take. */
-  constructor(options: RaftDriverOptions<Results>) {
+  constructor(options: DriverOptions<Results>) {
     const { id, core, log, machine, clock, random, transport, members, protocol = openRaft } = options;
     const { electionMs = DRIVER_DEFAULTS.electionMs, heartbeatMs = DRIVER_DEFAULTS.heartbeatMs } =
       options.raft ?? {};
