@@ -3,6 +3,7 @@
  * Slots are decided in any order, and committed in theirs.
  */
 import { addValue } from "./acceptor";
+import { earlyVoters, keepEarly } from "./early";
 import { journalHasRoom, journalMark, journalVote } from "./journal";
 import { configBytes, configEpoch, isFastQuorum, isMajority, membersSet, voterBit } from "./members";
 import { bodyOf, broadcast, CHOSEN, endOf, HEARTBEAT, LEARN, Message, messageOf, send } from "./message";
@@ -36,12 +37,13 @@ export function onVoted(message: Message): bool {
     const vote = changetype<Record>(at);
     if (vote.slot <= node.commit || !isHeld(vote.slot)) continue;
     const cell = voteAt(vote.slot);
+    if (cell.ballot < message.ballot && message.other != 0) keepEarly(vote, message);
     if (cell.ballot != message.ballot) continue;
     if (cell.tag != vote.tag) {
       isCollision = true;
       continue;
     }
-    cell.voters |= voterBit(message.from);
+    cell.voters |= voterBit(message.from) | earlyVoters(vote);
     if (message.other != 0 ? isFastQuorum(cell.voters) : isMajority(cell.voters)) cell.isChosen = 1;
   }
   commitChosen();

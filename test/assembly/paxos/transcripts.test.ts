@@ -5,4 +5,4 @@
 import { paxosOpening } from "../../support/paxos/transcript.ts";
 import { testTranscripts } from "../../support/transcripts.ts";
 
-testTranscripts(import.meta.dirname, 7, paxosOpening);
+testTranscripts(import.meta.dirname, 9, paxosOpening);

@@ -90,6 +90,7 @@ export const PLANTED_PAXOS: Readonly<Record<"paxos" | "fast-paxos", readonly Pla
       "      isCollision = true;\n      continue;",
       "",
     ),
+    bug("an early vote counts for another value", "early", " && early.tag == vote.tag", ""),
     bug(
       "a collision is recovered with the first value that is reported",
       "election",
