@@ -85,6 +85,7 @@ export function streamOf(socket: Socket): ByteStream {
   let failure: Error | undefined;
   let closed = false;
   socket.setNoDelay(true);
+  passChunksOn(socket);
   socket.on("error", (error) => {
     failure = error;
   });
@@ -117,6 +118,18 @@ export function streamOf(socket: Socket): ByteStream {
     close: () => {
       if (!socket.destroyed) socket.end(() => socket.destroy());
     },
+  };
+}
+
+/**
+ * While a socket flows and holds nothing, a chunk goes straight to its listeners. Readable's push() does the
+ * same, and then asks on the next tick for more than a socket brings unasked: 7 % of a replicated write.
+ */
+function passChunksOn(socket: Socket): void {
+  const push = socket.push.bind(socket);
+  socket.push = (chunk: Buffer | null): boolean => {
+    const isFlowing = chunk !== null && socket.readableFlowing === true && socket.readableLength === 0;
+    return (isFlowing && socket.emit("data", chunk)) || push(chunk);
   };
 }
 

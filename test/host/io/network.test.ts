@@ -1,7 +1,8 @@
 import { once } from "node:events";
-import { connect as connectSocket, createServer } from "node:net";
+import { connect as connectSocket, createServer, Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { nodeNetwork } from "../../../host/io/network.ts";
+import { nodeNetwork, streamOf } from "../../../host/io/network.ts";
 import type { ByteStream } from "../../../host/io/seams.ts";
 
 test("a connection that is reset tells why", async () => {
@@ -17,6 +18,19 @@ test("a connection that is reset tells why", async () => {
   socket.resetAndDestroy();
   expect(await closed).toMatchObject({ code: "ECONNRESET" });
   await server.close();
+});
+
+test("bytes that came before a listener are told before those that come after it", async () => {
+  const socket = new Socket();
+  const stream = streamOf(socket);
+  const heard: string[] = [];
+  socket.push(Buffer.from("a"));
+  stream.onData((bytes) => heard.push(...String(bytes)));
+  socket.push(Buffer.from("b"));
+  await setImmediate();
+  socket.push(Buffer.from("c"));
+  expect(heard).toEqual(["a", "b", "c"]);
+  socket.destroy();
 });
 
 test("a writer that does not wait is cut off at a bound", async () => {
