@@ -22,6 +22,7 @@ import { nodeDisk } from "../io/disk.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Logger, Network } from "../io/seams.ts";
+import { tierUpEarly } from "../io/tier-up.ts";
 import { createLogger, type LoggerLevel } from "../observe/logger.ts";
 import { openLmdbState } from "../store/lmdb-state.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
@@ -142,6 +143,7 @@ export async function clusterRunCommand(
   },
 ): Promise<number> {
   endWithStarter();
+  tierUpEarly();
   const { id, nodes, data, announce } = options;
   const line = announce ? undefined : progress(`Node ${id} of cluster ${options.cluster} (${data})`);
   const logger = createLogger({ level: options.logLevel, clock: systemClock(), base: { node: id } });
