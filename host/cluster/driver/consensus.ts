@@ -25,14 +25,19 @@ export type ConsensusNode = Pick<
   step(message: Uint8Array, nowMs: number, from: number): ReturnType<Raft["step"]>;
 };
 
+export type MessageKind = "campaign" | "answer" | "read" | "other";
+
 export interface Consensus {
   readonly node: ConsensusNode;
   begin(nowMs: number, random: Random): void;
   readonly takesProposals: boolean;
   /** When it changes, the outcome of what this node has proposed may never be known here. */
   readonly proposalEpoch: number;
-  /** "campaign" asks this node to lead; after an "answer" to entries nothing has to be sent at once. */
-  kindOf(message: Uint8Array): "campaign" | "answer" | "other";
+  /**
+   * "campaign" asks this node to lead; after an "answer" to entries nothing has to be sent at once; the
+   * sender of a "read" waits for messages that could wait otherwise.
+   */
+  kindOf(message: Uint8Array): MessageKind;
   /** No proposal waits for this message of the node's: it may leave a little later, with others. */
   readonly canWait?: (to: number, message: Uint8Array) => boolean;
   /** A leader need not tell them of commits. */

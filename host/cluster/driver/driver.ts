@@ -86,7 +86,10 @@ export class ConsensusDriver<Results> {
     this.#node = this.#consensus.node;
     log.releaseRecovered();
     const { canWait = () => false } = this.#consensus;
-    this.#outbox = new Outbox({ clock, canWait, send: (to, message) => transport.send(to, message) });
+    this.#outbox = new Outbox({
+      ...{ clock, heartbeatMs, canWait },
+      send: (to, message) => transport.send(to, message),
+    });
     this.#snapshots = new SnapshotExchange({
       ...{ consensus: this.#consensus, machine, options, electionMs },
       isStopped: () => this.#stopped,
@@ -227,6 +230,7 @@ export class ConsensusDriver<Results> {
   #receive(from: number, message: Uint8Array): void {
     const kind = this.#consensus.kindOf(message);
     if (this.#stopped || (kind === "campaign" && !this.#fitness.isFit)) return;
+    if (kind === "read") this.#outbox.hurry(from);
     try {
       if (this.#node.step(message, this.#clock.monotonicMs(), from) === "chunk")
         this.#snapshots.take(message);

@@ -1,13 +1,20 @@
 /** Multi-Paxos and Fast Paxos under the driver. */
 import { Paxos, type PaxosOptions, proposerOf } from "../../core/paxos.ts";
-import type { Consensus, ConsensusParts, OpenConsensus } from "../driver/consensus.ts";
+import type { Consensus, ConsensusParts, MessageKind, OpenConsensus } from "../driver/consensus.ts";
 import { chunksOf, Journal } from "./journal.ts";
 import { stateLost } from "./raft-start.ts";
 
 /** A message's first byte (assembly/consensus/paxos/message.ts). */
 const VOTED = 37;
 const HEARTBEAT_ANSWER = 39;
+const READ = 44;
 const CAMPAIGN = 46;
+const KINDS = new Map<number | undefined, MessageKind>([
+  [VOTED, "answer"],
+  [HEARTBEAT_ANSWER, "answer"],
+  [READ, "read"],
+  [CAMPAIGN, "campaign"],
+]);
 
 export function paxosProtocol(variant: Pick<PaxosOptions, "isFast" | "module">): OpenConsensus {
   return (parts) => {
@@ -27,16 +34,8 @@ export function paxosProtocol(variant: Pick<PaxosOptions, "isFast" | "module">):
       get proposalEpoch() {
         return node.epoch * 2 ** 32 + node.leader;
       },
-      kindOf: (message) => {
-        const kind = message[0];
-        return kind === VOTED || kind === HEARTBEAT_ANSWER
-          ? "answer"
-          : kind === CAMPAIGN
-            ? "campaign"
-            : "other";
-      },
-      // The leader must hear of a collision at once; the others may learn later, and
-      // so may a read there that meets a write.
+      kindOf: (message) => KINDS.get(message[0]) ?? "other",
+      // The leader must hear of a collision at once; the others may learn later.
       canWait: (to, message) => message[0] === VOTED && to !== node.leader && to !== proposerOf(message),
       get peersLearnAlone() {
         return node.isInFastRound;

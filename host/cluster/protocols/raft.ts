@@ -1,7 +1,7 @@
 /** Raft under the driver: its entries are those of the durable log. */
 import { decodeMembers, encodeMembers, Raft } from "../../core/raft.ts";
 import type { Random } from "../../io/seams.ts";
-import type { Consensus, ConsensusParts } from "../driver/consensus.ts";
+import type { Consensus, ConsensusParts, MessageKind } from "../driver/consensus.ts";
 import { refusal } from "../driver/proposals.ts";
 import type { RaftLog, SnapshotMark } from "../raft-log/raft-log.ts";
 import { initialState } from "./raft-start.ts";
@@ -57,7 +57,7 @@ class DurableRaft implements Consensus {
     this.#raft.begin(nowMs, random.u32());
   }
 
-  kindOf(message: Uint8Array): ReturnType<Consensus["kindOf"]> {
+  kindOf(message: Uint8Array): MessageKind {
     const kind = message[0];
     return kind === APPEND_ANSWER ? "answer" : kind === CAMPAIGN ? "campaign" : "other";
   }
