@@ -5,6 +5,8 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { openEtcdStore } from "../../cluster/client/open-client.ts";
 import { freePorts } from "../../io/free-ports.ts";
 
+const HAS_GROUPS = process.platform !== "win32";
+
 export interface EtcdProcesses {
   readonly endpoints: readonly string[];
   readonly members: readonly {
@@ -45,7 +47,8 @@ export function etcdArguments(
 }
 
 async function start(args: readonly string[]): Promise<EtcdProcesses["members"][number]> {
-  const process = spawn("etcd", args, { stdio: ["ignore", "ignore", "inherit"] });
+  // Out of Ctrl-C's reach, since the gateways need it while they drain.
+  const process = spawn("etcd", args, { stdio: ["ignore", "ignore", "inherit"], detached: HAS_GROUPS });
   const exited = new Promise<number | NodeJS.Signals>((resolve) => {
     process.once("exit", (code, signal) => resolve(signal ?? code ?? 0));
   });
@@ -63,7 +66,17 @@ async function start(args: readonly string[]): Promise<EtcdProcesses["members"][
       ),
     );
   });
+  if (HAS_GROUPS) endWithUs(process);
   return { process, exited };
+}
+
+/** etcd holds no lifeline (../lifeline.ts), so a shell holds one for it. */
+function endWithUs(member: ChildProcess): void {
+  const watcher = spawn("/bin/sh", ["-c", `read line; kill -KILL ${member.pid}`], {
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+  });
+  member.once("exit", () => watcher.kill("SIGKILL"));
 }
 
 async function answers(endpoints: readonly string[]): Promise<void> {
