@@ -1,7 +1,8 @@
-/** The Raft driver with its real log, on simulated disks, clocks and network. */
+/** The driver with its real log, on simulated disks, clocks and network. */
 import { afterEach, describe, expect, test } from "vitest";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
+import type { SimulatedNode } from "../../../host/world/cluster/simulated-node.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
 
 const utf8 = new TextEncoder();
@@ -25,6 +26,26 @@ describe("three nodes", () => {
       expect(new TextDecoder().decode(item?.value)).toBe("1");
       expect([item?.createRevision, item?.modRevision]).toEqual([result.revision, result.revision]);
     }
+  });
+
+  test("a follower begins the sync of new entries before it applies those that came committed with them", async () => {
+    await cluster.start(1, 2, 3);
+    const leader = cluster.leader as KvNode;
+    const id = (leader.id % 3) + 1;
+    const { disk } = cluster.processes.get(id) as SimulatedNode;
+    await cluster.during(leader.execute(put("a", "1")));
+    await cluster.clock.advance(10);
+    await cluster.during(leader.execute(put("a", "2")));
+    const { machine } = cluster.node(id);
+    const [apply, before] = [machine.apply.bind(machine), disk.operations];
+    const begun: number[] = [];
+    machine.apply = (entries) => {
+      begun.push(disk.operations - before);
+      return apply(entries);
+    };
+    await cluster.during(leader.execute(put("a", "3")));
+    // The write and the sync.
+    expect(begun).toEqual([2]);
   });
 
   test("a follower says who leads", async () => {
