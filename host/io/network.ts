@@ -123,7 +123,8 @@ export function streamOf(socket: Socket): ByteStream {
 
 /**
  * While a socket flows and holds nothing, a chunk goes straight to its listeners. Readable's push() does the
- * same, and then asks on the next tick for more than a socket brings unasked: 7 % of a replicated write.
+ * same, but also schedules a tick to ask for more, which a socket does not need. That tick was 7 % of the
+ * time of a replicated write.
  */
 function passChunksOn(socket: Socket): void {
   const push = socket.push.bind(socket);
