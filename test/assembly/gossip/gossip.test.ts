@@ -17,7 +17,7 @@ const LONG = { timeout: 1_800_000 };
 testTranscripts(import.meta.dirname, 7, openGossipStage);
 
 test("worlds with all faults hold the invariants", LONG, () => {
-  for (let seed = 1; seed <= (DEEP ? 5000 : 24); seed += 1)
+  for (let seed = 1; seed <= (DEEP ? 5000 : 400); seed += 1)
     expect(run(seed).violation, `seed ${seed}`).toBeUndefined();
 });
 
