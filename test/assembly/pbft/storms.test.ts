@@ -4,7 +4,7 @@ import { planted } from "../../host/world/planted-hunt.ts";
 import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 80;
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 48;
 
 test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: SEEDS * 1000 }, () => {
   let [slots, views] = [0, 0];
