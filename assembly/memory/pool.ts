@@ -31,7 +31,7 @@ export function poolInit(at: usize, structBytes: usize, capacity: u32): void {
   grow(at, capacity);
 }
 
-/** A handle above 0, or -POOL_FULL. The struct's bytes are what was there before. */
+/** A handle above 0, or -POOL_FULL. The struct is all zeros, whoever had its place before. */
 export function poolTake(at: usize, growable: bool): i32 {
   let free = load<u32>(at, 12);
   if (free == 0) {
@@ -47,6 +47,8 @@ export function poolTake(at: usize, growable: bool): i32 {
   store<u32>(item, generation, 4);
   const handle = (generation << INDEX_BITS) | free;
   store<u32>(item, handle);
+  const itemBytes = <usize>load<u32>(at, 4);
+  for (let offset = ITEM_HEADER_BYTES; offset < itemBytes; offset += 8) store<u64>(item + offset, 0);
   return <i32>handle;
 }
 

@@ -80,8 +80,10 @@ describe("a pool", () => {
               expect(handle).toBeGreaterThan(0);
               expect([...held, ...given]).not.toContain(handle);
               const struct = call("poolAt", at, handle);
-              for (let word = 0; word < STRUCT_BYTES; word += 4)
+              for (let word = 0; word < STRUCT_BYTES; word += 4) {
+                expect(view().getUint32(struct + word, true)).toBe(0);
                 view().setUint32(struct + word, handle + word, true);
+              }
               held.push(handle);
             } else {
               const [handle] = held.splice(step, 1);

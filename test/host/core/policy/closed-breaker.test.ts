@@ -10,13 +10,25 @@ import { core, policyRig } from "../../../support/policy-rig.ts";
 const OUTCOMES = ["success", "failure", "cancelled", "ignored", "timeout"] as const;
 /** With the window of eight calls, or of ten slots. */
 const STRUCT_BYTES = { none: 64, count: 64 + 24 + 8, time: 64 + 32 + 10 * 12 };
-/** A word that a window of calls does not use: it keeps what another breaker left in that place. */
-const UNUSED = { from: 64 + 20, to: 64 + 24 };
 const structOf = (handle: number, window: keyof typeof STRUCT_BYTES): number[] => {
   const at = core.raw.breakerAt(handle);
-  const bytes = core.bytes().slice(at, at + STRUCT_BYTES[window]);
-  return [...(window === "count" ? bytes.fill(0, UNUSED.from, UNUSED.to) : bytes)];
+  return [...core.bytes().subarray(at, at + STRUCT_BYTES[window])];
 };
+
+test.each([
+  ["count", { failureRate: 0.5, windowCalls: 8, callsMin: 4 }],
+  ["time", { failureRate: 0.5, windowMs: 100, callsMin: 4 }],
+] as const)("a new breaker keeps nothing of the one that had its place, window %s", (window, options) => {
+  const { seams } = policyRig();
+  const earlier = createCircuitBreaker(seams, options);
+  const at = core.raw.breakerAt(earlier.handle);
+  const asNew = structOf(earlier.handle, window);
+  earlier.close();
+  core.bytes().fill(0xa5, at, at + STRUCT_BYTES.time);
+  using later = createCircuitBreaker(seams, options);
+  expect(core.raw.breakerAt(later.handle)).toBe(at);
+  expect(structOf(later.handle, window)).toEqual(asNew);
+});
 
 test("whatever is done, the struct is as if the core had decided everything", () => {
   const step = fc.record({
