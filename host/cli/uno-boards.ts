@@ -40,10 +40,13 @@ export interface UnoBoard {
   close(): Promise<void>;
 }
 
+/** The longest time between two readings of one of its sensors. */
+export const UNO_SLOWEST_MS = 2000;
+
 /** What hangs at its pins, for tardigrade.yaml. */
 export const UNO_COMPONENTS = [
   "{ name: potentiometer, kind: sensor, analog: 0, unit: '%', everyMs: 500 }",
-  "{ name: temperature, kind: thermometer, analog: 1, controller: TMP36, everyMs: 2000 }",
+  `{ name: temperature, kind: thermometer, analog: 1, controller: TMP36, everyMs: ${UNO_SLOWEST_MS} }`,
   "{ name: button, kind: button, pin: 2, pullup: true }",
   `{ name: led, kind: led, pin: ${LED} }`,
 ];

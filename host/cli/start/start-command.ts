@@ -38,10 +38,10 @@ import type { StartOptions } from "./options.ts";
 import { isWhole, type StartReport, summarize } from "./report.ts";
 import { type Releases, RolloutRuns } from "./rollout-runs.ts";
 import { SiteProcesses } from "./site-processes.ts";
+import { unoDrained } from "./uno-drain.ts";
 
 const READY_MS = 60_000;
 const DRAIN_MS = 60_000;
-const UNO_QUIET_MS = 1000;
 const COMMAND_EVERY_MS = 3_000;
 const LINE_EVERY_MS = 10_000;
 const ECHO_MS = 500;
@@ -255,13 +255,17 @@ class StartRun {
       DRAIN_MS,
       () => draining.update(`${boards.figures?.held ?? 0} messages on boards`),
     );
+    const mutedMs = this.#clock.monotonicMs();
     const { expected } = boards;
     await this.#until(
       () => downstream.readings - downstream.readingsOf(UNO) >= expected,
       DRAIN_MS,
       () => draining.update(`${downstream.readings} of ${expected} readings forwarded`),
     );
-    await this.#untilUnoIsQuiet();
+    if (this.#prepared.uno !== undefined) {
+      const unoReadings = (): number => downstream.readingsOf(UNO);
+      await this.#until(unoDrained(this.#clock, mutedMs, unoReadings), DRAIN_MS);
+    }
     await this.#gateway.sample();
     const site = this.#gateway instanceof SiteProcesses ? await this.#countSite(expected) : undefined;
     await this.close();
@@ -287,19 +291,6 @@ class StartRun {
       if (isAll || this.#clock.monotonicMs() > endMs) return count;
       await this.#sleep(1_000);
     }
-  }
-
-  /** The Uno counts nothing, so its last readings have come when no more do. */
-  async #untilUnoIsQuiet(): Promise<void> {
-    if (this.#prepared.uno === undefined) return;
-    let count = -1;
-    let sinceMs = 0;
-    await this.#until(() => {
-      const now = this.#downstream.readingsOf(UNO);
-      if (now !== count) sinceMs = this.#clock.monotonicMs();
-      count = now;
-      return this.#clock.monotonicMs() - sinceMs >= UNO_QUIET_MS;
-    }, DRAIN_MS);
   }
 
   #reportOf(
