@@ -4,24 +4,19 @@
  *
  *   messages ──► step ─┐                      ┌─► log.save ── synced ──► saved
  *   proposals ─────────┼─► node ─► a round ───┼─► transport.send
- *   time ──► tick ─────┘                      └─► machine.apply ──► results, reads
+ *   time ──► tick ─────┘                      └─► applier.ts ──► results, reads
  *
  * A round comes once a turn of the event loop, after all that came in it, so that what came together is saved
  * by one sync and sent in one message (group commit). While the disk works, a leader holds the entries that
  * come for a millisecond at most, so that its peers get fewer messages and sync them together; what is
  * committed is told with them. Saving, sending and applying overlap: Raft holds back the messages that say
- * what is not durable yet. Entries are applied when they are committed and durable here, so that the state is
- * never ahead of the log.
- *
- * Entries are kept until half of the log is used; then the state is made durable, and the older three
- * quarters of what is applied go. A peer that needs them is sent a snapshot.
+ * what is not durable yet.
  */
 import type { RaftMember } from "../../core/raft.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import { openRaft } from "../protocols/raft.ts";
 import type { PeerAddress } from "../transport/peer-transport.ts";
-import { decodeBatch } from "./batch.ts";
-import { Compaction } from "./compaction.ts";
+import { Applier } from "./applier.ts";
 import type { Consensus, ConsensusNode } from "./consensus.ts";
 import { Fitness } from "./fitness.ts";
 import { DRIVER_DEFAULTS, type DriverOptions, type DriverStatus } from "./options.ts";
@@ -29,7 +24,6 @@ import { Outbox } from "./outbox.ts";
 import { type ProposalListener, Proposals, refusal } from "./proposals.ts";
 import { ReadQueue } from "./reads.ts";
 import type { ReplicatedMachine } from "./replicated-machine.ts";
-import { SnapshotExchange } from "./snapshot-exchange.ts";
 
 /** Peers learn that entries are committed with the next entries, or after so long. */
 const NEWS_MS = 1;
@@ -43,12 +37,11 @@ export class ConsensusDriver<Results> {
   readonly #electionMs: number;
   readonly #tickMs: number;
   readonly #proposals = new Proposals<Results>();
-  readonly #compaction: Compaction;
   readonly #reads: ReadQueue;
   readonly #fitness: Fitness;
   readonly #consensus: Consensus;
   readonly #outbox: Outbox;
-  readonly #snapshots: SnapshotExchange;
+  readonly #applier: Applier<Results>;
   readonly #leaderListeners = new Set<(leading: boolean, term: number) => void>();
   readonly #memberListeners = new Set<(members: readonly RaftMember[]) => void>();
   readonly #fatalListeners = new Set<(error: Error) => void>();
@@ -62,7 +55,6 @@ export class ConsensusDriver<Results> {
   /** A leader's peers could be told of commits, or sent what is held. */
   #newsDue = false;
   #newsAlarm: Dispose | undefined;
-  #applying: Promise<void> | undefined;
   #stopped = false;
   /** Term in which this node leads, as far as it was told; 0. */
   #leads = 0;
@@ -90,21 +82,15 @@ export class ConsensusDriver<Results> {
       ...{ clock, heartbeatMs, canWait },
       send: (to, message) => transport.send(to, message),
     });
-    this.#snapshots = new SnapshotExchange({
-      ...{ consensus: this.#consensus, machine, options, electionMs },
+    this.#applier = new Applier({
+      ...{ consensus: this.#consensus, options, electionMs },
+      ...{ proposals: this.#proposals, reads: this.#reads, fitness: this.#fitness },
       isStopped: () => this.#stopped,
-      retried: (what, work) => this.#withRetry(what, work),
-    });
-    this.#compaction = new Compaction({
-      ...{ consensus: this.#consensus, lookMs: electionMs },
-      flush: async () => {
-        await this.#withRetry("flush", () => machine.flush());
-        return !this.#stopped;
+      wake: () => this.#wake(),
+      onMembers: () => {
+        for (const listener of this.#memberListeners) listener(this.#node.members);
       },
-      sendingIndex: () => this.#snapshots.sendingIndex,
-      onError: (error) => {
-        if (!this.#stopped) options.logger?.warn("the log was not compacted; it is tried again", { error });
-      },
+      onFatal: (error) => this.#fail(error),
     });
     this.#consensus.begin(clock.monotonicMs(), random);
     this.#disposers.push(
@@ -221,7 +207,7 @@ export class ConsensusDriver<Results> {
   /** Stops; resolves when nothing runs. Transport, log and machine are the caller's to close. */
   async stop(): Promise<void> {
     this.#end();
-    await this.#applying;
+    await this.#applier.working;
     this.#node[Symbol.dispose]();
   }
 
@@ -233,7 +219,7 @@ export class ConsensusDriver<Results> {
     if (kind === "read") this.#outbox.hurry(from);
     try {
       if (this.#node.step(message, this.#clock.monotonicMs(), from) === "chunk")
-        this.#snapshots.take(message);
+        this.#applier.snapshots.take(message);
     } catch (error) {
       // Counted by Raft; what one peer sends must not stop what the others do.
       this.#options.logger?.debug("a message of a peer was none of Raft's", { peer: from, error });
@@ -255,8 +241,7 @@ export class ConsensusDriver<Results> {
     // Time alone makes others than a leader campaign.
     if (isLeading || isFit) this.#node.tick(nowMs, this.#options.random.u32());
     this.#reads.expire(nowMs - this.#electionMs, nowMs - this.#electionMs / 4);
-    this.#snapshots.expire(nowMs);
-    this.#compaction.tick(nowMs);
+    this.#applier.tick(nowMs);
     this.#armTick();
     this.#wakeToSend();
   }
@@ -311,7 +296,7 @@ export class ConsensusDriver<Results> {
     if (node.leader !== 0) this.#reads.ask(nowMs, (context) => node.read(context, nowMs));
     if (this.#flushDue || node.role !== "leader") this.#flush();
     else if (this.#areHeld || !this.#consensus.peersLearnAlone) this.#flushLater();
-    this.#snapshots.send(nowMs);
+    this.#applier.snapshots.send(nowMs);
     this.#consensus.feed();
     node.takeMessages(this.#outbox.put);
     // A node that hears itself may have voted on it.
@@ -320,7 +305,7 @@ export class ConsensusDriver<Results> {
     this.#reads.applied(this.#machine.appliedIndex);
     this.#watchProposals();
     this.#watchLeadership();
-    this.#applyMore();
+    this.#applier.applyMore();
   }
 
   #flush(): void {
@@ -360,81 +345,6 @@ export class ConsensusDriver<Results> {
     this.#options.meter?.count("tardigrade_raft_elections_won_total");
     this.#options.logger?.info("this node leads the cluster", { node: this.id, term: leads });
     for (const listener of this.#leaderListeners) listener(true, leads);
-  }
-
-  // ---- the machine
-
-  #applyMore(): void {
-    if (this.#applying !== undefined || !this.#hasWork()) return;
-    this.#applying = this.#work()
-      .catch((error: unknown) => this.#fail(error as Error))
-      .then(() => {
-        this.#applying = undefined;
-        // Work that came between the last look and now.
-        if (!this.#stopped && this.#hasWork()) this.#wake();
-      });
-  }
-
-  #hasWork(): boolean {
-    const { hasCome, isWanted } = this.#snapshots;
-    return hasCome || isWanted || this.#node.applicable > this.#machine.appliedIndex;
-  }
-
-  /** One thing after the other: nothing else touches the machine. */
-  async #work(): Promise<void> {
-    // Behind the round's sync and messages, which begin a microtask later: it applies while the disk works.
-    await Promise.resolve();
-    while (!this.#stopped && this.#hasWork()) {
-      if (this.#snapshots.hasCome) {
-        if (await this.#snapshots.install()) this.#applyMembers();
-        // What it covers is never applied here.
-        this.#proposals.failUpTo(this.#machine.appliedIndex, "RAFT_OUTCOME_UNKNOWN");
-      } else if (this.#snapshots.isWanted) await this.#snapshots.make();
-      else await this.#applyBatch();
-      this.#wake();
-    }
-  }
-
-  async #applyBatch(): Promise<void> {
-    const node = this.#node;
-    const from = this.#machine.appliedIndex + 1;
-    const { run } = node.entries(from, node.applicable);
-    const { entries, hasConfiguration } = decodeBatch(run, from);
-    const results = await this.#withRetry("apply", () => this.#machine.apply(entries));
-    if (results === undefined) return;
-    this.#options.onApplied?.(entries);
-    if (this.#stopped) return;
-    node.setApplied(from + entries.length - 1);
-    this.#proposals.applied(entries, results);
-    this.#reads.applied(this.#machine.appliedIndex);
-    if (hasConfiguration) this.#applyMembers();
-    this.#compaction.whenFull();
-  }
-
-  #applyMembers(): void {
-    for (const listener of this.#memberListeners) listener(this.#node.members);
-  }
-
-  /** Undefined when the node stopped meanwhile. */
-  async #withRetry<T>(what: string, work: () => Promise<T>): Promise<T | undefined> {
-    for (;;) {
-      if (this.#stopped) return undefined;
-      try {
-        const result = await work();
-        this.#fitness.succeeded(what);
-        return result;
-      } catch (error) {
-        if (this.#stopped) return undefined;
-        this.#fitness.failed(what);
-        this.#options.meter?.count("tardigrade_raft_state_failures_total", { operation: what });
-        this.#options.logger?.error("the state store failed; it is tried again", { operation: what, error });
-        await this.#delay(this.#options.retryMs ?? DRIVER_DEFAULTS.retryMs);
-      }
-    }
-  }
-
-  #delay(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#clock.alarm(ms, resolve, { background: true }));
   }
 
   // ---- the end

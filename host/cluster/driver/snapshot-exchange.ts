@@ -1,5 +1,5 @@
 /**
- * Makes snapshots for peers that need one and takes over those of a leader, for a driver that lets nothing
+ * Makes snapshots for peers that need one and takes over those of a leader, for an applier that lets nothing
  * else touch the machine meanwhile.
  */
 import type { Consensus } from "./consensus.ts";
@@ -14,7 +14,7 @@ const KEPT_ELECTIONS = 10;
 /** While a snapshot is made, other work goes on after so many bytes. */
 const YIELD_BYTES = 1024 * 1024;
 
-/** What the driver lends. */
+/** What the applier lends. */
 export interface ExchangeParts {
   readonly consensus: Consensus;
   readonly machine: ReplicatedMachine<unknown>;
