@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { LongFirst } from "./test/support/long-first.ts";
+import { TIMEOUT_MS } from "./test/support/timeout.ts";
 
 /**
  * Rooms whose coverage must stay above the bar, each by itself; host/cli runs as processes of its own
@@ -105,8 +106,8 @@ export default defineConfig({
     // Many files wait for processes and clocks more than they compute.
     maxWorkers: availableParallelism() + 2,
     sequence: { sequencer: LongFirst },
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    testTimeout: TIMEOUT_MS,
+    hookTimeout: TIMEOUT_MS,
     coverage: {
       provider: "v8",
       include: ROOMS.map((room) => `${room}/**/*.ts`),

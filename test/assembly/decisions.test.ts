@@ -27,4 +27,4 @@ test("the traces of protocols/vectors/decisions.json give their outputs, in the 
     // A trace that never refuses or never grants shows little.
     expect(new Set(outputs).size, trace.machine).toBeGreaterThan(1);
   }
-}, 60_000);
+});

@@ -15,7 +15,7 @@ test("the core compiles without what device compilers lack, imports nothing and 
   const message = { kind: "commandResult", id: 1, code: 0, result: 0.1 } as const;
   const encoded = codec.encode(message);
   expect(encoded.ok && codec.decode(encoded.bytes)).toEqual({ ok: true, message });
-}, 60_000);
+});
 
 test("breaker, retry and every rate limiter together stay small enough for a microcontroller", async () => {
   const modules = ["breaker", "retry", "token-bucket", "limiter"].map(
@@ -24,4 +24,4 @@ test("breaker, retry and every rate limiter together stay small enough for a mic
   const bytes = await compileAssembly(modules, DEVICE_FLAGS);
   expect(WebAssembly.Module.imports(new WebAssembly.Module(bytes))).toEqual([]);
   expect(bytes.length).toBeLessThan(8192);
-}, 60_000);
+});

@@ -32,7 +32,7 @@ test("nothing behind the table is taken for a code", async () => {
   for (const [index, number] of beyond.entries()) view().setUint16(end + 2 * index, number << 6, true);
   const error = SEVERITIES.indexOf("error");
   expect(beyond.map((number) => call("errorSeverity", number))).toEqual([error, error]);
-}, 60_000);
+});
 
 test("who only names codes carries no table", async () => {
   const source =
@@ -40,4 +40,4 @@ test("who only names codes carries no table", async () => {
   const entry = "assembly/names-only.ts";
   const bytes = await compileAssembly([entry], DEVICE_FLAGS, new Map([[entry, source]]));
   expect(bytes.length).toBeLessThan(100);
-}, 60_000);
+});

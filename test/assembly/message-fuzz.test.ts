@@ -38,7 +38,7 @@ describe("any bytes", () => {
     );
     // Most changes are refused, but a good share must come through, or the test says little.
     expect(accepted).toBeGreaterThan(10_000);
-  }, 60_000);
+  });
 
   test("are a message or a status: 40,000 random strings behind a valid head", () => {
     const random = fc.tuple(fc.nat(16), fc.nat(16), fc.uint8Array({ maxLength: 60 }));
@@ -48,7 +48,7 @@ describe("any bytes", () => {
       }),
       { numRuns: 40_000 },
     );
-  }, 60_000);
+  });
 
   test("are not read beyond their end", () => {
     const bytes = ACK;

@@ -94,33 +94,21 @@ describe("suites, small", () => {
     120_000,
   );
 
-  long(
-    "failover: puts go on when a leader is killed",
-    async () => {
-      const rows = await failoverSuite({ ...options, etcd: false });
-      expectRows(rows);
-      expect(rows[0]?.note).toContain("in 2 kills");
-    },
-    60_000,
-  );
+  long("failover: puts go on when a leader is killed", async () => {
+    const rows = await failoverSuite({ ...options, etcd: false });
+    expectRows(rows);
+    expect(rows[0]?.note).toContain("in 2 kills");
+  });
 
-  long(
-    "site: a device goes on when its gateway is killed",
-    async () => {
-      const rows = await takeoverRows(options, [QUICK]);
-      expectRows(rows);
-      expect(rows[0]?.note).toContain("in 1 kills");
-    },
-    90_000,
-  );
+  long("site: a device goes on when its gateway is killed", async () => {
+    const rows = await takeoverRows(options, [QUICK]);
+    expectRows(rows);
+    expect(rows[0]?.note).toContain("in 1 kills");
+  });
 
-  long(
-    "site: a gateway that was away or lost its disk has all again",
-    async () => {
-      expectRows(await catchUpRows(options));
-    },
-    90_000,
-  );
+  long("site: a gateway that was away or lost its disk has all again", async () => {
+    expectRows(await catchUpRows(options));
+  });
 
   long("world: a seed is the same world in each round", async () => {
     const rows = await worldSuite(options);

@@ -14,4 +14,4 @@ test("jump, rendezvous, ring and Maglev give on a device the host's owners and d
   expect(told).toEqual(placementDigests());
   expect((await rig.command("refused")).result).toBe(REFUSED);
   await board.close();
-}, 60_000);
+});

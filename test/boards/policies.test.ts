@@ -32,4 +32,4 @@ test("every policy of the SDK does its job in an app", async () => {
   await rig.clock.advance(3000);
   // The timer of 5 ms; the value is too old; every limit has room again; one failure left the breaker closed.
   expect(await run(5)).toBe("81111110");
-}, 60_000);
+});

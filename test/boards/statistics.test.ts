@@ -51,7 +51,7 @@ test("an app's monitor learns its day, and says what does not belong there", asy
   await rig.clock.advance(5000);
   expect(alarms()).toEqual([SPIKE]);
   expect(await ask("figure", 3)).toBeGreaterThan(20);
-}, 60_000);
+});
 
 test("a shift that no reading shows is found, and options out of range are refused", async () => {
   let offset = 0;
@@ -71,7 +71,7 @@ test("a shift that no reading shows is found, and options out of range are refus
   rig.send({ kind: "command", id: 9, name: "refused", args: [] });
   await rig.clock.advance(50);
   expect(rig.of("commandResult").at(-1)).toMatchObject({ code: 0, result: 10 });
-}, 60_000);
+});
 
 describe("histograms that an app reports", () => {
   const HISTOGRAMS = "test/fixtures/apps/histograms/app.ts";

@@ -275,7 +275,7 @@ test("behind nginx, at a path: a log-in, a command, twenty live tabs; and all of
   await page.getByRole("button", { name: "Log out" }).click();
   await Promise.all([page, ...others].map((tab) => tab.getByText("not logged in").waitFor(WAIT)));
   await context.close();
-}, 60_000);
+});
 
 describe("the fleet", () => {
   beforeAll(async () => {

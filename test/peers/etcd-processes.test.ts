@@ -38,4 +38,4 @@ test("it outlives Ctrl-C, and not the process that started it", async () => {
 
   starter.kill("SIGKILL");
   await expect.poll(answers, { timeout: 10_000 }).toBe(false);
-}, 60_000);
+});

@@ -1,10 +1,12 @@
 /** Multi-Paxos and Fast Paxos in storms; test/support/paxos/stage.ts says what must hold. */
+
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 
 const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const SEEDS = IS_DEEP ? 5000 : 30;
@@ -14,7 +16,7 @@ const FOUND = [331, 1563, 1318];
 describe.each(["paxos", "fast-paxos"] as const)("%s", (name) => {
   const isFast = name === "fast-paxos";
 
-  test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: SEEDS * 300 }, () => {
+  test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 300) }, () => {
     const sums = { fast: 0, snapshots: 0, reads: 0, changes: 0 };
     for (const seed of [...FOUND, ...Array.from({ length: SEEDS }, (_, at) => at + 1)]) {
       try {

@@ -1,12 +1,14 @@
 /** PBFT in storms with hostile replicas; test/support/pbft/storm.ts says what must hold. */
+
 import { expect, test } from "vitest";
 import { planted } from "../../host/world/planted-hunt.ts";
 import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 
 const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 48;
 
-test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: SEEDS * 1000 }, () => {
+test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 1000) }, () => {
   let [slots, views] = [0, 0];
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const report = storm(seed);

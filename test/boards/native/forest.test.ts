@@ -50,4 +50,4 @@ test("an emulated Pico gives the host's verdicts, also on the cuts themselves", 
   }
   expect(seen.size).toBeGreaterThan(5);
   await board.close();
-}, 120_000);
+});

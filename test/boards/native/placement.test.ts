@@ -14,4 +14,4 @@ test("on the emulated Pico every placement gives the host's owners and deputies"
   expect(told).toEqual(placementDigests());
   expect((await rig.command("refused")).result).toBe(REFUSED);
   await board.close();
-}, 120_000);
+});

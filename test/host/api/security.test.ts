@@ -168,7 +168,7 @@ describe("log-ins", () => {
     for (let at = 0; at < 60; at += 1)
       await rig.ask("/api/session", logIn({ user: `u${at}`, password: "x" }));
     expect(rig.hashes.passwords).toBe(30);
-  }, 30_000);
+  });
 
   test("thirty at once from thirty addresses: two are hashed at a time, sixteen wait, the others are told to come back", async () => {
     await using rig = await apiRig({ people: { access: people.access }, trustedProxies: ["127.0.0.1"] });

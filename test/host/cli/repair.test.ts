@@ -90,7 +90,7 @@ test("brings back of a damaged state what can be read, and nothing twice", async
     expect(kept / (DEVICES.length * 6 * 2880)).toBeGreaterThan(0.6);
   });
   expect((await repair()).code).toBe(0);
-}, 60_000);
+});
 
 test("shows damage of the log and changes nothing; a fresh start keeps users and what was there", async () => {
   const open = () =>

@@ -57,7 +57,7 @@ beforeAll(async () => {
     nodes.push(node);
     closers.unshift(close);
   }
-}, 30_000);
+});
 
 afterAll(async () => {
   for (const close of closers) await close();
@@ -166,7 +166,7 @@ describe("the command line", () => {
     expect(await tardi("get", "nothing")).toMatchObject({ code: 1, stdout: "" });
     const refused = await tardi("put", "$peers/1", "x");
     expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining("choose another key")]);
-  }, 30_000);
+  });
 
   test("writes a snapshot whole, and none over another file", async () => {
     expect(await tardi("snapshot", "backup")).toMatchObject({ code: 0 });
@@ -174,5 +174,5 @@ describe("the command line", () => {
     expect(bytes.subarray(0, 4).toString()).toBe("TKVS");
     expect(await tardi("snapshot", "backup")).toMatchObject({ code: 1 });
     expect(await readFile(join(folder, "backup"))).toEqual(bytes);
-  }, 30_000);
+  });
 });

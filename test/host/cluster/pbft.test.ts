@@ -81,7 +81,7 @@ test("a node cannot speak as another", async () => {
   await Promise.all([victim, impostor, honest].map((one) => one.close()));
 });
 
-describe("with a lying node", { timeout: 60_000 }, () => {
+describe("with a lying node", () => {
   const children = new Map<number, ChildProcess>();
   let [endpoints, nodeFlags, reach]: [string[], string[], string[]] = [[], [], []];
   let hostile: HostileNode;
@@ -106,7 +106,7 @@ describe("with a lying node", { timeout: 60_000 }, () => {
     hostile = await openHostileNode({ keyFile: keyOf("node-1"), data: folder, nodes });
     await Promise.all([2, 3, 4].map(start));
     client = openCluster({ endpoints, key: keyOf("client"), timeoutMs: 30_000 });
-  }, 60_000);
+  });
   afterAll(async () => {
     client.close();
     await Promise.all([hostile.close(), ...[...children.values()].map(kill)]);

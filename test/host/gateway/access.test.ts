@@ -233,7 +233,7 @@ describe.each([
       for (const opened of clients) await opened.endAsync(true);
       await server.close();
     }
-  }, 20_000);
+  });
 });
 
 test("a password may begin like a token", async () => {

@@ -64,4 +64,4 @@ async function play(seed: number): Promise<void> {
 
 test(`${SEEDS} seeds`, async () => {
   for (let seed = 0; seed < SEEDS; seed += 1) await play(seed);
-}, 60_000);
+});

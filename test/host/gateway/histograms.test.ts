@@ -298,6 +298,5 @@ describe("a virtual board and a gateway", () => {
       ]);
       await world.settle(world.gateway.close());
     },
-    60_000,
   );
 });

@@ -180,7 +180,7 @@ test("disk and battery run out when they will", async () => {
   await expect(world.gateway.forecast({ device: "gate", metric: "battery" })).rejects.toMatchObject({
     code: "DEVICE_UNKNOWN",
   });
-}, 120_000);
+});
 
 test("a pump is odd whose current does not go with its flow, though each is usual; a counter counts for nothing", async () => {
   const { world, device } = await site();
@@ -205,7 +205,7 @@ test("a pump is odd whose current does not go with its flow, though each is usua
   expect((await world.gateway.oddities())[0]?.odd).toMatchObject([
     { device: "p3", why: "Each reading is usual, but not with the others." },
   ]);
-}, 60_000);
+});
 
 async function tuned() {
   const rule = {

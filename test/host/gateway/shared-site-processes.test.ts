@@ -84,7 +84,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "tardi-shared-"));
   [broker, nodes] = await Promise.all([startMosquitto(), NodeProcesses.open()]);
   await Promise.all(GATEWAYS.map(start));
-}, 120_000);
+});
 afterAll(async () => {
   for (const device of devices) await device.close();
   for (const child of children.values()) {
@@ -94,7 +94,7 @@ afterAll(async () => {
   await nodes?.close();
   await broker?.close();
   await rm(folder, { recursive: true, force: true });
-}, 60_000);
+});
 
 test("each device is served by one; a gateway's death and return lose nothing", async () => {
   for (const id of DEVICES) devices.push(await connectDevice({ port: broker.port, site: SITE, id }));
@@ -135,4 +135,4 @@ test("each device is served by one; a gateway's death and return lose nothing", 
     // What was stored and not yet acknowledged when its gateway died is sent to the next, too: only that.
     expect(stored.filter((value) => value === 1 || value === 4)).toHaveLength(2);
   }
-}, 120_000);
+});

@@ -34,7 +34,7 @@ describe("forecasts", () => {
     expect(told.errors.map(({ model }) => model).sort()).toEqual([...MODEL_NAMES].sort());
     expect(told.models).not.toContain("seasonal naive");
     expect(mean(told.values.map((value, at) => Math.abs(value - truth(60 + at))))).toBeLessThan(1.2e9);
-  }, 60_000);
+  });
 
   test("the LSTM learns a course that is no line in its inputs", () => {
     const pattern = [0, 1, 0, 3, 0, 1, 5];
@@ -145,7 +145,7 @@ describe.each([
     ).toEqual([false, false, true, true]);
     expect(model.score([25, 5000, 7])).toBeGreaterThan(model.score([1, 500, 7]));
     expect(process.listenerCount("unhandledRejection")).toBe(listeners);
-  }, 60_000);
+  });
 
   test("what are no points is refused", () => {
     expect(() => learn(cloud(3))).toThrow("at least 16");
@@ -226,4 +226,4 @@ test("the example of the reference runs", async () => {
   const file = join(import.meta.dirname, "../../../docs/examples/insight/tank.ts");
   const { stdout } = await promisify(execFile)(process.execPath, ["--conditions=tardigrade-source", file]);
   expect(stdout).toBe("Refill in 3 days.\nfalse true\n");
-}, 120_000);
+});

@@ -2,6 +2,7 @@
  * The simulated cluster: no violation in many seeds, the same world from the same seed, and that a broken
  * Raft is found.
  */
+
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -9,6 +10,7 @@ import { describe, expect, test } from "vitest";
 import { inThreads } from "../../../host/cli/world-threads.ts";
 import { FAULTS, runWorld, type WorldUser } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 import { huntInWorlds } from "./planted-hunt.ts";
 import { PLANTED_RAFT } from "./planted-raft.ts";
 
@@ -26,7 +28,7 @@ describe("three or five nodes, ten clients and all faults for 30 s", () => {
         expect(Math.min(faults, commits)).toBeGreaterThan(0);
       }
     },
-    A_TEST * 5_000,
+    timeoutFor(A_TEST, 5_000),
   );
 });
 
@@ -52,7 +54,7 @@ test("each fault by itself is survived", async () => {
     const { violation } = await runWorld(core, { seed: 3, forMs: 15_000, faults: [fault] });
     expect({ fault, violation }).toEqual({ fault, violation: undefined });
   }
-}, 60_000);
+});
 
 test("a node alone, and a cluster without clients", async () => {
   expect((await runWorld(core, { seed: 1, forMs: 10_000, nodes: 1 })).violation).toBeUndefined();
@@ -100,7 +102,7 @@ describe("planted bugs are found", () => {
     expect((await huntInWorlds(bug, { seedsMax: 20 })).report?.violation?.what).toContain(
       "leader completeness",
     );
-  }, 120_000);
+  });
 
   test("around it, and by the checks of the world that see all sides", async () => {
     const names = [
@@ -122,5 +124,5 @@ describe("planted bugs are found", () => {
       ...only,
     ]);
     expect(stdout).toContain(`${names.length} of ${names.length} planted bugs caught`);
-  }, 120_000);
+  });
 });

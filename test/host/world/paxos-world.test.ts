@@ -1,7 +1,9 @@
 /** The store on Paxos, with its driver, log and transport, in the worlds that Raft has. */
+
 import { describe, expect, test } from "vitest";
 import { runWorld } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
 const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 3;
@@ -17,7 +19,7 @@ describe.each(["paxos", "fast-paxos"] as const)("%s, ten clients and all faults 
         expect(Math.min(faults, commits)).toBeGreaterThan(0);
       }
     },
-    A_TEST * 10_000,
+    timeoutFor(A_TEST, 10_000),
   );
 });
 

@@ -1,10 +1,12 @@
 /**
  * The store on PBFT, with its driver, log and clients, in the worlds that Raft has and with hostile nodes.
  */
+
 import { expect, test } from "vitest";
 import { BYZANTINE_KINDS, type ByzantineKind } from "../../../host/world/cluster/byzantine.ts";
 import { runWorld } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
+import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
 const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
@@ -26,7 +28,7 @@ test.each(Array.from({ length: SEEDS / A_TEST }, (_, part) => part * A_TEST + 3)
       expect(Math.min(faults, commits)).toBeGreaterThan(0);
     }
   },
-  A_TEST * 30_000,
+  timeoutFor(A_TEST, 30_000),
 );
 
 test("two of seven are ahead and miss the new view's proposals, while two are silent: it goes on", async () => {

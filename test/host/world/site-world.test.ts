@@ -24,7 +24,7 @@ beforeAll(async () => {
     app: await WebAssembly.compile(app.wasm),
     ...{ name: "greenhouse", version: "1.0.0", capabilities: app.capabilities },
   };
-}, 60_000);
+});
 
 const world = (
   seed: number,
@@ -149,4 +149,4 @@ test("from the command line: what was counted, and what is wrong with a fault th
   const refused = await run(process.execPath, [MAIN, ...site, "--faults", "rust"]);
   expect(refused.code).toBe(1);
   expect(refused.stderr).toMatch(/ARGUMENT A site has no fault "rust": loss, /);
-}, 60_000);
+});

@@ -1,4 +1,5 @@
 /** What the tests of the four concurrency models share. */
+
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -10,9 +11,10 @@ import {
   type Model,
   type Operation,
 } from "../../../host/world/linearizability/checker.ts";
+import { timeoutFor } from "../timeout.ts";
 
 export const KILLS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
-export const KILLS_MS = 60_000 + KILLS * 3000;
+export const KILLS_MS = timeoutFor(KILLS, 3000);
 
 export const code = (name: string) => expect.objectContaining({ code: name });
 export const sharedWords = (count: number) => new Int32Array(new SharedArrayBuffer(4 * count));

@@ -118,7 +118,7 @@ test("who follows a prefix has what the store has, whatever failed meanwhile", a
   }
   expect(changes).toBeGreaterThan(SEEDS.length * 100);
   expect(missed).toBeGreaterThan(SEEDS.length * 2);
-}, 60_000);
+});
 
 test("what is beyond its bounds is refused before the store is asked", async () => {
   const codes: (string | undefined)[] = [];

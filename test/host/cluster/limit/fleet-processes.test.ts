@@ -14,7 +14,7 @@ let nodes: NodeProcesses;
 
 beforeAll(async () => {
   nodes = await NodeProcesses.open();
-}, 120_000);
+});
 afterAll(() => nodes?.close());
 
 test("three members share it, before and after the leader's death", async () => {
@@ -48,4 +48,4 @@ test("three members share it, before and after the leader's death", async () => 
   for (const member of members) member.close();
   await driven;
   for (const client of clients) client.close();
-}, 120_000);
+});

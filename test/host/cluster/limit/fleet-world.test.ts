@@ -106,7 +106,7 @@ describe("a fleet that wants twice its limit", () => {
     // They get a good part of it all the same, though clusters are down, and members stand still, half of the
     // time.
     expect(all).toBeGreaterThan((seeds * LIMIT * FOR_MS) / 1000 / 5);
-  }, 120_000);
+  });
 
   test("without faults has nine tenths of the limit, and members much the same of it", async () => {
     const { admittedMs, byMember } = await world(1, "none");

@@ -14,7 +14,7 @@ let nodes: NodeProcesses;
 
 beforeAll(async () => {
   nodes = await NodeProcesses.open();
-}, 120_000);
+});
 afterAll(() => nodes?.close());
 
 test("each device has one owner at most, whatever ends, and one in the end", async () => {
@@ -73,4 +73,4 @@ test("each device has one owner at most, whatever ends, and one in the end", asy
     await gateways[1]?.close();
   }
   expect(wrong).toEqual([]);
-}, 120_000);
+});
