@@ -95,6 +95,7 @@ export default defineConfig({
           include: TOGETHER,
           exclude: [...APART, ...WITHOUT],
           isolate: false,
+          setupFiles: ["test/support/same-process.ts"],
         },
       },
       { extends: true, test: { ...NATIVE, name: "apart", include: ALL, exclude: [...TOGETHER, ...WITHOUT] } },

@@ -1,5 +1,5 @@
 /** Groups of devices on the command line, as a gateway answers over a real broker. */
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { devicePlaceCommand, deviceTagCommand } from "../../../host/cli/device-commands.ts";
 import { devicesCommand } from "../../../host/cli/fleet-commands.ts";
 import { commandGroupCommand, shadowSetGroupCommand } from "../../../host/cli/group-commands.ts";
@@ -20,11 +20,6 @@ async function printed(command: () => Promise<void>): Promise<string> {
   }
   return lines.join("");
 }
-
-/** Those that failed must not be taken for a failure of the tests. */
-afterEach(() => {
-  process.exitCode = undefined;
-});
 
 async function tagged(): Promise<FakeService> {
   const service = fakeService();
