@@ -2,6 +2,7 @@
  * Histories of real threads, judged by the linearizability checker; and much traffic with nothing lost,
  * doubled or out of order. Some seconds here, minutes with TARDIGRADE_DEEP=1.
  */
+import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 import { deque, type Handle, map, queue, ring, stack } from "../../../host/exports/lockfree.ts";
 import {
@@ -36,11 +37,8 @@ async function record(job: string, open: () => Handle): Promise<Operation<unknow
     const handle = open();
     Atomics.store(clock, 0, 0);
     const answers = await Promise.all(
-      threads.map(({ worker }, index) => {
-        const answer = new Promise<Operation<unknown, unknown>[]>((resolve, reject) => {
-          worker.once("message", resolve);
-          worker.once("error", reject);
-        });
+      threads.map(async ({ worker }, index): Promise<Operation<unknown, unknown>[]> => {
+        const answer = once(worker, "message");
         worker.postMessage({
           job,
           handle,
@@ -50,7 +48,7 @@ async function record(job: string, open: () => Handle): Promise<Operation<unknow
           operations: OPERATIONS,
           seed: random.u32(),
         });
-        return answer;
+        return (await answer)[0];
       }),
     );
     histories.push(answers.flat());
