@@ -113,9 +113,19 @@ describe("with a lying node", () => {
   });
 
   test("put and get of the command line are right", async () => {
-    expect((await tardi("cluster", "put", "mode", "eco", ...reach)).stdout).toBe("revision 1\n");
-    expect((await tardi("cluster", "get", "mode", ...reach)).stdout).toBe("eco\n");
-    expect(hostile.lies).toBeGreaterThanOrEqual(3);
+    const liedTo = new Set<string>();
+    const printed = async (verb: string, ...args: string[]): Promise<string> => {
+      const before = hostile.lies;
+      const { stdout } = await tardi("cluster", verb, ...args, ...reach);
+      if (hostile.lies > before) liedTo.add(verb);
+      return stdout;
+    };
+    // A command may have its answers before it has reached the liar. Then it has shown nothing yet.
+    for (let revision = 1; liedTo.size < 2 || hostile.lies < 3; revision += 1) {
+      expect(revision, "rounds until the liar has lied to both").toBeLessThanOrEqual(20);
+      expect(await printed("put", "mode", "eco")).toBe(`revision ${revision}\n`);
+      expect(await printed("get", "mode")).toBe("eco\n");
+    }
   });
 
   test("so are the library's conditions, watches, leases and largest values", async () => {
