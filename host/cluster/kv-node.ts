@@ -14,7 +14,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
-import { writeBehind } from "../store/write-behind.ts";
+import { type WriteBehindOptions, writeBehind } from "../store/write-behind.ts";
 import { parseAddress } from "./address.ts";
 import { ConsensusDriver } from "./driver/driver.ts";
 import { kvReplica } from "./driver/kv-replica.ts";
@@ -42,6 +42,8 @@ export interface KvNodeOptions
     Pick<KvMachineOptions, "limits" | "watch"> {
   /** Durable after flush(). It is written behind the log: what it lacks after a crash comes from there. */
   readonly store: StateStore;
+  /** How much of it is kept in memory alone. */
+  readonly behind?: Pick<WriteBehindOptions, "keysMax">;
   /** Addresses of nodes, until the store has them; a leader writes the missing ones there. */
   readonly nodes?: ReadonlyMap<number, NodeAddresses>;
   /** How often a leader gives the log its time, while there are leases. */
@@ -92,7 +94,7 @@ export class KvNode {
   /** Throws what KvMachine.open() and the driver throw. */
   constructor(options: KvNodeOptions) {
     const { limits, watch, clock, nodes = new Map(), leaseTickMs = LEASE_TICK_MS } = options;
-    const store = writeBehind({ store: options.store, clock });
+    const store = writeBehind({ ...options.behind, store: options.store, clock });
     this.id = options.id;
     this.#clock = clock;
     this.#store = store;

@@ -87,6 +87,8 @@ const RAFT = {
 const LEASE_SHARE = 0.9;
 const CLOCK_DRIFT = 0.01;
 const CLOCK_DRIFT_MAX = 0.05;
+/** With the usual bound no transaction of a world would wait for the state store, or hear that it fails. */
+const TIGHT = { everySeed: 5, behind: { keysMax: 4 } };
 const LIMITS: Partial<KvLimits> = { sessions: 200, leases: 200 };
 const MEMBERS_MAX = 7;
 const LOOK_MS = 1_000;
@@ -280,6 +282,7 @@ class ClusterWorld {
       ...this.#pbft?.node(id),
       raft: { ...RAFT, entries: this.#entries, leaseMs: this.#hasLeases ? RAFT.electionMs * LEASE_SHARE : 0 },
       ...{ limits: LIMITS, tickMs: RAFT.heartbeatMs / 2, segmentBytes: this.#segmentBytes },
+      behind: this.#options.seed % TIGHT.everySeed === 0 ? TIGHT.behind : undefined,
       ...{ drift: this.#driftOf(random), driftMax: this.#drift },
       onSnapshot: () => {
         this.#snapshots += 1;

@@ -7,7 +7,7 @@ import type { OpenConsensus } from "../../cluster/driver/consensus.ts";
 import type { MachineEntry } from "../../cluster/driver/replicated-machine.ts";
 import { markFolder } from "../../cluster/identities.ts";
 import type { KvLimits } from "../../cluster/kv/limits.ts";
-import { KvNode } from "../../cluster/kv-node.ts";
+import { KvNode, type KvNodeOptions } from "../../cluster/kv-node.ts";
 import { openRaftLog, type RaftLog } from "../../cluster/raft-log/raft-log.ts";
 import type { OpenReplica } from "../../cluster/replica.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
@@ -41,6 +41,7 @@ export interface SimulatedNodeOptions {
   readonly limits: Partial<KvLimits>;
   readonly tickMs: number;
   readonly segmentBytes: number;
+  readonly behind?: KvNodeOptions["behind"];
   /** How far its clock is from true time: that share fast, or slow. */
   readonly drift: number;
   /** Largest drift of the clock. */
@@ -174,11 +175,12 @@ export class SimulatedNode {
   }
 
   #node(log: RaftLog, transport: PeerTransport, clock: SkewedClock, random: SeededRandom): KvNode {
-    const { id, core, members, raft, limits, tickMs, protocol, replica } = this.#options;
+    const { id, core, members, raft, limits, tickMs, protocol, replica, behind } = this.#options;
     return new KvNode({
       ...{ id, core, log, transport, clock, random, members, raft, limits, tickMs },
       ...(protocol && { protocol }),
       ...(replica && { replica }),
+      ...(behind && { behind }),
       store: this.state.mount(),
       retryMs: 50,
       meter: {

@@ -112,6 +112,7 @@ describe("planted bugs are found", () => {
       "compacted before the state is durable",
       "does not wait until its entry is applied",
       "late answer to an earlier read",
+      "the applied index is not written with the data",
     ].slice(0, process.env.TARDIGRADE_DEEP === "1" ? undefined : 1);
     const script = join(import.meta.dirname, "../../../scripts/planted-bugs.ts");
     const only = names.flatMap((name) => ["--only", name]);
