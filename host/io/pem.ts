@@ -73,15 +73,18 @@ export function keyIn(path: string, passphrase: () => string | undefined): KeyOb
   try {
     return createPrivateKey({ key: block.text, ...(secret === undefined ? {} : { passphrase: secret }) });
   } catch (error) {
-    if (isEncrypted && !/unsupported/i.test(reasonOf(error))) {
+    const isCipherRetired = (error as NodeJS.ErrnoException).code === "ERR_OSSL_EVP_UNSUPPORTED";
+    // One wrong passphrase in 256 gives a valid padding, and OpenSSL then says "unsupported" of the rest.
+    if (isEncrypted && !isCipherRetired) {
       throw new PemError(
         `${path} has another passphrase than the one given`,
         `Try it with: openssl pkey -in ${path} -noout`,
       );
     }
+    const providers = isCipherRetired ? " -provider default -provider legacy" : "";
     throw new PemError(
       `${path} has a key that cannot be read (${reasonOf(error)})`,
-      `Convert it: openssl pkey -in ${path} -out ${path}.pem`,
+      `Convert it: openssl pkey${providers} -in ${path} -out ${path}.pem`,
     );
   }
 }

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { checkCertificates, openCertificates } from "../../../host/cli/certificates.ts";
 import { type Config, loadConfig } from "../../../host/cli/config.ts";
+import { keyIn } from "../../../host/io/pem.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
@@ -101,6 +102,19 @@ describe("a key's passphrase", () => {
       const tls = begin(configOf({ key: encrypted, more: `, ${given}` }));
       expect(createPrivateKey(String(tls?.key)).equals(key)).toBe(true);
     }
+  });
+
+  test("that is wrong is called so, also the one in 256 that decrypts to a valid padding", () => {
+    const path = file("guessed.key", withPassphrase("sec1"));
+    for (let guess = 0; guess < 1500; guess += 1)
+      expect(() => keyIn(path, () => `guess ${guess}`)).toThrow("has another passphrase than the one given");
+  });
+
+  test("is not blamed for a cipher that OpenSSL has retired", () => {
+    const retired = withPassphrase("sec1").replace(/AES-256-CBC,\w{16}/, "DES-CBC,");
+    expect(eventOf(configOf({ key: retired, more: `, passphrase: ${secret}` })).found).toEqual([
+      expect.stringMatching(/cannot be read .* openssl pkey -provider default -provider legacy -in/),
+    ]);
   });
 
   test("is given once", () => {
