@@ -1,4 +1,4 @@
-/** `tardigrade/firmware`: what an app imports. docs/firmware.md teaches it. */
+/** `tardigrade/firmware`: what an app imports. docs/guides/firmware.md teaches it. */
 export { Synod } from "../assembly/consensus/synod";
 export {
   ARGUMENT,

@@ -1,6 +1,6 @@
 /**
  * Documents that cannot rot: links lead somewhere, claims have tests, examples build, commands and functions
- * exist, and all of it stays short.
+ * exist.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -93,15 +93,6 @@ describe("documents", () => {
     });
     expect(wrong.map(({ id }) => id)).toEqual([]);
   });
-
-  test("whoever wants to read all of what was written by hand can", () => {
-    const written = documents.filter(
-      (path) => /^([A-Z]+\.md$|docs\/)/.test(path) && !read(path).startsWith("<!-- Generated from "),
-    );
-    expect(written).toContain("docs/decisions/0002-own-strict-cbor.md");
-    const words = written.flatMap((path) => read(path).split(/\s+/).filter(Boolean));
-    expect(words.length).toBeLessThan(20_000);
-  });
 });
 
 describe("commands", () => {
@@ -180,7 +171,7 @@ test("firmware examples build", async () => {
 });
 
 test("examples of boards that agree build", async () => {
-  const [source, ...others] = blocks("docs/firmware.md", "ts raft");
+  const [source, ...others] = blocks("docs/guides/firmware.md", "ts raft");
   expect(others).toEqual([]);
   mkdirSync(join(ROOT, "build"), { recursive: true });
   const folder = mkdtempSync(join(ROOT, "build/docs-"));

@@ -1,5 +1,5 @@
 /**
- * `tardigrade/plugin`: what a payload decoder in AssemblyScript imports. docs/plugins.md teaches it;
+ * `tardigrade/plugin`: what a payload decoder in AssemblyScript imports. docs/guides/plugins.md teaches it;
  * protocols/wit/plugin.wit is the world that these classes stand for, and abi.ts carries them over.
  */
 

@@ -1,6 +1,6 @@
 /**
- * A site of three gateways that copy each other's logs, as docs/cluster.md sets it up: each a process, three
- * nodes of the replicated store, and a broker that all devices are at.
+ * A site of three gateways that copy each other's logs, as docs/guides/sites.md sets it up: each a process,
+ * three nodes of the replicated store, and a broker that all devices are at.
  */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";

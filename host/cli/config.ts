@@ -35,7 +35,7 @@ export type { Known } from "./config-rules.ts";
 export type { Config } from "./config-schema.ts";
 
 export const CONFIG_CHARS_MAX = 256 * 1024;
-/** DeviceEvent at once; a file with more is something else altogether. */
+/** How many problems one error reports. A file with more is probably not a configuration at all. */
 const PROBLEMS_MAX = 20;
 const SCHEMA_ERRORS_MAX = 200;
 

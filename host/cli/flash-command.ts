@@ -102,7 +102,7 @@ function flashable(definition: BoardDefinition): Required<NativeDefinition> {
   const what = {
     virtual: "it runs in Node; `tardi build --out FOLDER` and `tardi boards run --image FOLDER` start one",
     hosted: "it is a program of this machine",
-    native: "QEMU runs the flash.bin of `tardi build --out FOLDER` (docs/porting.md)",
+    native: "QEMU runs the flash.bin of `tardi build --out FOLDER` (docs/internals/porting.md)",
   }[definition.kind];
   throw new TardigradeError(
     "BUILD_BOARD",

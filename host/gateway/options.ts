@@ -74,7 +74,7 @@ export interface GatewayOptions {
   readonly releases?: ReleaseTools;
   /** Where the site's gateways copy each other's logs. */
   readonly copies?: CopiesOptions;
-  /** DeviceEvent of each command and change of a shadow that came over MQTT. */
+  /** Records each command and each change of a shadow that came over MQTT. */
   readonly audit?: Pick<Audit, "add">;
   /** The newest figures; answers at once. */
   readonly machine?: () => MachineResources;

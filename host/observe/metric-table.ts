@@ -211,7 +211,7 @@ export const METRICS: readonly MetricRow[] = [
   ]),
   counter(
     "tardigrade_policy_results_total",
-    "What policies decided and how their calls ended; the results are those of docs/policies.md.",
+    "What policies decided and how their calls ended; the results are those of docs/library/policies.md.",
     ["policy", "result"],
   ),
   duration("tardigrade_plugin_call_seconds", "Time of a plugin's answer, waiting for its turn left out.", [

@@ -40,11 +40,12 @@ const TITLES: Readonly<Record<string, string>> = {
   text: "Around a device's bytes",
 };
 
-const FIRMWARE_INTRO = `What an app imports from \`tardigrade/firmware\` ([guide](../firmware.md), [drivers](drivers.md)). A function that can fail returns \`i32\`: 0 or a positive result, or the negative of an [error
+const FIRMWARE_INTRO = `What an app imports from \`tardigrade/firmware\` ([guide](../guides/firmware.md), [drivers](drivers.md)). A function that can fail returns \`i32\`: 0 or a positive result, or the negative of an [error
 number](errors.md); \`.status\` of an object is the same, for its options. Create objects at top level or in \`setup()\`, use them in callbacks. Names of metrics, events, commands and keys have 1
 to 24 bytes, a log line 160. Pins and channels are the board's numbers, 32 in use at most. Periods of limits and windows reach 4,294,967 ms.`;
-const RAFT_INTRO = `An app of a [board among peers](../firmware.md#boards-that-agree) imports these from \`tardigrade/firmware/raft\` instead. Its pins have the modes \`INPUT\` and \`OUTPUT\`; \`STRAPS_INVALID\` is a board with both jumpers.`;
-const PLUGIN_INTRO = "What a [plugin](../plugins.md) in AssemblyScript imports from `tardigrade/plugin`.";
+const RAFT_INTRO = `An app of a [board among peers](../guides/firmware.md#boards-that-agree) imports these from \`tardigrade/firmware/raft\` instead. Its pins have the modes \`INPUT\` and \`OUTPUT\`; \`STRAPS_INVALID\` is a board with both jumpers.`;
+const PLUGIN_INTRO =
+  "What a [plugin](../guides/plugins.md) in AssemblyScript imports from `tardigrade/plugin`.";
 
 export function firmwarePage(): string {
   const entry = "firmware/index.ts";

@@ -34,7 +34,7 @@ Sites and devices are 1 to 31 of a-z, 0-9 and -. A mistake is told with its line
 CONFIG_INVALID site.yaml:2:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, …
 \`\`\`
 
-\`tardi config\` shows and [changes](../operate.md#change-settings) all of them but \`data\` without the file.`;
+\`tardi config\` shows and [changes](../guides/service.md#change-settings) all of them but \`data\` without the file.`;
 
 export function configurationPage(): string {
   const sections = Object.entries(configSchemaJson().properties as Record<string, Schema>);

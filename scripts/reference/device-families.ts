@@ -5,7 +5,7 @@
 import { type Case, PAYLOADS } from "../../test/support/plain-payloads.ts";
 import { code, page, table } from "./markdown.ts";
 
-const INTRO = `What becomes of each message when its family is in \`plain.families\` ([other devices](../devices.md)). Each row is a test. A sensor or component that is not here is read by
+const INTRO = `What becomes of each message when its family is in \`plain.families\` ([other devices](../guides/third-party-devices.md)). Each row is a test. A sensor or component that is not here is read by
 the same rules: a number is a reading, a word a state.`;
 
 export function familyPage(): string {

@@ -7,7 +7,7 @@ import { page, prose } from "./markdown.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const DRIVERS = "firmware/drivers";
 const EXAMPLE = `${DRIVERS}/sht4x.ts`;
-const INTRO = `Each is imported by its name, \`import { Bme280 } from "tardigrade/firmware/drivers/bme280"\`, and made at top level ([guide](../firmware.md#sensors-displays-storage), [buses](firmware.md#i2c),
+const INTRO = `Each is imported by its name, \`import { Bme280 } from "tardigrade/firmware/drivers/bme280"\`, and made at top level ([guide](../guides/firmware.md#sensors-displays-storage), [buses](firmware.md#i2c),
 [error codes](errors.md)). \`measure()\` returns 0, or -PART_BUSY while the last one is under way. They were tried on simulated parts only. [Write your own](#write-a-driver).`;
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");

@@ -4,7 +4,7 @@ import { CATEGORIES, ERRORS, type ErrorCode, type ErrorRow } from "../../protoco
 import { code, page, prose, table } from "./markdown.ts";
 
 const INTRO = `Programs match on the code, which is never used again for something else; a number's hundred is its category. \`recovery\` is what to do by default ([the
-ladder](../policies.md#recovery)). How to read an error, and what travels of it: [operate](../operate.md#read-an-error).`;
+ladder](../library/policies.md#recovery)). How to read an error, and what travels of it: [operate](../guides/service.md#read-an-error).`;
 
 export function errorPage(): string {
   const sections = CATEGORIES.map((category, index) => {

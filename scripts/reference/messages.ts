@@ -14,7 +14,7 @@ import { code, page, prose, table } from "./markdown.ts";
 
 const WAYS = { up: "Device to gateway", down: "Gateway to device", both: "Both ways" } as const;
 
-const INTRO = `Version ${PROTOCOL_MAJOR}.${PROTOCOL_MINOR}. A message is a CBOR map: key 0 is the kind, the others are below. How they are used: [protocol](../protocol.md). Numbered messages have
+const INTRO = `Version ${PROTOCOL_MAJOR}.${PROTOCOL_MINOR}. A message is a CBOR map: key 0 is the kind, the others are below. How they are used: [protocol](protocol.md). Numbered messages have
 boot, seq and uptimeUs under 1 to 3. A range is the largest value, or the bytes or entries at most; *since* is the minor version that a field came with.`;
 
 export function messagePage(): string {

@@ -2,7 +2,7 @@
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
-const INTRO = `\`GET /metrics\`. A \`duration\` is a histogram in seconds. Which ones to watch: [operate](../operate.md#alerts).`;
+const INTRO = `\`GET /metrics\`. A \`duration\` is a histogram in seconds. Which ones to watch: [operate](../guides/service.md#alerts).`;
 
 export function metricPage(): string {
   const rows = table(METRICS, [

@@ -49,7 +49,7 @@ const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string,
 
 export function requestsPage(): string {
   return page("scripts/reference/requests.ts", "Requests over MQTT", [
-    "Published on `tardi/<site>/bridge/request/<verb>`, as the [protocol](../protocol.md#topics-in-json) shows.",
+    "Published on `tardi/<site>/bridge/request/<verb>`, as the [protocol](protocol.md#topics-in-json) shows.",
     table(VERBS, [
       { title: "verb", of: code },
       { title: "needs", of: (verb) => FIELDS[verb][0] ?? "" },

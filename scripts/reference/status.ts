@@ -8,7 +8,7 @@ const ROOT = join(import.meta.dirname, "../..");
 
 const INTRO = `Each row of the specification, and the test that shows it. **done**: all of it, in the package or the command line. **part**: the last column says what is missing. *Ran* says how
 far it came towards hardware: simulated (a virtual board in Node), emulated (the processor's own code on an emulator), tried on silicon. **Nothing was tried on silicon yet**: to be
-the first, [check your board](board-check.md).`;
+the first, [check your board](guides/board-check.md).`;
 
 export function statusPage(): string {
   const all = Object.values(FEATURES).flat();

@@ -20,7 +20,7 @@ export function testingPage(): string {
   const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
   const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
   return page("host/testing", "Tests of firmware", [
-    "[Simulation](../simulation.md) shows how these are used.",
+    "[Simulation](../guides/simulation.md) shows how these are used.",
     "## wiring.yaml",
     WIRING,
     table(types, [

@@ -1,4 +1,7 @@
-/** How every board stamps what it says (docs/protocol.md, Stamps), by the same app as the board suite. */
+/**
+ * How every board stamps what it says (docs/reference/protocol.md, Stamps), by the same app as the board
+ * suite.
+ */
 import { afterEach, describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { type Sequenced, StreamRig } from "../support/boards/stream-rig.ts";

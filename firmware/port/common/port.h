@@ -1,6 +1,6 @@
 /**
  * What the common base (base.c, journal.c) asks of a chip or of an operating system: the whole seam of a
- * port. docs/porting.md walks through it. Functions run in the base's one task unless they say otherwise; an
+ * port. See docs/internals/porting.md. Functions run in the base's one task unless they say otherwise; an
  * interrupt, or a thread in its place, touches rings (ring.h) and signals the semaphore, nothing else.
  *
  *   task       base_run() is one; it never returns. Under an RTOS give it a stack of BASE_STACK_BYTES and a

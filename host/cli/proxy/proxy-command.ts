@@ -42,11 +42,11 @@
  *
  * ## Services on other boxes
  *
- * In a [site](../cluster.md), a box with `meshPort` offers its services that have `announce: true`. A service
- * of the same name without `urls`, on any other box, has those boxes as its instances: one proxy is the door
- * for all, or each box has its sidecar. Between proxies runs mutual TLS by the boxes' own keys; roles are
- * those of the route that the caller came by. A box that dies is forgotten after ten seconds. A Node
- * program can also [find and call them itself](services.md).
+ * In a [site](../guides/sites.md), a box with `meshPort` offers its services that have `announce: true`. A
+ * service of the same name without `urls`, on any other box, has those boxes as its instances: one proxy is
+ * the door for all, or each box has its sidecar. Between proxies runs mutual TLS by the boxes' own keys;
+ * roles are those of the route that the caller came by. A box that dies is forgotten after ten seconds. A
+ * Node program can also [find and call them itself](services.md).
  *
  * ## Changes
  *

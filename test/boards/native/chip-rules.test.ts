@@ -1,5 +1,5 @@
 /**
- * The port held to rules of docs/porting.md one at a time. The strict emulator throws at a breach;
+ * The port held to rules of docs/internals/porting.md one at a time. The strict emulator throws at a breach;
  * test/boards/pico/strict.test.ts shows that it does.
  */
 import { expect, onTestFinished, test } from "vitest";

@@ -66,7 +66,7 @@ describe("tardi plugin", () => {
 
 describe("build", () => {
   test("the guide's example", async () => {
-    const guide = readFileSync(join(ROOT, "docs/plugins.md"), "utf8");
+    const guide = readFileSync(join(ROOT, "docs/guides/plugins.md"), "utf8");
     const source = /^```ts plugin\n([\s\S]*?)^```$/m.exec(guide)?.[1] ?? "";
     const { warnings } = await buildPlugin(file("tank.ts", source));
     expect(warnings).toEqual([]);

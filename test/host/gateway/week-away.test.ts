@@ -59,7 +59,7 @@ test.runIf(process.env.TARDIGRADE_DEEP === "1")("a week away", { timeout: 3_600_
   expect(site.differences("cellar", "attic")).toEqual([]);
   expect(site.misforwarded()).toEqual([]);
   expect(sent.statePages).toBeGreaterThan(0);
-  // As docs/cluster.md states.
+  // As docs/guides/sites.md states.
   expect(servesS).toBeLessThanOrEqual(10);
   expect(logS).toBeLessThanOrEqual((1.5 * logBytesMax) / budget);
   expect(historyS - logS).toBeLessThanOrEqual((1.5 * historyBytes) / budget);

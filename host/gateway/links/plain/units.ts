@@ -42,8 +42,8 @@ const UCUM: Readonly<Record<string, string>> = {
 };
 
 /**
- * DeviceEvent as one unit whatever the device is set to, so that a history goes on when somebody changes the
- * setting.
+ * Units that are converted, so that a metric keeps one unit and one history when somebody changes the
+ * device's display setting.
  */
 const CONVERTED: Readonly<Record<string, readonly [string, (value: number) => number]>> = {
   "°f": ["Cel", (value) => (value - 32) / 1.8],

@@ -28,7 +28,7 @@ const SENSORS: Readonly<Record<string, string>> = {
   tilt: "°",
   concentration: "ppm",
 };
-/** DeviceEvent as 0 and 1, or as true and false. */
+/** States that the device sends either as 0 and 1 or as true and false. */
 const ALARMS = new Set(["flood", "smoke", "motion", "vibration", "charger", "ext_power", "overtemperature"]);
 
 export const SHELLY_GEN1: readonly (readonly [string, Read])[] = [
