@@ -11,7 +11,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { CLIENT, type Signer } from "../core/pbft.ts";
 import { createIdentity, fingerprintOf, type Identity, identityOf } from "./identity.ts";
 import { dial } from "./member-port.ts";
-import { listenError, streamOf } from "./network.ts";
+import { listenError, probedStreamOf } from "./network.ts";
 import type { Network } from "./seams.ts";
 
 export const REPLICA_COUNTS: readonly number[] = [4, 7];
@@ -116,7 +116,7 @@ function listener({ cert, key }: Identity, admit: (shown: string) => number | un
           const shown = socket.getPeerX509Certificate();
           const peer = shown && admit(fingerprintOf(shown.raw));
           if (peer === undefined) socket.destroy();
-          else onConnection({ ...streamOf(socket), provenId: peer });
+          else onConnection({ ...probedStreamOf(socket), provenId: peer });
         },
       );
       server.maxConnections = CONNECTIONS_MAX;

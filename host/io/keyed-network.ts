@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { connect, createServer } from "node:tls";
-import { connectionError, listenError, streamOf } from "./network.ts";
+import { connectionError, listenError, probedStreamOf } from "./network.ts";
 import type { Network } from "./seams.ts";
 
 const TLS = { minVersion: "TLSv1.3", ciphers: "TLS_AES_128_GCM_SHA256" } as const;
@@ -25,7 +25,7 @@ export function keyedNetwork(key: Uint8Array, onForeign: () => void): Network {
         throw connectionError(address, cause);
       });
       socket.setTimeout(0);
-      if (socket.isSessionReused()) return streamOf(socket);
+      if (socket.isSessionReused()) return probedStreamOf(socket);
       socket.destroy();
       throw connectionError(address, new Error("it did not use the key"));
     },
@@ -33,7 +33,7 @@ export function keyedNetwork(key: Uint8Array, onForeign: () => void): Network {
       const sockets = new Set<Socket>();
       const server = createServer(
         { ...TLS, handshakeTimeout: HANDSHAKE_MS, pskCallback: () => key },
-        (socket) => onConnection(streamOf(socket)),
+        (socket) => onConnection(probedStreamOf(socket)),
       );
       server.maxConnections = CONNECTIONS_MAX;
       server.on("connection", (socket: Socket) =>

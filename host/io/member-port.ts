@@ -14,7 +14,7 @@ import type { AddressInfo } from "node:net";
 import { connect, createServer, type Server, type TLSSocket } from "node:tls";
 import { TardigradeError } from "../../protocols/error.ts";
 import { fingerprintOf, type Identity } from "./identity.ts";
-import { connectionError, listenError, streamOf } from "./network.ts";
+import { connectionError, listenError, probedStreamOf } from "./network.ts";
 import type { ByteStream, Logger, Network } from "./seams.ts";
 
 /** Of the site's own boxes. */
@@ -100,7 +100,7 @@ export function dial(
       socket.off("error", failed);
       socket.setTimeout(0);
       onConnected?.(socket);
-      resolve(streamOf(socket));
+      resolve(probedStreamOf(socket));
     });
   });
 }
@@ -227,7 +227,7 @@ export class MemberPort {
     }
     if (socket.alpnProtocol === JOIN_PROTOCOL) {
       if (this.#onGuest === undefined || fingerprint === "") socket.destroy();
-      else this.#onGuest(streamOf(socket), { fingerprint, host });
+      else this.#onGuest(probedStreamOf(socket), { fingerprint, host });
       return;
     }
     const listener = this.#listeners.get(socket.alpnProtocol as MemberProtocol);
@@ -239,7 +239,7 @@ export class MemberPort {
     this.callers.set(fingerprint, host);
     this.#sockets.set(socket, fingerprint);
     socket.once("close", () => this.#sockets.delete(socket));
-    listener(streamOf(socket));
+    listener(probedStreamOf(socket));
   }
 
   #refuse(fingerprint: string, host: string): void {

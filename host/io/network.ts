@@ -5,6 +5,10 @@ import type { ByteStream, Dispose, Network } from "./seams.ts";
 
 /** A writer that ignores write() saying false is cut off when this many bytes wait. */
 const SEND_BYTES_HARD_MAX = 16 * 1024 * 1024;
+/** The kernel probes a connection that was idle for so long, and ends it after ten probes, a second apart. */
+const KEEP_ALIVE_MS = 5_000;
+/** A closed stream gives up its unsent bytes when the other side takes none for so long. */
+const LINGER_MS = 10_000;
 
 export function nodeNetwork(): Network {
   return { connect, listen };
@@ -20,7 +24,7 @@ function connect(address: { readonly host: string; readonly port: number }): Pro
     socket.once("error", refuse);
     socket.connect(address.port, address.host, () => {
       socket.off("error", refuse);
-      resolve(streamOf(socket));
+      resolve(probedStreamOf(socket));
     });
   });
 }
@@ -45,7 +49,7 @@ function listen(
     const server = createServer((socket) => {
       open.add(socket);
       socket.once("close", () => open.delete(socket));
-      onConnection(streamOf(socket));
+      onConnection(probedStreamOf(socket));
     });
     server.once("error", (cause) => reject(listenError(address, cause)));
     server.listen(address.port, address.host, () => {
@@ -79,6 +83,15 @@ export function listenError(
     cause,
     context,
   });
+}
+
+/**
+ * Returns a stream that ends when the other machine has vanished while nothing was sent. Without it a server
+ * keeps the connections that clients gave up during a partition, until it has no room for new ones.
+ */
+export function probedStreamOf(socket: Socket): ByteStream {
+  socket.setKeepAlive(true, KEEP_ALIVE_MS);
+  return streamOf(socket);
 }
 
 export function streamOf(socket: Socket): ByteStream {
@@ -116,7 +129,9 @@ export function streamOf(socket: Socket): ByteStream {
       };
     },
     close: () => {
-      if (!socket.destroyed) socket.end(() => socket.destroy());
+      if (socket.destroyed) return;
+      socket.setTimeout(LINGER_MS, () => socket.destroy());
+      socket.end(() => socket.destroy());
     },
   };
 }

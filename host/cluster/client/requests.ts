@@ -14,7 +14,7 @@ import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { putU32, u16At, u32At } from "../bytes.ts";
-import { encodeHello, KIND, MORE, RESPONSE_HEAD_BYTES, textOf } from "../service/protocol.ts";
+import { encodeHello, encodeRequest, KIND, MORE, RESPONSE_HEAD_BYTES, textOf } from "../service/protocol.ts";
 import type { KvChannel, OpenKvChannel } from "./channel.ts";
 
 export interface RequestsOptions {
@@ -58,6 +58,8 @@ const LATER: ReadonlySet<ErrorCode> = new Set([
   ...["RAFT_LOG_FULL", "RAFT_TRANSFERRING", "RAFT_NOT_READY", "QUEUE_FULL"],
 ] as ErrorCode[]);
 const LOOK_MS = 100;
+/** A connection that carries only watches is probed after this many times `silenceMs` without an answer. */
+const PROBE_SILENCES = 2;
 
 export class Requests {
   readonly #options: RequestsOptions;
@@ -297,6 +299,14 @@ export class Requests {
     });
   }
 
+  /** A watch asks nothing, so it would never notice a dead connection. Any answer of the node will do. */
+  #probe(nowMs: number): void {
+    if (nowMs - this.#heardMs <= PROBE_SILENCES * this.#silenceMs) return;
+    const cancelNoWatch = encodeRequest("cancel", new Uint8Array(4));
+    this.send(cancelNoWatch, { isRepeatable: false }).catch(() => undefined);
+    this.#heardMs = nowMs;
+  }
+
   /** Now and then: whose time is over, and whether the connection is silent. */
   #look(): void {
     const nowMs = this.#options.clock.monotonicMs();
@@ -310,6 +320,7 @@ export class Requests {
     for (const { reject } of late) reject(timedOut());
     const isAsked = [...this.#underWay.values()].some(({ hasBegun }) => !hasBegun);
     if (this.#state === "up" && isAsked && nowMs - this.#heardMs > this.#silenceMs) this.#failed();
+    else if (this.#state === "up" && this.#underWay.size > 0 && !isAsked) this.#probe(nowMs);
     this.#lookAlarm =
       this.pending === 0 || this.#state === "closed"
         ? undefined

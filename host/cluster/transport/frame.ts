@@ -2,16 +2,20 @@
  * Frames on a connection between two nodes. All numbers are little-endian.
  *
  *   frame    +0 body bytes u32   +4 CRC-32 of the body u32   +8 body
- *   hello    +0 magic u32   +4 version u16   +6 flags u16 (1: an introduction follows)
+ *   hello    +0 magic u32   +4 version u16   +6 flags u16 (1: an introduction follows, 2: heartbeats)
  *            +8 cluster id u64   +16 from u32   +20 to u32
  *   introduction   +0 255 u8   +1 flags u8 (1: the log is empty)   +2 zero u16   +4 identity u32
  *   answer   +0 magic u32   +4 version u16
  *            +6 code u16 (0 welcome, else the number of the error that refuses)   +8 node id u32
+ *   heartbeat   a frame without a body
  *
  * The node that dialled sends a hello, mostly with an introduction, gets an answer, and then sends messages;
- * the other side sends nothing after its answer. Nodes of version 0.1.0 do not introduce themselves, overlook
- * the flag, and take an introduction for a message that is none of Raft's, which they pass over. Magic and
- * version stay where they are in all versions to come: another version is told by its number, and refused.
+ * the other side sends only heartbeats after its answer (liveness.ts). It sends the first at once if the
+ * hello offers heartbeats, and the node that dialled sends none before it has received that one. So a node
+ * that does not know heartbeats, and overlooks the flag, never receives one. Nodes of version 0.1.0 do not
+ * introduce themselves, overlook the flag, and take an introduction for a message that is none of Raft's,
+ * which they pass over. Magic and version stay where they are in all versions to come: another version is
+ * told by its number, and refused.
  *
  * A message is not numbered: TCP keeps their order, and a connection that breaks loses what was under way.
  */
@@ -25,12 +29,16 @@ export const PEER_PROTOCOL_VERSION = 1;
 /** A hello or an answer of any version; those of this one are shorter. */
 export const GREETING_BYTES_MAX = 256;
 
+/** A whole frame. The CRC-32 of no bytes is 0. */
+export const HEARTBEAT: Uint8Array = new Uint8Array(FRAME_HEADER_BYTES);
+
 const HELLO_BYTES = 24;
 const ANSWER_BYTES = 12;
 const INTRODUCTION_BYTES = 8;
 /** First byte of an introduction; no kind of Raft's messages. */
 const INTRODUCTION = 255;
 const INTRODUCES = 1;
+const OFFERS_HEARTBEATS = 2;
 const IS_EMPTY = 1;
 /** Magic and version. */
 const GREETING_BYTES_MIN = 6;
@@ -50,6 +58,7 @@ export interface Hello {
   readonly to: number;
   /** The next frame is an introduction. */
   readonly introduces: boolean;
+  readonly offersHeartbeats: boolean;
 }
 
 export interface Answer {
@@ -69,13 +78,14 @@ export function putFrame(target: Uint8Array, at: number, body: Uint8Array): numb
 
 /** A hello as a frame. */
 export function encodeHello(
-  hello: Omit<Hello, "version" | "introduces"> & Partial<Pick<Hello, "introduces">>,
+  hello: Pick<Hello, "clusterId" | "from" | "to"> & Partial<Pick<Hello, "introduces" | "offersHeartbeats">>,
 ): Uint8Array<ArrayBuffer> {
   const body = new Uint8Array(HELLO_BYTES);
   const view = viewOf(body);
   view.setUint32(0, MAGIC, true);
   view.setUint16(4, PEER_PROTOCOL_VERSION, true);
-  view.setUint16(6, hello.introduces === true ? INTRODUCES : 0, true);
+  const flags = (hello.introduces ? INTRODUCES : 0) | (hello.offersHeartbeats ? OFFERS_HEARTBEATS : 0);
+  view.setUint16(6, flags, true);
   view.setBigUint64(8, hello.clusterId, true);
   view.setUint32(16, hello.from, true);
   view.setUint32(20, hello.to, true);
@@ -86,7 +96,8 @@ export function encodeHello(
 export function decodeHello(body: Uint8Array): Hello | undefined {
   const version = versionOf(body, HELLO_BYTES);
   if (version === undefined) return undefined;
-  if (version !== PEER_PROTOCOL_VERSION) return { version, clusterId: 0n, from: 0, to: 0, introduces: false };
+  if (version !== PEER_PROTOCOL_VERSION)
+    return { version, clusterId: 0n, from: 0, to: 0, introduces: false, offersHeartbeats: false };
   const view = viewOf(body);
   return {
     version,
@@ -94,6 +105,7 @@ export function decodeHello(body: Uint8Array): Hello | undefined {
     from: view.getUint32(16, true),
     to: view.getUint32(20, true),
     introduces: (view.getUint16(6, true) & INTRODUCES) !== 0,
+    offersHeartbeats: (view.getUint16(6, true) & OFFERS_HEARTBEATS) !== 0,
   };
 }
 
@@ -135,6 +147,8 @@ export function decodeAnswer(body: Uint8Array): Answer | undefined {
 export class FrameReader {
   /** Largest next frame; a peer that has not said hello is trusted with little. */
   bodyBytesMax: number;
+  /** Whether a frame without a body is passed on. Otherwise it is an error. */
+  takesHeartbeats = false;
   readonly #onFrame: (body: Uint8Array) => void;
   #held = new Uint8Array(0);
   #heldBytes = 0;
@@ -199,7 +213,7 @@ export class FrameReader {
   }
 
   #isOversize(bodyBytes: number): boolean {
-    return bodyBytes === 0 || bodyBytes > this.bodyBytesMax;
+    return (bodyBytes === 0 && !this.takesHeartbeats) || bodyBytes > this.bodyBytesMax;
   }
 
   #take(frame: Uint8Array): boolean {

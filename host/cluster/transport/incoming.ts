@@ -10,9 +10,11 @@ import {
   encodeAnswer,
   FrameReader,
   GREETING_BYTES_MAX,
+  HEARTBEAT,
   type Hello,
   PEER_PROTOCOL_VERSION,
 } from "./frame.ts";
+import { SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
 import type { PeerGate } from "./peer-transport.ts";
 
 /** Connections taken at a time, greeted or not; more are refused. */
@@ -28,6 +30,8 @@ export interface IncomingOptions {
   readonly meter: Meter | undefined;
   readonly logger: Logger | undefined;
   readonly onMessage: (from: number, message: Uint8Array) => void;
+  /** Bytes of this peer have arrived in the last tick. */
+  readonly onHeard: (from: number) => void;
   /** A peer has dialled again while its last connection looked alive. */
   readonly onReturn: (from: number) => void;
 }
@@ -41,6 +45,9 @@ interface Link {
   hello: Hello | undefined;
   /** 0 for a node that did not introduce itself. */
   identity: number;
+  hasHeartbeats: boolean;
+  /** Ticks that have ended since bytes last arrived. */
+  silentTicks: number;
 }
 
 export class IncomingLinks {
@@ -66,7 +73,15 @@ export class IncomingLinks {
 
   accept(stream: ByteStream): void {
     const { clock, frameBytesMax, helloMs } = this.#options;
-    const link: Link = { stream, disposers: [], from: 0, hello: undefined, identity: 0 };
+    const link: Link = {
+      stream,
+      disposers: [],
+      from: 0,
+      hello: undefined,
+      identity: 0,
+      hasHeartbeats: false,
+      silentTicks: 0,
+    };
     this.#links.add(link);
     if (this.#links.size > INCOMING_MAX) {
       this.#refuse(link, "PEER_LIMIT");
@@ -76,7 +91,7 @@ export class IncomingLinks {
       bodyBytesMax: GREETING_BYTES_MAX,
       onFrame: (body) => {
         if (link.from !== 0) {
-          this.#options.onMessage(link.from, body);
+          if (body.length > 0) this.#options.onMessage(link.from, body);
           return;
         }
         const code = this.#greet(link, body);
@@ -87,12 +102,14 @@ export class IncomingLinks {
         if (link.from === 0) return;
         silence();
         reader.bodyBytesMax = frameBytesMax;
+        reader.takesHeartbeats = link.hasHeartbeats;
       },
     });
     const silence = clock.alarm(helloMs, () => this.#end(link, "TIMED_OUT"), { background: true });
     link.disposers.push(
       silence,
       stream.onData((bytes) => {
+        link.silentTicks = 0;
         const code = reader.push(bytes);
         // Before the hello it is not ours to say what the bytes should have been.
         if (code !== undefined) this.#end(link, link.from === 0 ? "PEER_HELLO" : code);
@@ -123,6 +140,7 @@ export class IncomingLinks {
     if (hello.clusterId !== clusterId) return "CLUSTER_FOREIGN";
     if (hello.to !== id || hello.from === id || hello.from === 0) return "NODE_FOREIGN";
     if ((link.stream.provenId ?? hello.from) !== hello.from) return "NODE_FOREIGN";
+    link.hasHeartbeats = hello.offersHeartbeats;
     if (hello.introduces) link.hello = hello;
     else this.#welcome(link, hello.from);
     return undefined;
@@ -134,7 +152,18 @@ export class IncomingLinks {
     for (const other of dead) this.#end(other, "LINK_DOWN");
     if (dead.length > 0) this.#options.onReturn(from);
     link.from = from;
-    link.stream.write(encodeAnswer({ code: 0, nodeId: this.#options.id }));
+    link.disposers.push(startTicks(this.#options.clock, () => this.#tick(link)));
+    const welcome = encodeAnswer({ code: 0, nodeId: this.#options.id });
+    // One write: a partition between the two would leave the peer believing that this node has no heartbeats.
+    link.stream.write(link.hasHeartbeats ? Uint8Array.of(...welcome, ...HEARTBEAT) : welcome);
+  }
+
+  #tick(link: Link): void {
+    link.silentTicks += 1;
+    if (link.silentTicks === 1) this.#options.onHeard(link.from);
+    if (!link.hasHeartbeats) return;
+    if (link.silentTicks === 1) link.stream.write(HEARTBEAT);
+    else if (link.silentTicks > SILENT_TICKS_MAX) this.#end(link, "TIMED_OUT");
   }
 
   #refuse(link: Link, code: ErrorCode): void {

@@ -7,7 +7,7 @@
  *
  * What was queued goes with the connection: an old message of Raft is worth less than the next heartbeat. A
  * connection that lasted a while resets the back-off; one that is refused is tried again slowly, for a person
- * has to change something. Whether a silent peer lives is for Raft's heartbeats to say.
+ * has to change something. A connection on which the peer confirms nothing is given up (liveness.ts).
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
@@ -20,8 +20,10 @@ import {
   encodeIntroduction,
   FrameReader,
   GREETING_BYTES_MAX,
+  HEARTBEAT,
   PEER_PROTOCOL_VERSION,
 } from "./frame.ts";
+import { SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
 import type { Introduction, PeerAddress } from "./peer-transport.ts";
 import { SendQueue } from "./send-queue.ts";
 
@@ -70,6 +72,10 @@ export class OutgoingLink {
   #clear = false;
   #flushing = false;
   #upSinceMs = 0;
+  /** The peer has sent a heartbeat on this connection, so it understands ours. */
+  #hasHeartbeats = false;
+  #hasSentInTick = false;
+  #silentTicks = 0;
   #failures = 0;
   #waitMs = 0;
   /** Told already. */
@@ -93,6 +99,7 @@ export class OutgoingLink {
 
   send(message: Uint8Array): boolean {
     if (this.#state !== "up") return this.#drop("down");
+    this.#hasSentInTick = true;
     if (!this.#queue.put(message)) return this.#drop("full");
     if (this.#clear && !this.#flushing) {
       this.#flushing = true;
@@ -114,8 +121,25 @@ export class OutgoingLink {
     if (this.isUp && clock.monotonicMs() - this.#upSinceMs >= stableMs) this.#failed("LINK_DOWN");
   }
 
+  /** Reports that bytes of the peer have arrived on the connection that the peer dialled. */
+  peerSpoke(): void {
+    if (!this.#hasHeartbeats) this.#silentTicks = 0;
+  }
+
   close(): void {
     this.#release("closed");
+  }
+
+  /**
+   * A peer of an earlier version sends no heartbeats. It counts as silent while it is sent messages and sends
+   * none back. When it is dialled again it doubts its own connection, so both directions heal.
+   */
+  #tick(): void {
+    const hasSent = this.#hasSentInTick;
+    this.#hasSentInTick = false;
+    if (this.#hasHeartbeats || hasSent) this.#silentTicks += 1;
+    if (this.#silentTicks > SILENT_TICKS_MAX) this.#failed("TIMED_OUT");
+    else if (this.#hasHeartbeats && !hasSent && this.#clear) this.#write(HEARTBEAT);
   }
 
   #drop(reason: "down" | "full"): boolean {
@@ -125,9 +149,13 @@ export class OutgoingLink {
 
   #flush(): void {
     if (this.#state !== "up" || !this.#clear || this.#queue.messages === 0) return;
+    this.#write(this.#queue.take());
+  }
+
+  #write(bytes: Uint8Array): void {
     const stream = this.#stream as ByteStream;
     // Both may change in the write: a stream that ends tells at once.
-    const clear = stream.write(this.#queue.take());
+    const clear = stream.write(bytes);
     if (this.#stream === stream) this.#clear = clear;
   }
 
@@ -154,7 +182,13 @@ export class OutgoingLink {
     this.#stream = stream;
     const reader = new FrameReader({
       bodyBytesMax: GREETING_BYTES_MAX,
-      onFrame: (body) => this.#answered(body),
+      onFrame: (body) => {
+        if (body.length === 0) {
+          this.#hasHeartbeats = true;
+          this.#silentTicks = 0;
+        } else this.#answered(body);
+        reader.takesHeartbeats = this.isUp;
+      },
     });
     this.#disposers = [
       stream.onData((bytes) => {
@@ -169,7 +203,9 @@ export class OutgoingLink {
       () => reader.stop(),
     ];
     const introduces = introduce !== undefined;
-    this.#clear = stream.write(encodeHello({ clusterId, from: id, to: this.peer, introduces }));
+    this.#clear = stream.write(
+      encodeHello({ clusterId, from: id, to: this.peer, introduces, offersHeartbeats: true }),
+    );
     if (introduces && this.#stream === stream) this.#clear = stream.write(encodeIntroduction(introduce()));
   }
 
@@ -185,6 +221,9 @@ export class OutgoingLink {
   #welcomed(): void {
     const { clock, logger } = this.#options;
     this.#alarm();
+    this.#alarm = startTicks(clock, () => this.#tick());
+    this.#hasHeartbeats = false;
+    this.#silentTicks = 0;
     this.#state = "up";
     this.#upSinceMs = clock.monotonicMs();
     this.#refusal = undefined;

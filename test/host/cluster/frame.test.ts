@@ -121,7 +121,12 @@ test("hello and answer are what their drawing says, and any bytes are one or non
     "54505231" + "0100" + "0000" + "0102030405060708" + "a1000000" + "b2000000",
   );
   expect(decodeHello(hello.subarray(8))).toEqual({
-    ...{ version: 1, clusterId: 0x0807060504030201n, from: 0xa1, to: 0xb2, introduces: false },
+    version: 1,
+    clusterId: 0x0807060504030201n,
+    from: 0xa1,
+    to: 0xb2,
+    introduces: false,
+    offersHeartbeats: false,
   });
   const introducing = encodeHello({ clusterId: 1n, from: 1, to: 2, introduces: true });
   expect(Buffer.from(introducing.subarray(8, 16)).toString("hex")).toBe("54505231" + "0100" + "0100");
