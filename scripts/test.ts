@@ -35,6 +35,7 @@ const NEEDS_DEBIAN = [
   "test/page/settings.test.ts",
   "test/host/gateway/forwarder-exactly-once.test.ts",
   "test/host/observe/promtool.test.ts",
+  "test/released/data-folders.test.ts",
 ];
 
 /** The counts of a run of Vitest (test/support/closing-line.ts). */

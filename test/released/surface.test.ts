@@ -1,21 +1,18 @@
 /**
- * What is released stays: whoever wrote a script, a configuration or a program against version 0.1.0 changes
+ * What is released stays: whoever wrote a script, a configuration or a program against a release changes
  * nothing. What its modules export is in test/peers/pack.test.ts, where library.mjs runs too; its data
- * folders in test/host/cli/released.test.ts.
+ * folders in test/host/cli/released.test.ts and data-folders.test.ts.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
-import { configSchemaJson } from "../../host/cli/config-schema.ts";
-import { buildProgram } from "../../host/cli/main.ts";
+import { describe, expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
-import { describedApi } from "../../scripts/reference/http.ts";
 import { MAIN, run } from "../support/processes.ts";
-import { commandsOf, type Description, keysOf, routesOf, type Surface } from "./surface.ts";
+import { currentSurface, type Surface } from "./surface.ts";
 
 const HERE = import.meta.dirname;
-const released = JSON.parse(readFileSync(join(HERE, "surface.json"), "utf8")) as Surface;
+const current = await currentSurface();
 
 /** What is there no more: whole rows, and single entries of those that are left. */
 function gone(before: Surface[keyof Surface], now: Surface[keyof Surface]): readonly string[] {
@@ -26,17 +23,15 @@ function gone(before: Surface[keyof Surface], now: Surface[keyof Surface]): read
   });
 }
 
-test("every command with its options", () => {
-  expect(Object.keys(released.commands).length).toBeGreaterThan(30);
-  expect(gone(released.commands, commandsOf(buildProgram()))).toEqual([]);
-});
-
-test("every key of tardigrade.yaml with its values", () => {
-  expect(gone(released.configuration, keysOf(configSchemaJson()))).toEqual([]);
-});
-
-test("every route of the HTTP API with what it takes and answers", async () => {
-  expect(gone(released.routes, routesOf((await describedApi()) as unknown as Description))).toEqual([]);
+describe.each([
+  { version: "0.1.0", parts: ["commands", "configuration", "routes"] },
+  { version: "0.2.0", parts: ["commands", "configuration", "routes", "verbs", "metrics"] },
+] as const)("version $version", ({ version, parts }) => {
+  const released = JSON.parse(readFileSync(join(HERE, `surface-${version}.json`), "utf8")) as Surface;
+  test.each<keyof Surface>(parts)("keeps all its %s", (part) => {
+    expect(Object.keys(released[part]).length).toBeGreaterThan(10);
+    expect(gone(released[part], current[part])).toEqual([]);
+  });
 });
 
 test("a program that lives with a gateway over MQTT, HTTP and the command line", async () => {

@@ -1,8 +1,13 @@
 /**
  * What programs and people hold on to, as plain lists: commands with their options, keys of tardigrade.yaml,
- * routes of the HTTP API with what they answer.
+ * routes of the HTTP API with what they answer, MQTT verbs and metrics.
  */
 import type { Command } from "commander";
+import { configSchemaJson } from "../../host/cli/config-schema.ts";
+import { buildProgram } from "../../host/cli/main.ts";
+import { READING_VERBS, VERBS } from "../../host/gateway/bridge-verbs.ts";
+import { METRICS } from "../../host/observe/metric-table.ts";
+import { describedApi } from "../../scripts/reference/http.ts";
 
 export interface Surface {
   /** `tardi device add <id>`, and its options as they are typed. */
@@ -11,9 +16,23 @@ export interface Surface {
   readonly configuration: Readonly<Record<string, readonly string[]>>;
   /** `GET /api/devices`, and `parameter` or `answer.field`. */
   readonly routes: Readonly<Record<string, readonly string[]>>;
+  /** Each verb of `bridge/request/<verb>`, with "reads" if a viewer may use it. */
+  readonly verbs: Readonly<Record<string, readonly string[]>>;
+  /** Each metric with its kind and its labels. */
+  readonly metrics: Readonly<Record<string, readonly string[]>>;
 }
 
-export function commandsOf(command: Command, path = ""): Surface["commands"] {
+export async function currentSurface(): Promise<Surface> {
+  return {
+    commands: commandsOf(buildProgram()),
+    configuration: keysOf(configSchemaJson()),
+    routes: routesOf((await describedApi()) as unknown as Description),
+    verbs: Object.fromEntries(VERBS.map((verb) => [verb, READING_VERBS.includes(verb) ? ["reads"] : []])),
+    metrics: Object.fromEntries(METRICS.map(({ name, kind, labels }) => [name, [kind, ...labels]])),
+  };
+}
+
+function commandsOf(command: Command, path = ""): Surface["commands"] {
   const name = `${path} ${command.name()}`.trim();
   const below = command.commands.flatMap((one) => Object.entries(commandsOf(one, name)));
   if (below.length > 0) return Object.fromEntries(below);
@@ -32,7 +51,7 @@ interface Schema {
   readonly items?: Schema;
 }
 
-export function keysOf(schema: Schema, path = ""): Surface["configuration"] {
+function keysOf(schema: Schema, path = ""): Surface["configuration"] {
   const inside = schema.properties ?? schema.items?.properties;
   if (inside === undefined) {
     const values =
@@ -53,12 +72,12 @@ interface Operation {
   >;
 }
 
-export interface Description {
+interface Description {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components?: { readonly schemas?: Readonly<Record<string, Schema>> };
 }
 
-export function routesOf({ paths, components }: Description): Surface["routes"] {
+function routesOf({ paths, components }: Description): Surface["routes"] {
   const fields = (schema: Schema | undefined, path: string, depth = 0): readonly string[] => {
     if (schema === undefined || depth > 6) return [];
     const { $ref, items, properties, anyOf } = schema;

@@ -11,12 +11,16 @@ export interface MqttDevice {
 let sessions = 1;
 
 export async function connectDevice(
-  options: { readonly port: number; readonly site: string; readonly id: string } & Partial<
-    Pick<DeviceModelOptions, "commands" | "metrics" | "ringMax">
-  >,
+  options: {
+    readonly port: number;
+    readonly site: string;
+    readonly id: string;
+    readonly login?: { readonly username: string; readonly password: string };
+  } & Partial<Pick<DeviceModelOptions, "commands" | "metrics" | "ringMax">>,
 ): Promise<MqttDevice> {
   const { port, site, id } = options;
   const client = connect(`mqtt://127.0.0.1:${port}`, {
+    ...options.login,
     clientId: id,
     reconnectPeriod: 50,
     will: {

@@ -11,6 +11,13 @@
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
+import { type Ran, run } from "./processes.ts";
+
+/** Runs a program to its end. Nothing that it starts outlives it, or reaches a network beyond its own. */
+export function runIsolated(command: readonly string[]): Promise<Ran> {
+  const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+  return run("unshare", [...asRoot, "--net", "--pid", "--kill-child", "--mount-proc", ...command]);
+}
 
 /** This namespace, as the others reach it, whichever of them there are. */
 export const HUB = "10.77.0.1";

@@ -1,0 +1,62 @@
+/**
+ * Records the public surface of the working tree as that of a release. Run it on the release's commit, and
+ * then format the result with `npm run check`'s formatter.
+ *
+ *   node --conditions=tardigrade-source test/released/pin.ts VERSION
+ *
+ * It writes surface-VERSION.json beside this file, and adds the names that the package exports to
+ * test/fixtures/released-exports.json (values) and released-types.json (all names). It needs `npm run build`.
+ */
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import { ROOT } from "../support/processes.ts";
+import { currentSurface } from "./surface.ts";
+
+type Names = Record<string, readonly string[]>;
+type Target = string | { readonly types: string; readonly default?: string };
+
+const [version] = process.argv.slice(2);
+if (version === undefined) throw new Error("Name the version: node test/released/pin.ts 0.2.0");
+
+const write = (path: string, value: object): void =>
+  writeFileSync(path, `${JSON.stringify(value, null, 2)}\n`);
+
+function addNames(fixture: string, found: Names): void {
+  const path = join(ROOT, "test/fixtures", fixture);
+  const all = JSON.parse(readFileSync(path, "utf8")) as Names;
+  for (const [entry, names] of Object.entries(found))
+    if (names.length > 0) all[entry] = [...new Set([...(all[entry] ?? []), ...names])].sort();
+  write(path, all);
+}
+
+/** Lists the package's entry points with their files. A pattern stands for every file that it matches. */
+function entryPoints(): readonly { entry: string; types: string; code?: string | undefined }[] {
+  const { exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  return Object.entries(exports as Record<string, Target>).flatMap(([key, target]) => {
+    if (typeof target === "string") return [];
+    const entry = key.slice("./".length);
+    if (!entry.endsWith("*")) return [{ entry, types: target.types, code: target.default }];
+    const folder = target.types.slice(0, target.types.indexOf("*"));
+    return readdirSync(join(ROOT, folder))
+      .filter((file) => file.endsWith(".ts"))
+      .map((file) => ({ entry: entry.replace("*", file.slice(0, -".ts".length)), types: folder + file }));
+  });
+}
+
+const entries = entryPoints();
+const program = ts.createProgram(
+  entries.map(({ types }) => join(ROOT, types)),
+  { module: ts.ModuleKind.ESNext, moduleResolution: ts.ModuleResolutionKind.Bundler },
+);
+const checker = program.getTypeChecker();
+const declared: Names = {};
+const values: Names = {};
+for (const { entry, types, code } of entries) {
+  const module = checker.getSymbolAtLocation(program.getSourceFile(join(ROOT, types)) as ts.SourceFile);
+  declared[entry] = checker.getExportsOfModule(module as ts.Symbol).map(({ name }) => name);
+  if (code !== undefined) values[entry] = Object.keys(await import(join(ROOT, code)));
+}
+addNames("released-types.json", declared);
+addNames("released-exports.json", values);
+write(join(import.meta.dirname, `surface-${version}.json`), await currentSurface());
