@@ -501,6 +501,12 @@ export const ERRORS = {
     "ignore",
     "A device's payload on a topic of its family is neither text, JSON nor CBOR.",
   ),
+  READINGS_DISCARDED: gateway(
+    360,
+    "warning",
+    "ignore",
+    "The gateway received readings that it could not store. The alert names the device, the count and the cause.",
+  ),
   OTLP_FAILED: gateway(
     327,
     "warning",
@@ -559,6 +565,18 @@ export const ERRORS = {
     "warning",
     "degrade",
     "No other gateway of the site keeps copies: what devices say is on one disk. Look after the other boxes.",
+  ),
+  HISTORY_DIFFERS: store(
+    420,
+    "error",
+    "degrade",
+    "Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check their clocks and disks.",
+  ),
+  CLOCK_WRONG: store(
+    421,
+    "warning",
+    "degrade",
+    "The clock of a node disagrees with the other nodes of the site. Synchronize it, for example with NTP.",
   ),
   KV_COMPACTED: store(
     440,

@@ -29,6 +29,10 @@ export class BrokerStore implements SessionStore {
     return this.#journal?.isBusy === true;
   }
 
+  get isFull(): boolean {
+    return this.#journal?.isFull === true;
+  }
+
   get times(): ClockTimes {
     return { nowMs: this.#clock.monotonicMs(), wallMs: this.#clock.wallMs() };
   }

@@ -6,8 +6,9 @@
  * wait too, since they leave in the order in which the messages came [MQTT-4.6.0-2].
  */
 
+import { isTardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
-import { REASON } from "../io/mqtt-reasons.ts";
+import { isStoredLater, REASON } from "../io/mqtt-reasons.ts";
 import type { BrokerRules, Clock } from "../io/seams.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { LEVELS_MAX, parseFilter } from "./filter-index.ts";
@@ -65,13 +66,15 @@ export interface ClientOptions {
   readonly onRefused: (code: ErrorCode, topic: string) => void;
   /** An answer that was held may go. */
   readonly onFree: () => void;
+  /** Ends the connection, so that the client sends its unacknowledged messages again, perhaps to another node. */
+  readonly onShed: () => void;
 }
 
 interface Answer {
   readonly ticket: number;
   /** The gateway has not stored what it took. */
   isHeld?: boolean;
-  readonly write: () => void;
+  write: () => void;
 }
 
 interface Replay {
@@ -91,6 +94,12 @@ export class Client implements Link {
   readonly #aliasesOut = new Map<string, number>();
   /** The client has just heard that it is connected. */
   #isGreeting = false;
+  /** No answer may follow a message that got none [MQTT-4.6.0-2]. */
+  #isShed = false;
+  readonly #shed = (): void => {
+    this.#isShed = true;
+    this.#options.onShed();
+  };
   #answers: Answer[] = [];
   #replays: Replay[] = [];
 
@@ -105,6 +114,11 @@ export class Client implements Link {
   }
   get isClogged(): boolean {
     return this.#isGreeting || this.#options.outbox.waitingBytes > CLOGGED_BYTES;
+  }
+
+  /** So many answers wait for the disk that the client's next packets should wait in the socket. */
+  get isBackedUp(): boolean {
+    return this.#answers.length > RECEIVE_MAX;
   }
 
   /** There is more to send than was sent. */
@@ -156,11 +170,13 @@ export class Client implements Link {
 
   /** The client reads again, or something came to the disk. */
   go(): void {
+    if (this.#isShed) return;
     const { router, session, clock } = this.#options;
     let count = 0;
     for (const { ticket, isHeld, write } of this.#answers) {
       if (isHeld === true || !router.store.isDurable(ticket)) break;
       write();
+      if (this.#isShed) return;
       count += 1;
     }
     if (count > 0) this.#answers.splice(0, count);
@@ -206,7 +222,7 @@ export class Client implements Link {
     const read = readPublish(this.#reader, flags, this.#naming);
     const packet = read.alias === 0 && read.topic !== "" ? read : this.#lengthen(read);
     const { topic, qos, messageId } = packet;
-    if (qos === 2 && session.incoming.has(messageId)) return this.#answer(0, TYPE.pubrec, messageId);
+    if (qos === 2 && session.incoming.has(messageId)) return this.#repeated(packet);
     const decision = rules.publish(who, topic);
     if (decision !== "take" && decision !== "route") {
       onRefused(decision, topic);
@@ -216,43 +232,86 @@ export class Client implements Link {
       if (qos === 2) this.#refuse(messageId, reason);
       return;
     }
-    const ticket = router.accept(packet, who, decision, session);
+    const ticket = router.accept(packet, { who, decision, session, shed: this.#shed });
     if (qos === 0) return;
-    if (router.held.length > 0) this.#hold(router.held);
-    const reason = this.#options.version === 5 && !router.isHeard ? NOBODY_HEARS : 0;
-    if (qos === 1) this.#answer(ticket, TYPE.puback, messageId, reason);
-    else this.#answer(Math.max(ticket, this.#noteIncoming(messageId)), TYPE.pubrec, messageId);
+    const stored = router.takeHeld();
+    const reason = this.#options.version === 5 && !router.isHeard && qos === 1 ? NOBODY_HEARS : 0;
+    const noted = qos === 2 ? this.#noteIncoming(messageId, stored) : 0;
+    this.#answerWhenStored(stored, packet, { ticket: Math.max(ticket, noted), reason });
   }
 
-  /** Answers wait in their order, this one until the gateway has stored what it took. */
-  #hold(held: readonly Promise<void>[]): void {
-    const answer = { ticket: 0, isHeld: true, write: () => undefined };
+  /**
+   * Takes a QoS 2 message that came before. Subscribers do not get it again. The gateway does, unless it is
+   * known to have stored it: it may have refused it, or crashed before it was on the disk.
+   */
+  #repeated(packet: Publish): void {
+    const { router, who, session, rules } = this.#options;
+    const { messageId, topic } = packet;
+    if (!session.storing.has(messageId) && rules.publish(who, topic) === "route") {
+      router.redeliver(packet, who);
+      session.storing.set(messageId, router.takeHeld());
+    }
+    this.#answerWhenStored(session.storing.get(messageId), packet, { ticket: 0, reason: 0 });
+  }
+
+  /** Answers wait in their order, and this one until the gateway has stored the message or refused it. */
+  #answerWhenStored(
+    stored: Promise<unknown> | undefined,
+    { qos, messageId }: Publish,
+    { ticket, reason }: { readonly ticket: number; readonly reason: number },
+  ): void {
+    const { outbox, version, session, router, onFree } = this.#options;
+    const type = qos === 1 ? TYPE.puback : TYPE.pubrec;
+    if (stored === undefined) return this.#answer(ticket, type, messageId, reason);
+    const answer: Answer = {
+      ticket,
+      isHeld: true,
+      write: () => writeAnswer(outbox, type, messageId, reason),
+    };
     this.#answers.push(answer);
     const free = (): void => {
       answer.isHeld = false;
-      this.#options.onFree();
+      onFree();
     };
-    Promise.all(held).then(free, free);
+    stored.then(free, (error: unknown) => {
+      const code = isTardigradeError(error) ? error.code : "INTERNAL";
+      if (isStoredLater(code)) {
+        session.storing.delete(messageId);
+        answer.write = this.#shed;
+      } else if (version === 5) {
+        // MQTT 3.1.1 has no negative acknowledgement; there the gateway's alert is the only report.
+        const refusal = code === "PAYLOAD_UNREADABLE" ? REASON.payloadInvalid : REASON.quotaExceeded;
+        answer.write = () => writeAnswer(outbox, type, messageId, refusal);
+        // [MQTT-4.3.3-9].
+        if (qos === 2 && session.incoming.delete(messageId)) {
+          session.storing.delete(messageId);
+          if (session.isStored) router.store.completed(session, messageId);
+        }
+      }
+      free();
+    });
   }
 
   /** [MQTT-4.3.3-9]: after a reason of 0x80 or more the identifier is free. */
   #refuse(messageId: number, reason: number): void {
-    const ticket = reason === 0 ? this.#noteIncoming(messageId) : 0;
+    const ticket = reason === 0 ? this.#noteIncoming(messageId, undefined) : 0;
     this.#answer(ticket, TYPE.pubrec, messageId, reason);
   }
 
-  #noteIncoming(messageId: number): number {
+  #noteIncoming(messageId: number, stored: Promise<unknown> | undefined): number {
     const { session, version, router } = this.#options;
     // [MQTT-3.3.4-9].
     if (version === 5 && session.incoming.size >= RECEIVE_MAX)
       throw new ProtocolError(REASON.receiveMaximum, "more QoS 2 messages are open than allowed");
     session.incoming.add(messageId);
+    session.storing.set(messageId, stored);
     return session.isStored ? router.store.incoming(session, messageId) : 0;
   }
 
   #released(messageId: number): void {
     const { session, router } = this.#options;
     const isKnown = session.incoming.delete(messageId);
+    session.storing.delete(messageId);
     const ticket = isKnown && session.isStored ? router.store.completed(session, messageId) : 0;
     // For one that is unknown the same: its PUBCOMP got lost, and some clients would take a remark for a
     // failure.

@@ -183,7 +183,8 @@ export class Connection {
   }
 
   #mayRead(): boolean {
-    const isOpen = this.#slow === undefined && !this.#host.router.store.isBusy;
+    const isBusy = this.#host.router.store.isBusy || this.#client?.isBackedUp === true;
+    const isOpen = this.#slow === undefined && !isBusy;
     return isOpen && this.#outbox.waitingBytes < UNREAD_BYTES_MAX;
   }
 
@@ -299,6 +300,10 @@ export class Connection {
       aliasesMax: Math.min(number(PROPERTY.topicAliasMaximum) ?? 0, ALIASES_MAX),
       onFree: () => {
         if (!this.#isClosed) this.go();
+      },
+      onShed: () => {
+        host.meter.count("tardigrade_broker_unserved_total");
+        this.close(REASON.busy);
       },
       onRefused: (code, topic) =>
         host.refused({ code, clientId: who.id, topic, sender: who.sender, address: who.address }),

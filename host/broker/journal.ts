@@ -53,6 +53,11 @@ export class Journal {
     options.log.onDurable((syncedEnd) => this.#reached(syncedEnd));
   }
 
+  /** The disk has no room for the journal. */
+  get isFull(): boolean {
+    return this.#options.log.state === "full";
+  }
+
   /** Too much waits for the disk. */
   get isBusy(): boolean {
     return this.#refused.length > 0 || this.#options.log.pendingBytes + this.#entryBytes > BUSY_BYTES;

@@ -46,8 +46,10 @@ export interface Published {
 export interface Origin {
   readonly who: Identity;
   readonly decision: "take" | "route";
+  /** Undefined for a will. */
   readonly session: Session | undefined;
-  readonly isWill: boolean;
+  /** Disconnects the client. */
+  readonly shed?: () => void;
 }
 
 /** Links to other brokers (mesh/mesh.ts). */
@@ -85,14 +87,14 @@ export class Router {
   readonly traffic = { received: 0, sent: 0, dropped: 0 };
   /** One who fell behind by what was published since the caller set it to undefined. */
   behind: Session | undefined;
-  /** What accept() took last is in the hands of the gateway until these are settled. */
-  held: Promise<void>[] = [];
   /** Somebody subscribes to what accept() took last. */
   isHeard = false;
   relay: Relay | undefined;
   readonly #options: RouterOptions;
   readonly #handlers = new FilterIndex<Handler, readonly Handler[]>((_topic, handlers) => handlers);
-  readonly #holding = { hold: (stored: Promise<void>): void => void this.held.push(stored) };
+  /** The message that accept() took last is in the hands of the gateway until these are settled. */
+  #held: Promise<void>[] = [];
+  readonly #holding = { hold: (stored: Promise<void>): void => this.hold(stored) };
   #order = 0;
 
   constructor(options: RouterOptions) {
@@ -116,11 +118,12 @@ export class Router {
     if (order >= this.#order) this.#order = order + 1;
   }
 
-  /** Takes a message from a client; `decision` is what the rules say of it. Returns a ticket. */
-  accept(packet: Published, who: Identity, decision: "take" | "route", from: Session | undefined): number {
+  /** Takes a message from a client. Returns a ticket. */
+  accept(packet: Published, origin: Origin): number {
+    const { who, decision, session: from } = origin;
     const { topic, payload } = packet;
     this.traffic.received += 1;
-    if (this.held.length > 0) this.held = [];
+    if (this.#held.length > 0) this.#held = [];
     // What is passed on to a subscription that was there is new, whatever its sender wants kept
     // [MQTT-3.3.1-9].
     const delivery = {
@@ -136,7 +139,7 @@ export class Router {
       if (decision === "route" && who.principal !== undefined)
         this.#options.onRouted?.(delivery, who.principal);
       this.isHeard = false;
-      return this.relay.publish(packet, { who, decision, session: from, isWill: from === undefined });
+      return this.relay.publish(packet, origin);
     }
     const handlers = this.#handlers.match(topic);
     for (const handler of handlers) handler(delivery);
@@ -144,6 +147,28 @@ export class Router {
     if (decision === "take") return 0;
     if (who.principal !== undefined) this.#options.onRouted?.(delivery, who.principal);
     return this.route(packet, from);
+  }
+
+  /** Gives the gateway alone a message that a client has repeated. */
+  redeliver({ topic, payload }: Published, { id: clientId, sender, address }: Identity): void {
+    this.#held = [];
+    const again = { retain: false, isRedelivered: true, storeAt: "here" } as const;
+    this.notify({ topic, payload, clientId, sender, address, ...again, ...this.#holding });
+  }
+
+  /** Delays the acknowledgement of the message that is being accepted. */
+  hold(stored: Promise<void>): void {
+    // Nobody waits for a will.
+    stored.catch(() => undefined);
+    this.#held.push(stored);
+  }
+
+  /** Returns what the acknowledgement of the last accepted message must wait for, if anything. */
+  takeHeld(): Promise<unknown> | undefined {
+    if (this.#held.length === 0) return undefined;
+    const held = this.#held;
+    this.#held = [];
+    return held.length === 1 ? held[0] : Promise.all(held);
   }
 
   /** Passes a message on to the gateway's handlers. */
@@ -276,7 +301,7 @@ export class Router {
   #publishWill(will: Will, who: Identity): void {
     // One of before the last start: it was allowed when its client connected.
     const decision = who.principal === undefined ? "route" : this.#options.rules.publish(who, will.topic);
-    if (decision === "take" || decision === "route") this.accept(will, who, decision, undefined);
+    if (decision === "take" || decision === "route") this.accept(will, { who, decision, session: undefined });
   }
 
   #dropped(): void {

@@ -3,6 +3,7 @@
  * listens, and finds the others there.
  *
  *   gateways/<name>   host:port
+ *   slots/<number>    name (node-slot.ts)
  */
 import { crc32 } from "../../protocols/crc.ts";
 import { parseAddress } from "../cluster/address.ts";
@@ -16,6 +17,7 @@ import { createBackoff } from "../core/policy/backoff.ts";
 import type { CopiesOptions } from "../gateway/copies/copies.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
+import { claimSlot, releaseSlot } from "./site/node-slot.ts";
 import type { CopiesAccess, SiteAccess } from "./site/site-access.ts";
 
 const PREFIX = "gateways/";
@@ -32,6 +34,8 @@ export interface CopiesSetup {
 }
 
 export interface CopiesSetupParts {
+  /** The data folder. */
+  readonly data: string;
   readonly core: Core;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -41,7 +45,7 @@ export interface CopiesSetupParts {
 export async function openCopies(
   site: string,
   { gateway, leaseSeconds, openKv, copies }: SiteAccess & { readonly copies: CopiesAccess },
-  { core, clock, logger, meter }: CopiesSetupParts,
+  { data, core, clock, logger, meter }: CopiesSetupParts,
 ): Promise<CopiesSetup> {
   const { network, listen, address } = copies;
   const random = systemRandom();
@@ -56,12 +60,14 @@ export async function openCopies(
     { coordination, clock },
     { gateway, transport, address: address ?? `${listen.host}:${transport.port}` },
   );
+  const slot = claimSlot({ coordination, clock }, { gateway, data });
   return {
-    copies: { gateway, transport, peers: () => others.numbers },
+    copies: { gateway, transport, peers: () => others.numbers, slot: slot.get },
     elect: (signal) =>
       coordination.elect("forwarder", utf8.encode(gateway), { signal, ttlMs: leaseSeconds * 1000 }),
     reach: () => coordination.get(PREFIX + gateway),
     close: async () => {
+      slot.close();
       others.close();
       await coordination.close();
       kv.close();
@@ -87,6 +93,7 @@ export async function announceCopies(
 /** Nobody waits for its copies any more. */
 export async function forgetCopies(coordination: Coordination, gateway: string): Promise<void> {
   await coordination.delete(PREFIX + gateway);
+  await releaseSlot(coordination, gateway);
 }
 
 /** On the transport; two names of a site that have the same are not heard of before 2^32 pairs. */

@@ -22,6 +22,9 @@ export type { Gateway, GatewayLimits, GatewayOptions } from "./options.ts";
 
 const TICK_MS = 10_000;
 const CLOCK_STEP_MS = 1_000;
+/** A node that retires gives up when no other node has copied any more of its log for this long. */
+const RETIRE_MS = 20_000;
+const RETIRE_LOOK_MS = 50;
 
 /** Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a disk error. */
 export function openGateway(options: GatewayOptions): Promise<Gateway> {
@@ -48,6 +51,7 @@ export async function openGatewayWith(options: GatewayOptions, more: readonly Fe
       ...queries.answers,
       errorMonitor: monitor,
       settled: () => projection.idle(),
+      retire: () => retire(options, all),
       close: () => close(options, all, disposers),
     };
   } catch (error) {
@@ -64,7 +68,7 @@ async function start(
 ): Promise<Queries> {
   const { site, clock, logger, share } = options;
   const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
-  const { ownership, links, proxies, features, copies } = layers;
+  const { ownership, storing, links, proxies, features, copies } = layers;
   await projection.restore();
   // That may have taken a while, in which a machine without a battery has learnt the time.
   const beforeMs = clock.wallMs();
@@ -90,7 +94,14 @@ async function start(
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
     ...{ clock, ingest, presence, proxies },
-    onGained: () => features.ownershipGained(),
+    wasServed: (device) =>
+      ingest.sessions.get(device)?.open === true &&
+      (links.isProxied(device) ? proxies.isOwned(device) : !storing.standsInFor(device)),
+    onGained: () => {
+      storing.tick();
+      proxies.gained();
+      features.ownershipGained();
+    },
     ...(copies === undefined ? {} : { level: () => level() }),
     onHandedOver: (device, error) => features.handedOver(device, error),
   });
@@ -113,10 +124,12 @@ async function start(
   storageAlerts.full("log", log.state === "full");
   storageAlerts.damage(log);
   await subscribe(options, layers, { queries, disposers });
+  disposers.push(...(await storing.open()));
+  await proxies.listen(options.sources ?? []);
   const openLinks = async (): Promise<void> => {
     if (layers.life.isOver) return;
     links.open();
-    await proxies.open(options.sources ?? []);
+    await proxies.open();
     layers.life.isStarted = true;
   };
   if (copies === undefined) await openLinks();
@@ -129,6 +142,22 @@ async function start(
   }
   logger.info("gateway is up", { site, devices: projection.rows.size, logEnd: log.end });
   return queries;
+}
+
+async function retire(
+  { clock }: GatewayOptions,
+  { storing, proxies, links, copies }: Layers,
+): Promise<{ readonly uncopiedBytes: number }> {
+  await storing.retire();
+  await proxies.close();
+  links.close();
+  let [leastBytes, progressMs] = [Number.POSITIVE_INFINITY, clock.monotonicMs()];
+  for (;;) {
+    const uncopiedBytes = copies?.uncopiedBytes ?? 0;
+    if (uncopiedBytes < leastBytes) [leastBytes, progressMs] = [uncopiedBytes, clock.monotonicMs()];
+    if (uncopiedBytes === 0 || clock.monotonicMs() - progressMs > RETIRE_MS) return { uncopiedBytes };
+    await new Promise<void>((resolve) => clock.alarm(RETIRE_LOOK_MS, resolve));
+  }
 }
 
 async function close(
@@ -153,6 +182,7 @@ async function close(
   await projection.close();
   layers.features.closed();
   layers.life.isOver = true;
+  layers.discards.close();
   monitor.close();
   appender.close();
   await state.flush();

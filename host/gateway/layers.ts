@@ -9,6 +9,7 @@ import type { Message } from "../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
 import { History, RETENTION_MS } from "../store/history/history.ts";
 import { Copies } from "./copies/copies.ts";
+import { DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
 import { DEFAULT_THRESHOLDS, ErrorMonitor } from "./features/alerts/error-monitor.ts";
 import { StorageAlerts } from "./features/alerts/storage-alerts.ts";
@@ -35,7 +36,12 @@ import { Projection } from "./state/projection.ts";
 import { StampFloors } from "./state/stamp-floors.ts";
 import { accountedThrough } from "./state/stated-losses.ts";
 import { storedThrough } from "./state/stored-numbers.ts";
+import { Discards } from "./storing/discards.ts";
+import { Storing } from "./storing/storing.ts";
 import { Tracer } from "./tracing/tracer.ts";
+
+/** Older readings that arrive from another node are history, which alert rules must not take for news. */
+const CURRENT_MS = 60_000;
 
 export type Layers = ReturnType<typeof layersOf>;
 
@@ -57,7 +63,7 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
   const row = (device: string): DeviceRow | undefined => projection.rows.get(device);
   const session = (device: string): Session | undefined => {
     const known = ingest.sessions.get(device);
-    return known?.open === true ? known : undefined;
+    return known?.open === true && ownership.serves(device) ? known : undefined;
   };
   const isProxied = (device: string): boolean => links.isProxied(device);
   const readOnly = (device: string): readonly string[] => links.readOnly(device);
@@ -92,6 +98,35 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     options.onFatal?.(error instanceof Error ? error : new Error(message));
   };
 
+  const discards = new Discards(clock, monitor);
+  const storing: Storing = new Storing({
+    site,
+    broker,
+    clock,
+    logger,
+    ownership,
+    isFull: () => monitor.isRaised("disk-full"),
+    mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
+    onStandInEnded: (device) => {
+      if (!ownership.serves(device)) presence.leave(device);
+      // A board greets again, and its owner answers.
+      if (!isProxied(device)) ingest.release(device);
+    },
+    onShedding: () => proxies.shed(),
+  });
+  /** The owner of a third-party device acts on its readings, whichever node has stored them. */
+  const dispatch = (all: readonly Applied[], isOwn: boolean): void => {
+    if (!ownership.isShared) return isOwn ? features.applied(all) : features.copied(all);
+    const oldestMs = clock.wallMs() - CURRENT_MS;
+    const isActedOn = (one: Applied): boolean =>
+      one.type === "readings" && isProxied(one.row.id)
+        ? ownership.serves(one.row.id) && (isOwn || (one.readings.at(-1)?.timeMs ?? 0) > oldestMs)
+        : isOwn;
+    const [acted, watched] = [all.filter(isActedOn), all.filter((one) => !isActedOn(one))];
+    if (isOwn || acted.length > 0) features.applied(acted);
+    if (watched.length > 0) features.copied(watched);
+  };
+
   const appender: LogAppender = new LogAppender({
     ...{ log, stamps, clock },
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
@@ -122,9 +157,13 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     ...{ appender, clock, monitor, meter, send, isProxied },
     devicesMax: limits.devicesMax,
     isShared: () => ownership.isShared,
+    serves: (device) => ownership.serves(device),
+    stallMs: () => storing.stallMs,
     heard: (device) => presence.heard(device),
     sampling: (device) => tracer?.sampling(device),
-    opened: (device) => features.greeted(device),
+    opened: (device) => {
+      if (ownership.serves(device)) features.greeted(device);
+    },
     commandResult: (device, result) => features.commandResult(device, result),
     updateStatus: (device, status) => {
       features.updateStatus(device, status);
@@ -139,9 +178,9 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     onFull: (full) => storageAlerts.full("state", full),
     onApplied: (applied: readonly Applied[]) => {
       for (const { type, row } of applied) if (type === "edited" && row.isRemoved) presence.leave(row.id);
-      features.applied(applied);
+      dispatch(applied, true);
     },
-    onCopied: (applied) => features.copied(applied),
+    onCopied: (applied) => dispatch(applied, false),
     onBehind: (behind) => {
       appender.hold = behind;
     },
@@ -179,14 +218,21 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
     accepts: () => appender.accepts,
     onError: (error) => failed("serial", error),
   });
-  const proxies = new Proxies({
+  const proxies: Proxies = new Proxies({
     ...options,
-    ...{ monitor, links, ingest, supervisor, presence, ownership, row, devicesMax: limits.devicesMax },
+    ...{ monitor, links, ingest, supervisor, presence, ownership, row },
+    storing,
+    discards,
+    history: (query) => history.raw(state, query).points,
+    slot: () => options.copies?.slot?.() ?? 0,
+    devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),
     onError: (error) => failed("proxies", error),
   });
   return {
     ...{ log, stamps, limits, retentionMs, history, monitor, storageAlerts, ownership, life, features },
     ...{ row, session, isProxied, readOnly, send, receive, sealedLinks, ended, supervisor },
     ...{ appender, ingest, projection, copies, presence, events, links, proxies, tracer },
+    storing,
+    discards,
   };
 }

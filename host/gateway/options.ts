@@ -92,6 +92,11 @@ export interface Gateway extends GatewayService {
   readonly errorMonitor: ErrorMonitor;
   /** Resolves when everything synced so far is applied to the state. For tests and orderly shutdowns. */
   settled(): Promise<void>;
+  /**
+   * Prepares a node's removal from its site: it refuses and sheds all devices, and then waits until another
+   * node has all of its log. `uncopiedBytes` is above 0 if that made no progress for 20 s. Call close() next.
+   */
+  retire(): Promise<{ readonly uncopiedBytes: number }>;
   close(): Promise<void>;
 }
 

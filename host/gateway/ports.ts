@@ -75,6 +75,7 @@ export interface PresenceSink {
 
 /** Which devices this gateway serves, where several share a site. */
 export interface Ownership {
+  readonly isShared: boolean;
   serves(device: string): boolean;
   /** Only this gateway can reach it. */
   keepLocal(device: string): void;

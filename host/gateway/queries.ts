@@ -146,7 +146,7 @@ export class Queries {
       const { gateways, gateway, isSettled } = sharing;
       const isMember = gateways.includes(gateway);
       const detail = !isMember
-        ? "no lease of the cluster: no device is served"
+        ? "this node has no lease: it stores the readings that reach it, but cannot command devices"
         : `${gateways.length} gateways share the devices${isSettled ? "" : "; a handover is under way"}`;
       checks.push({ name: "cluster", ok: isMember, detail });
     }

@@ -7,13 +7,15 @@ import type { Queries } from "./queries.ts";
 
 export async function subscribe(
   { site, clock, broker, audit }: GatewayOptions,
-  { monitor, ingest, presence, ownership, features, isProxied, receive }: Layers,
+  { monitor, ingest, presence, ownership, storing, features, isProxied, receive }: Layers,
   { queries, disposers }: { readonly queries: Queries; readonly disposers: Dispose[] },
 ): Promise<void> {
   const inbox = new Inbox({
     ...{ site, clock, monitor, audit, isProxied },
     receive,
     serves: (device) => ownership.serves(device),
+    takes: (device, delivery) => storing.takesFromBoard(device, delivery),
+    isShedding: () => storing.isShedding,
     availability: (device, word) => presence.hint(device, word),
     patch: (device, patch) => queries.answers.setDesired(device, patch),
     get: (device) => features.stateWanted(device),

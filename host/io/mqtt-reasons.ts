@@ -1,4 +1,5 @@
 /** Reason codes of MQTT 5 (section 2.4), as far as they say what to do with a publish or a connection. */
+import type { ErrorCode } from "../../protocols/table.ts";
 
 export const REASON = {
   unspecified: 0x80,
@@ -49,6 +50,11 @@ export function isTemporary(reason: number): boolean {
     reason === REASON.rateTooHigh ||
     reason === REASON.quotaExceeded
   );
+}
+
+/** The gateway refused a message for a reason that passes, so the broker makes the sender repeat it. */
+export function isStoredLater(code: ErrorCode): boolean {
+  return code === "QUEUE_FULL" || code === "DISK_FULL" || code === "LINK_DOWN";
 }
 
 export function isSize(reason: number): boolean {

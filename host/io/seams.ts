@@ -184,16 +184,28 @@ export interface Delivery {
   /** Address of the sender, known where the sender is. */
   readonly address?: string;
   /**
-   * The sender hears that its message was taken when that is settled; absent where it has heard, or does not
-   * ask.
+   * Makes the broker acknowledge the message only when `stored` resolves. If it rejects with QUEUE_FULL,
+   * DISK_FULL or LINK_DOWN, the broker disconnects the sender, which then sends the message again. Any other
+   * rejection is final, and an MQTT 5 sender gets a negative acknowledgement. Absent at QoS 0 and with an
+   * external broker, which has acknowledged the message already.
    */
   readonly hold?: (stored: Promise<void>) => void;
   /**
-   * For a message with readings: whether this gateway serves their device. Linked brokers deliver it again
-   * while none does.
+   * Where brokers are linked, the node that acknowledges a message also stores it. "here" means that the
+   * sender is connected to this node, and "elsewhere" that it is connected to another. If this is absent,
+   * the node that owns the device stores the message.
+   */
+  readonly storeAt?: "here" | "elsewhere";
+  /** Keeps a board's message from the other nodes, because this node answers the board. */
+  readonly keep?: () => void;
+  /** Disconnects the sender so that it moves to another node. Present only if it is connected to this one. */
+  readonly shed?: () => void;
+  /**
+   * While a site has nodes of version 0.2.0, the owner stores a device's readings. The gateway reports here
+   * whether it is that owner; if no node is, the message comes again with `storeAt` "here".
    */
   readonly served?: (isServed: boolean) => void;
-  /** Newer messages of its sender may have come before it. */
+  /** The message came before and was not stored. Only its readings count: newer messages may have come since. */
   readonly isRedelivered?: boolean;
 }
 

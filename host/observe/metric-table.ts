@@ -162,7 +162,7 @@ export const METRICS: readonly MetricRow[] = [
   ),
   counter(
     "tardigrade_broker_unserved_total",
-    "Messages of plain devices acknowledged and not stored: no gateway served them for a minute.",
+    "Times that the broker disconnected a sender because this node could not store its message.",
   ),
 
   // Serial links; the devices are those of the configuration, so they are few.

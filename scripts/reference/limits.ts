@@ -2,7 +2,6 @@
 import { RECEIVE_MAX, SUBSCRIPTIONS_MAX } from "../../host/broker/client.ts";
 import { SESSION_EXPIRY_S_MAX } from "../../host/broker/connection.ts";
 import { DEFAULT_LIMITS as BROKER } from "../../host/broker/embedded-broker.ts";
-import { REDELIVERY_MS } from "../../host/broker/mesh/redelivery.ts";
 import { AWAY_TICKS, QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../host/broker/mesh/sender.ts";
 import { TICK_MS } from "../../host/broker/mesh/wire.ts";
 import { DRIVER_DEFAULTS } from "../../host/cluster/driver/options.ts";
@@ -64,11 +63,6 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
       "QoS 1 and 2 in memory for a silent box, except `bridge/request`",
       `${count(QUEUE_MESSAGES_MAX)} messages, ${mib(QUEUE_BYTES_MAX)}, ${seconds(QUEUE_MS)}`,
       "the oldest are dropped and counted",
-    ],
-    [
-      "a plain device's reading that no gateway serves",
-      seconds(REDELIVERY_MS),
-      "acknowledged, lost and counted",
     ],
   ],
   "Replicated store": [

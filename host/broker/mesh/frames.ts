@@ -24,10 +24,16 @@ export interface Envelope {
   readonly connected?: Stamp | undefined;
   /** Shared subscriptions for which the receiver was chosen. */
   readonly groups?: readonly string[];
+  /** Set by nodes of version 0.2.0 on a message that no node has stored so far. */
   readonly isRedelivered?: boolean;
+  /** The node that the publisher is connected to stores the readings, so the receiver must not. */
+  readonly isStoredAtEntry?: boolean;
 }
 
-/** Whether a gateway serves the device whose readings a message has; undefined where it has none. */
+/** The first version of the links whose nodes understand `isStoredAtEntry`. Version 1 does not state itself. */
+export const LINK_VERSION = 2;
+
+/** Whether a gateway has stored the readings of a message; undefined where the message has none. */
 export type Served = boolean | undefined;
 
 export type Frame =
@@ -42,6 +48,6 @@ export type Frame =
   | readonly ["have", topics: readonly (readonly [topic: string, stamp: Stamp])[]]
   | readonly ["retained", packet: Published, stamp: Stamp, isStored: boolean]
   // Answers.
-  | readonly ["alive"]
+  | readonly ["alive", version?: number]
   | readonly ["ack", sequence: number, served: Served]
   | readonly ["want", topics: readonly string[]];

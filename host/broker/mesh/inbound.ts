@@ -44,32 +44,44 @@ export class Inbound {
         publishedMs: stamp === undefined ? clock.monotonicMs() - ageMs : undefined,
       });
     const served = envelope.isForGateway ? this.toGateway(envelope, ageMs) : undefined;
-    if (packet.qos > 0 && !router.store.isDurable(ticket))
+    if (packet.qos > 0 && !router.store.isDurable(ticket) && !this.isDiskFull)
       await new Promise<void>((resolve) => this.#waiting.push({ ticket, resolve }));
     return served;
   }
 
-  /** Resolves when the gateway has stored what it took. */
-  async toGateway({ packet, publisher, isRedelivered = false }: Envelope, ageMs: number): Promise<Served> {
+  /** A full disk here must not hold up the publishers at other nodes. */
+  get isDiskFull(): boolean {
+    return this.#options.router.store.isFull;
+  }
+
+  /** Offers a message to the gateway, which stores it only as the device's owner. Resolves when it has. */
+  async toGateway(envelope: Envelope, ageMs: number): Promise<Served> {
+    const { packet, publisher, isRedelivered = false, isStoredAtEntry = false } = envelope;
     const { topic, payload, qos } = packet;
     const held: Promise<void>[] = [];
     let served: Served;
     this.#options.router.notify({
-      ...{ topic, payload, retain: false, ...publisher },
-      ...{ isRedelivered, isLate: isRedelivered || ageMs > LATE_MS },
+      topic,
+      payload,
+      retain: false,
+      ...publisher,
+      isRedelivered,
+      isLate: isRedelivered || ageMs > LATE_MS,
+      ...(isStoredAtEntry || publisher === undefined ? { storeAt: "elsewhere" } : {}),
       ...(qos > 0 ? { hold: (stored: Promise<void>): void => void held.push(stored) } : {}),
       served: (isServed) => {
         served ||= isServed;
       },
     });
-    if (held.length > 0) await Promise.allSettled(held);
-    return served;
+    if (held.length === 0) return served;
+    const outcomes = await Promise.allSettled(held);
+    return outcomes.some(({ status }) => status === "rejected") ? false : served;
   }
 
-  /** Something came to the disk. */
+  /** Something came to the disk, or the disk may have filled up. */
   durable(): void {
     const { store } = this.#options.router;
-    while (this.#waiting[0] !== undefined && store.isDurable(this.#waiting[0].ticket))
+    while (this.#waiting[0] !== undefined && (store.isFull || store.isDurable(this.#waiting[0].ticket)))
       this.#waiting.shift()?.resolve();
   }
 

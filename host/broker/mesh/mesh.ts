@@ -9,25 +9,28 @@
  * that it was taken when those that can be reached have it on their disks. A client id has one connection in
  * the site: the newer ends the older, without its will. No majority is needed for any of it.
  *
+ * The readings in a message are stored by the node that the publisher is connected to, its entry node. That
+ * node sends the acknowledgement, so it alone knows for certain whether the message is stored. Nodes of
+ * version 0.2.0 store what they own instead. While such a node is linked, the owner stores, and the entry
+ * node does so only if no owner did.
+ *
  * Sessions and wills stay at their box: a client that moves begins a new session, and the will of one that
  * dies with its box is published only when that box is back. A subscription counts at another box when word
  * of it has come there, which is before whatever its client publishes next.
  */
-import type { ByteStream, Clock, Dispose, Logger, Meter, Random } from "../../io/seams.ts";
+import type { ByteStream, Clock, Delivery, Dispose, Logger, Meter, Random } from "../../io/seams.ts";
 import type { LinkableBroker } from "../embedded-broker.ts";
 import type { Stamp } from "../message.ts";
 import type { Origin, Published, Relay, Router } from "../router.ts";
-import type { Envelope, Frame, Served } from "./frames.ts";
+import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
 import { Inbound } from "./inbound.ts";
 import { Peer } from "./peer.ts";
-import { Redelivery } from "./redelivery.ts";
 import { RetainedSync } from "./retained-sync.ts";
 import { isNewer, Stamps } from "./stamps.ts";
 import { TICK_MS, Wire } from "./wire.ts";
 
 /** Retained messages are compared each minute: a third box may have what a cut keeps from this one. */
 const COMPARE_TICKS = 120;
-const REDELIVERY_TICKS = 2;
 /** Beyond it the oldest is forgotten, and yields to any other connection of its client. */
 const CONNECTIONS_MAX = 20_000;
 
@@ -57,7 +60,6 @@ export class Mesh implements Relay {
   readonly #stamps: Stamps;
   readonly #retained: RetainedSync;
   readonly #inbound: Inbound;
-  readonly #redelivery: Redelivery;
   readonly #peers = new Map<string, Peer>();
   readonly #accepted = new Set<Wire>();
   /** Subscriptions here, counted by filter. */
@@ -81,7 +83,6 @@ export class Mesh implements Relay {
     const isLocal = (topic: string): boolean => topic.startsWith("$") || topic === urlsTopic;
     this.#retained = new RetainedSync({ ...parts, box, isLocal });
     this.#inbound = new Inbound({ ...parts, retained: this.#retained, connections: this.#connections });
-    this.#redelivery = new Redelivery({ ...options, offer: (envelope) => this.#offer(envelope) });
     for (const session of router.sessions.all())
       for (const filter of session.subscriptions.keys()) this.subscribed(filter, 1);
     router.relay = this;
@@ -121,11 +122,11 @@ export class Mesh implements Relay {
   publish(packet: Published, origin: Origin | undefined): number {
     const router = this.#router;
     const envelope = this.#envelopeOf(packet, origin);
+    if (origin !== undefined && !envelope.isForClients) return this.#fromBoard(envelope, origin);
     const { topic } = packet;
-    const { stamp, isForClients } = envelope;
-    // What is for gateways alone, devices repeat until it is durable.
-    const isQueued = packet.qos > 0 && isForClients && !this.#options.isUrgent(topic);
-    const chosen = isForClients ? this.#chooseGroups(topic) : new Map<string, Peer>();
+    const { stamp } = envelope;
+    const isQueued = packet.qos > 0 && !this.#options.isUrgent(topic);
+    const chosen = this.#chooseGroups(topic);
     const answers: Promise<Served>[] = [];
     for (const peer of this.#peers.values()) {
       const { sender, interest } = peer;
@@ -138,12 +139,65 @@ export class Mesh implements Relay {
       else if (stamp !== undefined) queueMicrotask(() => sender.mark(topic));
     }
     const scope = { stamp, hasGroup: (key: string): boolean => !chosen.has(key) };
-    const ticket = isForClients ? router.route(packet, origin?.session, origin === undefined, scope) : 0;
+    const ticket = router.route(packet, origin?.session, origin === undefined, scope);
     if (origin === undefined) return ticket;
     // The gateway last: what it publishes in answer has a newer stamp, and must not be overwritten.
-    answers.push(this.#inbound.toGateway(envelope, 0));
-    if (isQueued) router.held.push(this.#redelivery.settle(envelope, answers));
+    if (envelope.isStoredAtEntry === true) {
+      const stored = this.#storeHere(envelope, origin);
+      if (stored !== undefined) router.hold(stored);
+      if (answers.length > 0) router.hold(Promise.all(answers).then(() => undefined));
+    } else {
+      answers.push(this.#inbound.toGateway(envelope, 0));
+      if (isQueued) router.hold(this.#storeUnlessOwnerDid(envelope, answers));
+    }
     return ticket;
+  }
+
+  /** A board repeats its messages until a gateway acknowledges them, so they are never queued. */
+  #fromBoard(envelope: Envelope, origin: Origin): number {
+    let isKept = false;
+    const keep = (): void => {
+      isKept = true;
+    };
+    this.#storeHere(envelope, origin, { keep });
+    if (isKept) return 0;
+    for (const { sender, interest } of this.#peers.values()) {
+      if (!interest.match(envelope.packet.topic).isWanted) continue;
+      this.#router.isHeard = true;
+      sender.sendOnce(envelope);
+    }
+    return 0;
+  }
+
+  /** Gives a message of one of this node's clients to the gateway. Returns what its acknowledgement waits for. */
+  #storeHere(
+    { packet, publisher }: Envelope,
+    { shed }: Pick<Origin, "shed">,
+    more?: Pick<Delivery, "keep" | "isRedelivered">,
+  ): Promise<void> | undefined {
+    const { topic, payload, qos } = packet;
+    let stored: Promise<void> | undefined;
+    const hold = (held: Promise<void>): void => {
+      stored = stored === undefined ? held : Promise.all([stored, held]).then(() => undefined);
+    };
+    this.#router.notify({
+      topic,
+      payload,
+      retain: false,
+      storeAt: "here",
+      ...publisher,
+      ...more,
+      ...(shed === undefined ? {} : { shed }),
+      ...(qos > 0 ? { hold } : {}),
+    });
+    return stored;
+  }
+
+  /** If an owner stored the message and could not say so, it is stored twice: QoS 1 is at least once. */
+  async #storeUnlessOwnerDid(envelope: Envelope, answers: readonly Promise<Served>[]): Promise<void> {
+    const served = await Promise.all(answers);
+    if (served.includes(false) && !served.includes(true))
+      await this.#storeHere(envelope, {}, { isRedelivered: true });
   }
 
   subscribed(filter: string, change: 1 | -1): void {
@@ -165,14 +219,18 @@ export class Mesh implements Relay {
 
   #envelopeOf(packet: Published, origin: Origin | undefined): Envelope {
     const { topic, qos, retain, expiryS, properties } = packet;
-    const { who, isWill = false, decision = "route" } = origin ?? {};
+    const { who, session, decision = "route" } = origin ?? {};
     const isForClients = decision === "route";
+    const isWill = session === undefined;
     // A few queued bytes must not keep a socket's chunk alive.
     const payload = qos > 0 && isForClients ? Buffer.from(packet.payload) : packet.payload;
     const connected = isWill && who !== undefined ? this.#connectedAt(who.id) : undefined;
     return {
       packet: { topic, payload, qos, retain, expiryS, properties },
-      ...{ isForGateway: true, isForClients, connected },
+      isForGateway: true,
+      isForClients,
+      connected,
+      isStoredAtEntry: who !== undefined && isForClients && !this.#hasOlderPeer(),
       publisher: who && { clientId: who.id, sender: who.sender, address: who.address },
       stamp: retain && isForClients ? this.#stampFor(topic, connected) : undefined,
     };
@@ -187,6 +245,11 @@ export class Mesh implements Relay {
     const time = Math.max(connected[0], this.#retained.stampOf(topic)?.[0] ?? 0) + 1;
     this.#stamps.seen(time);
     return [time, this.#options.box];
+  }
+
+  #hasOlderPeer(): boolean {
+    for (const { sender } of this.#peers.values()) if (sender.storesAsOwner) return true;
+    return false;
   }
 
   #connectedAt(clientId: string): Stamp {
@@ -209,11 +272,6 @@ export class Mesh implements Relay {
       chosen.set(key, peers[this.#turn % peers.length] as Peer);
     }
     return chosen;
-  }
-
-  #offer(envelope: Envelope): Promise<Served>[] {
-    const linked = [...this.#peers.values()].filter(({ sender }) => sender.isUp);
-    return [this.#inbound.toGateway(envelope, 0), ...linked.map(({ sender }) => sender.enqueue(envelope))];
   }
 
   #connectedElsewhere(clientId: string, stamp: Stamp): void {
@@ -262,11 +320,11 @@ export class Mesh implements Relay {
     this.#tell(this.#heartbeat());
     for (const wire of this.#accepted) {
       wire.tick();
-      wire.send(["alive"]);
+      wire.send(["alive", LINK_VERSION]);
     }
     const senders = [...this.#peers.values()].map(({ sender }) => sender);
     for (const sender of senders) sender.tick();
-    if (this.#ticks % REDELIVERY_TICKS === 0) this.#redelivery.nextRound();
+    this.#inbound.durable();
     if (this.#ticks % COMPARE_TICKS === 0) this.#compareRetained();
     meter.gauge("tardigrade_broker_links", senders.filter(({ isUp }) => isUp).length);
     this.#publishUrls();

@@ -1,6 +1,6 @@
 /** Another box's broker: what it subscribes to, and the connection on which it sends. */
 import type { Stamp } from "../message.ts";
-import type { Envelope, Frame, Served } from "./frames.ts";
+import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
 import type { Inbound } from "./inbound.ts";
 import { Interest } from "./interest.ts";
 import { QUEUE_MESSAGES_MAX, Sender, type SenderOptions } from "./sender.ts";
@@ -67,7 +67,7 @@ export class Peer {
     this.#wire?.close();
     this.#wire = wire;
     this.interest = new Interest(filters);
-    wire.send(["alive"]);
+    wire.send(["alive", LINK_VERSION]);
     if (run === this.#run) return;
     this.#run = run;
     this.#sequence = 0;
@@ -82,7 +82,8 @@ export class Peer {
     const { inbound, isBusy } = this.#options;
     const failed = (error: unknown): void => wire.close(error);
     // The sender keeps what would have to be written here, and brings it on its next connection.
-    if (isBusy() && (sequence > 0 || envelope.stamp !== undefined)) return wire.close();
+    const isWritten = sequence > 0 || envelope.stamp !== undefined;
+    if (isWritten && isBusy() && !inbound.isDiskFull) return wire.close();
     if (sequence === 0) return void inbound.take(envelope, ageMs).catch(failed);
     if (sequence > this.#sequence) {
       this.#sequence = sequence;

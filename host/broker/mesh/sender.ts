@@ -4,7 +4,7 @@
  * need no queue: a topic is marked, and what it holds when there is room is sent.
  */
 import type { ByteStream, Clock, Logger, Meter } from "../../io/seams.ts";
-import type { Envelope, Frame, Served } from "./frames.ts";
+import { type Envelope, type Frame, LINK_VERSION, type Served } from "./frames.ts";
 import type { RetainedSync } from "./retained-sync.ts";
 import { Wire } from "./wire.ts";
 
@@ -48,6 +48,8 @@ export class Sender {
   #lastSequence = 0;
   #sentSequence = 0;
   #silentTicks = 0;
+  /** The version of the links that the other side stated on this connection. */
+  #version = 1;
   #isDialing = false;
   #isClosed = false;
 
@@ -59,6 +61,11 @@ export class Sender {
     return this.#silentTicks >= AWAY_TICKS;
   }
 
+  /** The other node runs version 0.2.0, which stores the readings of all devices that it owns. */
+  get storesAsOwner(): boolean {
+    return this.isUp && this.#version < LINK_VERSION;
+  }
+
   /** For what the next greeting says anyway. */
   tell(frame: Frame): void {
     this.#wire?.send(frame);
@@ -66,7 +73,8 @@ export class Sender {
 
   sendOnce(envelope: Envelope): void {
     if (this.#wire === undefined) return;
-    if (this.#wire.waitingBytes < UNQUEUED_BYTES_MAX) return this.#wire.send(["publish", 0, 0, envelope]);
+    if (this.#wire.waitingBytes < UNQUEUED_BYTES_MAX)
+      return this.#wire.send(["publish", 0, 0, this.#forVersion(envelope)]);
     this.#dropped(envelope);
   }
 
@@ -126,6 +134,7 @@ export class Sender {
       onClose: () => {
         this.#wire = undefined;
         this.isUp = false;
+        this.#version = 1;
         this.#marked.clear();
       },
     });
@@ -138,6 +147,7 @@ export class Sender {
   #answered(frame: Frame): void {
     const { logger, box } = this.#options;
     this.#silentTicks = 0;
+    if (frame[0] === "alive") this.#version = frame[1] ?? 1;
     if (frame[0] === "ack") this.#settle(frame[1], frame[2]);
     if (frame[0] === "want") for (const topic of frame[1]) this.mark(topic);
     if (this.isUp) return;
@@ -160,8 +170,9 @@ export class Sender {
     while (this.#sentSequence < this.#lastSequence) {
       this.#sentSequence += 1;
       const queued = this.#queue.get(this.#sentSequence);
-      if (queued !== undefined)
-        return ["publish", this.#sentSequence, clock.monotonicMs() - queued.publishedMs, queued.envelope];
+      if (queued === undefined) continue;
+      const ageMs = clock.monotonicMs() - queued.publishedMs;
+      return ["publish", this.#sentSequence, ageMs, this.#forVersion(queued.envelope)];
     }
     for (const topic of this.#marked) {
       this.#marked.delete(topic);
@@ -169,6 +180,12 @@ export class Sender {
       if (frame !== undefined) return frame;
     }
     return this.#offers?.next().value;
+  }
+
+  /** An older gateway would store a second time what this node stores, so it does not get such a message. */
+  #forVersion(envelope: Envelope): Envelope {
+    const isHidden = this.#version < LINK_VERSION && envelope.isStoredAtEntry === true;
+    return isHidden ? { ...envelope, isForGateway: false } : envelope;
   }
 
   #settle(sequence: number, served: Served): void {

@@ -46,6 +46,8 @@ export interface CopiesOptions {
   readonly transport: PeerTransport;
   /** Numbers of the site's other gateways on the transport; undefined until they are known. */
   readonly peers: () => readonly number[] | undefined;
+  /** A number from 1 to 63 that no other node of the site has (ingest/adapter-boots.ts). */
+  readonly slot?: () => number;
   /** The version that this gateway speaks (versions.ts); the newest by default. */
   readonly version?: number;
   /** What this gateway reads and sends at most for each other one that catches up. */
@@ -193,6 +195,16 @@ export class Copies implements Cover {
         behindBytes: this.#behindBytes(peer),
         ...(peer.hasHoles ? { lacksHistory: true } : {}),
       }));
+  }
+
+  /** Returns how many bytes of this log the most complete other node lacks, the copies of third nodes included. */
+  get uncopiedBytes(): number {
+    const lackedBy = ({ have }: Pick<CopyPeer, "have">): number => {
+      let bytes = 0;
+      for (const [run, place] of this.#held) bytes += Math.max(0, place - (have.get(run) ?? BEGINNING));
+      return bytes;
+    };
+    return Math.min(lackedBy({ have: new Map() }), ...[...this.#peers.values()].map(lackedBy));
   }
 
   /** In the runs that this gateway wrote, as far as its log has them. */

@@ -4,11 +4,14 @@
  *
  *   1  copies of logs
  *   2  records of unknown types are copied as bytes; history older than the log; shadows merge by key
+ *   3  nodes store without a lease, and compare their histories and their clocks
  */
 import type { StateStore } from "../../store/state-store.ts";
 
 export const FIRST_VERSION = 1;
-export const NEWEST_VERSION = 2;
+export const NEWEST_VERSION = 3;
+/** The first version whose nodes send heartbeats through the broker and compare digests. */
+export const DIGESTS_VERSION = 3;
 
 const PREFIX = "gateway/peer-version/";
 

@@ -28,7 +28,8 @@ export function deviceTopics({ intervalMs }: { readonly intervalMs: number }): F
         }
       },
       presence: (device, state) => {
-        topics.available(device, state);
+        // A node that stands in for the owner would contradict it.
+        if (ownership.serves(device)) topics.available(device, state);
         topics.changed(device);
       },
       stateWanted: (device) => topics.publish(device),

@@ -17,6 +17,7 @@ import type { Applied } from "../state/apply-message.ts";
 import type { DeviceRow } from "../state/device-row.ts";
 import type { EventHub } from "../state/events.ts";
 import type { Projection } from "../state/projection.ts";
+import type { Storing } from "../storing/storing.ts";
 import type { Tracer } from "../tracing/tracer.ts";
 import type { ErrorMonitor } from "./alerts/error-monitor.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
@@ -43,10 +44,11 @@ export interface GatewayHost {
   /** Where messages are traced. */
   readonly tracer: Tracer | undefined;
   readonly ownership: OwnershipGate;
+  readonly storing: Pick<Storing, "isShedding">;
   /** What every feature answers, this one included. */
   readonly queries: GatewayService;
   row(device: string): DeviceRow | undefined;
-  /** Undefined while the device is away. */
+  /** Undefined while the device is offline or this node does not own it. */
   session(device: string): Session | undefined;
   presence(device: string): DeviceState;
   /** Undefined until this gateway has heard it. */
@@ -70,9 +72,12 @@ export type Feature = (host: GatewayHost) => OpenFeature | Promise<OpenFeature>;
 export interface OpenFeature {
   /** For messages about its faults. */
   readonly name: string;
-  /** Records that are on the disk, and in the state. */
+  /**
+   * Records that are on the disk and in the state, and that this node acts on: those that it wrote. Readings
+   * of a third-party device are the exception. They come here at the device's owner, whoever stored them.
+   */
   applied?(applied: readonly Applied[]): void;
-  /** The same of what another gateway of the site has written: that one acts on it. */
+  /** The same for records that another node of the site acts on. */
   copied?(applied: readonly Applied[]): void;
   /** A device came or went. */
   presence?(device: string, state: DeviceState): void;

@@ -2,9 +2,9 @@
  * Which devices this gateway serves. Alone it serves all; where several gateways share a site's broker, each
  * serves what its share gives it (host/cluster/ownership), and what hangs at its own ports.
  *
- * What a gateway does not serve it does not hear: it lets messages, wills, `/set` and `/get` of other
- * gateways' devices pass, and refuses commands for them. It speaks for the whole site on `bridge/...` while
- * it serves the name "bridge", which no device has.
+ * A node commands and configures only the devices that it serves: it ignores `/set` and `/get` of the others,
+ * and refuses commands for them. Storing their readings needs no ownership (storing/storing.ts). A node speaks
+ * for the whole site on `bridge/...` while it serves the name "bridge", which no device has.
  *
  * Letting go: what was accepted is on disk and acknowledged first, so that the next gateway is not sent it
  * again; for DRAIN_MS at most, since a gateway whose disk hangs is one that should let go.
@@ -59,8 +59,11 @@ export interface OwnershipParts {
   readonly proxies: {
     /** What it heard of the device goes to the log now. */
     flush(device: string): void;
-    release(device: string): void;
+    /** Returns false if the device's adapter still has readings to store, and so keeps its session. */
+    release(device: string): boolean;
   };
+  /** Whether the device has a session here that this node opened as its owner. */
+  readonly wasServed: (device: string) => boolean;
   readonly onGained: () => void;
   /** Resolves when this gateway knows what the others have stored; absent where they copy nothing. */
   readonly level?: () => Promise<void>;
@@ -77,6 +80,9 @@ export class OwnershipGate {
   readonly #local = new Set<string>();
   #share: DeviceShare | undefined;
   #parts: OwnershipParts | undefined;
+  #openShare: OpenShare | undefined;
+  /** Resolves when the share that was paused has closed. */
+  #paused: Promise<unknown> | undefined;
   #isLast = true;
   /** Knows what the others have stored; until then it goes on with those that it serves. */
   #isLevel = true;
@@ -90,13 +96,37 @@ export class OwnershipGate {
   open(openShare: OpenShare | undefined, parts: OwnershipParts): void {
     if (openShare === undefined) return;
     this.#parts = parts;
+    this.#openShare = openShare;
+    this.#isLast = false;
+    this.#join(openShare, parts);
+  }
+
+  /** Gives up all devices and the lease, until resume(). */
+  pause(): Promise<unknown> {
+    const share = this.#share;
+    if (share === undefined || this.#paused !== undefined) return this.#paused ?? Promise.resolve();
+    // Closing asks which devices are served, so it begins first.
+    this.#paused = share.close().catch(() => undefined);
+    this.#share = pausedShare(share.state().gateway);
+    return this.#paused;
+  }
+
+  resume(): void {
+    const [paused, openShare, parts] = [this.#paused, this.#openShare, this.#parts];
+    void paused?.then(() => {
+      if (this.#paused !== paused || this.#openShare === undefined) return;
+      this.#paused = undefined;
+      this.#join(openShare as OpenShare, parts as OwnershipParts);
+    });
+  }
+
+  #join(openShare: OpenShare, parts: OwnershipParts): void {
     const share = openShare({
       devices: () => parts.ingest.sessions.keys(),
       local: () => this.#local,
       release: (devices) => this.#release(devices.filter((device) => !this.#local.has(device))),
     });
     this.#share = share;
-    this.#isLast = false;
     this.#isLevel = parts.level === undefined;
     const gained = (): void => {
       this.#isLevel = true;
@@ -113,6 +143,10 @@ export class OwnershipGate {
     });
   }
 
+  /** This node knows what the others have stored, so it serves all devices that it owns. */
+  get isCaughtUp(): boolean {
+    return this.#isLevel;
+  }
   get isShared(): boolean {
     return this.#share !== undefined;
   }
@@ -131,7 +165,12 @@ export class OwnershipGate {
   }
 
   #isServed(device: string): boolean {
-    return this.#parts?.ingest.sessions.get(device)?.open === true;
+    return this.#parts?.wasServed(device) === true;
+  }
+
+  /** Returns the node that serves the device or will, this one included; undefined without a lease. */
+  owner(device: string): string | undefined {
+    return this.#share?.owner(device);
   }
 
   /** Throws DEVICE_ELSEWHERE. */
@@ -154,6 +193,8 @@ export class OwnershipGate {
   }
 
   async close(): Promise<void> {
+    this.#openShare = undefined;
+    await this.#paused;
     const closed = await this.#share?.close();
     if (closed !== undefined) this.#isLast = closed.isLast;
   }
@@ -169,11 +210,18 @@ export class OwnershipGate {
     const isPending = (device: string): boolean => (ingest.sessions.get(device)?.pendingCount ?? 0) > 0;
     while (devices.some(isPending) && clock.monotonicMs() < untilMs)
       await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
-    for (const device of devices) {
-      proxies.release(device);
-      ingest.release(device);
-    }
+    for (const device of devices) if (proxies.release(device)) ingest.release(device);
   }
+}
+
+function pausedShare(gateway: string): DeviceShare {
+  return {
+    serves: () => false,
+    owner: () => undefined,
+    state: () => ({ gateway, gateways: [], isSettled: false }),
+    onGained: () => () => undefined,
+    close: async () => ({ isLast: false }),
+  };
 }
 
 function elsewhere(device: string, owner: string | undefined): TardigradeError {

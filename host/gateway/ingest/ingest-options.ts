@@ -24,6 +24,10 @@ export interface IngestOptions extends UnsequencedParts {
   readonly devicesMax: number;
   /** Other gateways serve devices of this site, too. */
   readonly isShared: () => boolean;
+  /** Whether this node owns the device. */
+  readonly serves: (device: string) => boolean;
+  /** How long the process stood still lately. */
+  readonly stallMs: () => number;
   /** To the device's `down` topic. */
   readonly send: (device: string, message: Message) => void;
   /** Any valid message came from it. */

@@ -19,6 +19,8 @@ import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import {
   advance,
   applyHello,
+  isAfter,
+  isOtherBoard,
   judge,
   judgeHello,
   mayAskResend,
@@ -36,11 +38,16 @@ import { takeUnsequenced } from "./unsequenced.ts";
  */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
 
+/** A second hello confirms the first if it comes within this span. Boards repeat after 0.5 to 30 s. */
+const DOUBT_MS = { min: 400, max: 40_000 } as const;
+
 export class Ingest {
   readonly #options: IngestOptions;
   readonly sessions = new Map<string, Session>();
   readonly totals: IngestTotals = { accepted: 0, duplicates: 0, refused: 0 };
   readonly #duplicates = new Map<string, number>();
+  /** When each device first sent a hello that says that it was erased. */
+  readonly #doubted = new Map<string, number>();
   readonly #requests: DeviceRequests;
   readonly #acknowledger: Acknowledger;
   #sleptMs: number;
@@ -132,7 +139,8 @@ export class Ingest {
   #held(): number {
     if (!this.#options.isShared()) return this.sessions.size;
     let open = 0;
-    for (const session of this.sessions.values()) if (session.open) open += 1;
+    for (const { device, open: isOpen } of this.sessions.values())
+      if (isOpen && this.#options.serves(device)) open += 1;
     return open;
   }
 
@@ -293,9 +301,12 @@ export class Ingest {
 
   #hello(device: string, hello: Hello, payload: Uint8Array): void {
     this.#options.appender.noticeStep();
+    if (this.#options.isProxied(device)) return this.#adapterHello(device, hello, payload);
     let session = this.sessions.get(device);
-    // While another gateway served it, it went on there.
-    const copied = session?.open === true ? undefined : this.#options.copied(device);
+    const known = this.#options.copied(device);
+    // While another node served the device or stood in for this one, the device went on there.
+    const isCurrent = session?.open === true && (known === undefined || !isAfter(known.session, session));
+    const copied = isCurrent ? undefined : known;
     session = copied?.session ?? session;
     if (session === undefined && this.#held() >= this.#options.devicesMax) {
       const message = `${device} is one too many: the gateway holds ${this.#options.devicesMax} devices.`;
@@ -316,12 +327,14 @@ export class Ingest {
       if (session.greeting === undefined) this.#welcome(session, hello, undefined);
       return;
     }
+    if (verdict.replaced && known !== undefined && !this.#isFresh(session, hello)) return;
     // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
     // watermark only.
     const target = verdict.replaced ? newSession(device) : session;
     const { boot, seq, replaced, gaps } = verdict;
-    const originMs = sharedOrigin(target, hello, wallMs);
-    const older = copied?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
+    const mapped = known?.session.helloBoot === hello.boot && !replaced ? known.session : target;
+    const originMs = sharedOrigin(mapped, hello, { wallMs, stallMs: this.#options.stallMs() });
+    const older = known?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
     const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
     const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
     if (!this.#append(target, body, payload)) return;
@@ -331,9 +344,55 @@ export class Ingest {
     applyHello(target, hello, verdict, wallMs);
     target.uptime.begin(hello.uptimeUs, this.#options.clock.monotonicMs());
     this.sessions.set(device, target);
-    if (copied !== undefined) target.originMs = originMs;
+    if (known !== undefined) target.originMs = originMs;
     this.#requests.met(device);
     this.#greet(target, hello, verdict);
+  }
+
+  /**
+   * A hello that waited in a starved process or a stuck connection is older than what the other nodes have
+   * heard since, and so looks like that of an erased board. A board that was really erased says it again.
+   */
+  #isFresh(session: Session, hello: Hello): boolean {
+    const { device } = session;
+    const nowMs = this.#options.clock.monotonicMs();
+    const doubtedMs = nowMs - (this.#doubted.get(device) ?? Number.NEGATIVE_INFINITY);
+    if (isOtherBoard(session, hello) || (doubtedMs >= DOUBT_MS.min && doubtedMs <= DOUBT_MS.max)) {
+      this.#doubted.delete(device);
+      return true;
+    }
+    if (doubtedMs > DOUBT_MS.max) this.#doubted.set(device, nowMs);
+    return false;
+  }
+
+  /**
+   * The hello of a third-party device's adapter in this process. Its boot is this node's alone, so nothing
+   * that other nodes know of the device bears on it.
+   */
+  #adapterHello(device: string, hello: Hello, payload: Uint8Array): void {
+    const { clock, devicesMax, isShared } = this.#options;
+    const before = this.sessions.get(device);
+    if (before === undefined && !isShared() && this.sessions.size >= devicesMax) {
+      this.#refuse(
+        "DEVICE_LIMIT",
+        device,
+        `${device} is one too many: the gateway holds ${devicesMax} devices.`,
+      );
+      return this.#welcome(newSession(device), hello, "DEVICE_LIMIT");
+    }
+    const session = before?.open === true && before.boot === hello.boot ? before : newSession(device);
+    if (session.recentSessions.includes(hello.session)) {
+      if (session.greeting === undefined) this.#welcome(session, hello, undefined);
+      return;
+    }
+    const seq = Math.max(session.seq, hello.oldestSeq - 1);
+    const verdict = { kind: "accept", boot: hello.boot, seq, replaced: false, gaps: [] } as const;
+    const { kind: _, ...told } = verdict;
+    if (!this.#append(session, { type: "hello", hello, ...told }, payload)) return;
+    applyHello(session, hello, verdict, clock.wallMs());
+    session.uptime.begin(hello.uptimeUs, clock.monotonicMs());
+    this.sessions.set(device, session);
+    this.#greet(session, hello, verdict);
   }
 
   /** The device forgets what the welcome says is durable. */

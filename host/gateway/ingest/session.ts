@@ -282,15 +282,22 @@ function isAnotherLife(session: Session, hello: Hello, shared: Sharing | undefin
 }
 
 /**
- * When the hello's boot began. Where gateways copy each other's readings, a little difference between their
- * clocks is not taken for news: a reading that two of them took has one time.
+ * Returns when the hello's boot began. A board that moves sends its last messages to two nodes, and both must
+ * give them the same time. So the origin that the site knows stays, unless it is off by more than the nodes'
+ * clocks and the hello's delay explain. `stallMs` is how long the hello may have waited for this process.
  */
-export function sharedOrigin(session: Session, hello: Hello, wallMs: number): number {
+export function sharedOrigin(
+  session: Session,
+  hello: Hello,
+  { wallMs, stallMs }: { readonly wallMs: number; readonly stallMs: number },
+): number {
   const originMs = originOf(hello, wallMs);
   const isKnown = session.known && session.originMs !== 0 && hello.boot === session.helloBoot;
-  return isKnown && Math.abs(originMs - session.originMs) <= SAME_ORIGIN_MS ? session.originMs : originMs;
+  const laterMs = originMs - session.originMs;
+  const isSame = laterMs >= -SAME_ORIGIN_MS && laterMs <= SAME_ORIGIN_MS + stallMs;
+  return isKnown && isSame ? session.originMs : originMs;
 }
-const SAME_ORIGIN_MS = 100;
+const SAME_ORIGIN_MS = 2_000;
 
 function originOf(hello: Hello, wallMs: number): number {
   return wallMs - hello.uptimeUs / 1000;
@@ -352,7 +359,7 @@ export function rememberSession(recent: number[], session: number): void {
   if (recent.length > RECENT_SESSIONS_MAX) recent.shift();
 }
 
-function isAfter(
+export function isAfter(
   a: { readonly boot: number; readonly seq: number },
   b: { readonly boot: number; readonly seq: number },
 ): boolean {

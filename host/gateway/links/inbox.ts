@@ -21,6 +21,10 @@ export interface InboxOptions {
   readonly receive: (device: string, payload: Uint8Array) => void;
   /** Another gateway hears the others. */
   readonly serves: (device: string) => boolean;
+  /** Decides whether this node stores a message of a board; it may also disconnect the board. */
+  readonly takes: (device: string, delivery: Delivery) => boolean;
+  /** This node cannot store, so boards should move to another. */
+  readonly isShedding: () => boolean;
   /** The gateway speaks for the device; nobody else may. */
   readonly isProxied: (device: string) => boolean;
   readonly availability: (device: string, word: string) => void;
@@ -42,7 +46,7 @@ export class Inbox {
   }
 
   async subscribe(broker: Broker): Promise<Dispose[]> {
-    const { receive, isProxied, availability, get, request } = this.#options;
+    const { receive, isProxied, availability, get, request, serves, takes, isShedding } = this.#options;
     const words = new TextDecoder();
     const disposers: Dispose[] = [];
     const channel = async (
@@ -58,8 +62,9 @@ export class Inbox {
               const device = delivery.topic.slice(this.#prefix.length, -name.length - 1);
               if (!isDeviceId(device)) return this.#refuse("DEVICE_ID_INVALID", delivery, device);
               if (own && !isOwner(delivery, device)) return this.#refuse("TOPIC_FOREIGN", delivery, device);
-              if (!this.#options.serves(device)) return;
-              handle(device, delivery);
+              // On a full disk the broker cannot confirm this retained message, and the board would wait for ever.
+              if (name === "availability" && isShedding()) return delivery.shed?.();
+              if (name === "up" ? takes(device, delivery) : serves(device)) handle(device, delivery);
             }),
           // A device repeats its messages until they are acknowledged as durable.
           { isRepeated: name === "up" },
@@ -131,6 +136,8 @@ export class Inbox {
   }
 
   #guard(delivery: Delivery, work: () => void): void {
+    // A request must not act twice.
+    if (delivery.isRedelivered === true) return;
     try {
       work();
     } catch (error) {

@@ -8,6 +8,8 @@ import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { Ingest } from "../ingest/ingest.ts";
 import type { ErrorReports, Ownership, PresenceSink } from "../ports.ts";
 import type { Supervisor } from "../recovery-service.ts";
+import { nextAdapterBoot } from "../ingest/adapter-boots.ts";
+import type { Storing } from "../storing/storing.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";
 import type { ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
@@ -15,10 +17,14 @@ import type { ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
 /** At the gateway's end the log gets so long for what its devices said last. */
 const END_MS = 2000;
 const LOOK_MS = 5;
+const TOO_FAST =
+  "They came faster than the disk took them, and the sender does not wait for acknowledgements. Check the disk, or publish with QoS 1.";
 
 export interface KnownDevice {
   readonly label?: string;
   readonly helloBoot: number;
+  readonly numbers: readonly { readonly boot: number }[];
+  readonly boots: readonly { readonly boot: number }[];
   /** By metric. */
   readonly values: Readonly<Record<string, unknown>>;
 }
@@ -36,25 +42,65 @@ export interface ProxiesOptions {
   readonly ingest: Ingest;
   readonly presence: PresenceSink;
   readonly ownership: Ownership;
-  readonly devicesMax: number;
+  readonly storing: Storing;
+  readonly discards: ProxyHost["discards"];
+  readonly history: ProxyHost["history"];
+  /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
+  readonly slot: () => number;
+  /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
+  readonly devicesMax: () => number;
   /** What is known of the device. */
   readonly row: (device: string) => KnownDevice | undefined;
   readonly onError: (error: unknown) => void;
 }
 
+interface Adapter {
+  readonly device: ProxyDevice;
+  readonly handlers: ProxyHandlers;
+  /** This node owned the device when the adapter last greeted; otherwise the adapter only stores readings. */
+  isOwned: boolean;
+}
+
 export class Proxies {
   readonly #options: ProxiesOptions;
   #sources: readonly ProxySource[] = [];
-  readonly #devices = new Map<string, { readonly device: ProxyDevice; readonly handlers: ProxyHandlers }>();
+  readonly #devices = new Map<string, Adapter>();
 
   constructor(options: ProxiesOptions) {
     this.#options = options;
   }
 
-  async open(sources: readonly ProxySource[]): Promise<void> {
-    const host = this.#host();
+  async listen(sources: readonly ProxySource[]): Promise<void> {
     this.#sources = sources;
-    for (const source of sources) await source.open(host);
+    for (const source of sources) await source.listen?.(this.#host());
+  }
+
+  async open(): Promise<void> {
+    for (const source of this.#sources) await source.open(this.#host());
+  }
+
+  /** Some reading is not on the disk yet. */
+  get isBehind(): boolean {
+    return [...this.#devices.values()].some(({ device }) => device.isBehind);
+  }
+
+  isOwned(id: string): boolean {
+    return this.#devices.get(id)?.isOwned === true;
+  }
+
+  /** Adapters of devices that this node owns now greet again, which makes it send what is desired of them. */
+  gained(): void {
+    for (const [id, adapter] of this.#devices) {
+      if (adapter.isOwned || !this.#options.ownership.serves(id)) continue;
+      adapter.isOwned = true;
+      adapter.device.send({ kind: "helloRequest", code: 0 });
+    }
+  }
+
+  /** Disconnects the senders that wait for this node's disk, so that they send to another node. */
+  shed(): void {
+    const error = new TardigradeError("DISK_FULL", "This node's disk is full.");
+    for (const { device } of this.#devices.values()) device.refuseWaiting(error);
   }
 
   async close(): Promise<void> {
@@ -72,9 +118,8 @@ export class Proxies {
   async #stored(): Promise<void> {
     const { clock } = this.#options;
     const endMs = clock.monotonicMs() + END_MS;
-    const isBehind = (): boolean => [...this.#devices.values()].some(({ device }) => device.isBehind);
     for (const { device } of this.#devices.values()) device.flush();
-    while (isBehind() && clock.monotonicMs() < endMs)
+    while (this.isBehind && clock.monotonicMs() < endMs)
       await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
   }
 
@@ -83,19 +128,48 @@ export class Proxies {
     this.#devices.get(id)?.device.flush();
   }
 
-  /** Another gateway speaks for it from now on. */
-  release(id: string): void {
+  /** Another node owns the device from now on. Returns false if its adapter stays, to store what it holds. */
+  release(id: string): boolean {
     const proxied = this.#devices.get(id);
-    if (proxied === undefined) return;
+    if (proxied === undefined) return true;
+    proxied.isOwned = false;
+    if (proxied.device.isBehind) return false;
     this.#devices.delete(id);
     this.#options.links.remove(id);
     proxied.handlers.onReleased?.();
+    return true;
+  }
+
+  /** Throws DEVICE_LIMIT. */
+  #mustHaveRoom(id: string): void {
+    const { ingest, ownership, devicesMax } = this.#options;
+    // Boards count as well where the gateway runs alone.
+    const isNew = !ownership.isShared && !ingest.sessions.has(id);
+    const count = Math.max(this.#devices.size, isNew ? ingest.sessions.size : 0);
+    if (count >= devicesMax())
+      throw new TardigradeError(
+        "DEVICE_LIMIT",
+        `The gateway holds ${count} devices already. Raise limits.devices to take more.`,
+        { context: { component: "proxy", device: id } },
+      );
+  }
+
+  #nextBoot(id: string): number {
+    const { row, ingest, slot, clock, random } = this.#options;
+    const { helloBoot = 0, boots = [], numbers = [] } = row(id) ?? {};
+    const known = [...boots, ...numbers].map(({ boot }) => boot);
+    const highest = Math.max(helloBoot, ingest.sessions.get(id)?.helloBoot ?? 0, ...known);
+    return nextAdapterBoot(highest, { slot: slot(), wallMs: clock.wallMs(), random });
   }
 
   #host(): ProxyHost {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
+    const { storing, discards, history } = this.#options;
     return {
+      storing,
+      discards,
+      history,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),
@@ -105,15 +179,12 @@ export class Proxies {
       },
       device: (id, handlers, { silenceMs, isFree = false, isLocal = false } = {}) => {
         checkDeviceId(id);
-        if (this.#devices.size >= this.#options.devicesMax) {
-          throw new TardigradeError(
-            "DEVICE_LIMIT",
-            `The gateway holds ${this.#devices.size} devices already.`,
-          );
-        }
+        this.#mustHaveRoom(id);
         const device = new ProxyDevice({
           ...{ device: id, handlers, clock, random, meter },
-          lastBoot: this.#options.row(id)?.helloBoot ?? 0,
+          boot: this.#nextBoot(id),
+          onDropped: () =>
+            discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
           receive: (payload) => {
             try {
               ingest.receive(id, payload);
@@ -122,14 +193,16 @@ export class Proxies {
             }
           },
           heard: () => {
-            if (ingest.sessions.get(id)?.open) presence.heard(id);
+            if (ingest.sessions.get(id)?.open && storing.attends(id)) presence.heard(id);
           },
-          offline: () => presence.wasGone(id),
+          offline: () => {
+            if (storing.attends(id)) presence.wasGone(id);
+          },
           hasLastWill: () => presence.setSilence(id, Number.POSITIVE_INFINITY),
         });
         links.add(device);
         if (isLocal) ownership.keepLocal(id);
-        this.#devices.set(id, { device, handlers });
+        this.#devices.set(id, { device, handlers, isOwned: ownership.serves(id) });
         if (silenceMs !== undefined) presence.setSilence(id, silenceMs);
         if (isFree) presence.setFree(id);
         return device;

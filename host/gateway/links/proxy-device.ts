@@ -8,10 +8,10 @@
  *
  * What cannot be as on a device: nothing outlives the gateway's process. Each start is a new boot, and what
  * the foreign device said while the gateway was away was said to nobody. While the log takes nothing the
- * queue fills; beyond QUEUE_MAX readings are dropped, and a drop record states how many as soon as there is
- * room.
+ * queue fills. A sender that waits for its acknowledgement is then refused (reserve()). Other senders' readings
+ * are dropped beyond QUEUE_MAX; an alert reports that, and a drop record states how many when there is room.
  */
-import { isTardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import type { Command, Message, Telemetry, Value } from "../../../protocols/messages.generated.ts";
 import { CAPABILITIES, ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
@@ -25,6 +25,8 @@ import type { ProxyDescription, ProxyHandlers, ProxyPort } from "./proxy-port.ts
 
 /** Messages without a durable acknowledgement, of one device. */
 export const QUEUE_MAX = 256;
+/** The same where senders wait for their acknowledgements. The broker stops reading long before that. */
+const AWAITED_MAX = 20_000;
 /** Readings gather for so long, so that one payload with ten values is one message. */
 export const BATCH_MS = 50;
 /** Without progress for so long, what is in flight is sent again. */
@@ -46,8 +48,8 @@ const CAPABILITY_BITS =
 export interface ProxyDeviceOptions {
   readonly device: string;
   readonly handlers: ProxyHandlers;
-  /** Boot of the newest hello in the log; this boot is the one after it. */
-  readonly lastBoot: number;
+  /** No other adapter of the device has had this one (ingest/adapter-boots.ts). */
+  readonly boot: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly meter: Meter;
@@ -56,6 +58,8 @@ export interface ProxyDeviceOptions {
   readonly heard: () => void;
   readonly offline: () => void;
   readonly hasLastWill: () => void;
+  /** A reading was dropped because the queue is full. */
+  readonly onDropped: () => void;
 }
 
 interface Queued {
@@ -86,7 +90,11 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #seq = 0;
   readonly #queue: Queued[] = [];
   /** Whose senders wait, in the order of their numbers. */
-  readonly #untilStored: { readonly seq: number; readonly resolve: () => void }[] = [];
+  readonly #untilStored: (PromiseWithResolvers<void> & { readonly seq: number })[] = [];
+  /** Between reserve() and stored(). */
+  #isAwaited = false;
+  /** The gateway has no room for another device. */
+  #isRefused = false;
   /** How many of the queue, from its front. */
   #inFlight = 0;
   #batch: { readonly uptimeUs: number; readonly readings: Reading[] } | undefined;
@@ -107,7 +115,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#options = options;
     this.device = options.device;
     this.#alarms = new NamedAlarms(options.clock);
-    this.#boot = options.lastBoot + 1;
+    this.#boot = options.boot;
     this.#startMs = passedMs(options.clock) - REACH_MS;
   }
 
@@ -121,6 +129,18 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   close(): void {
     this.#closed = true;
     this.#alarms.close();
+    this.refuseWaiting(new TardigradeError("LINK_DOWN", "The gateway is shutting down."));
+  }
+
+  /** Senders that wait get no acknowledgement. What they sent may still be stored. */
+  refuseWaiting(error: TardigradeError): void {
+    for (const { reject } of this.#untilStored.splice(0)) reject(error);
+  }
+
+  reserve(): void {
+    if (this.#queue.length >= AWAITED_MAX)
+      throw new TardigradeError("QUEUE_FULL", `Too many messages of ${this.device} wait for the disk.`);
+    this.#isAwaited = true;
   }
 
   describe(description: ProxyDescription): void {
@@ -150,8 +170,9 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
-    if (this.#queue.length >= QUEUE_MAX) {
+    if (this.#queue.length >= QUEUE_MAX && !this.#isAwaited) {
       this.#dropped += 1;
+      this.#options.onDropped();
       this.#options.meter.count("tardigrade_proxy_readings_dropped_total");
       return;
     }
@@ -167,15 +188,17 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   stored(): Promise<void> {
+    this.#isAwaited = false;
     this.#flushBatch();
     if (this.#queue.length === 0) return Promise.resolve();
-    const seq = this.#seq;
-    return new Promise((resolve) => this.#untilStored.push({ seq, resolve }));
+    const waiting = { ...Promise.withResolvers<void>(), seq: this.#seq };
+    this.#untilStored.push(waiting);
+    return waiting.promise;
   }
 
   /** Something that it said is not on the disk. */
   get isBehind(): boolean {
-    return this.#welcomed && (this.#queue.length > 0 || this.#batch !== undefined);
+    return !this.#isRefused && (this.#queue.length > 0 || this.#batch !== undefined);
   }
 
   /** Sends what waits for more of its kind. */
@@ -210,7 +233,9 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (this.#closed) return;
     switch (message.kind) {
       case "welcome":
-        if (message.session !== this.#session || message.code !== 0) return;
+        if (message.session !== this.#session) return;
+        this.#isRefused = message.code !== 0;
+        if (this.#isRefused) return;
         this.#welcomed = true;
         if (this.#wasHeard) this.#options.heard();
         this.#wasHeard = false;
@@ -235,10 +260,11 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     }
   }
 
-  #hello(): void {
+  /** `isRepeated`: the last hello is still unanswered, and a new session would make its answer void. */
+  #hello(isRepeated = false): void {
     const description = this.#description;
     if (description === undefined || this.#closed) return;
-    this.#session = this.#options.random.u32();
+    if (!isRepeated) this.#session = this.#options.random.u32();
     this.#welcomed = false;
     this.#receive({
       kind: "hello",
@@ -300,7 +326,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   #again(): void {
-    if (!this.#welcomed) return this.#hello();
+    if (!this.#welcomed) return this.#hello(true);
     this.#inFlight = 0;
     this.#pump();
   }

@@ -6,8 +6,11 @@
  */
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
+import type { HistoryQuery, RawPoint } from "../../store/history/history.ts";
 import type { ErrorReports } from "../ports.ts";
 import type { Supervisor } from "../recovery-service.ts";
+import type { Discards } from "../storing/discards.ts";
+import type { Storing } from "../storing/storing.ts";
 
 export interface ProxyDescription {
   readonly board: string;
@@ -38,9 +41,11 @@ export interface ProxyPort {
    */
   cameLate?(count: number): void;
   /**
-   * Settled when every reading so far is on the disk; else the sender may be told that it arrived, and lose
-   * it.
+   * Promises that no reading is dropped until the next stored(). Throws QUEUE_FULL if there is no room; the
+   * sender must then not be acknowledged.
    */
+  reserve(): void;
+  /** Resolves when every reading so far is on the disk. Rejects if this node gives up on storing them. */
   stored(): Promise<void>;
   /**
    * Whole reported state. It answers desired when every entry that both have is the same. `readOnly` are
@@ -88,6 +93,10 @@ export interface ProxyHost {
   device(id: string, handlers: ProxyHandlers, options?: ProxyOptions): ProxyPort;
   /** False for a device that another gateway of the site speaks for. */
   serves(id: string): boolean;
+  readonly storing: Pick<Storing, "attendsTo" | "fateOf" | "isShedding">;
+  readonly discards: Pick<Discards, "add">;
+  /** Returns the stored readings of a short span. */
+  history(query: HistoryQuery): readonly RawPoint[];
   /**
    * What is stored of a device: the label is empty where its hello had none. Undefined for one that never
    * said hello.
@@ -109,6 +118,11 @@ export interface ProxyOptions {
 }
 
 export interface ProxySource {
+  /**
+   * Subscribes before the broker serves its first client, so that nothing is acknowledged unheard. What comes
+   * must wait for open(), because a node of a site first learns which devices the others know.
+   */
+  listen?(host: ProxyHost): void | Promise<void>;
   open(host: ProxyHost): void | Promise<void>;
   close(): void | Promise<void>;
 }

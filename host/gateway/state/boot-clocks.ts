@@ -2,8 +2,10 @@
  * How a device's boots map to the wall clock: what it measures has the time of its own crystal, counted from
  * the boot.
  */
+import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
+
 /** Boots whose clock is remembered, for messages that a warm reset left in the ring. */
-export const BOOTS_MAX = 8;
+const BOOTS_MAX = 8;
 /** Of the newest runs: nothing comes of older ones any more. */
 const RUNS_TOLD_MAX = 16;
 
@@ -28,14 +30,24 @@ interface Boots {
   readonly lastSeenMs: number;
 }
 
+/** Adds a boot in its order, and forgets the oldest other one that no node can still be using. */
+export function addBoot({ boots }: Boots, added: BootClock): void {
+  boots.push(added);
+  boots.sort((a, b) => a.boot - b.boot);
+  const live = liveAdapterBoots(boots);
+  if (boots.length <= BOOTS_MAX + live.length) return;
+  boots.splice(
+    boots.findIndex((one) => one !== added && !live.includes(one)),
+    1,
+  );
+}
+
 /** What a run takes for the beginning of a boot; `begun` is the boot where nobody else told of it. */
 export function originBy(row: Boots, begun: BootClock, source: string): BootClock {
   let known = row.boots.find(({ boot }) => boot === begun.boot);
   if (known === undefined) {
     known = begun;
-    row.boots.push(begun);
-    row.boots.sort((a, b) => a.boot - b.boot);
-    if (row.boots.length > BOOTS_MAX) row.boots.shift();
+    addBoot(row, begun);
   }
   known.origins = withOrigin(known.origins, source, begun.originMs);
   return { ...known, originMs: begun.originMs };
@@ -102,8 +114,6 @@ export function bootClock(
   };
   // Kept, so that the boot's other messages stand in their right distance to the first.
   if (source !== undefined) return originBy(row, guess, source);
-  row.boots.push(guess);
-  row.boots.sort((a, b) => a.boot - b.boot);
-  if (row.boots.length > BOOTS_MAX) row.boots.shift();
+  addBoot(row, guess);
   return guess;
 }

@@ -11,7 +11,7 @@ import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import type { DeclaredArgument } from "../service.ts";
 import type { DeviceFirmware } from "../update-service.ts";
-import { BOOTS_MAX, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
+import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
@@ -241,12 +241,11 @@ export function mapBoot(
     ...{ originMs, mappedMs: wallMs, metrics, app, version },
     ...(source === undefined ? {} : { origins: withOrigin(known?.origins, source, originMs) }),
   };
-  if (known === undefined) row.boots.push({ boot: hello.boot, ...mapped });
+  if (known === undefined) addBoot(row, { boot: hello.boot, ...mapped });
   else Object.assign(known, mapped);
   if (source !== undefined)
     for (const { boot, originMs: toldMs } of record.origins?.slice(1) ?? [])
       originBy(row, { boot, originMs: toldMs, metrics }, source);
-  if (row.boots.length > BOOTS_MAX) row.boots.shift();
   rememberSession(row.recentSessions, hello.session);
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { encodeRecord } from "../ingest/record.ts";
+import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { missingOf } from "./stored-numbers.ts";
@@ -35,7 +36,8 @@ export class Introductions {
     const row = this.#source.row(device);
     if (row === undefined || row.helloBoot === 0) return undefined;
     this.#segments.set(device, base);
-    const known = { ...row, values: {}, boots: row.boots.slice(-BOOTS_TOLD) };
+    const told = new Set([...row.boots.slice(-BOOTS_TOLD), ...liveAdapterBoots(row.boots)]);
+    const known = { ...row, values: {}, boots: row.boots.filter((boot) => told.has(boot)) };
     const body = { type: "device", json: JSON.stringify(known) } as const;
     return encodeRecord({ device, stamp, wallMs: this.#source.wallMs(), body });
   }

@@ -2,6 +2,7 @@
  * Adds what another gateway knows of a device to this one's row, where the records that told it are in no
  * log any more. Of each part the newer one counts, so the order of merges and records does not matter.
  */
+import { isAdapterBoot } from "../ingest/adapter-boots.ts";
 import { originBy } from "./boot-clocks.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
@@ -36,7 +37,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
 /** Before the first record of the device behind a hole in the run `source`. */
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
   // Its boot counter went back in the hole: the old numbers would hide the new messages.
-  if (isNewer(row, told, "hello") && told.helloBoot < row.helloBoot)
+  if (isNewer(row, told, "hello") && told.helloBoot < row.helloBoot && !isAdapterBoot(told.helloBoot))
     Object.assign(row, { boots: [], numbers: [], losses: [] });
   takeNewer(row, told);
   for (const { origins, ...boot } of told.boots) {
@@ -48,7 +49,8 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
 
 /** Only when this log has all that the other has: what is stored there counts as stored here. */
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
-  const isSameDevice = told.helloBoot <= row.helloBoot || isNewer(row, told, "hello");
+  const isSameDevice =
+    isAdapterBoot(told.helloBoot) || told.helloBoot <= row.helloBoot || isNewer(row, told, "hello");
   takeNewer(row, told);
   if (isSameDevice) addNumbers(row.numbers, told.numbers);
   if (row.boots.length === 0) row.boots = told.boots;

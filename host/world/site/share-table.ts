@@ -32,6 +32,9 @@ export class ShareTable {
       };
     };
   }
+  hasLease(gateway: string): boolean {
+    return this.#hosts.has(gateway);
+  }
   ownerOf(device: string): string | undefined {
     return this.#owners.get(device);
   }

@@ -74,6 +74,7 @@ export class SharedSite {
       },
       copies: {
         ...{ gateway: name, version, transport: { ...own, send } },
+        slot: () => number,
         peers: () => all.filter((other) => other !== number),
       },
     };
@@ -105,7 +106,7 @@ export class SharedSite {
   #look(): void {
     const { clock, random, boards } = this.#options;
     const nowMs = clock.monotonicMs();
-    const able = this.#able();
+    const able = this.#able().filter((name) => this.#table.hasLease(name));
     for (const name of [...this.#up].map(nameOf)) if (!able.includes(name)) this.#office.end(name);
     this.#office.look();
     for (const board of boards) {

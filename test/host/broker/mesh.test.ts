@@ -1,8 +1,8 @@
 /** Linked brokers behave as one towards their clients, also through cuts and power cuts. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { REDELIVERY_MS } from "../../../host/broker/mesh/redelivery.ts";
 import { QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../../host/broker/mesh/sender.ts";
 import type { Delivery } from "../../../host/io/seams.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { BOXES, type BoxName, LinkedBrokers } from "../../support/linked-brokers.ts";
 import type { RawClient } from "../../support/mqtt-raw.ts";
 
@@ -105,47 +105,61 @@ describe("cuts", () => {
   });
 });
 
-describe("readings of plain devices", () => {
+describe("readings of third-party devices", () => {
   let owner: BoxName | undefined;
-  let taken: string[];
+  let taken: BoxName[];
   let disk: PromiseWithResolvers<void>;
-  beforeEach(async () => {
+  /** Each gateway stores as a gateway of its version does. */
+  async function subscribeGateways(): Promise<void> {
     [owner, taken, disk] = ["b", [], Promise.withResolvers<void>()];
     for (const box of BOXES)
-      await site.boxes[box].broker.subscribe("t", ({ served, hold, isLate }) => {
-        served?.(box === owner);
-        if (box !== owner) return;
-        taken.push(isLate ? `${box}, late` : box);
+      await site.boxes[box].broker.subscribe("t", ({ served, hold, storeAt }) => {
+        const stores = storeAt === undefined || site.older.has(box) ? box === owner : storeAt === "here";
+        served?.(stores);
+        if (!stores) return;
+        taken.push(box);
         hold?.(disk.promise);
       });
-  });
+  }
+  beforeEach(subscribeGateways);
 
-  test("the PUBACK waits until the gateway of the other box has stored it", async () => {
+  test("the node that the device is connected to stores them, and the PUBACK waits for that", async () => {
     await say(plug, "t", "21", { qos: 1 });
     await site.pass(AWAY_MS);
     expect(await isAcknowledged()).toBe(false);
     disk.resolve();
     await plug.next("puback");
-    expect(taken).toEqual(["b"]);
+    expect(taken).toEqual(["a"]);
   });
 
-  test("when that box dies, until its successor has; subscribers get it once", async () => {
-    const app = await site.subscriber("c", "t");
+  test("a node that is cut off stores them once, and subscribers elsewhere are not needed", async () => {
     disk.resolve();
-    site.isolate("b");
+    site.isolate("a");
     await say(plug, "t", "21", { qos: 1 });
-    await site.pass(10_000);
-    expect(await isAcknowledged()).toBe(false);
-    owner = "c";
-    await site.pass(3000);
-    expect([await isAcknowledged(), taken, await app.heard()]).toEqual([true, ["c, late"], ["21"]]);
+    await site.pass(AWAY_MS);
+    expect(await isAcknowledged()).toBe(true);
+    await site.heal();
+    expect(taken).toEqual(["a"]);
   });
 
-  test("where nobody serves for a minute it is counted as lost", async () => {
-    owner = undefined;
+  test("a sender whose message cannot be stored is disconnected without a PUBACK", async () => {
     await say(plug, "t", "21", { qos: 1 });
-    await site.pass(REDELIVERY_MS + 1000);
-    expect([await isAcknowledged(), counted("unserved")]).toEqual([true, 1]);
+    disk.reject(new TardigradeError("DISK_FULL", "The disk is full."));
+    await plug.closed();
+    expect([plug.packets.some(({ cmd }) => cmd === "puback"), counted("unserved")]).toEqual([false, 1]);
+  });
+
+  test.each([
+    ["b", ["b"]],
+    [undefined, ["a"]],
+  ] as const)("beside a node of version 0.2.0, with owner %s, they are stored at %s", async (name, stored) => {
+    site.older.add("b");
+    await site.pass(1000);
+    owner = name;
+    disk.resolve();
+    await say(plug, "t", "21", { qos: 1 });
+    await site.pass(1000);
+    expect([await isAcknowledged(), taken]).toEqual([true, stored]);
   });
 });
 

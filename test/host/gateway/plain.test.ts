@@ -294,6 +294,7 @@ describe("what comes from anybody", () => {
     expect(world.gateway.devices().filter(({ id }) => id !== "zigbee2mqtt-proto")).toEqual([]);
     expect(world.gateway.errors().map(({ code }) => code)).toEqual([
       "PAYLOAD_OVERSIZE",
+      "DEVICE_ID_INVALID",
       "PAYLOAD_UNREADABLE",
     ]);
   });

@@ -207,7 +207,8 @@ describe("a proxied device", () => {
     again.port.reading("power", 2);
     await world.clock.advance(500);
     expect(historyOf(world, "power")).toEqual([1, 2]);
-    expect(world.gateway.device("plug-1")).toMatchObject({ boot: 2, counts: { possibleGaps: 0 } });
+    expect(world.gateway.device("plug-1")).toMatchObject({ counts: { possibleGaps: 0 } });
+    expect(world.gateway.device("plug-1")?.boot).toBeGreaterThan(firstBoot);
   });
 
   test("tells when its readings are on the disk", async () => {

@@ -126,6 +126,12 @@ export class ErrorMonitor implements ErrorReports {
     this.#notify(raised);
   }
 
+  /** Changes the message of a condition that is raised, without a new notification. */
+  update(id: string, message: string): void {
+    const raised = this.#active.get(id);
+    if (raised !== undefined) this.#active.set(id, { ...raised, message });
+  }
+
   clear(id: string): void {
     const raised = this.#active.get(id);
     if (raised === undefined) return;

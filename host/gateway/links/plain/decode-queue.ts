@@ -1,6 +1,6 @@
 /**
- * Messages for a decoder that takes its time, in their order. Their senders were told that they arrived, so a
- * burst waits here, and what is left when the gateway ends is decoded first.
+ * Holds messages in their order for a decoder that takes its time, or while the gateway starts. A burst waits
+ * here, and what is left when the gateway shuts down is decoded first.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 
@@ -27,6 +27,10 @@ export class DecodeQueue {
     this.#bytes += bytes;
     this.#waiting.push({ bytes, decode });
     this.#pump();
+  }
+
+  get isIdle(): boolean {
+    return this.#running === 0;
   }
 
   /** Resolves when nothing waits. */

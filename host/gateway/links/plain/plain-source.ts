@@ -9,12 +9,15 @@
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
-import type { Delivery, Dispose } from "../../../io/seams.ts";
-import type { ProxyHost, ProxyPort, ProxySource } from "../proxy-port.ts";
+import { isStoredLater } from "../../../io/mqtt-reasons.ts";
+import type { Delivery } from "../../../io/seams.ts";
+import { codeOf } from "../../ports.ts";
+import type { ProxyHandlers, ProxyHost, ProxyPort, ProxySource } from "../proxy-port.ts";
 import { DecodeQueue } from "./decode-queue.ts";
 import type { BridgeGone, Control, Decoded, Decoder } from "./decoder.ts";
 import { Downlinks } from "./downlinks.ts";
 import { DeviceNames, labelOf, ShortNames } from "./names.ts";
+import { Reserve, type TimedValue } from "./reserve.ts";
 
 export const PAYLOAD_BYTES_MAX = 16_384;
 /**
@@ -32,6 +35,15 @@ const WAITING_MAX = 8;
 const WITHIN_MS_MAX = 600_000;
 /** What waits for a decoder at the gateway's end is given so long. */
 const END_MS = 5000;
+/** These recur with every message on a topic. */
+const REPORTED_ONCE: readonly ErrorCode[] = [
+  "PAYLOAD_OVERSIZE",
+  "PAYLOAD_UNREADABLE",
+  "DEVICE_LIMIT",
+  "DEVICE_ID_INVALID",
+  "CONFIG_INVALID",
+  "DISK_FULL",
+];
 
 interface Waiting {
   readonly state: string;
@@ -39,7 +51,15 @@ interface Waiting {
   readonly resolve: () => void;
 }
 
+interface Timed {
+  readonly readings: readonly (Omit<TimedValue, "timeMs"> & { readonly timeMs: number | undefined })[];
+  /** How many of them were sent at an unknown earlier time. */
+  readonly lateCount: number;
+}
+
 interface PlainDevice {
+  /** It has sent more metrics than a device may have, and that was reported. */
+  hasOverflowed?: boolean;
   /** What to add to its times without a zone. */
   zoneMs?: number;
   readonly name: string;
@@ -63,7 +83,9 @@ export class PlainSource implements ProxySource {
   readonly #refused = new Set<string>();
   /** Whose last will was heard before the device: a broker tells what it retains in any order. */
   readonly #gone = new Set<string>();
-  readonly #disposers: Dispose[] = [];
+  #life: "starting" | "open" | "closed" = "starting";
+  readonly #opened = Promise.withResolvers<void>();
+  #reserve: Reserve | undefined;
   #host!: ProxyHost;
   #names!: DeviceNames;
   readonly #queues = new Map<Decoder, DecodeQueue>();
@@ -72,21 +94,28 @@ export class PlainSource implements ProxySource {
     this.#decoders = decoders;
   }
 
-  async open(host: ProxyHost): Promise<void> {
+  async listen(host: ProxyHost): Promise<void> {
     this.#host = host;
     this.#names = new DeviceNames((id) => host.known(id));
+    this.#reserve = new Reserve(host);
     for (const decoder of this.#decoders) {
       decoder.open?.(host.supervisor);
-      for (const filter of decoder.filters) {
-        this.#disposers.push(
-          await host.broker.subscribe(filter, (delivery) => this.#heard(decoder, delivery)),
-        );
-      }
+      // The subscriptions outlive close(): without them the broker would acknowledge what nobody stores.
+      for (const filter of decoder.filters)
+        await host.broker.subscribe(filter, (delivery) => this.#heard(decoder, delivery));
     }
   }
 
+  open(): void {
+    this.#life = "open";
+    this.#opened.resolve();
+  }
+
   async close(): Promise<void> {
-    for (const dispose of this.#disposers.splice(0)) dispose();
+    if (this.#life === "closed" || this.#reserve === undefined) return;
+    this.#life = "closed";
+    this.#opened.resolve();
+    this.#reserve.close();
     const over = Promise.withResolvers<void>();
     const stop = this.#host.clock.alarm(END_MS, over.resolve);
     await Promise.race([over.promise, Promise.all([...this.#queues.values()].map((queue) => queue.idle()))]);
@@ -94,40 +123,69 @@ export class PlainSource implements ProxySource {
   }
 
   #heard(decoder: Decoder, delivery: Delivery): void {
-    const { topic, payload, hold } = delivery;
+    const { topic, payload } = delivery;
     if (topic.startsWith("tardi/")) return;
     const bytesMax = decoder.bytesMax?.(topic) ?? PAYLOAD_BYTES_MAX;
     if (bytesMax === 0) return;
-    if (payload.length > bytesMax) {
-      const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes; ${bytesMax} are read.`;
-      return this.#refuse(topic, "PAYLOAD_OVERSIZE", message);
-    }
+    const hold = delivery.storeAt === "elsewhere" ? undefined : delivery.hold;
+    let stored: Promise<void> | undefined;
     try {
-      if (decoder.isSlow !== true) {
-        const said = decoder.decode(topic, payload) as Decoded | BridgeGone | undefined;
-        const device = this.#take(decoder, said, delivery);
-        if (device !== undefined) hold?.(device.port.stored());
-        return;
+      if (this.#life === "closed") {
+        if (hold === undefined) return;
+        throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
       }
-      const stored = Promise.withResolvers<void>();
-      this.#queueOf(decoder).push(payload.length, async () => {
-        try {
-          const device = this.#take(decoder, await decoder.decode(topic, payload), delivery);
-          if (device === undefined) stored.resolve();
-          else device.port.stored().then(stored.resolve);
-        } catch (error) {
-          stored.resolve();
-          this.#caught(decoder, error);
-        }
-      });
-      hold?.(stored.promise);
+      if (payload.length > bytesMax) {
+        const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes; ${bytesMax} are read.`;
+        throw new TardigradeError("PAYLOAD_OVERSIZE", message);
+      }
+      const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
+      if (decoder.isSlow === true || mustWait) stored = this.#takeLater(decoder, delivery);
+      else {
+        const decoded = decoder.decode(topic, payload) as Decoded | BridgeGone | undefined;
+        stored = this.#take(decoder, decoded, delivery);
+      }
     } catch (error) {
-      if (isTardigradeError(error) && error.code === "QUEUE_FULL")
-        this.#host.meter.count("tardigrade_plain_left_out_total");
-      if (!isTardigradeError(error) || error.code !== "PAYLOAD_UNREADABLE")
-        return this.#caught(decoder, error);
-      this.#refuse(topic, error.code, `A payload on "${topic.slice(0, 80)}" ${error.message}.`);
+      this.#notTaken(decoder, delivery, error);
+      stored = Promise.reject(error);
     }
+    if (stored === undefined) return;
+    stored.catch(() => undefined);
+    hold?.(stored);
+  }
+
+  /** Throws QUEUE_FULL. */
+  #takeLater(decoder: Decoder, delivery: Delivery): Promise<void> {
+    const { clock } = this.#host;
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const arrivedMs = this.#life === "starting" ? clock.monotonicMs() : undefined;
+    this.#queueOf(decoder).push(delivery.payload.length, async () => {
+      try {
+        await this.#opened.promise;
+        const decoded = await decoder.decode(delivery.topic, delivery.payload);
+        const waitedMs = arrivedMs === undefined ? 0 : clock.monotonicMs() - arrivedMs;
+        resolve(this.#take(decoder, decoded, delivery, waitedMs));
+      } catch (error) {
+        this.#notTaken(decoder, delivery, error);
+        reject(error);
+      }
+    });
+    return promise;
+  }
+
+  /** Reports why a message was not stored. It is lost, unless its sender is made to send it again. */
+  #notTaken(decoder: Decoder, delivery: Delivery, error: unknown): void {
+    const { topic, hold, storeAt, retain } = delivery;
+    const code = codeOf(error);
+    const text = error instanceof Error ? error.message : String(error);
+    const message = code === "PAYLOAD_UNREADABLE" ? `A payload on "${topic.slice(0, 80)}" ${text}.` : text;
+    const isRepeated = hold !== undefined && isStoredLater(code);
+    if (isRepeated || storeAt === "elsewhere") return;
+    if (code === "QUEUE_FULL") this.#host.meter.count("tardigrade_plain_left_out_total");
+    if (REPORTED_ONCE.includes(code)) this.#refuse(topic, code, message);
+    else this.#caught(decoder, error);
+    const device = isTardigradeError(error) ? error.context?.device : undefined;
+    const sender = typeof device === "string" ? { device } : { topic };
+    if (!retain) this.#host.discards.add({ sender, count: 1, unit: "message", reason: message });
   }
 
   #queueOf(decoder: Decoder): DecodeQueue {
@@ -136,39 +194,95 @@ export class PlainSource implements ProxySource {
     return queue;
   }
 
-  /** The device, where it said what is to be stored. */
+  /**
+   * Returns the promise that the message's readings are on the disk, if the sender waits for that. Throws if
+   * this node should store them and cannot. `waitedMs` is how long ago the message arrived.
+   */
   #take(
     decoder: Decoder,
     decoded: Decoded | BridgeGone | undefined,
-    { retain: retained, isLate = false, isRedelivered = false, served }: Delivery,
-  ): PlainDevice | undefined {
+    delivery: Delivery,
+    waitedMs = 0,
+  ): Promise<void> | undefined {
     if (decoded === undefined) return undefined;
     if ("bridge" in decoded) {
       this.#bridgeGone(decoded.bridge);
       return undefined;
     }
+    const { retain, isLate = false, isRedelivered = false, storeAt, served, hold } = delivery;
     const id = this.#names.idOf(decoded.app, { name: decoded.name, plain: decoded.device });
-    if (id === "") return undefined;
-    const isServed = this.#host.serves(id);
-    if (decoded.readings.length > 0) served?.(isServed);
-    if (!isServed) return undefined;
+    const hasReadings = !retain && decoded.readings.length > 0;
+    if (id === "") {
+      if (!hasReadings) return undefined;
+      throw new TardigradeError(
+        "DEVICE_ID_INVALID",
+        "The device's name has no letter or digit. Rename the device.",
+      );
+    }
+    const isAttended = this.#host.storing.attendsTo(id, delivery);
+    const isStoredHere = hasReadings && (storeAt === undefined ? isAttended : storeAt === "here");
+    if (hasReadings) served?.(isStoredHere);
+    if (isStoredHere && this.#host.storing.isShedding) {
+      // A sender that waits is disconnected in its turn, after the acknowledgements that it is due.
+      if (hold === undefined) delivery.shed?.();
+      const message = "This node cannot store readings. Connect the device to another node.";
+      throw new TardigradeError("DISK_FULL", message, { context: { component: "plain", device: id } });
+    }
+    if (hasReadings && !isStoredHere && storeAt === undefined && served === undefined)
+      this.#keepInReserve(decoder, decoded, { id, isLate, waitedMs });
+    if (!isAttended && !isStoredHere) return undefined;
+    const device = this.#present(decoder, decoded, { id, retain });
+    if (device === undefined) return undefined;
+    const isAwaited = isStoredHere && hold !== undefined;
+    if (isAwaited) device.port.reserve();
+    if (isStoredHere) this.#measured(id, device, this.#timed(device, decoded, { isLate, waitedMs }));
+    if (isAttended && !isRedelivered) this.#reported(device, decoded);
+    return isAwaited ? device.port.stored() : undefined;
+  }
+
+  /** Notes what a message says of the device's presence. Returns undefined if it says that the device is gone. */
+  #present(
+    decoder: Decoder,
+    decoded: Decoded,
+    { id, retain }: { readonly id: string; readonly retain: boolean },
+  ): PlainDevice | undefined {
     const { presence } = decoded;
-    const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
-    if (device === undefined) {
-      if (presence === "offline" && this.#gone.size < GONE_MAX) this.#gone.add(id);
+    const isLastWill = presence === "offline" && (retain || decoded.readings.length === 0);
+    // The last will of a device that is gone makes no device.
+    if (isLastWill && !this.#devices.has(id)) {
+      if (this.#gone.size < GONE_MAX) this.#gone.add(id);
       return undefined;
     }
+    const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
     this.#describe(device, decoded);
-    const wasGone = this.#gone.delete(id) && retained && presence === undefined;
+    const wasGone = this.#gone.delete(id) && retain && presence === undefined;
     if (presence !== undefined || wasGone) device.port.hasLastWill();
     if (presence === "offline" || wasGone) device.port.offline();
-    if (presence === "offline") return undefined;
-    if (!retained) {
-      device.port.heard();
-      this.#measured(device, decoded, isLate);
-    }
-    if (!isRedelivered) this.#reported(device, decoded);
-    return !retained && decoded.readings.length > 0 ? device : undefined;
+    else if (!retain) device.port.heard();
+    return isLastWill ? undefined : device;
+  }
+
+  #keepInReserve(
+    decoder: Decoder,
+    decoded: Decoded,
+    { id, isLate, waitedMs }: { readonly id: string; readonly isLate: boolean; readonly waitedMs: number },
+  ): void {
+    const arrivedMs = this.#host.clock.wallMs() - waitedMs;
+    const names = this.#devices.get(id)?.names ?? new ShortNames(this.#host.known(id)?.metrics);
+    const timed = this.#timed({ names }, decoded, { isLate, waitedMs });
+    const readings = timed.readings.map((one) => ({ ...one, timeMs: one.timeMs ?? arrivedMs }));
+    const store = (missing: readonly TimedValue[]): void => {
+      if (missing.length === 0) return;
+      try {
+        const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
+        this.#describe(device, decoded);
+        this.#measured(id, device, { ...timed, readings: missing }, true);
+      } catch (error) {
+        const reason = error instanceof Error ? error.message : String(error);
+        this.#host.discards.add({ sender: { device: id }, count: missing.length, unit: "reading", reason });
+      }
+    };
+    this.#reserve?.add({ device: id, isLate, readings, store });
   }
 
   #reported(device: PlainDevice, decoded: Decoded): void {
@@ -187,19 +301,48 @@ export class PlainSource implements ProxySource {
     }
   }
 
-  #measured(device: PlainDevice, { readings, time }: Decoded, isLate: boolean): void {
-    const nowMs = this.#host.clock.wallMs();
+  /** Gives the readings their stored names, and a time unless it is now. */
+  #timed(
+    device: Pick<PlainDevice, "names" | "zoneMs">,
+    { readings, time }: Decoded,
+    { isLate, waitedMs }: { readonly isLate: boolean; readonly waitedMs: number },
+  ): Timed {
+    const nowMs = this.#host.clock.wallMs() - waitedMs;
     // Live, the time is now, and tells how far the device's own clock and zone are off.
     if (!isLate && time?.hasZone === false) device.zoneMs = nowMs - time.ms;
     const zoneMs =
       time?.hasZone === false ? (device.zoneMs ?? new Date(time.ms).getTimezoneOffset() * 60_000) : 0;
-    const timeMs = isLate && time !== undefined ? Math.min(time.ms + zoneMs, nowMs) : undefined;
-    for (const reading of readings) {
-      const ownMs = reading.timeMs === undefined ? timeMs : Math.min(reading.timeMs, nowMs);
-      device.port.reading(device.names.of(reading.metric), reading.value, ownMs);
+    const statedMs = isLate && time !== undefined ? Math.min(time.ms + zoneMs, nowMs) : undefined;
+    const timeMs = statedMs ?? (waitedMs > 0 ? nowMs : undefined);
+    const isTimeless = isLate && statedMs === undefined;
+    return {
+      readings: readings.map(({ metric, value, timeMs: ownMs }) => ({
+        metric: device.names.of(metric),
+        value,
+        timeMs: ownMs === undefined ? timeMs : Math.min(ownMs, nowMs),
+      })),
+      lateCount: isTimeless ? readings.filter(({ timeMs: ownMs }) => ownMs === undefined).length : 0,
+    };
+  }
+
+  /** `isBulk`: many messages come at once, from the reserve, and none may be dropped for that. */
+  #measured(id: string, device: PlainDevice, { readings, lateCount }: Timed, isBulk = false): void {
+    const { port, metrics } = device;
+    if (isBulk) port.reserve();
+    const leftOut: string[] = [];
+    for (const { metric, value, timeMs } of readings) {
+      if (metrics.has(metric)) port.reading(metric, value, timeMs);
+      else leftOut.push(metric);
     }
-    const timeless = timeMs === undefined ? readings.filter(({ timeMs: ownMs }) => ownMs === undefined) : [];
-    if (isLate && timeless.length > 0) device.port.cameLate?.(timeless.length);
+    if (lateCount > 0) port.cameLate?.(lateCount);
+    if (isBulk) port.stored().catch(() => undefined);
+    if (leftOut.length === 0) return;
+    const reason = `The device has ${metrics.size} metrics already, and there is no room for ${leftOut.slice(0, 3).join(", ")}${leftOut.length > 3 ? " and others" : ""}. Choose the metrics to keep with a rule under plain.rules.`;
+    this.#host.meter.count("tardigrade_plain_metrics_left_out_total", undefined, leftOut.length);
+    this.#host.discards.add({ sender: { device: id }, count: leftOut.length, unit: "reading", reason });
+    if (device.hasOverflowed) return;
+    device.hasOverflowed = true;
+    this.#host.monitor.report("READINGS_DISCARDED", { component: "plain", device: id, message: reason });
   }
 
   /** Nobody hears its devices. */
@@ -207,50 +350,37 @@ export class PlainSource implements ProxySource {
     for (const device of this.#devices.values()) if (device.app === app) device.port.offline();
   }
 
-  /** A device that was never heard. Undefined when the gateway does not take it. */
-  #welcome(decoder: Decoder, decoded: Decoded, id: string): PlainDevice | undefined {
-    const { name, app } = decoded;
-    // The last will of a device that is gone makes no device.
-    if (decoded.presence === "offline" || this.#refused.has(id)) return undefined;
-    try {
-      const port = this.#host.device(
-        id,
-        {
-          onDesired: (entries) => this.#desired(id, entries),
-          onCommand: (command, args, withinMs) => this.#command(id, { command, args, withinMs }),
-          onReleased: () => this.#devices.delete(id),
-        },
-        { isFree: true },
-      );
-      const names = new ShortNames(this.#host.known(id)?.metrics);
-      const device = {
-        ...{ name, app, decoder, port, names },
-        ...{
-          metrics: new Map(),
-          controls: new Map(),
-          readOnly: new Set<string>(),
-          downlinks: new Downlinks(decoder.publishPerDay),
-          version: "",
-          states: {},
-          waiting: [],
-        },
-      };
-      this.#devices.set(id, device);
-      return device;
-    } catch (error) {
-      const code = isTardigradeError(error) ? error.code : "INTERNAL";
-      this.#refuse(id, code, error instanceof Error ? error.message : String(error));
-      return undefined;
-    }
+  /** Adds a device that was never heard. Throws DEVICE_LIMIT, or CONFIG_INVALID if its id is taken. */
+  #welcome(decoder: Decoder, { name, app }: Decoded, id: string): PlainDevice {
+    const handlers: ProxyHandlers = {
+      onDesired: (entries) => this.#desired(id, entries),
+      onCommand: (command, args, withinMs) => this.#command(id, { command, args, withinMs }),
+      onReleased: () => this.#devices.delete(id),
+    };
+    const device: PlainDevice = {
+      name,
+      app,
+      decoder,
+      port: this.#host.device(id, handlers, { isFree: true }),
+      names: new ShortNames(this.#host.known(id)?.metrics),
+      metrics: new Map(),
+      controls: new Map(),
+      readOnly: new Set(),
+      downlinks: new Downlinks(decoder.publishPerDay),
+      version: "",
+      states: {},
+      waiting: [],
+    };
+    this.#devices.set(id, device);
+    return device;
   }
 
   #describe(device: PlainDevice, { readings, board, app, version }: Decoded): void {
     for (const { metric, unit } of readings) {
       const name = device.names.of(metric);
       // What it is told later, a unit may be better known.
-      if (!device.metrics.has(name) && !hasRoom(device.metrics, name, unit))
-        this.#host.meter.count("tardigrade_plain_metrics_left_out_total");
-      else if (unit !== "" || !device.metrics.has(name)) device.metrics.set(name, unit);
+      const isWanted = device.metrics.has(name) ? unit !== "" : hasRoom(device.metrics, name, unit);
+      if (isWanted) device.metrics.set(name, unit);
     }
     if (version !== undefined) device.version = version;
     const metrics = [...device.metrics].map(([name, unit]) => ({ name, unit }));

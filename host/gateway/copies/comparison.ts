@@ -1,0 +1,303 @@
+/**
+ * Compares this node's raw history with that of each other node in the background, and adds the readings that
+ * it lacks. Equal positions in the logs do not prove equal content: a disk may be damaged, and version 0.2.0
+ * could drop different readings at different nodes.
+ *
+ * ```
+ *   this node                                   other node
+ *       ├─ pullDigests(cursor) ────────────────────►│
+ *       │◄──────── a digest for each range of series ┤
+ *       ├─ pullPoints(range), where they differ ───►│
+ *       │◄──────────────────── the range's readings ─┤
+ * ```
+ * Each answer says how far the other node had applied the logs. This node compares only when it has applied
+ * them as far, because a reading whose record is still on its way would be added twice. Each node repairs only
+ * itself. What cannot be repaired raises HISTORY_DIFFERS.
+ */
+import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import { digestOf, lackedOf, packPoints, unpackPoints, withoutCommon } from "../../store/history/difference.ts";
+import { type History, RAW_READINGS_PER_MINUTE_MAX, type RawPoint, TIME_MS_MAX } from "../../store/history/history.ts";
+import { HOUR_MS, MINUTE_MS } from "../../store/history/streams.ts";
+import type { StateStore } from "../../store/state-store.ts";
+import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
+import type { Projection } from "../state/projection.ts";
+import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
+import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";
+import type { CopyPeer } from "./peer.ts";
+import { DIGESTS_VERSION } from "./versions.ts";
+
+/** The first round begins this long after the start. */
+const FIRST_MS = 20_000;
+/** The pause between two rounds is at least this, and PAUSE_FACTOR times as long as the round. */
+export const ROUND_PAUSE_MS = 60_000;
+const PAUSE_FACTOR = 3;
+/** Limits the CPU time that a round takes from the devices. */
+export const COMPARED_PER_SECOND = 100_000;
+/** Newer readings are still being copied. */
+const SETTLED_MS = 15_000;
+const RANGE_POINTS = 4_000;
+const PAGE_POINTS = 20_000;
+/** Looking at a range costs as much as this many readings. */
+const RANGE_COST = 200;
+/** A series with more differences is repaired in parts. */
+const DIFFERENCES_MAX = 100_000;
+const ANSWER_MS = 10_000;
+const POLL_MS = 50;
+
+export interface ComparisonParts {
+  readonly clock: Clock;
+  readonly state: StateStore;
+  readonly history: History;
+  readonly projection: Projection;
+  readonly monitor: ErrorMonitor;
+  readonly logger: Logger;
+  readonly meter: Meter;
+  readonly peers: () => readonly CopyPeer[];
+  readonly onError: (error: unknown) => void;
+}
+
+type Question = FrameOf<"pullDigests" | "pullPoints">;
+type Answer = FrameOf<"digests" | "points">;
+type Unasked<Kind extends Question["kind"]> = Omit<FrameOf<Kind>, "id">;
+
+/** A round with one other node. */
+interface Round {
+  readonly peer: CopyPeer;
+  readonly untilMs: number;
+  /** What this node had applied before the round. The other node must have it too. */
+  readonly places: readonly (readonly [run: number, place: number])[];
+  readonly clockSteps: number;
+  /** The readings of the current series that only one side has. */
+  open: { readonly device: string; readonly metric: string; own: RawPoint[]; theirs: RawPoint[] } | undefined;
+  added: number;
+  readonly misplaced: Map<string, number>;
+}
+
+/** The round cannot go on; the next one begins again. */
+class Interrupted extends Error {}
+
+export class Comparison {
+  readonly #parts: ComparisonParts;
+  readonly #differing = new Set<CopyPeer>();
+  #asked: { readonly peer: CopyPeer; readonly id: number; answer?: Answer } | undefined;
+  #lastId = 0;
+  #nextMs: number;
+  #isClosed = false;
+
+  constructor(parts: ComparisonParts) {
+    this.#parts = parts;
+    this.#nextMs = parts.clock.monotonicMs() + FIRST_MS;
+  }
+
+  /** This node's history differs from another's, and that could not be repaired. */
+  get differs(): boolean {
+    return this.#differing.size > 0;
+  }
+
+  /** Begins a round when one is due. */
+  tick(): void {
+    const { clock, onError } = this.#parts;
+    const beganMs = clock.monotonicMs();
+    if (beganMs < this.#nextMs) return;
+    this.#nextMs = Number.POSITIVE_INFINITY;
+    this.#compareAll()
+      .catch(onError)
+      .finally(() => {
+        const nowMs = clock.monotonicMs();
+        this.#nextMs = nowMs + Math.max(ROUND_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
+      });
+  }
+
+  receive(peer: CopyPeer, frame: Question | Answer): void {
+    if (frame.kind === "pullDigests" || frame.kind === "pullPoints") peer.say(this.#answerTo(frame));
+    else if (this.#asked?.peer === peer && this.#asked.id === frame.id) this.#asked.answer = frame;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #answerTo(question: Question): Frame {
+    const { projection, clock, history } = this.#parts;
+    const head = { id: question.id, places: this.#places() };
+    if (question.kind === "pullPoints") {
+      const { points, nextMs } = this.#read(question.range);
+      return { kind: "points", ...head, toMs: nextMs ?? question.range.toMs, points: packPoints(points) };
+    }
+    const { cursor, untilMs } = question;
+    const sinceMs = Math.max(question.sinceMs, oldestKeptMs(clock, history));
+    const ranges: FrameOf<"digests">["ranges"][number][] = [];
+    let cost = 0;
+    for (const series of seriesFrom(projection.rows, cursor)) {
+      for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs; ) {
+        if (cost >= PAGE_POINTS) return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
+        const { points, nextMs: toMs = untilMs } = this.#read({ ...series, fromMs, toMs: untilMs });
+        ranges.push({ ...series, fromMs, toMs, digest: digestOf(points) });
+        cost += points.length + RANGE_COST;
+        fromMs = toMs;
+      }
+    }
+    return { kind: "digests", ...head, ranges, cost };
+  }
+
+  async #compareAll(): Promise<void> {
+    const { peers, monitor } = this.#parts;
+    for (const peer of this.#differing) if (!peers().includes(peer)) this.#agree(peer);
+    for (const peer of peers()) {
+      if (!peer.isHeard || peer.version < DIGESTS_VERSION) continue;
+      try {
+        this.#report(await this.#compare(peer));
+      } catch (error) {
+        if (error instanceof Interrupted || this.#isClosed) continue;
+        this.#differing.add(peer);
+        const cause = error instanceof Error ? error.message : String(error);
+        const message = `This node could not compare or repair its history with node ${peer.gateway}: ${cause}`;
+        monitor.raise(alertOf(peer), { code: "HISTORY_DIFFERS", message });
+      }
+    }
+  }
+
+  async #compare(peer: CopyPeer): Promise<Round> {
+    const { clock, history, projection } = this.#parts;
+    const [sinceMs, untilMs] = [oldestKeptMs(clock, history), clock.wallMs() - SETTLED_MS];
+    const { clockSteps } = projection;
+    const places = this.#places();
+    const round: Round = { peer, untilMs, places, clockSteps, open: undefined, added: 0, misplaced: new Map() };
+    let cursor: SeriesCursor | undefined = { device: "", metric: "", fromMs: 0 };
+    while (cursor !== undefined) {
+      const page: FrameOf<"digests"> = await this.#ask(round, { kind: "pullDigests", cursor, sinceMs, untilMs });
+      for (const { digest, ...range } of page.ranges) {
+        if (round.open?.device !== range.device || round.open.metric !== range.metric) await this.#repair(round);
+        const own = this.#read(range);
+        if (own.nextMs !== undefined || digestOf(own.points) !== digest) await this.#fetch(round, range);
+        if ((round.open?.theirs.length ?? 0) > DIFFERENCES_MAX) await this.#repair(round);
+      }
+      await this.#sleep((page.cost * 1000) / COMPARED_PER_SECOND);
+      cursor = page.next;
+    }
+    await this.#repair(round);
+    return round;
+  }
+
+  /** Notes the readings of a range that only one side has. */
+  async #fetch(round: Round, range: SeriesRange): Promise<void> {
+    const { device, metric } = range;
+    round.open ??= { device, metric, own: [], theirs: [] };
+    for (let { fromMs } = range; fromMs < range.toMs; ) {
+      const answer: FrameOf<"points"> = await this.#ask(round, { kind: "pullPoints", range: { ...range, fromMs } });
+      const { toMs } = answer;
+      const own = this.#read({ device, metric, fromMs, toMs }, DIFFERENCES_MAX).points;
+      const only = withoutCommon(own, unpackPoints(answer.points));
+      round.open.own = round.open.own.concat(only.own).slice(-DIFFERENCES_MAX);
+      round.open.theirs = round.open.theirs.concat(only.theirs);
+      fromMs = toMs;
+    }
+  }
+
+  /** Adds what this node lacks of the current series. */
+  async #repair(round: Round): Promise<void> {
+    const { clock, history, projection, meter } = this.#parts;
+    const { open, untilMs } = round;
+    if (open !== undefined && open.theirs.length > 0) {
+      const { device, metric } = open;
+      const askedMs = clock.wallMs();
+      // A reading that seems to be missing may stand among the newest, or in the future.
+      await this.#fetch(round, { device, metric, fromMs: untilMs, toMs: TIME_MS_MAX });
+      const isNew = ({ timeMs }: RawPoint): boolean =>
+        timeMs > askedMs - SETTLED_MS && timeMs < clock.wallMs() + SETTLED_MS;
+      const { lacked, misplaced } = lackedOf(open, isNew);
+      const readings = this.#withRoom(open, lacked).map((point) => ({ device, metric, ...point }));
+      if (misplaced > 0) round.misplaced.set(device, (round.misplaced.get(device) ?? 0) + misplaced);
+      if (readings.length > 0) {
+        await projection.amend((transaction, rowOf) => {
+          history.appendAll(transaction, readings);
+          rowOf(device).counts.readings += readings.length;
+        });
+        meter.count("tardigrade_history_repaired_total", undefined, readings.length);
+        round.added += readings.length;
+      }
+    }
+    round.open = undefined;
+  }
+
+  /** Where a minute is full, this node has counted further readings in its roll-ups without keeping them. */
+  #withRoom(series: Pick<SeriesRange, "device" | "metric">, points: readonly RawPoint[]): RawPoint[] {
+    const { device, metric } = series;
+    return [...Map.groupBy(points, ({ timeMs }) => timeMs - (timeMs % MINUTE_MS))].flatMap(([fromMs, some]) => {
+      const held = this.#read({ device, metric, fromMs, toMs: fromMs + MINUTE_MS }, RAW_READINGS_PER_MINUTE_MAX);
+      return held.points.length < RAW_READINGS_PER_MINUTE_MAX ? some : [];
+    });
+  }
+
+  #report({ peer, added, misplaced }: Round): void {
+    const { clock, logger, monitor } = this.#parts;
+    if (added > 0) logger.warn("added readings that only another node had", { node: peer.gateway, readings: added });
+    peer.comparedMs = clock.wallMs();
+    if (misplaced.size === 0) return this.#agree(peer);
+    this.#differing.add(peer);
+    const count = [...misplaced.values()].reduce((sum, one) => sum + one, 0);
+    const devices = `${[...misplaced.keys()].slice(0, 3).join(", ")}${misplaced.size > 3 ? " and others" : ""}`;
+    const message = `${count} readings of ${devices} have other times here than on node ${peer.gateway}. They cannot be repaired, because it is unknown which time is right. Check the clocks of the nodes.`;
+    monitor.raise(alertOf(peer), { code: "HISTORY_DIFFERS", message });
+    monitor.update(alertOf(peer), message);
+  }
+
+  #agree(peer: CopyPeer): void {
+    this.#differing.delete(peer);
+    this.#parts.monitor.clear(alertOf(peer));
+  }
+
+  /** Resolves with the answer, once both nodes have applied the records that the other one had. */
+  async #ask<Wanted extends Answer>(
+    round: Round,
+    question: Unasked<"pullDigests"> | Unasked<"pullPoints">,
+  ): Promise<Wanted> {
+    const { clock, projection } = this.#parts;
+    const { peer } = round;
+    const endMs = clock.monotonicMs() + ANSWER_MS;
+    const wait = async (): Promise<void> => {
+      await this.#sleep(POLL_MS);
+      const isCatchingUp = peer.hasHoles || projection.holes.progress !== undefined;
+      // A clock that was set has moved readings since the first ranges were compared.
+      const hasMoved = projection.clockSteps !== round.clockSteps;
+      if (this.#isClosed || isCatchingUp || hasMoved || clock.monotonicMs() > endMs) throw new Interrupted();
+    };
+    for (;;) {
+      this.#lastId += 1;
+      this.#asked = { peer, id: this.#lastId };
+      const asked = this.#asked;
+      peer.say({ ...question, id: asked.id });
+      while (asked.answer === undefined) await wait();
+      const { places } = asked.answer;
+      while (!covers(this.#places(), places)) await wait();
+      if (projection.clockSteps !== round.clockSteps) throw new Interrupted();
+      if (covers(places, round.places)) return asked.answer as Wanted;
+    }
+  }
+
+  #read(range: SeriesRange, limit = RANGE_POINTS): ReturnType<History["raw"]> {
+    return this.#parts.history.raw(this.#parts.state, { ...range, limit });
+  }
+
+  #places(): Round["places"] {
+    return [...this.#parts.projection.runs.all].map(({ run, place }) => [run, place] as const);
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#parts.clock.alarm(ms, resolve, { background: true }));
+  }
+}
+
+function covers(have: Round["places"], wanted: Round["places"]): boolean {
+  const places = new Map(have);
+  return wanted.every(([run, place]) => (places.get(run) ?? BEGINNING) >= place);
+}
+
+/** Older raw readings may expire at one node during a round. */
+function oldestKeptMs(clock: Clock, { retentionMs }: History): number {
+  return Math.max(0, Math.ceil(clock.wallMs() - retentionMs.raw + Math.min(HOUR_MS, retentionMs.raw / 10)));
+}
+
+function alertOf({ gateway }: CopyPeer): string {
+  return `history ${gateway}`;
+}

@@ -1,0 +1,87 @@
+/**
+ * An external broker acknowledges a message itself and gives it to every node of the site. Only one node
+ * stores it. The others keep its readings in reserve for a few seconds, so that they are not lost when that
+ * node has just died or the device is between two owners.
+ *
+ * Such messages have no identity. So a reading in reserve counts as stored already if the history has the
+ * same value at nearly the same time.
+ */
+import type { Dispose } from "../../../io/seams.ts";
+import { every } from "../../every.ts";
+import type { ProxyHost } from "../proxy-port.ts";
+
+/** Beyond either limit the oldest message leaves the reserve, and an alert reports it. */
+const RESERVE_MESSAGES_MAX = 100_000;
+const RESERVE_MS = 120_000;
+const TICK_MS = 500;
+/** Two nodes time one message this far apart at most. */
+const SAME_TIME_MS = 1_000;
+
+export interface TimedValue {
+  readonly metric: string;
+  readonly value: number;
+  readonly timeMs: number;
+}
+
+export interface Reserved {
+  readonly device: string;
+  readonly isLate: boolean;
+  readonly readings: readonly TimedValue[];
+  /** Stores those of the readings that no other node has stored. */
+  readonly store: (readings: readonly TimedValue[]) => void;
+}
+
+export class Reserve {
+  readonly #host: ProxyHost;
+  #messages: (Reserved & { readonly arrivedMs: number })[] = [];
+  #stop: Dispose | undefined;
+
+  constructor(host: ProxyHost) {
+    this.#host = host;
+  }
+
+  add(message: Reserved): void {
+    const { clock } = this.#host;
+    if (this.#messages.length >= RESERVE_MESSAGES_MAX)
+      for (const oldest of this.#messages.splice(0, RESERVE_MESSAGES_MAX / 10)) this.#giveUp(oldest);
+    this.#messages.push({ ...message, arrivedMs: clock.monotonicMs() });
+    this.#stop ??= every(TICK_MS, clock, () => this.#tick());
+  }
+
+  close(): void {
+    this.#stop?.();
+  }
+
+  #tick(): void {
+    const { clock, storing } = this.#host;
+    const nowMs = clock.monotonicMs();
+    const matched = new Set<string>();
+    this.#messages = this.#messages.filter((message) => {
+      const { device, arrivedMs, isLate, readings, store } = message;
+      const fate = storing.fateOf(device, arrivedMs, isLate);
+      if (fate === "store") store(readings.filter((one) => isLate || !this.#isStored(device, one, matched)));
+      if (fate !== "keep") return false;
+      if (nowMs - arrivedMs < RESERVE_MS) return true;
+      this.#giveUp(message);
+      return false;
+    });
+  }
+
+  /** `matched` has the points of the history that already stand for another reading in reserve. */
+  #isStored(device: string, { metric, value, timeMs }: TimedValue, matched: Set<string>): boolean {
+    const span = { fromMs: Math.max(0, timeMs - SAME_TIME_MS), toMs: timeMs + SAME_TIME_MS };
+    for (const point of this.#host.history({ device, metric, ...span })) {
+      const key = `${device} ${metric} ${point.timeMs} ${point.value}`;
+      if (point.value !== value || matched.has(key)) continue;
+      matched.add(key);
+      return true;
+    }
+    return false;
+  }
+
+  #giveUp({ device, readings }: Reserved): void {
+    const reason =
+      "No node of the site has confirmed that it stores this device. Check the nodes with `tardi cluster status`.";
+    this.#host.discards.add({ sender: { device }, count: readings.length, unit: "reading", reason });
+  }
+}

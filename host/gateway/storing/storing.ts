@@ -1,0 +1,171 @@
+/**
+ * Decides for each message whether this node stores it, and keeps the node out of the way when it cannot.
+ *
+ * A gateway that runs alone stores everything. In a site, a node stores the devices that it owns and those
+ * that it stands in for (stand-in.ts). A node sheds its devices while its disk is full and another node has
+ * room, and for good when it is removed: it gives up its lease, and disconnects whoever sends it readings.
+ */
+import { decodeMessage } from "../../../protocols/message.ts";
+import type { Broker, Clock, Delivery, Dispose, Logger } from "../../io/seams.ts";
+import { every } from "../every.ts";
+import type { OwnershipGate } from "../features/ownership-gate.ts";
+import { Heartbeats, type OwnBeat, SILENT_MS } from "./heartbeats.ts";
+import { type Fate, StandIn } from "./stand-in.ts";
+
+const TICK_MS = 250;
+/** The disk must be full for this long before the node sheds, and have room for ROOM_MS before it returns. */
+const FULL_MS = 1_000;
+const ROOM_MS = 10_000;
+/** A stall of the process is remembered for this long, which covers the messages that queued up behind it. */
+const STALL_KEPT_MS = 10_000;
+
+export interface StoringParts {
+  readonly site: string;
+  readonly broker: Broker;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly ownership: OwnershipGate;
+  readonly isFull: () => boolean;
+  readonly mayHaveOlderNodes: () => boolean;
+  readonly onStandInEnded: (device: string) => void;
+  /** Senders that wait for an acknowledgement should be disconnected now. */
+  readonly onShedding: () => void;
+}
+
+export class Storing {
+  readonly #parts: StoringParts;
+  readonly #heartbeats: Heartbeats;
+  readonly #standIn: StandIn;
+  #isShedding = false;
+  #isRetired = false;
+  #disk: { readonly isFull: boolean; readonly sinceMs: number };
+  #tickedMs: number;
+  #stall = { lengthMs: 0, endedMs: 0 };
+
+  constructor(parts: StoringParts) {
+    const { site, broker, clock, ownership } = parts;
+    this.#parts = parts;
+    this.#tickedMs = clock.monotonicMs();
+    this.#disk = { isFull: false, sinceMs: this.#tickedMs };
+    this.#heartbeats = new Heartbeats({ site, broker, clock, own: () => this.#ownBeat() });
+    this.#standIn = new StandIn({
+      clock,
+      heartbeats: this.#heartbeats,
+      node: () => ownership.state()?.gateway ?? "",
+      serves: (device) => ownership.serves(device),
+      owner: (device) => ownership.owner(device),
+      mayHaveOlderNodes: parts.mayHaveOlderNodes,
+      onEnded: parts.onStandInEnded,
+    });
+  }
+
+  /** To be called when ownership is open. Returns what stops it. */
+  async open(): Promise<readonly Dispose[]> {
+    if (!this.#parts.ownership.isShared) return [];
+    this.#tickedMs = this.#parts.clock.monotonicMs();
+    return [await this.#heartbeats.subscribe(), every(TICK_MS, this.#parts.clock, () => this.tick())];
+  }
+
+  get isShedding(): boolean {
+    return this.#isShedding;
+  }
+
+  /** How long the process stood still lately. Messages that arrive now may have waited that long. */
+  get stallMs(): number {
+    if (!this.#parts.ownership.isShared) return 0;
+    const nowMs = this.#parts.clock.monotonicMs();
+    const pastMs = nowMs - this.#stall.endedMs < STALL_KEPT_MS ? this.#stall.lengthMs : 0;
+    return Math.max(pastMs, nowMs - this.#tickedMs - TICK_MS);
+  }
+
+  /** Returns whether this node owns the device or stands in for its owner. */
+  attends(device: string): boolean {
+    return this.#parts.ownership.serves(device) || this.#standIn.has(device);
+  }
+
+  standsInFor(device: string): boolean {
+    return this.#standIn.has(device);
+  }
+
+  /** Returns whether this node takes a message on a board's `up` topic. */
+  takesFromBoard(device: string, delivery: Delivery): boolean {
+    if (this.#isShedding) {
+      delivery.shed?.();
+      return false;
+    }
+    if (this.#parts.ownership.serves(device)) return true;
+    const isGreeting = (): boolean => {
+      const decoded = decodeMessage(delivery.payload);
+      return decoded.ok && decoded.message.kind === "hello";
+    };
+    if (!this.#standsIn(device, delivery, isGreeting)) return false;
+    delivery.keep?.();
+    return true;
+  }
+
+  /** Returns whether this node keeps the state and presence of the third-party device that sent a message. */
+  attendsTo(device: string, delivery: Delivery): boolean {
+    if (this.#parts.ownership.serves(device)) return true;
+    return !this.#isShedding && this.#standsIn(device, delivery, () => true);
+  }
+
+  fateOf(device: string, arrivedMs: number, isLate: boolean): Fate {
+    return this.#isShedding ? "forget" : this.#standIn.fateOf(device, arrivedMs, isLate);
+  }
+
+  /** Sheds the devices for good. Resolves when the other nodes may take them. */
+  async retire(): Promise<void> {
+    this.#isRetired = true;
+    await this.#shed();
+  }
+
+  /** Also to be called when ownership has changed, so that the others learn of it at once. */
+  tick(): void {
+    const { clock, isFull } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const lateMs = nowMs - this.#tickedMs - TICK_MS;
+    if (lateMs > TICK_MS && lateMs >= this.stallMs) this.#stall = { lengthMs: lateMs, endedMs: nowMs };
+    this.#tickedMs = nowMs;
+    if (isFull() !== this.#disk.isFull) this.#disk = { isFull: isFull(), sinceMs: nowMs };
+    this.#followDisk(nowMs - this.#disk.sinceMs);
+    this.#heartbeats.tick();
+    this.#standIn.tick(lateMs > SILENT_MS);
+  }
+
+  #standsIn(device: string, { storeAt, served }: Delivery, isGreeting: () => boolean): boolean {
+    if (storeAt === "here") return this.#standIn.takes(device, "linked", isGreeting);
+    const isFromOtherNode = served !== undefined;
+    return !isFromOtherNode && this.#standIn.takes(device, "external", isGreeting);
+  }
+
+  #followDisk(unchangedMs: number): void {
+    const { ownership, logger } = this.#parts;
+    if (this.#isRetired) return;
+    const own = ownership.state()?.gateway;
+    const hasOther = this.#heartbeats.reachable.some(({ node, status }) => node !== own && status !== "full");
+    if (!this.#isShedding) {
+      if (!this.#disk.isFull || unchangedMs < FULL_MS || !hasOther) return;
+      logger.warn("the disk is full; this node hands its devices to the other nodes");
+      void this.#shed();
+    } else if (!this.#disk.isFull && (unchangedMs >= ROOM_MS || !hasOther)) {
+      logger.info("the disk has room again; this node takes devices again");
+      this.#isShedding = false;
+      ownership.resume();
+    }
+  }
+
+  async #shed(): Promise<void> {
+    this.#isShedding = true;
+    this.#standIn.endAll();
+    if (!this.#isRetired) this.#parts.onShedding();
+    await this.#parts.ownership.pause();
+  }
+
+  #ownBeat(): OwnBeat {
+    const { ownership } = this.#parts;
+    const { gateway: node = "", gateways: members = [], isSettled = false } = ownership.state() ?? {};
+    if (this.#isShedding || this.#disk.isFull) return { node, members, status: "full" };
+    if (!members.includes(node)) return { node, members, status: "no-lease" };
+    return { node, members, status: isSettled && ownership.isCaughtUp ? "serving" : "handover" };
+  }
+}
