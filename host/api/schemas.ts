@@ -235,6 +235,16 @@ const Copies = Type.Array(
     lacksHistory: Type.Optional(
       Type.Boolean({ description: "It still fetches what is older than the logs" }),
     ),
+    differs: Type.Optional(
+      Type.Boolean({
+        description: "Its history differs from another node's, and that could not be repaired",
+      }),
+    ),
+    comparedMs: Type.Optional(
+      Type.Number({
+        description: "When this node last finished comparing the two histories, in ms since 1970",
+      }),
+    ),
   }),
   { description: "The others that copy this one's log, where they do" },
 );

@@ -66,7 +66,9 @@ export interface ClientOptions {
   readonly onRefused: (code: ErrorCode, topic: string) => void;
   /** An answer that was held may go. */
   readonly onFree: () => void;
-  /** Ends the connection, so that the client sends its unacknowledged messages again, perhaps to another node. */
+  /**
+   * Ends the connection, so that the client sends its unacknowledged messages again, perhaps to another node.
+   */
   readonly onShed: () => void;
 }
 

@@ -2,7 +2,7 @@
  * A socket and what it takes to be a client: CONNECT in time, a log-in, then packets until one side ends it
  * (MQTT, sections 3.1, 3.2, 3.14).
  */
-import type { Socket } from "node:net";
+
 import { isTardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
 import { REASON } from "../io/mqtt-reasons.ts";
@@ -10,6 +10,7 @@ import type { BrokerLogin, BrokerRules, Clock, Meter, Refusal } from "../io/seam
 import { commonNameOf } from "../io/tls.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { ALIASES_MAX, Client, RECEIVE_MAX } from "./client.ts";
+import type { ClientSocket } from "./client-socket.ts";
 import { Framer } from "./framer.ts";
 import type { Identity } from "./identity.ts";
 import { type ChunkPool, Outbox } from "./outbox.ts";
@@ -71,7 +72,7 @@ export interface ConnectionHost {
 
 export class Connection {
   readonly #host: ConnectionHost;
-  readonly #socket: Socket;
+  readonly #socket: ClientSocket;
   readonly #outbox: Outbox;
   readonly #framer: Framer;
   readonly #address: string;
@@ -88,7 +89,7 @@ export class Connection {
   /** A subscriber that should catch up first. */
   #slow: { readonly session: Session; readonly untilMs: number } | undefined;
 
-  constructor(socket: Socket, host: ConnectionHost) {
+  constructor(socket: ClientSocket, host: ConnectionHost) {
     this.#socket = socket;
     this.#host = host;
     socket.setNoDelay(true);

@@ -13,6 +13,7 @@ import type {
   Broker,
   BrokerLogin,
   BrokerRules,
+  ByteStream,
   Clock,
   Delivery,
   Dispose,
@@ -22,6 +23,7 @@ import type {
   Refusal,
 } from "../io/seams.ts";
 import { type ServerTls, tlsServer } from "../io/tls.ts";
+import { type ClientSocket, StreamSocket } from "./client-socket.ts";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import { ChunkPool } from "./outbox.ts";
 import { type BrokerStorage, openJournal } from "./restore.ts";
@@ -30,8 +32,8 @@ import { SystemTopics } from "./system-topics.ts";
 
 export interface EmbeddedBrokerOptions<P> {
   readonly host?: string;
-  /** 0 takes a free one. */
-  readonly port: number;
+  /** 0 takes a free one. Without a port, clients come through accept() alone. */
+  readonly port: number | undefined;
   readonly rules: BrokerRules<P>;
   /** Identifies the client, or returns the code that refuses it. */
   readonly authenticate: (login: BrokerLogin) => P | ErrorCode | Promise<P | ErrorCode>;
@@ -104,6 +106,8 @@ export interface EmbeddedBroker<P = unknown> extends Broker, LinkableBroker {
   readonly isDamaged: boolean;
   /** Serves those who have connected meanwhile to one that is held. */
   begin(): void;
+  /** Serves a client that has connected in another way than through the port, as simulated ones do. */
+  accept(stream: ByteStream): void;
   clientCount(): number;
   /** Ends connections and sessions for whom `isOver` is true; returns how many connections. */
   endWhere(isOver: (principal: P) => boolean): number;
@@ -119,6 +123,7 @@ export async function openEmbeddedBroker<P>(options: EmbeddedBrokerOptions<P>): 
     const onDurable = (): void => server.go();
     server.isDamaged = await openJournal(router, storage, { clock, random, logger, onDurable });
   }
+  if (options.port === undefined) return server;
   try {
     await server.listen(host, options.port);
   } catch (error) {
@@ -146,7 +151,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   readonly #connections = new Set<Connection>();
   readonly #byClient = new Map<string, Connection>();
   /** Undefined as soon as it serves. */
-  #waiting: Socket[] | undefined;
+  #waiting: ClientSocket[] | undefined;
   /** Have written in this turn. */
   readonly #dirty: Connection[] = [];
   #heldBytes = 0;
@@ -176,6 +181,11 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
   async listen(host: string, port: number): Promise<void> {
     this.port = await listen(this.#server, host, port);
     this.#look();
+  }
+
+  accept(stream: ByteStream): void {
+    if (this.#stopLooking === ignore) this.#look();
+    this.#take(new StreamSocket(stream));
   }
 
   begin(): void {
@@ -296,7 +306,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     return changeBytes <= 0 || this.#heldBytes <= this.limits.partialBytesMax;
   }
 
-  #take(socket: Socket): void {
+  #take(socket: ClientSocket): void {
     // A socket that never says who it is takes room as well.
     const count = this.#waiting?.length ?? this.#connections.size;
     if (count >= 2 * this.limits.clientsMax) return void socket.destroy();
@@ -305,7 +315,7 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     this.#waiting.push(socket);
   }
 
-  #serve(socket: Socket): void {
+  #serve(socket: ClientSocket): void {
     this.#connections.add(new Connection(socket, this));
   }
 

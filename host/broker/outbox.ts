@@ -3,7 +3,7 @@
  * the socket together: a system call for each acknowledgement would cost more than all the rest of a
  * message's way.
  */
-import type { Socket } from "node:net";
+import type { ClientSocket } from "./client-socket.ts";
 
 const CHUNK_BYTES = 16 * 1024;
 /** What is left of a chunk goes to the next who writes; less is not worth it. */
@@ -35,7 +35,7 @@ export class ChunkPool {
 }
 
 export class Outbox {
-  readonly #socket: Socket;
+  readonly #socket: ClientSocket;
   readonly #pool: ChunkPool;
   readonly #onDirty: () => void;
   /** Chunk in which the next packet is written, at `at`; see room(). */
@@ -48,7 +48,7 @@ export class Outbox {
   #isDirty = false;
 
   /** `onDirty` is called when there is something to flush. */
-  constructor(socket: Socket, pool: ChunkPool, onDirty: () => void) {
+  constructor(socket: ClientSocket, pool: ChunkPool, onDirty: () => void) {
     this.#socket = socket;
     this.#pool = pool;
     this.#onDirty = onDirty;

@@ -91,7 +91,9 @@ export class Session {
   readonly subscriptions = new Map<string, Subscription>();
   /** QoS 2 messages that came and were not released yet [MQTT-4.3.3-10]. */
   readonly incoming = new Set<number>();
-  /** The incoming messages that the gateway has taken in this run, each with the promise that it is stored. */
+  /**
+   * The incoming messages that the gateway has taken in this run, each with the promise that it is stored.
+   */
   readonly storing = new Map<number, Promise<unknown> | undefined>();
   link: Link | undefined;
   /** Publishers that wait until the client has caught up. */

@@ -6,6 +6,7 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
 import type { Dispose } from "../io/seams.ts";
+import { SiteClock } from "./copies/site-clock.ts";
 import { every } from "./every.ts";
 import { featuresOf } from "./feature-list.ts";
 import type { Feature, GatewayHost } from "./features/feature.ts";
@@ -32,7 +33,9 @@ export function openGateway(options: GatewayOptions): Promise<Gateway> {
 }
 
 /** With further features: simulated worlds look inside through them. */
-export async function openGatewayWith(options: GatewayOptions, more: readonly Feature[]): Promise<Gateway> {
+export async function openGatewayWith(given: GatewayOptions, more: readonly Feature[]): Promise<Gateway> {
+  const siteClock = given.copies === undefined ? undefined : new SiteClock(given.clock);
+  const options = { ...given, clock: siteClock ?? given.clock };
   const { site } = options;
   if (!isSite(site)) {
     const message = `"${site.slice(0, 40)}" is no site name: use 1 to 31 of a-z, 0-9 and -, not first a -.`;
@@ -40,8 +43,9 @@ export async function openGatewayWith(options: GatewayOptions, more: readonly Fe
   }
   checkBindings(options.serial?.links ?? []);
   let layers: Layers | undefined;
-  const storage = await openStorage(options, (device, base) => layers?.appender.introduce(device, base));
-  layers = layersOf(options, storage);
+  // The stamps follow the machine's clock, as the core's hybrid clock does.
+  const storage = await openStorage(given, (device, base) => layers?.appender.introduce(device, base));
+  layers = layersOf(options, storage, siteClock);
   const disposers: Dispose[] = [];
   try {
     const queries = await start(options, layers, disposers, more);

@@ -9,6 +9,7 @@ import type { Message } from "../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
 import { History, RETENTION_MS } from "../store/history/history.ts";
 import { Copies } from "./copies/copies.ts";
+import type { SiteClock } from "./copies/site-clock.ts";
 import { DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
 import { DEFAULT_THRESHOLDS, ErrorMonitor } from "./features/alerts/error-monitor.ts";
@@ -45,7 +46,12 @@ const CURRENT_MS = 60_000;
 
 export type Layers = ReturnType<typeof layersOf>;
 
-export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
+/** `siteClock` is `options.clock` as well, where the nodes of a site copy their logs. */
+export function layersOf(
+  options: GatewayOptions,
+  { log, stamps }: Storage,
+  siteClock: SiteClock | undefined,
+) {
   const { site, clock, meter, logger, broker, state, thresholds = DEFAULT_THRESHOLDS } = options;
   const limits: GatewayLimits = { ...DEFAULT_LIMITS, ...options.limits };
   const retentionMs = { ...RETENTION_MS, ...options.retentionMs };
@@ -193,10 +199,14 @@ export function layersOf(options: GatewayOptions, { log, stamps }: Storage) {
   }
   appender.onDurable((entries) => projection.push(entries));
   const copies =
-    options.copies === undefined
+    options.copies === undefined || siteClock === undefined
       ? undefined
       : new Copies(options.copies, {
-          ...{ clock, random: options.random, log, state, appender, runs: projection.runs, monitor },
+          clock: siteClock,
+          history,
+          logger,
+          meter,
+          ...{ random: options.random, log, state, appender, runs: projection.runs, monitor },
           ...{ projection, retentionMs, onError: (error) => failed("copies", error) },
         });
   const presence: PresenceBoard = new PresenceBoard({

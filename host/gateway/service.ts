@@ -307,6 +307,10 @@ export interface GatewayInfo {
       readonly behindBytes: number;
       /** It still fetches what is older than the logs. */
       readonly lacksHistory?: boolean;
+      /** Its history differs from another node's, and that could not be repaired. */
+      readonly differs?: boolean;
+      /** When this node last finished comparing the two histories, in ms since 1970. */
+      readonly comparedMs?: number;
     }[];
   };
   readonly totals: {

@@ -205,7 +205,9 @@ export interface Delivery {
    * whether it is that owner; if no node is, the message comes again with `storeAt` "here".
    */
   readonly served?: (isServed: boolean) => void;
-  /** The message came before and was not stored. Only its readings count: newer messages may have come since. */
+  /**
+   * The message came before and was not stored. Only its readings count: newer messages may have come since.
+   */
   readonly isRedelivered?: boolean;
 }
 

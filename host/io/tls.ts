@@ -42,7 +42,7 @@ export function takeRenewals(server: Pick<Server, "setSecureContext">, { onRenew
 /**
  * Common name of a client certificate that the authority signed and that is valid; undefined for any other.
  */
-export function commonNameOf(socket: Socket): string | undefined {
+export function commonNameOf(socket: object): string | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   const { CN } = socket.getPeerCertificate().subject ?? {};
   return typeof CN === "string" && CN.length > 0 ? CN : undefined;

@@ -161,6 +161,10 @@ export const METRICS: readonly MetricRow[] = [
     "Publishes dropped for another box: over 10,000, 16 MB or a minute of them waited.",
   ),
   counter(
+    "tardigrade_history_repaired_total",
+    "Readings that this node lacked, found by comparing its history with another node's, and added.",
+  ),
+  counter(
     "tardigrade_broker_unserved_total",
     "Times that the broker disconnected a sender because this node could not store its message.",
   ),

@@ -1,5 +1,11 @@
 /** How the boxes of a site are, in words for whoever is called at night. */
-import { type AskedBox, lacksHistory, lagBytesOf, type SiteBoxes } from "../../cluster/members/site-boxes.ts";
+import {
+  type AskedBox,
+  historyDiffers,
+  lacksHistory,
+  lagBytesOf,
+  type SiteBoxes,
+} from "../../cluster/members/site-boxes.ts";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { bytesText, timeText } from "./format.ts";
 import type { Model } from "./model.ts";
@@ -87,6 +93,9 @@ function wellWords(boxes: SiteBoxes["boxes"], lags: ReadonlyMap<string, number |
   const behind = [...lags].flatMap(([name, bytes = 0]) => (bytes > 0 ? [`${name} ${bytesText(bytes)}`] : []));
   if (behind.length > 0)
     return { mood: "plain", text: `${count}; behind, and catching up: ${listed(behind)}.` };
+  const differing = [...lags.keys()].filter((name) => historyDiffers(name, boxes));
+  if (differing.length > 0)
+    return { mood: "warned", text: `The history differs on ${listed(differing)}: see the alerts.` };
   const filling = [...lags.keys()].filter((name) => lacksHistory(name, boxes));
   if (filling.length > 0)
     return { mood: "plain", text: `${count}; older history is still on its way to ${listed(filling)}.` };
@@ -106,6 +115,7 @@ export function copiesWords({ gateway, status }: AskedBox, boxes: SiteBoxes["box
   const bytes = lagBytesOf(gateway, boxes);
   if (bytes === undefined) return { mood: "plain", text: "–" };
   if (bytes === Number.POSITIVE_INFINITY) return { mood: "warned", text: "not heard" };
+  if (historyDiffers(gateway, boxes)) return { mood: "warned", text: "differs" };
   if (bytes === 0 && lacksHistory(gateway, boxes)) return { mood: "warned", text: "fetches history" };
   return bytes === 0
     ? { mood: "good", text: "level" }

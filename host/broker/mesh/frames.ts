@@ -30,7 +30,9 @@ export interface Envelope {
   readonly isStoredAtEntry?: boolean;
 }
 
-/** The first version of the links whose nodes understand `isStoredAtEntry`. Version 1 does not state itself. */
+/**
+ * The first version of the links whose nodes understand `isStoredAtEntry`. Version 1 does not state itself.
+ */
 export const LINK_VERSION = 2;
 
 /** Whether a gateway has stored the readings of a message; undefined where the message has none. */

@@ -169,7 +169,9 @@ export class Mesh implements Relay {
     return 0;
   }
 
-  /** Gives a message of one of this node's clients to the gateway. Returns what its acknowledgement waits for. */
+  /**
+   * Gives a message of one of this node's clients to the gateway. Returns what its acknowledgement waits for.
+   */
   #storeHere(
     { packet, publisher }: Envelope,
     { shed }: Pick<Origin, "shed">,

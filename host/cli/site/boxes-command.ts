@@ -1,6 +1,7 @@
 /** `tardi cluster status` on a box: the boxes of its site, as each says itself. */
 import {
   type BoxStatus,
+  historyDiffers,
   lacksHistory,
   lagBytesOf,
   type SiteBoxes,
@@ -37,7 +38,11 @@ export async function boxesCommand(
     ),
   );
   if (leader === null)
-    print(red("No majority: no box serves devices until more of them run and reach each other."));
+    print(
+      red(
+        "No majority: the nodes store readings, but commands, settings and forwarding wait until more nodes run and reach each other.",
+      ),
+    );
   return leader === null ? 1 : 0;
 }
 
@@ -50,6 +55,7 @@ function levelOf(name: string, boxes: SiteBoxes["boxes"]): string {
   const lagBytes = lagBytesOf(name, boxes);
   if (lagBytes === undefined) return "-";
   if (lagBytes === Number.POSITIVE_INFINITY) return yellow("not heard");
+  if (historyDiffers(name, boxes)) return red("differs");
   if (lagBytes === 0 && lacksHistory(name, boxes)) return yellow("fetches history");
   return lagBytes === 0 ? green("level") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
 }

@@ -15,6 +15,10 @@ export interface BoxStatus {
       readonly behindBytes: number;
       /** It still fetches what is older than the logs. */
       readonly lacksHistory?: boolean;
+      /** Its history differs from another node's, and that could not be repaired. */
+      readonly differs?: boolean;
+      /** When this node last finished comparing the two histories, in ms since 1970. */
+      readonly comparedMs?: number;
     }[];
     /** What it takes is on its own disk alone since then, ms since 1970. */
     readonly oneCopySinceMs?: number;
@@ -50,6 +54,11 @@ export function lagBytesOf(gateway: string, boxes: readonly Pick<AskedBox, "stat
 
 export function lacksHistory(gateway: string, boxes: readonly Pick<AskedBox, "status">[]): boolean {
   return viewsOf(gateway, boxes).some((view) => view.isHeard && view.lacksHistory === true);
+}
+
+/** Returns whether the node has found readings that differ from another node's and cannot be repaired. */
+export function historyDiffers(gateway: string, boxes: readonly Pick<AskedBox, "status">[]): boolean {
+  return viewsOf(gateway, boxes).some((view) => view.isHeard && view.differs === true);
 }
 
 function viewsOf(

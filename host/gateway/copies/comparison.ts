@@ -11,12 +11,23 @@
  *       │◄──────────────────── the range's readings ─┤
  * ```
  * Each answer says how far the other node had applied the logs. This node compares only when it has applied
- * them as far, because a reading whose record is still on its way would be added twice. Each node repairs only
- * itself. What cannot be repaired raises HISTORY_DIFFERS.
+ * them as far, because a reading whose record is still on its way would be added twice. Each node repairs
+ * only itself. What cannot be repaired raises HISTORY_DIFFERS.
  */
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
-import { digestOf, lackedOf, packPoints, unpackPoints, withoutCommon } from "../../store/history/difference.ts";
-import { type History, RAW_READINGS_PER_MINUTE_MAX, type RawPoint, TIME_MS_MAX } from "../../store/history/history.ts";
+import {
+  digestOf,
+  lackedOf,
+  packPoints,
+  unpackPoints,
+  withoutCommon,
+} from "../../store/history/difference.ts";
+import {
+  type History,
+  RAW_READINGS_PER_MINUTE_MAX,
+  type RawPoint,
+  TIME_MS_MAX,
+} from "../../store/history/history.ts";
 import { HOUR_MS, MINUTE_MS } from "../../store/history/streams.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
@@ -130,7 +141,8 @@ export class Comparison {
     let cost = 0;
     for (const series of seriesFrom(projection.rows, cursor)) {
       for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs; ) {
-        if (cost >= PAGE_POINTS) return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
+        if (cost >= PAGE_POINTS)
+          return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
         const { points, nextMs: toMs = untilMs } = this.#read({ ...series, fromMs, toMs: untilMs });
         ranges.push({ ...series, fromMs, toMs, digest: digestOf(points) });
         cost += points.length + RANGE_COST;
@@ -162,12 +174,26 @@ export class Comparison {
     const [sinceMs, untilMs] = [oldestKeptMs(clock, history), clock.wallMs() - SETTLED_MS];
     const { clockSteps } = projection;
     const places = this.#places();
-    const round: Round = { peer, untilMs, places, clockSteps, open: undefined, added: 0, misplaced: new Map() };
+    const round: Round = {
+      peer,
+      untilMs,
+      places,
+      clockSteps,
+      open: undefined,
+      added: 0,
+      misplaced: new Map(),
+    };
     let cursor: SeriesCursor | undefined = { device: "", metric: "", fromMs: 0 };
     while (cursor !== undefined) {
-      const page: FrameOf<"digests"> = await this.#ask(round, { kind: "pullDigests", cursor, sinceMs, untilMs });
+      const page: FrameOf<"digests"> = await this.#ask(round, {
+        kind: "pullDigests",
+        cursor,
+        sinceMs,
+        untilMs,
+      });
       for (const { digest, ...range } of page.ranges) {
-        if (round.open?.device !== range.device || round.open.metric !== range.metric) await this.#repair(round);
+        if (round.open?.device !== range.device || round.open.metric !== range.metric)
+          await this.#repair(round);
         const own = this.#read(range);
         if (own.nextMs !== undefined || digestOf(own.points) !== digest) await this.#fetch(round, range);
         if ((round.open?.theirs.length ?? 0) > DIFFERENCES_MAX) await this.#repair(round);
@@ -184,7 +210,10 @@ export class Comparison {
     const { device, metric } = range;
     round.open ??= { device, metric, own: [], theirs: [] };
     for (let { fromMs } = range; fromMs < range.toMs; ) {
-      const answer: FrameOf<"points"> = await this.#ask(round, { kind: "pullPoints", range: { ...range, fromMs } });
+      const answer: FrameOf<"points"> = await this.#ask(round, {
+        kind: "pullPoints",
+        range: { ...range, fromMs },
+      });
       const { toMs } = answer;
       const own = this.#read({ device, metric, fromMs, toMs }, DIFFERENCES_MAX).points;
       const only = withoutCommon(own, unpackPoints(answer.points));
@@ -223,15 +252,21 @@ export class Comparison {
   /** Where a minute is full, this node has counted further readings in its roll-ups without keeping them. */
   #withRoom(series: Pick<SeriesRange, "device" | "metric">, points: readonly RawPoint[]): RawPoint[] {
     const { device, metric } = series;
-    return [...Map.groupBy(points, ({ timeMs }) => timeMs - (timeMs % MINUTE_MS))].flatMap(([fromMs, some]) => {
-      const held = this.#read({ device, metric, fromMs, toMs: fromMs + MINUTE_MS }, RAW_READINGS_PER_MINUTE_MAX);
-      return held.points.length < RAW_READINGS_PER_MINUTE_MAX ? some : [];
-    });
+    return [...Map.groupBy(points, ({ timeMs }) => timeMs - (timeMs % MINUTE_MS))].flatMap(
+      ([fromMs, some]) => {
+        const held = this.#read(
+          { device, metric, fromMs, toMs: fromMs + MINUTE_MS },
+          RAW_READINGS_PER_MINUTE_MAX,
+        );
+        return held.points.length < RAW_READINGS_PER_MINUTE_MAX ? some : [];
+      },
+    );
   }
 
   #report({ peer, added, misplaced }: Round): void {
     const { clock, logger, monitor } = this.#parts;
-    if (added > 0) logger.warn("added readings that only another node had", { node: peer.gateway, readings: added });
+    if (added > 0)
+      logger.warn("added readings that only another node had", { node: peer.gateway, readings: added });
     peer.comparedMs = clock.wallMs();
     if (misplaced.size === 0) return this.#agree(peer);
     this.#differing.add(peer);

@@ -25,12 +25,14 @@ import { isWaitedFor } from "../state/gathering.ts";
 import { pastOf, type SiteRuns } from "../state/site-runs.ts";
 import { Backfill, type BackfillParts } from "./backfill.ts";
 import { CATCH_UP_BYTES_PER_SECOND } from "./budget.ts";
+import { Comparison, type ComparisonParts } from "./comparison.ts";
 import { Fanout } from "./fanout.ts";
 import { BEGINNING, decodeFrame, type FrameOf } from "./frames.ts";
 import { Mirrors } from "./mirrors.ts";
 import { CopyPeer } from "./peer.ts";
 import { Pulls } from "./pulls.ts";
-import { FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
+import type { SiteClock } from "./site-clock.ts";
+import { DIGESTS_VERSION, FIRST_VERSION, NEWEST_VERSION, PeerVersions } from "./versions.ts";
 
 /** Without a second disk for so long, one is enough. */
 export const ALONE_MS = 5_000;
@@ -54,7 +56,8 @@ export interface CopiesOptions {
   readonly catchUpBytesPerSecond?: number;
 }
 
-export interface CopiesParts extends Omit<BackfillParts, "peers"> {
+export interface CopiesParts extends Omit<BackfillParts & ComparisonParts, "peers"> {
+  readonly clock: SiteClock;
   readonly random: Random;
   readonly log: SegmentLog;
   readonly appender: LogAppender;
@@ -70,6 +73,10 @@ export interface CopyPeerView {
   readonly behindBytes: number;
   /** It still fetches what is older than the logs. */
   readonly lacksHistory?: true;
+  /** Its history differs from another node's, and that could not be repaired. */
+  readonly differs?: true;
+  /** When this node last finished comparing the two histories. */
+  readonly comparedMs?: number;
 }
 
 export class Copies implements Cover {
@@ -86,6 +93,7 @@ export class Copies implements Cover {
   readonly #relays = new Set<CopyPeer>();
   readonly #pulls: Pulls;
   readonly #backfill: Backfill;
+  readonly #comparison: Comparison;
   readonly #mirrors: Mirrors;
   readonly #version: number;
   readonly #versions: PeerVersions;
@@ -110,10 +118,9 @@ export class Copies implements Cover {
     this.#run = random.u32() * 2 ** 16 + (random.u32() & 0xffff);
     this.#fanout = new Fanout(clock, this.#run, this.#peers);
     this.#pulls = new Pulls({ clock, run: this.#run, held: this.#held, heard: () => this.#heard() });
-    this.#backfill = new Backfill({
-      ...parts,
-      peers: () => (options.peers() ?? []).map((id) => this.#peerOf(id)),
-    });
+    const peers = (): readonly CopyPeer[] => (options.peers() ?? []).map((id) => this.#peerOf(id));
+    this.#backfill = new Backfill({ ...parts, peers });
+    this.#comparison = new Comparison({ ...parts, peers });
     this.#mirrors = new Mirrors({
       clock,
       ask: () => this.#sayAll(true),
@@ -194,17 +201,22 @@ export class Copies implements Cover {
         isHeard: peer.isHeard,
         behindBytes: this.#behindBytes(peer),
         ...(peer.hasHoles ? { lacksHistory: true } : {}),
+        ...(peer.differs ? { differs: true } : {}),
+        ...(peer.comparedMs === undefined ? {} : { comparedMs: peer.comparedMs }),
       }));
   }
 
-  /** Returns how many bytes of this log the most complete other node lacks, the copies of third nodes included. */
+  /**
+   * Returns how many bytes of this log the most complete other node lacks, the copies of third nodes
+   * included.
+   */
   get uncopiedBytes(): number {
     const lackedBy = ({ have }: Pick<CopyPeer, "have">): number => {
       let bytes = 0;
       for (const [run, place] of this.#held) bytes += Math.max(0, place - (have.get(run) ?? BEGINNING));
       return bytes;
     };
-    return Math.min(lackedBy({ have: new Map() }), ...[...this.#peers.values()].map(lackedBy));
+    return Math.min(lackedBy({ have: new Map() }), ...this.#heard().map(lackedBy));
   }
 
   /** In the runs that this gateway wrote, as far as its log has them. */
@@ -275,6 +287,7 @@ export class Copies implements Cover {
     for (const dispose of this.#disposers) dispose();
     this.#mirrors.close();
     this.#backfill.close();
+    this.#comparison.close();
     this.#parts.monitor.clear(ALERT);
   }
 
@@ -286,7 +299,12 @@ export class Copies implements Cover {
     const peer = this.#peerOf(from);
     if (frame.kind === "pull") return peer.want(frame.run, frame.after);
     if (frame.kind === "records") return this.#take(peer, frame);
-    if (frame.kind !== "have") return this.#backfill.receive(peer, frame);
+    if (frame.kind === "state" || frame.kind === "pullState") return this.#backfill.receive(peer, frame);
+    const { clock } = this.#parts;
+    if (frame.kind === "time") return clock.hear(peer.gateway, frame);
+    if (frame.kind === "pullTime")
+      return void peer.say({ kind: "time", askedMs: frame.askedMs, wallMs: clock.machineWallMs() });
+    if (frame.kind !== "have") return this.#comparison.receive(peer, frame);
     this.#versions.hear(from, frame.version);
     peer.hear(frame);
     this.#fanout.heard(peer);
@@ -337,6 +355,7 @@ export class Copies implements Cover {
       isAsking,
       isJoined,
       hasHoles,
+      differs: this.#comparison.differs,
       places,
     });
   }
@@ -349,7 +368,17 @@ export class Copies implements Cover {
     this.#sayAll(false);
     this.#lookAtCover();
     this.#backfill.look();
+    this.#comparison.tick();
+    this.#compareClocks();
     this.#stopTick = this.#parts.clock.alarm(TICK_MS, () => this.#tick(), { background: true });
+  }
+
+  #compareClocks(): void {
+    const { clock, monitor } = this.#parts;
+    const heard = this.#heard().filter(({ version }) => version >= DIGESTS_VERSION);
+    for (const peer of heard) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
+    const others = this.#options.peers()?.length ?? this.#peers.size;
+    clock.judge(this.#options.gateway, others + 1, monitor);
   }
 
   /** Whether a second disk keeps up. */

@@ -4,16 +4,20 @@
  *
  * ```
  *   have     1, flags u8, run f64, name length u8, name, count u16, count x (run f64, place f64), version u8
- *            flags: 1 please answer, 2 joined, 4 has holes; run and name are its own, the list is on its disk
+ *            flags: 1 please answer, 2 joined, 4 has holes, 8 its history differs;
+ *            run and name are its own, the list is on its disk
  *   records  2, run f64, after f64, then (length u32, record) to the end: the run goes on behind `after`
  *   pull     3, run f64, after f64: send me that run, from behind this place on
  *   pullState  4, JSON: send me a page of your state
  *   state      5, then (length u32, bytes) to the end: the page as JSON, and the chunk of each slice
+ *   6 to 9     pullDigests, digests, pullPoints, points (comparison.ts): as `state`; points follow their JSON
+ *   pullTime   10, askedMs f64, 0 f64: what time is it? (site-clock.ts)
+ *   time       11, askedMs f64, wallMs f64
  * ```
  * Unknown kinds, flags and bytes behind a `have` are ignored. Version 1 does not say its version.
  */
 import type { Origin } from "../ingest/record.ts";
-import type { StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
+import type { SeriesCursor, StateCursor, StatePage, StateRequest } from "../state/state-pages.ts";
 import { FIRST_VERSION } from "./versions.ts";
 
 export type Frame =
@@ -26,6 +30,8 @@ export type Frame =
       /** It has once had all that the others had. */
       readonly isJoined: boolean;
       readonly hasHoles: boolean;
+      /** It has found a difference to another node that it could not repair. */
+      readonly differs?: boolean;
       readonly places: ReadonlyMap<number, number>;
     }
   | {
@@ -41,8 +47,42 @@ export type Frame =
       /** As it was asked for. */
       readonly cursor: StateCursor;
       /** How far each run was applied to that state. */
-      readonly places: readonly (readonly [run: number, place: number])[];
-    });
+      readonly places: Places;
+    })
+  | {
+      readonly kind: "pullDigests";
+      readonly id: number;
+      readonly cursor: SeriesCursor;
+      readonly sinceMs: number;
+      readonly untilMs: number;
+    }
+  | {
+      readonly kind: "digests";
+      readonly id: number;
+      readonly places: Places;
+      readonly ranges: readonly (SeriesRange & { readonly digest: string })[];
+      /** How much work the page was, in readings. */
+      readonly cost: number;
+      /** Absent on the last page. */
+      readonly next?: SeriesCursor;
+    }
+  | { readonly kind: "pullPoints"; readonly id: number; readonly range: SeriesRange }
+  | {
+      readonly kind: "points";
+      readonly id: number;
+      readonly places: Places;
+      /** The points reach this far, which may be less than was asked for. */
+      readonly toMs: number;
+      readonly points: Uint8Array;
+    }
+  | { readonly kind: "pullTime"; readonly askedMs: number }
+  | { readonly kind: "time"; readonly askedMs: number; readonly wallMs: number };
+
+type Places = readonly (readonly [run: number, place: number])[];
+
+export interface SeriesRange extends SeriesCursor {
+  readonly toMs: number;
+}
 
 export type FrameOf<Kind extends Frame["kind"]> = Extract<Frame, { kind: Kind }>;
 
@@ -51,7 +91,19 @@ export const BEGINNING = -1;
 /** Runs in one frame. */
 export const PLACES_MAX = 4_000;
 
-const KINDS = { have: 1, records: 2, pull: 3, pullState: 4, state: 5 } as const;
+const KINDS = {
+  have: 1,
+  records: 2,
+  pull: 3,
+  pullState: 4,
+  state: 5,
+  pullDigests: 6,
+  digests: 7,
+  pullPoints: 8,
+  points: 9,
+  pullTime: 10,
+  time: 11,
+} as const;
 const HEAD_BYTES = 17;
 const PLACE_BYTES = 16;
 const encoder = new TextEncoder();
@@ -65,10 +117,17 @@ export function encodeFrame(frame: Frame): Uint8Array {
     const json = JSON.stringify({ ...frame, slices: frame.slices.map(({ chunk: _, ...place }) => place) });
     return withList(frame, 1, [encoder.encode(json), ...frame.slices.map(({ chunk }) => chunk)]);
   }
+  if (frame.kind === "points")
+    return withList(frame, 1, [
+      encoder.encode(JSON.stringify({ ...frame, points: undefined })),
+      frame.points,
+    ]);
+  if (frame.kind === "pullDigests" || frame.kind === "digests" || frame.kind === "pullPoints")
+    return withList(frame, 1, [encoder.encode(JSON.stringify(frame))]);
   const bytes = withList(frame, HEAD_BYTES, frame.kind === "records" ? frame.records : []);
   const view = new DataView(bytes.buffer);
-  view.setFloat64(1, frame.run, true);
-  view.setFloat64(9, frame.after, true);
+  view.setFloat64(1, "run" in frame ? frame.run : frame.askedMs, true);
+  if (frame.kind !== "pullTime") view.setFloat64(9, "run" in frame ? frame.after : frame.wallMs, true);
   return bytes;
 }
 
@@ -92,6 +151,7 @@ function encodeHave({
   isAsking,
   isJoined,
   hasHoles,
+  differs = false,
   places,
 }: FrameOf<"have">): Uint8Array {
   const name = encoder.encode(gateway);
@@ -102,7 +162,7 @@ function encodeHave({
   bytes[bytes.length - 1] = version;
   const view = new DataView(bytes.buffer);
   view.setUint8(0, KINDS.have);
-  view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0) | (hasHoles ? 4 : 0));
+  view.setUint8(1, (isAsking ? 1 : 0) | (isJoined ? 2 : 0) | (hasHoles ? 4 : 0) | (differs ? 8 : 0));
   view.setFloat64(2, run, true);
   view.setUint8(10, name.length);
   bytes.set(name, 11);
@@ -133,6 +193,15 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
         return { ...(JSON.parse(decoder.decode(bytes.subarray(1))) as StateRequest), kind: "pullState" };
       case KINDS.state:
         return decodeState(listAt(new Uint8Array(bytes), view, 1));
+      case KINDS.pullTime:
+        return { kind: "pullTime", askedMs: view.getFloat64(1, true) };
+      case KINDS.time:
+        return { kind: "time", askedMs: view.getFloat64(1, true), wallMs: view.getFloat64(9, true) };
+      case KINDS.pullDigests:
+      case KINDS.digests:
+      case KINDS.pullPoints:
+      case KINDS.points:
+        return decodeJsonFrame(view.getUint8(0), listAt(new Uint8Array(bytes), view, 1));
       default:
         return undefined;
     }
@@ -162,8 +231,15 @@ function decodeHave(bytes: Uint8Array, view: DataView): Frame {
     isAsking,
     isJoined,
     hasHoles,
+    ...((flags & 8) === 0 ? {} : { differs: true }),
     places,
   };
+}
+
+function decodeJsonFrame(number: number, [json, points]: readonly Uint8Array[]): Frame | undefined {
+  const frame = JSON.parse(decoder.decode(json)) as Frame | null;
+  if (frame === null || KINDS[frame.kind] !== number) return undefined;
+  return frame.kind === "points" ? points && { ...frame, points } : frame;
 }
 
 function decodeState([json, ...chunks]: readonly Uint8Array[]): Frame | undefined {

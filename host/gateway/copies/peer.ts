@@ -43,6 +43,10 @@ export class CopyPeer {
   isJoined = false;
   /** Its state lacks what no log had any more. */
   hasHoles = false;
+  /** It has found a difference to another node that it could not repair. */
+  differs = false;
+  /** When this node last finished comparing its history with that one's, by the wall clock. */
+  comparedMs: number | undefined;
   /** When it last told of all runs. A receipt names only those that it has just copied, and never its own. */
   toldAllMs = Number.NEGATIVE_INFINITY;
   version = FIRST_VERSION;
@@ -76,7 +80,7 @@ export class CopyPeer {
     return this.have.get(run) ?? BEGINNING;
   }
 
-  hear({ gateway, run, version, isJoined, hasHoles, places }: FrameOf<"have">): void {
+  hear({ gateway, run, version, isJoined, hasHoles, differs, places }: FrameOf<"have">): void {
     if (run !== this.run) {
       // It began anew, and may have lost what was not synced.
       this.have.clear();
@@ -86,6 +90,7 @@ export class CopyPeer {
     this.run = run;
     this.isJoined = isJoined;
     this.hasHoles = hasHoles;
+    this.differs = differs === true;
     this.version = version;
     this.heardMs = this.#parts.clock.monotonicMs();
     for (const [one, place] of places) this.have.set(one, place);

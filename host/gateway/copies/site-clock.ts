@@ -3,7 +3,8 @@
  * time than this machine has, the node uses theirs and raises CLOCK_WRONG. The gateway sees that as a clock
  * that was set, and so moves the readings that it has stored since its start (state/run-clocks.ts).
  *
- * Nodes always report their machine's time, never the corrected one, so corrections cannot feed on each other.
+ * Nodes always report their machine's time, never the corrected one, so corrections cannot feed on each
+ * other.
  */
 import type { Clock } from "../../io/seams.ts";
 import { passedMs, STEP_MS_MIN, WallSteps } from "../ingest/wall-steps.ts";
@@ -82,7 +83,9 @@ export class SiteClock implements Clock {
       (one) => votes.filter((other) => Math.abs(other - one) <= CLOCK_TOLERANCE_MS).length > voters / 2,
     );
     if (agreedMs !== undefined) this.#correct(Math.round(agreedMs));
-    const differing = others.find(({ aheadMs }) => Math.abs(aheadMs - this.#correctionMs) > CLOCK_TOLERANCE_MS);
+    const differing = others.find(
+      ({ aheadMs }) => Math.abs(aheadMs - this.#correctionMs) > CLOCK_TOLERANCE_MS,
+    );
     if (agreedMs !== undefined || differing === undefined) this.#agreedMs = nowMs;
     if (Math.abs(this.#correctionMs) > CLOCK_TOLERANCE_MS / 2) {
       const text = `The clock of node ${own} is ${spanText(-this.#correctionMs)} the other nodes. The node uses their time instead, and has corrected its readings.`;
@@ -106,7 +109,10 @@ export class SiteClock implements Clock {
     this.#alertText = text;
     monitor.clear(ALERT);
     if (text !== undefined)
-      monitor.raise(ALERT, { code: "CLOCK_WRONG", message: `${text} Synchronize the clocks, for example with NTP.` });
+      monitor.raise(ALERT, {
+        code: "CLOCK_WRONG",
+        message: `${text} Synchronize the clocks, for example with NTP.`,
+      });
   }
 }
 
@@ -119,6 +125,9 @@ function spanText(aheadMs: number): string {
     [60, "minutes"],
   ] as const;
   const [size, unit] = units.find(([one]) => seconds >= 1.75 * one) ?? [];
-  const amount = size === undefined ? `${Math.max(5, Math.round(seconds / 5) * 5)} seconds` : `${Math.round(seconds / size)} ${unit}`;
+  const amount =
+    size === undefined
+      ? `${Math.max(5, Math.round(seconds / 5) * 5)} seconds`
+      : `${Math.round(seconds / size)} ${unit}`;
   return `about ${amount} ${aheadMs > 0 ? "ahead of" : "behind"}`;
 }

@@ -3,8 +3,8 @@
  * serves what its share gives it (host/cluster/ownership), and what hangs at its own ports.
  *
  * A node commands and configures only the devices that it serves: it ignores `/set` and `/get` of the others,
- * and refuses commands for them. Storing their readings needs no ownership (storing/storing.ts). A node speaks
- * for the whole site on `bridge/...` while it serves the name "bridge", which no device has.
+ * and refuses commands for them. Storing their readings needs no ownership (storing/storing.ts). A node
+ * speaks for the whole site on `bridge/...` while it serves the name "bridge", which no device has.
  *
  * Letting go: what was accepted is on disk and acknowledged first, so that the next gateway is not sent it
  * again; for DRAIN_MS at most, since a gateway whose disk hangs is one that should let go.

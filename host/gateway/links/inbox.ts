@@ -62,7 +62,8 @@ export class Inbox {
               const device = delivery.topic.slice(this.#prefix.length, -name.length - 1);
               if (!isDeviceId(device)) return this.#refuse("DEVICE_ID_INVALID", delivery, device);
               if (own && !isOwner(delivery, device)) return this.#refuse("TOPIC_FOREIGN", delivery, device);
-              // On a full disk the broker cannot confirm this retained message, and the board would wait for ever.
+              // On a full disk the broker cannot confirm this retained message, and the board would wait for
+              // ever.
               if (name === "availability" && isShedding()) return delivery.shed?.();
               if (name === "up" ? takes(device, delivery) : serves(device)) handle(device, delivery);
             }),

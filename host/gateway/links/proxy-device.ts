@@ -8,8 +8,9 @@
  *
  * What cannot be as on a device: nothing outlives the gateway's process. Each start is a new boot, and what
  * the foreign device said while the gateway was away was said to nobody. While the log takes nothing the
- * queue fills. A sender that waits for its acknowledgement is then refused (reserve()). Other senders' readings
- * are dropped beyond QUEUE_MAX; an alert reports that, and a drop record states how many when there is room.
+ * queue fills. A sender that waits for its acknowledgement is then refused (reserve()). Other senders'
+ * readings are dropped beyond QUEUE_MAX; an alert reports that, and a drop record states how many when there
+ * is room.
  */
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";

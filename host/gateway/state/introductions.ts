@@ -4,8 +4,8 @@
  * with names, times and shadows, whatever the log's retention has taken.
  */
 
-import { encodeRecord } from "../ingest/record.ts";
 import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
+import { encodeRecord } from "../ingest/record.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
 import { missingOf } from "./stored-numbers.ts";

@@ -89,6 +89,8 @@ export class Projection {
   alerts: AlertView[] = [];
   /** Offset of the last record applied; -1 before the first. */
   applied = -1;
+  /** Counts the records that have moved stored readings in time. */
+  clockSteps = 0;
   #backlog: Entry[] = [];
   #running: Promise<void> | undefined;
   #behind = false;
@@ -344,6 +346,7 @@ export class Projection {
     const now = { history, rows, wallMs };
     if (body.stepMs !== undefined) clocks.step(transaction, body.stepMs, now);
     else if (!clocks.begin(transaction, now)) return;
+    this.clockSteps += 1;
     for (const row of rows) touched.add(row);
     if (source === undefined || body.stepMs === undefined) return;
     for (const row of this.rows.values()) if (moveOrigins(row, source, body.stepMs)) touched.add(row);

@@ -19,7 +19,7 @@ const CLOCKS_MAX = 64;
  * before that, which is before 1970. History has no such times, so it takes those of this clock for so much
  * later, until the clock is set.
  */
-const UNSET_MS_MAX = 3650 * 86_400_000;
+export const UNSET_MS_MAX = 3650 * 86_400_000;
 const KEY = "gateway/clock";
 /** Clocks of the site's other gateways, whose readings were copied. */
 const OTHERS = "gateway/clock/";

@@ -10,12 +10,16 @@ const PAGE_BYTES = 64 * 1024;
 const ROW_BYTES = 2_048;
 const LOOK_BYTES = 256;
 
-/** Where a page begins. */
-export interface StateCursor {
-  readonly part: (typeof PARTS)[number];
+/** A place in the histories of all devices, which are sorted by device and metric. */
+export interface SeriesCursor {
   readonly device: string;
   readonly metric: string;
   readonly fromMs: number;
+}
+
+/** Where a page begins. */
+export interface StateCursor extends SeriesCursor {
+  readonly part: (typeof PARTS)[number];
 }
 
 export const FIRST_CURSOR: StateCursor = { part: "devices", device: "", metric: "", fromMs: 0 };
@@ -40,12 +44,10 @@ export interface StateSource {
 
 export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }: StateRequest): StatePage {
   const { part } = cursor;
-  const left = [...rows.values()]
-    .filter(({ id }) => id >= cursor.device)
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
   const following = PARTS[PARTS.indexOf(part) + 1];
   const end = following === undefined ? {} : { next: { ...FIRST_CURSOR, part: following } };
   if (part === "devices") {
+    const left = rowsFrom(rows, cursor.device);
     const taken = left.splice(0, PAGE_BYTES / ROW_BYTES);
     const device = left[0]?.id;
     return { rows: taken, slices: [], ...(device === undefined ? end : { next: { ...cursor, device } }) };
@@ -53,10 +55,10 @@ export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }:
   const slices: HistorySlice[] = [];
   const oldestMs = Math.floor(sinceMs[part] / HOUR_MS) * HOUR_MS;
   let bytes = 0;
-  for (const series of seriesFrom(left, cursor)) {
+  for (const series of seriesFrom(rows, cursor)) {
     let fromMs: number | undefined = Math.max(series.fromMs, oldestMs);
     while (fromMs !== undefined) {
-      if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { ...series, fromMs } };
+      if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { part, ...series, fromMs } };
       const slice = readSlice(state, { ...series, resolution: part, fromMs });
       bytes += LOOK_BYTES + (slice?.chunk.length ?? 0);
       if (slice !== undefined) slices.push(slice);
@@ -66,11 +68,14 @@ export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }:
   return { rows: [], slices, ...end };
 }
 
-function* seriesFrom(rows: readonly DeviceRow[], cursor: StateCursor): Generator<StateCursor> {
-  for (const { id: device, values } of rows)
+export function* seriesFrom(rows: StateSource["rows"], cursor: SeriesCursor): Generator<SeriesCursor> {
+  for (const { id: device, values } of rowsFrom(rows, cursor.device))
     for (const metric of Object.keys(values).sort()) {
-      if (device > cursor.device || metric > cursor.metric)
-        yield { part: cursor.part, device, metric, fromMs: 0 };
-      else if (metric === cursor.metric) yield cursor;
+      if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
+      else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };
     }
+}
+
+function rowsFrom(rows: StateSource["rows"], device: string): DeviceRow[] {
+  return [...rows.values()].filter(({ id }) => id >= device).sort((a, b) => (a.id < b.id ? -1 : 1));
 }

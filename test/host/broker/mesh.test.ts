@@ -152,15 +152,18 @@ describe("readings of third-party devices", () => {
   test.each([
     ["b", ["b"]],
     [undefined, ["a"]],
-  ] as const)("beside a node of version 0.2.0, with owner %s, they are stored at %s", async (name, stored) => {
-    site.older.add("b");
-    await site.pass(1000);
-    owner = name;
-    disk.resolve();
-    await say(plug, "t", "21", { qos: 1 });
-    await site.pass(1000);
-    expect([await isAcknowledged(), taken]).toEqual([true, stored]);
-  });
+  ] as const)(
+    "beside a node of version 0.2.0, with owner %s, they are stored at %s",
+    async (name, stored) => {
+      site.older.add("b");
+      await site.pass(1000);
+      owner = name;
+      disk.resolve();
+      await say(plug, "t", "21", { qos: 1 });
+      await site.pass(1000);
+      expect([await isAcknowledged(), taken]).toEqual([true, stored]);
+    },
+  );
 });
 
 describe("retained messages", () => {

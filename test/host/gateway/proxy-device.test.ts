@@ -201,6 +201,7 @@ describe("a proxied device", () => {
     const { world, plug } = await opened();
     plug.port.reading("power", 1);
     await world.clock.advance(500);
+    const firstBoot = world.gateway.device("plug-1")?.boot ?? Number.NaN;
     const again = new Plug();
     await world.crash("power", { sources: [again] });
     await world.clock.advance(100);

@@ -53,7 +53,8 @@ export function clusterHealthOf(
   const checks = [
     { name: "lease", ok: live, detail: live ? "held" : "none from the cluster's store" },
     { name: "ownership", ok: isSettled, detail: isSettled ? "settled" : "not settled" },
-    ...copies.map(({ gateway: box, isHeard, lacksHistory = false, behindBytes }) => {
+    ...copies.map(({ gateway: box, isHeard, lacksHistory = false, differs = false, behindBytes }) => {
+      if (isHeard && differs) return { name: `box ${box}`, ok: false, detail: "its history differs" };
       const copy = lacksHistory ? "still fetches history" : `${behindBytes} bytes behind`;
       return { name: `box ${box}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "not heard" };
     }),

@@ -35,6 +35,8 @@ export interface Decoded {
   readonly presence?: "online" | "offline";
   /** When it was measured, where the payload tells. */
   readonly time?: PayloadTime;
+  /** How many values of the payload were beyond the decoder's limit. */
+  readonly unread?: number;
 }
 
 /** A bridge speaks for many devices; when it has gone, nobody hears them. */

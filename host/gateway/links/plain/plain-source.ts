@@ -13,8 +13,9 @@ import { isStoredLater } from "../../../io/mqtt-reasons.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
 import type { ProxyHandlers, ProxyHost, ProxyPort, ProxySource } from "../proxy-port.ts";
+import { type ControlledDevice, publishDesired, runCommand } from "./controls.ts";
 import { DecodeQueue } from "./decode-queue.ts";
-import type { BridgeGone, Control, Decoded, Decoder } from "./decoder.ts";
+import type { BridgeGone, Decoded, Decoder } from "./decoder.ts";
 import { Downlinks } from "./downlinks.ts";
 import { DeviceNames, labelOf, ShortNames } from "./names.ts";
 import { Reserve, type TimedValue } from "./reserve.ts";
@@ -29,10 +30,6 @@ const METRICS_BYTES_MAX = 960;
 /** What CBOR adds to a metric. */
 const METRIC_HEAD_BYTES = 7;
 const GONE_MAX = 10_000;
-/** Commands that wait for their state, of one device. */
-const WAITING_MAX = 8;
-/** A command's time has a bound anyway. */
-const WITHIN_MS_MAX = 600_000;
 /** What waits for a decoder at the gateway's end is given so long. */
 const END_MS = 5000;
 /** These recur with every message on a topic. */
@@ -45,36 +42,23 @@ const REPORTED_ONCE: readonly ErrorCode[] = [
   "DISK_FULL",
 ];
 
-interface Waiting {
-  readonly state: string;
-  readonly value: Value;
-  readonly resolve: () => void;
-}
-
 interface Timed {
   readonly readings: readonly (Omit<TimedValue, "timeMs"> & { readonly timeMs: number | undefined })[];
   /** How many of them were sent at an unknown earlier time. */
   readonly lateCount: number;
 }
 
-interface PlainDevice {
+interface PlainDevice extends ControlledDevice {
   /** It has sent more metrics than a device may have, and that was reported. */
   hasOverflowed?: boolean;
   /** What to add to its times without a zone. */
   zoneMs?: number;
-  readonly name: string;
   readonly app: string;
-  readonly decoder: Decoder;
   readonly port: ProxyPort;
   readonly metrics: Map<string, string>;
   readonly names: ShortNames;
-  /** States that it told to be settable. */
-  readonly controls: Map<string, Control>;
   readonly readOnly: Set<string>;
-  readonly downlinks: Downlinks;
   version: string;
-  states: Record<string, Value>;
-  readonly waiting: Waiting[];
 }
 
 export class PlainSource implements ProxySource {
@@ -235,12 +219,18 @@ export class PlainSource implements ProxySource {
     if (device === undefined) return undefined;
     const isAwaited = isStoredHere && hold !== undefined;
     if (isAwaited) device.port.reserve();
-    if (isStoredHere) this.#measured(id, device, this.#timed(device, decoded, { isLate, waitedMs }));
+    if (isStoredHere) this.#measured(device, this.#timed(device, decoded, { isLate, waitedMs }));
+    if (isStoredHere && decoded.unread !== undefined) {
+      const reason = "A payload has more values than a rule reads. Send them in several messages.";
+      this.#host.discards.add({ sender: { device: id }, count: decoded.unread, unit: "reading", reason });
+    }
     if (isAttended && !isRedelivered) this.#reported(device, decoded);
     return isAwaited ? device.port.stored() : undefined;
   }
 
-  /** Notes what a message says of the device's presence. Returns undefined if it says that the device is gone. */
+  /**
+   * Notes what a message says of the device's presence. Returns undefined if it says that the device is gone.
+   */
   #present(
     decoder: Decoder,
     decoded: Decoded,
@@ -276,7 +266,7 @@ export class PlainSource implements ProxySource {
       try {
         const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
         this.#describe(device, decoded);
-        this.#measured(id, device, { ...timed, readings: missing }, true);
+        this.#measured(device, { ...timed, readings: missing }, true);
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#host.discards.add({ sender: { device: id }, count: missing.length, unit: "reading", reason });
@@ -326,8 +316,8 @@ export class PlainSource implements ProxySource {
   }
 
   /** `isBulk`: many messages come at once, from the reserve, and none may be dropped for that. */
-  #measured(id: string, device: PlainDevice, { readings, lateCount }: Timed, isBulk = false): void {
-    const { port, metrics } = device;
+  #measured(device: PlainDevice, { readings, lateCount }: Timed, isBulk = false): void {
+    const { id, port, metrics } = device;
     if (isBulk) port.reserve();
     const leftOut: string[] = [];
     for (const { metric, value, timeMs } of readings) {
@@ -353,11 +343,13 @@ export class PlainSource implements ProxySource {
   /** Adds a device that was never heard. Throws DEVICE_LIMIT, or CONFIG_INVALID if its id is taken. */
   #welcome(decoder: Decoder, { name, app }: Decoded, id: string): PlainDevice {
     const handlers: ProxyHandlers = {
-      onDesired: (entries) => this.#desired(id, entries),
-      onCommand: (command, args, withinMs) => this.#command(id, { command, args, withinMs }),
+      onDesired: (entries) =>
+        publishDesired(this.#host, device, entries, (error) => this.#caught(decoder, error)),
+      onCommand: (command, args, withinMs) => runCommand(this.#host, device, { command, args, withinMs }),
       onReleased: () => this.#devices.delete(id),
     };
     const device: PlainDevice = {
+      id,
       name,
       app,
       decoder,
@@ -386,92 +378,6 @@ export class PlainSource implements ProxySource {
     const metrics = [...device.metrics].map(([name, unit]) => ({ name, unit }));
     const label = labelOf(device.name);
     device.port.describe({ board, app, version: device.version, label, metrics, commands: ["set"] });
-  }
-
-  #desired(id: string, entries: Readonly<Record<string, Value>>): void {
-    const device = this.#devices.get(id);
-    if (device === undefined) return;
-    const nowMs = this.#host.clock.monotonicMs();
-    for (const [state, value] of Object.entries(entries)) {
-      if (device.states[state] === value) device.downlinks.forget(state);
-      else if (!device.downlinks.isDue(state, value, nowMs)) continue;
-      if (device.states[state] === value) continue;
-      this.#publish(device, { state, value, qos: 1 }).catch((error: unknown) =>
-        this.#caught(device.decoder, error),
-      );
-    }
-  }
-
-  /**
-   * `set power=true`: published, and done when the device says that it is so; else the command times out. At
-   * QoS 0, since a broker keeps QoS 1 for a device that is away, which would then act late.
-   */
-  async #command(
-    id: string,
-    {
-      command,
-      args,
-      withinMs,
-    }: {
-      readonly command: string;
-      readonly args: Readonly<Record<string, Value>>;
-      readonly withinMs: number;
-    },
-  ): Promise<Value | undefined> {
-    const device = this.#devices.get(id);
-    if (device === undefined || command !== "set")
-      throw new TardigradeError("COMMAND_UNKNOWN", "There is only `set`.");
-    const wanted = Object.entries(args);
-    if (wanted.length === 0 || device.waiting.length + wanted.length > WAITING_MAX) {
-      throw new TardigradeError("ARGUMENT", "Say what to set, such as power=true; few at a time.");
-    }
-    await Promise.all(
-      wanted.map(async ([state, value]) => {
-        const done = Promise.withResolvers<void>();
-        const waiting = { state, value, resolve: done.resolve };
-        device.waiting.push(waiting);
-        const forget = (): void => {
-          const at = device.waiting.indexOf(waiting);
-          if (at >= 0) device.waiting.splice(at, 1);
-        };
-        // What it says later is no answer any more.
-        const stop = this.#host.clock.alarm(Math.min(withinMs, WITHIN_MS_MAX), forget, { background: true });
-        try {
-          const isWaiting = () => device.waiting.includes(waiting);
-          if (!(await this.#publish(device, { state, value, qos: 0 }, isWaiting))) {
-            throw new TardigradeError(
-              "ARGUMENT",
-              `${id} has no control "${state}" that takes ${String(value)}.`,
-            );
-          }
-        } catch (error) {
-          stop();
-          forget();
-          throw error;
-        }
-        await done.promise;
-        stop();
-      }),
-    );
-    return wanted.length === 1 ? wanted[0]?.[1] : undefined;
-  }
-
-  async #publish(
-    device: PlainDevice,
-    { state, value, qos }: { readonly state: string; readonly value: Value; readonly qos: 0 | 1 },
-    isWanted: () => boolean = () => true,
-  ): Promise<boolean> {
-    const control = device.controls.get(state);
-    const publish = control ? control(value) : await device.decoder.encode?.(device.name, state, value);
-    if (publish === undefined) return false;
-    const waitMs = device.downlinks.take(this.#host.clock.monotonicMs());
-    if (waitMs > 0) {
-      const message = `${device.name} was told ${device.decoder.publishPerDay} times in a day, which is what its network takes; again in ${Math.ceil(waitMs / 60_000)} min.`;
-      throw new TardigradeError("RATE_LIMITED", message);
-    }
-    // A plugin may have taken its time.
-    if (isWanted()) this.#host.broker.publish(publish.topic, publish.payload, { qos });
-    return true;
   }
 
   #refuse(key: string, code: ErrorCode, message: string): void {

@@ -19,7 +19,7 @@ import { Said, stateOf } from "./said.ts";
 import { type Captured, escaped, filterOf, topicPattern } from "./topic-pattern.ts";
 
 /** Values looked at in one payload, and how deep they may stand. */
-export const LEAVES_MAX = 64;
+export const LEAVES_MAX = 512;
 const DEPTH_MAX = 5;
 
 export interface Field {
@@ -136,7 +136,7 @@ function apply(
   const value = payloadOf(payload);
   const said = new Said(rule.family, name);
   if (rule.presence !== undefined) {
-    const leaf = leavesOf(value);
+    const leaf = leavesOf(value).leaves;
     const word = String(leaf.get("") ?? leaf.get("state") ?? "").toLowerCase();
     const says = (words: Words): boolean => [words].flat().some((it) => it.toLowerCase() === word);
     const isOnline = says(rule.presence.online);
@@ -144,7 +144,8 @@ function apply(
     said.presence(isOnline ? "online" : "offline", { online: "online", offline: "offline" });
     return said.decoded();
   }
-  for (const [path, leaf] of leavesOf(value)) {
+  const { leaves, unread } = leavesOf(value);
+  for (const [path, leaf] of leaves) {
     const found = fieldFor(fields, path);
     if (found === undefined) continue;
     const { field } = found;
@@ -159,7 +160,7 @@ function apply(
     }
   }
   const { controls: _, ...decoded } = said.decoded() ?? { controls: {} };
-  return "device" in decoded ? decoded : undefined;
+  return "device" in decoded ? { ...decoded, ...(unread > 0 ? { unread } : {}) } : undefined;
 }
 
 /** A word that a control of the state publishes for on is on, `1` too; another number stays one. */
@@ -191,16 +192,24 @@ function fieldFor(
 }
 
 /** Scalars by their path; the path of a payload that is one is empty. */
-function leavesOf(payload: Json): ReadonlyMap<string, Value> {
-  const leaves = new Map<string, Value>();
-  collect(payload, "", DEPTH_MAX, leaves);
-  return leaves;
+function leavesOf(payload: Json): Leaves {
+  const found = { leaves: new Map<string, Value>(), unread: 0 };
+  collect(payload, "", DEPTH_MAX, found);
+  return found;
 }
 
-function collect(value: Json, path: string, depth: number, into: Map<string, Value>): void {
-  if (into.size >= LEAVES_MAX || value === null) return;
-  if (typeof value !== "object") into.set(path, value);
-  else if (depth > 0) {
+interface Leaves {
+  readonly leaves: Map<string, Value>;
+  /** How many were beyond LEAVES_MAX. */
+  unread: number;
+}
+
+function collect(value: Json, path: string, depth: number, into: Leaves): void {
+  if (value === null) return;
+  if (typeof value !== "object") {
+    if (into.leaves.size < LEAVES_MAX) into.leaves.set(path, value);
+    else into.unread += 1;
+  } else if (depth > 0) {
     for (const [key, inner] of Object.entries(value) as [string, Json][])
       collect(inner, path === "" ? key : `${path}.${key}`, depth - 1, into);
   }
