@@ -2,19 +2,15 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { ALERT_STATES, ALERT_STEPS, type AlertService } from "../gateway/alert-service.ts";
-import { COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "../gateway/features/alerts/silences.ts";
+import { Acknowledgement, NewSilence, SilenceKind, SilenceMatch } from "../gateway/requests/bodies.ts";
+import { Count, closed, list, oneOf, Severity, TimeMs } from "../gateway/requests/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { Count, closed, list, oneOf, Severity, TimeMs } from "./schema-parts.ts";
 import { Nothing } from "./schemas.ts";
 
 const Text = Type.Optional(Type.String());
 const Texts = Type.Optional(Type.Array(Type.String()));
-const Id = Type.String({ minLength: 1, maxLength: 256 });
-const Name = Type.Optional(Id);
-const Comment = Type.Optional(Type.String({ maxLength: COMMENT_CHARS_MAX }));
-const Kind = oneOf(["silence", "maintenance"]);
 
 const Value = Type.Object({
   device: Type.String(),
@@ -44,25 +40,12 @@ const Alert = Type.Object(
   },
   { title: "Alert" },
 );
-const Match = Type.Object(
-  { alert: Name, code: Name, device: Name, tag: Name, place: Name, gateway: Name },
-  { ...closed, description: "All that is given must fit; {} is the whole site" },
-);
 const Silence = Type.Object(
   {
-    ...{ id: Type.String(), kind: Kind, match: Match, by: Type.String(), comment: Text },
+    ...{ id: Type.String(), kind: SilenceKind, match: SilenceMatch, by: Type.String(), comment: Text },
     ...{ createdMs: TimeMs("Asked for"), fromMs: TimeMs("Begins"), untilMs: TimeMs("Ends") },
   },
   { title: "Silence" },
-);
-const Acknowledgement = Type.Object({ id: Id, comment: Comment }, closed);
-const NewSilence = Type.Object(
-  {
-    ...{ kind: Type.Optional(Kind), match: Match, comment: Comment },
-    fromMs: Type.Optional(TimeMs("Begins, now without")),
-    forMs: Type.Number({ minimum: 1000, maximum: SILENCE_MS_MAX }),
-  },
-  closed,
 );
 
 export function addAlertRoutes(

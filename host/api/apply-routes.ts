@@ -2,11 +2,11 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { type ApplyRequest, type ApplyService, PAST_PARTS } from "../gateway/apply-service.ts";
+import { Count, closed, oneOf, ShadowValue, TimeMs } from "../gateway/requests/schema-parts.ts";
 import type { Clock } from "../io/seams.ts";
 import { endings } from "./audit-hook.ts";
 import { DeviceParams, NoQuery, TagParams } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { Count, closed, oneOf, ShadowValue, TimeMs } from "./schema-parts.ts";
 import { timeMsOf } from "./time.ts";
 
 const Change = Type.Object(

@@ -2,10 +2,11 @@
 import type { FastifyInstance } from "fastify";
 import { Type } from "typebox";
 import { type EnrolmentDecision, type EnrolmentService, STANDINGS } from "../gateway/enrolment-service.ts";
+import { Decision } from "../gateway/requests/bodies.ts";
+import { oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { closed, oneOf, TimeMs } from "./schema-parts.ts";
 
 const Board = Type.Object(
   {
@@ -18,14 +19,6 @@ const Board = Type.Object(
   { title: "Enrolled" },
 );
 const List = Type.Object({ isDemanded: Type.Boolean(), boards: Type.Array(Board) }, { title: "Enrolment" });
-const Decision = Type.Object(
-  {
-    device: Type.String(),
-    standing: oneOf(["accepted", "revoked"]),
-    key: Type.Optional(Type.String({ description: "Its beginning, where several boards have the name" })),
-  },
-  closed,
-);
 
 export function addEnrolmentRoutes(
   app: FastifyInstance,

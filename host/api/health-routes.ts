@@ -2,7 +2,8 @@
 import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
 import { ANONYMOUS, nameOf } from "../gateway/access/principal.ts";
-import { DeviceHealth, HealthHistory, Recovery, RecoveryPatch } from "./health-schemas.ts";
+import { RecoveryPatch } from "../gateway/requests/bodies.ts";
+import { DeviceHealth, HealthHistory, Recovery } from "./health-schemas.ts";
 import { DeviceParams, NoQuery } from "./request-schemas.ts";
 import { doc, type RouteOptions } from "./routes.ts";
 

@@ -1,7 +1,8 @@
 /** Shapes of health, resources and recovery. */
 import { Type } from "typebox";
-import { RECOVERY_KINDS, RECOVERY_OUTCOMES } from "../gateway/recovery-service.ts";
-import { Count, closed, oneOf, TimeMs } from "./schema-parts.ts";
+import { RECOVERY_OUTCOMES } from "../gateway/recovery-service.ts";
+import { RecoveryPatch } from "../gateway/requests/bodies.ts";
+import { Count, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 
 const STATES = ["ok", "degraded", "failed"] as const;
 const figure = (description: string) => Type.Optional(Type.Number({ description }));
@@ -72,15 +73,8 @@ export const DeviceHealth = Type.Object(
   { title: "DeviceHealth" },
 );
 
-const kind = oneOf(RECOVERY_KINDS);
+const { kind, target } = RecoveryPatch.properties;
 const by = Type.Optional(Type.String());
-const target = Type.Optional(
-  Type.String({
-    minLength: 1,
-    maxLength: 64,
-    description: "A device or a plugin; all of the kind when absent",
-  }),
-);
 
 export const Recovery = Type.Object(
   {
@@ -107,13 +101,4 @@ export const Recovery = Type.Object(
     ),
   },
   { title: "Recovery" },
-);
-
-export const RecoveryPatch = Type.Object(
-  {
-    kind,
-    target,
-    enabled: Type.Union([Type.Boolean(), Type.Null()], { description: "null: the default again" }),
-  },
-  closed,
 );

@@ -2,9 +2,9 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, type TSchema, Type } from "typebox";
 import { CHANGE_KINDS, type InsightService, PART_STATES } from "../gateway/insight-service.ts";
+import { Count, closed, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import { DeviceParams, NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { Count, closed, oneOf, TimeMs } from "./schema-parts.ts";
 
 const Text = Type.String();
 const Figure = Type.Number();

@@ -1,15 +1,13 @@
 /** Schemas of what the API is asked; each request is checked against them. */
 import { type Static, type TSchema, Type } from "typebox";
 import { LIMITS } from "../../protocols/table.ts";
-import { TAGS_MAX } from "../gateway/tags.ts";
-import { closed, ShadowValue } from "./schema-parts.ts";
+import { TAG_CHARS_MAX } from "../gateway/requests/bodies.ts";
+import { closed, ShadowValue } from "../gateway/requests/schema-parts.ts";
 import { TIME_PATTERN } from "./time.ts";
 
 export const HISTORY_POINTS_MAX = 10_000;
 export const DEVICES_PAGE_MAX = 1000;
 export const COMMAND_TIMEOUT_MS_MAX = 60_000;
-/** As typed, with blanks around. */
-const TAG_CHARS_MAX = 64;
 
 export const DeviceId = Type.String({
   pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
@@ -97,26 +95,6 @@ export const ShadowPatch = Type.Object(
   { ...closed, description: "Entries of desired to set; null removes one." },
 );
 
-const tags = (description: string) =>
-  Type.Array(Type.String({ maxLength: TAG_CHARS_MAX }), { maxItems: TAGS_MAX, description });
-export const DevicePatch = Type.Object(
-  {
-    label: Type.Optional(
-      Type.String({
-        maxLength: LIMITS.LABEL_BYTES_MAX,
-        description: "What people call it; empty: what it calls itself",
-      }),
-    ),
-    tags: Type.Optional(tags("All that it has from now on, such as greenhouse-2")),
-    addTags: Type.Optional(tags("Beside those that it has")),
-    removeTags: Type.Optional(tags("Those that it has no longer")),
-    place: Type.Optional(
-      Type.String({ maxLength: LIMITS.LABEL_BYTES_MAX, description: "Where it is, for people" }),
-    ),
-  },
-  { ...closed, minProperties: 1, description: "What is absent stays as it is." },
-);
-
 export const CommandBody = Type.Object(
   {
     name: Name,
@@ -158,7 +136,6 @@ export type TagParams = Static<typeof TagParams>;
 export type DevicesQuery = Static<typeof DevicesQuery>;
 export type TelemetryQuery = Static<typeof TelemetryQuery>;
 export type ShadowHeaders = Static<typeof ShadowHeaders>;
-export type DevicePatch = Static<typeof DevicePatch>;
 export type ShadowPatch = Static<typeof ShadowPatch>;
 export type CommandBody = Static<typeof CommandBody>;
 export type CommandHeaders = Static<typeof CommandHeaders>;

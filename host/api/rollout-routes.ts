@@ -3,9 +3,10 @@ import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
+import { NewRollout, Steer } from "../gateway/requests/bodies.ts";
+import { Count, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import {
   DEVICE_PHASES,
-  ROLLOUT_ACTIONS,
   ROLLOUT_STATES,
   type RolloutRequest,
   type RolloutService,
@@ -13,7 +14,6 @@ import {
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { Count, closed, oneOf, TimeMs } from "./schema-parts.ts";
 
 const WASM = "application/wasm";
 const Text = Type.String();
@@ -58,26 +58,9 @@ const Inspection = Type.Object(
   { title: "Inspection" },
 );
 const WhichRelease = Type.Object({ id: Type.String({ maxLength: 64, description: "Id of the release" }) });
-const Start = Type.Object(
-  {
-    release: Type.String({ description: "Its id" }),
-    target: Type.String({ description: "A device, or tag:NAME" }),
-    waves: Type.Optional(
-      Type.Array(Type.Number(), { description: "Per cent after each; 5, 10, 50 without" }),
-    ),
-    watchMs: optional("After each wave; ten minutes without"),
-    patienceMs: optional("For a device that is away or holds it off; an hour without"),
-    failuresMax: optional("Devices that may fail; none without"),
-    metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
-    hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
-    force: Type.Optional(Type.Boolean({ description: "Also another app, or more capabilities" })),
-  },
-  closed,
-);
 const Which = Type.Object({
   id: Type.String({ pattern: "^[0-9]{1,9}$", description: "Number of the rollout" }),
 });
-const Steer = Type.Object({ action: oneOf(ROLLOUT_ACTIONS) }, closed);
 
 export function addRolloutRoutes(
   app: FastifyInstance,
@@ -98,7 +81,9 @@ export function addRolloutRoutes(
   );
   app.post<{ Body: RolloutRequest }>(
     "/api/rollouts",
-    route(doc("startRollout", "Brings a release onto a device or group, in waves", Rollout), { body: Start }),
+    route(doc("startRollout", "Brings a release onto a device or group, in waves", Rollout), {
+      body: NewRollout,
+    }),
     (request) => service.startRollout(request.body, identity.nameOf(request)),
   );
   app.patch<{ Params: Static<typeof Which>; Body: Static<typeof Steer> }>(

@@ -1,9 +1,11 @@
 /** Routes under /api: each asks the GatewayService one question, with checked inputs. */
+
 import type { FastifyInstance } from "fastify";
 import type { TSchema } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import { DevicePatch } from "../gateway/requests/bodies.ts";
 import type { DeviceSummary, GatewayService } from "../gateway/service.ts";
 import { tagOf } from "../gateway/tags.ts";
 import type { Clock } from "../io/seams.ts";
@@ -54,7 +56,7 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
     },
     ({ params }) => known(service, params.id),
   );
-  app.patch<{ Params: requests.DeviceParams; Body: requests.DevicePatch }>(
+  app.patch<{ Params: requests.DeviceParams; Body: DevicePatch }>(
     "/api/devices/:id",
     {
       schema: {
@@ -65,7 +67,7 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
         ),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
-        body: requests.DevicePatch,
+        body: DevicePatch,
       },
     },
     ({ params, body }) => service.note(params.id, body),

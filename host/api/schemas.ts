@@ -3,8 +3,16 @@
 import { type Static, Type } from "typebox";
 import { CATEGORIES, RECOVERIES } from "../../protocols/table.ts";
 import { ROLES } from "../gateway/access/access-file.ts";
+import {
+  Count,
+  closed,
+  list,
+  oneOf,
+  Severity,
+  ShadowValue,
+  TimeMs,
+} from "../gateway/requests/schema-parts.ts";
 import { DeviceResources } from "./health-schemas.ts";
-import { Count, closed, list, oneOf, Severity, ShadowValue, TimeMs } from "./schema-parts.ts";
 
 export const Nothing = Type.Object({}, { ...closed, description: "It is done." });
 

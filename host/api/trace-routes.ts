@@ -2,10 +2,10 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { TRACE_ID_PATTERN } from "../../protocols/trace.ts";
+import { Count, closed, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import { HOP_NAMES, KEEP_REASONS, type TraceService } from "../gateway/trace-service.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { Count, closed, oneOf, TimeMs } from "./schema-parts.ts";
 
 const Params = Type.Object(
   { id: Type.String({ pattern: TRACE_ID_PATTERN, description: "32 hexadecimal digits" }) },

@@ -48,7 +48,8 @@ const EFFECTS = {
   "enrolment/code": "changes",
 } as const;
 
-export const VERBS = Object.keys(EFFECTS) as readonly (keyof typeof EFFECTS)[];
+export type Verb = keyof typeof EFFECTS;
+export const VERBS = Object.keys(EFFECTS) as readonly Verb[];
 
 /** Those that change nothing; the others need the role operator. */
 export const READING_VERBS = VERBS.filter((verb) => EFFECTS[verb] === "reads");

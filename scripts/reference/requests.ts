@@ -50,6 +50,7 @@ const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string,
 export function requestsPage(): string {
   return page("scripts/reference/requests.ts", "Requests over MQTT", [
     "Published on `tardi/<site>/bridge/request/<verb>`, as the [protocol](protocol.md#topics-in-json) shows.",
+    "A field of the wrong type, or one that the verb does not have, is refused with `REQUEST_INVALID`. Every request may have `transaction`, which the response repeats. Every request that a viewer may make may also have `device`: in a site, the node that owns that device answers.",
     table(VERBS, [
       { title: "verb", of: code },
       { title: "needs", of: (verb) => FIELDS[verb][0] ?? "" },

@@ -5,39 +5,23 @@
  */
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { wireErrorJson } from "../../../protocols/error-json.ts";
-import type { Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { PART_VERBS, READING_VERBS, VERBS } from "../bridge-verbs.ts";
 import { codeOf } from "../ports.ts";
-import type { GatewayService, GroupOutcome, GroupReport, GroupRun, HistoryPage } from "../service.ts";
+import { checkedRequest, parse, type Request } from "../requests/verb-schemas.ts";
+import type { GatewayService } from "../service.ts";
 import type { ErrorMonitor } from "./alerts/error-monitor.ts";
-import {
-  decisionOf,
-  forecastQueryOf,
-  logQueryOf,
-  notesOf,
-  number,
-  parse,
-  type Request,
-  remarkOf,
-  resolution,
-  silenceOf,
-  switchOf,
-  text,
-  values,
-} from "./bridge-request.ts";
+import { BridgeAnswers } from "./bridge-answers.ts";
 import type { Feature } from "./feature.ts";
-import { endOf, reported } from "./groups/group-report.ts";
+import { endOf } from "./groups/group-report.ts";
 import type { OwnershipGate } from "./ownership-gate.ts";
-import { RolloutBridge } from "./rollouts/bridge-requests.ts";
 import { StateTopics } from "./state-topics.ts";
 
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
-const HISTORY_POINTS_MAX = 10_000;
 const UNAUDITED: readonly string[] = [...READING_VERBS, ...PART_VERBS];
 
 /**
@@ -78,7 +62,7 @@ export class Bridge {
   readonly #monitor: ErrorMonitor;
   readonly #audit: Pick<Audit, "add"> | undefined;
   readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
-  readonly #rollouts: RolloutBridge;
+  readonly #answers: BridgeAnswers;
   #running = 0;
 
   constructor(options: {
@@ -96,7 +80,7 @@ export class Bridge {
     this.#clock = options.clock;
     this.#broker = options.broker;
     this.#queries = options.queries;
-    this.#rollouts = new RolloutBridge(options.queries);
+    this.#answers = new BridgeAnswers(options.queries, options.clock);
     this.#monitor = options.monitor;
   }
 
@@ -113,20 +97,24 @@ export class Bridge {
     let transaction: unknown;
     let ended: (outcome: string) => void = () => undefined;
     try {
+      const request = parse(payload);
+      transaction = request.transaction;
       if (this.#running >= REQUESTS_MAX) {
         throw new TardigradeError(
           "QUEUE_FULL",
           `${REQUESTS_MAX} requests are being answered; try again soon.`,
         );
       }
-      const request = parse(payload);
-      transaction = request.transaction;
       if (!UNAUDITED.includes(verb)) ended = this.#audited(verb, request, delivery);
-      if (verb === "history") {
-        const { points, ...more } = this.#history(request);
+      const checked = checkedRequest(verb, request);
+      if (checked.verb === "history") {
+        const { points, ...more } = this.#answers.history(checked.fields);
         return this.#respond(verb, transaction, points, more);
       }
-      const answer = this.#answer(verb, request, delivery.sender ?? "anonymous");
+      const answer = this.#answers.answer(checked, {
+        by: delivery.sender ?? "anonymous",
+        progressed: (data) => this.#send(verb, { status: "progress", ...withTransaction(transaction), data }),
+      });
       if (!(answer instanceof Promise)) return this.#respond(verb, transaction, answer);
       this.#running += 1;
       answer
@@ -200,156 +188,6 @@ export class Bridge {
 
   #publish(path: string, payload: string): void {
     this.#broker.publish(bridgeTopic(this.#site, path), payload, { retain: true, qos: 1 });
-  }
-
-  #history(request: Request): HistoryPage {
-    return this.#queries.historyPage({
-      device: text(request, "device"),
-      metric: text(request, "metric"),
-      fromMs: number(request, "fromMs", 0),
-      toMs: number(request, "toMs", Number.MAX_SAFE_INTEGER),
-      resolution: resolution(request.resolution),
-      limit: Math.min(number(request, "limit", 1000), HISTORY_POINTS_MAX),
-    });
-  }
-
-  #answer(verb: string, request: Request, by: string): unknown {
-    const queries = this.#queries;
-    switch (verb) {
-      case "health":
-        return queries.health();
-      case "health/history":
-        return queries.healthHistory();
-      case "device/health":
-        return queries.deviceHealth(text(request, "device"));
-      case "recovery":
-        return queries.recovery();
-      case "recovery/set":
-        return queries.switchRecovery({ ...switchOf(request), by });
-      case "info":
-        return queries.info();
-      case "devices":
-        return queries.devices();
-      case "logs":
-        return queries.logs(logQueryOf(request));
-      case "traces":
-        return queries.traces();
-      case "trace":
-        return queries.trace(text(request, "id"));
-      case "topology":
-      case "outlook":
-      case "oddities":
-      case "tunings":
-        return queries[verb]();
-      case "causes":
-        return queries.causes(text(request, "alert"));
-      case "forecast":
-        return queries.forecast(forecastQueryOf(request));
-      case "errors":
-        return queries.errors();
-      case "alerts":
-        return queries.alerts();
-      case "alert/acknowledge":
-        return queries.acknowledge(text(request, "id"), remarkOf(request, by));
-      case "silences":
-        return queries.silences();
-      case "silence/add":
-        return queries.silence({ ...silenceOf(request), ...remarkOf(request, by) });
-      case "silence/end":
-        return queries.unsilence(text(request, "id"), { by }).then(() => ({}));
-      case "receivers/test":
-        return queries.testReceivers();
-      case "enrolment":
-        return queries.enrolment();
-      case "enrolment/decide":
-        return queries.decideEnrolment(decisionOf(request), by);
-      case "enrolment/code":
-        return queries.addEnrolmentCode(text(request, "digest")).then(() => ({}));
-      case "firmware":
-        return queries.firmware();
-      case "release/part":
-        return this.#rollouts.part(request);
-      case "release/add":
-        return this.#rollouts.add(request);
-      case "rollout/start":
-        return this.#rollouts.start(request, by);
-      case "rollout/steer":
-        return this.#rollouts.steer(request, by);
-      case "device": {
-        const id = text(request, "device");
-        const device = queries.device(id);
-        if (device === undefined) throw new TardigradeError("DEVICE_UNKNOWN", `There is no device "${id}".`);
-        return device;
-      }
-      case "device/at":
-        return queries.deviceAt(text(request, "device"), number(request, "timeMs", Number.NaN));
-      case "config/apply": {
-        const desired = values(request, "desired") as Readonly<Record<string, Value>>;
-        return queries.applyGroup(text(request, "tag"), {
-          desired,
-          ...("id" in request && { id: text(request, "id") }),
-        });
-      }
-      case "config/step":
-        return queries.applyStep(text(request, "device"), text(request, "id")).then(() => ({}));
-      case "device/rename":
-        return queries.rename(text(request, "device"), request.label === "" ? "" : text(request, "label"));
-      case "device/note":
-        return queries.note(text(request, "device"), notesOf(request));
-      case "device/remove":
-        return queries.remove(text(request, "device")).then(() => ({}));
-      case "shadow/get":
-        return queries.shadow(text(request, "device"));
-      case "shadow/set": {
-        const { tag, ifVersion } = request;
-        const desired = values(request, "desired") as Readonly<Record<string, Value | null>>;
-        if (tag !== undefined)
-          return this.#group(verb, request, (of, tell) => queries.setDesiredGroup(of, desired, tell));
-        return queries.setDesired(
-          text(request, "device"),
-          desired,
-          typeof ifVersion === "number" ? { ifVersion } : {},
-        );
-      }
-      case "command": {
-        const { tag, timeoutMs, idempotencyKey } = request;
-        const args = request.args === undefined ? {} : { args: values(request, "args") };
-        const command = {
-          name: text(request, "name"),
-          ...(args as { readonly args?: Readonly<Record<string, Value>> }),
-          ...(typeof timeoutMs === "number" ? { timeoutMs } : {}),
-          ...(idempotencyKey === undefined ? {} : { idempotencyKey: text(request, "idempotencyKey") }),
-        };
-        if (tag !== undefined)
-          return this.#group(verb, request, (of, tell) => queries.commandGroup(of, command, tell));
-        return queries.command(text(request, "device"), command);
-      }
-      default:
-        throw new TardigradeError(
-          "REQUEST_UNKNOWN",
-          `There is no request "${verb}"; ask for ${VERBS.join(", ")}.`,
-        );
-    }
-  }
-
-  /** Says how far it is until all have answered. */
-  async #group(
-    verb: string,
-    request: Request,
-    begin: (tag: string, tell: (outcome: GroupOutcome) => void) => GroupRun,
-  ): Promise<GroupReport> {
-    const { transaction, device, ifVersion } = request;
-    if (device !== undefined || ifVersion !== undefined)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        '"device" and "ifVersion" are of one device, "tag" of many.',
-      );
-    const tag = text(request, "tag");
-    return reported(
-      this.#clock,
-      (tell) => begin(tag, tell),
-      (data) => this.#send(verb, { status: "progress", ...withTransaction(transaction), data }),
-    );
   }
 
   /** Writes it down as soon as it is known how it ended. */

@@ -181,12 +181,13 @@ describe("bridge", () => {
     const { world, device } = await started();
     device.telemetry([20]);
     await world.clock.advance(20);
-    const asked = { transaction: 7, device: "pot", metric: "temperature" };
-    for (const verb of ["health", "info", "devices", "device", "history", "shadow/get", "errors", "alerts"]) {
+    const asked = { transaction: 7, device: "pot" };
+    const series = { ...asked, metric: "temperature" };
+    for (const verb of ["health", "info", "devices", "device", "shadow/get", "errors", "alerts"]) {
       expect(await ask(world, verb, asked), verb).toMatchObject({ status: "ok", transaction: 7 });
     }
-    expect(await ask(world, "history", asked)).toMatchObject({ data: [{ value: 20 }] });
-    expect(await ask(world, "history", { ...asked, resolution: "minute" })).toMatchObject({
+    expect(await ask(world, "history", series)).toMatchObject({ transaction: 7, data: [{ value: 20 }] });
+    expect(await ask(world, "history", { ...series, resolution: "minute" })).toMatchObject({
       data: [{ value: 20, count: 1 }],
     });
     expect(await ask(world, "history", { ...asked, metric: "none" })).toMatchObject({ data: [] });

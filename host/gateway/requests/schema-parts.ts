@@ -1,6 +1,6 @@
 /** What the schemas of requests and answers are made of. */
 import { type TSchema, Type } from "typebox";
-import { LIMITS, SEVERITIES } from "../../protocols/table.ts";
+import { LIMITS, SEVERITIES } from "../../../protocols/table.ts";
 
 export const closed = { additionalProperties: false } as const;
 export const TimeMs = (description: string) => Type.Number({ description: `${description}, ms since 1970` });

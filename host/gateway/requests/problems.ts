@@ -1,0 +1,54 @@
+/** Says in words why a request does not match its schema, in the same way for HTTP and MQTT. */
+import type { TSchema } from "typebox";
+import { Value } from "typebox/value";
+
+/** Problems named in one answer. */
+const PROBLEMS_MAX = 5;
+
+/** `part` names what was checked, such as "body". Each problem begins with it. */
+export function problemsOf(schema: TSchema, value: unknown, part: string): string {
+  const problems = new Set<string>();
+  for (const problem of Value.Errors(schema, value)) {
+    // Branches of a union, and the schema `false` that stands for a forbidden key, are told by their parent.
+    if (problem.keyword === "boolean" || problem.schemaPath.includes("/anyOf/")) continue;
+    problems.add(sentence(problem, part));
+    if (problems.size === PROBLEMS_MAX) break;
+  }
+  return [...problems].join("; ");
+}
+
+type Problem = ReturnType<typeof Value.Errors>[number];
+
+function sentence(problem: Problem, part: string): string {
+  const where = part + problem.instancePath;
+  const params = problem.params as {
+    additionalProperties?: unknown;
+    requiredProperties?: unknown;
+    allowedValues?: unknown;
+  };
+  switch (problem.keyword) {
+    case "additionalProperties":
+      return `${where}: unknown ${quote(params.additionalProperties)}`;
+    case "required":
+      return `${where}: ${quote(params.requiredProperties)} is missing`;
+    case "enum":
+      return `${where}: must be one of ${quote(params.allowedValues)}`;
+    case "anyOf":
+      return `${where}: must be ${isSwitch(problem) ? "true, false or null" : "a boolean, a number or a short text"}`;
+    default:
+      return `${where}: ${problem.message}`;
+  }
+}
+
+/** The requests have two kinds of union: the value of a shadow or an argument, and the field `enabled`. */
+function isSwitch({ schemaPath }: Problem): boolean {
+  return schemaPath.endsWith("/properties/enabled");
+}
+
+function quote(names: unknown): string {
+  const list = Array.isArray(names) ? names : [names];
+  return list
+    .slice(0, PROBLEMS_MAX)
+    .map((name) => JSON.stringify(String(name).slice(0, 40)))
+    .join(", ");
+}

@@ -1,0 +1,112 @@
+/** Requests over MQTT are checked before anything is done, for every verb. */
+import { expect, test } from "vitest";
+import { READING_VERBS, VERBS, type Verb } from "../../../host/gateway/bridge-verbs.ts";
+import { checkedRequest, VERB_SCHEMAS } from "../../../host/gateway/requests/verb-schemas.ts";
+import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+
+const device = "pot";
+/** Every field that version 0.2.0 documents, as its command line and its nodes send it. */
+const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
+  "recovery/set": { kind: "app", enabled: false, target: device, device },
+  "device/at": { device, timeMs: 5 },
+  "device/note": { device, label: "a", place: "b", tags: ["c"], addTags: ["d"], removeTags: ["e"] },
+  "device/rename": { device, label: "" },
+  "device/remove": { device },
+  history: { device, metric: "m", fromMs: 0, toMs: 1e15, resolution: "hour", limit: 50_000 },
+  logs: { device, text: "a", level: "error", fromMs: 0, toMs: 5, limit: 500, before: "x" },
+  trace: { id: "a" },
+  causes: { alert: "a" },
+  forecast: { device, metric: "m", above: -1.5, below: 3 },
+  "shadow/set": { device, desired: { a: 1, b: null }, ifVersion: 0 },
+  "config/apply": { tag: "all", desired: { a: 1 }, id: "a" },
+  "config/step": { device, id: "a" },
+  command: { device, name: "water", args: { seconds: 1 }, timeoutMs: 120_000.5, idempotencyKey: "k" },
+  "alert/acknowledge": { id: "a", comment: "" },
+  "silence/add": { kind: "maintenance", match: { device }, comment: "a", fromMs: 5, forMs: 1000 },
+  "silence/end": { id: "a" },
+  "release/part": { upload: "u", offset: 0, base64: "AAAA" },
+  "release/add": { upload: "u" },
+  "rollout/start": {
+    release: "a",
+    target: "tag:all",
+    waves: [5, 50],
+    watchMs: 1000,
+    patienceMs: 1000,
+    failuresMax: 1,
+    metric: { name: "m", percent: 5 },
+    hours: { from: "02:00", to: "05:00", zone: "UTC" },
+    force: true,
+  },
+  "rollout/steer": { id: 1, action: "pause" },
+  "enrolment/decide": { device, standing: "accepted", key: "ab" },
+  "enrolment/code": { digest: "ab" },
+};
+const exampleOf = (verb: Verb) => RELEASED[verb] ?? (READING_VERBS.includes(verb) ? { device } : {});
+
+async function started() {
+  const world = new GatewayWorld();
+  await world.open();
+  const model = await world.device(device, { commands: { water: () => ({ code: 0 }) } });
+  model.connect();
+  await world.clock.advance(300);
+  const client = world.broker.connect({ clientId: "asker" });
+  let answer: { status?: string; transaction?: number; error?: { code: string; message: string } } = {};
+  await client.subscribe(`tardi/${SITE}/bridge/response/#`, ({ payload }) => {
+    answer = JSON.parse(new TextDecoder().decode(payload));
+  });
+  const ask = async (verb: string, request: object) => {
+    answer = {};
+    client.publish(`tardi/${SITE}/bridge/request/${verb}`, JSON.stringify({ transaction: 7, ...request }));
+    await world.clock.advance(200);
+    return answer;
+  };
+  return { world, model, ask };
+}
+
+test.each(VERBS)("%s takes the fields that version 0.2.0 sends", (verb) => {
+  expect(checkedRequest(verb, { ...exampleOf(verb), transaction: "t" }).fields).toEqual(exampleOf(verb));
+});
+
+test("every verb refuses an unknown field, and each of its fields with a wrong type", async () => {
+  const { ask } = await started();
+  for (const verb of VERBS)
+    for (const field of ["misspelt", ...Object.keys(VERB_SCHEMAS[verb].properties)]) {
+      const right = exampleOf(verb)[field] ?? "";
+      expect(await ask(verb, { ...exampleOf(verb), [field]: typeof right === "string" ? 99 : "99" })).toEqual(
+        {
+          status: "error",
+          transaction: 7,
+          error: expect.objectContaining({
+            code: "REQUEST_INVALID",
+            message: expect.stringMatching(`^request(/${field}:|: unknown "${field}")`),
+          }),
+        },
+      );
+    }
+});
+
+test("a refused request reaches neither the device nor its shadow", async () => {
+  const { world, model, ask } = await started();
+  expect((await ask("command", { device, name: "water", arguments: { seconds: 1 } })).error?.message).toBe(
+    'request: unknown "arguments". The fields of command are: device, tag, name, args, timeoutMs, idempotencyKey, transaction.',
+  );
+  for (const [verb, request] of [
+    ["command", { name: "water", args: null }],
+    ["command", { name: "water", tag: "all" }],
+    ["shadow/set", { desired: { a: 1 }, ifVersion: "99" }],
+    ["shadow/set", { desired: { a: 1 }, ifVersion: null }],
+    ["shadow/set", { desired: { a: 1 }, ifversion: 99 }],
+    // The device belongs into `match`. Without it, this would silence the whole site.
+    ["silence/add", { match: {}, forMs: 60_000 }],
+    ["silence/add", { device: undefined, match: { devise: device }, forMs: 60_000 }],
+  ] as const)
+    expect((await ask(verb, { device, ...request })).error?.code, verb).toBe("REQUEST_INVALID");
+  expect(model.received.filter(({ kind }) => kind === "command")).toEqual([]);
+  expect([world.gateway.shadow(device).desired, world.gateway.silences()]).toEqual([{}, []]);
+});
+
+test("null stands for the default of a time, a limit or a level", async () => {
+  const { ask } = await started();
+  expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");
+  expect((await ask("command", { device, name: "water", timeoutMs: null })).status).toBe("ok");
+});
