@@ -52,7 +52,10 @@ export interface NativeDefinition extends Common {
     readonly metadata: readonly FlashRegion[];
     readonly journal: FlashRegion;
     readonly slots: readonly (FlashRegion & { readonly name: string })[];
-    /** With updates a loader has the place of `base`: where the base runs then, and the two stored images. */
+    /**
+     * With updates a loader has the place of `base`. These are where the base runs then, and three slots for
+     * stored images. The third is the spare one (firmware/system/update/spare.ts), one sector larger.
+     */
     readonly updates?: { readonly base: FlashRegion; readonly slots: readonly FlashRegion[] };
     readonly storage: FlashRegion;
     /** Settings of a Wi-Fi module, which no image overwrites. */

@@ -90,7 +90,10 @@ export declare function hal_sleep(isAsleep: u32): void;
 
 /** Room of a slot for 0 the base, 1 the app. Without any, the board takes no updates and needs no more. */
 export declare function hal_slot_bytes(part: u32): u32;
-/** Slot 0 or 1 as NOR flash: pages of 256 bytes are read and programmed, sectors of 4096 erased. */
+/**
+ * A slot as NOR flash: pages of 256 bytes are read and programmed, sectors of 4096 erased. Slots 0 and 1 are
+ * the loader's. Slot 2 is the spare one, and slot 3 is one sector that describes it (update/spare.ts).
+ */
 export declare function hal_slot_read(slot: u32, offset: u32, ptr: usize): void;
 export declare function hal_slot_erase(slot: u32, offset: u32): void;
 export declare function hal_slot_program(slot: u32, offset: u32, ptr: usize): void;

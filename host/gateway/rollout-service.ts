@@ -58,7 +58,7 @@ export interface RolloutRequest extends Partial<RolloutPolicy> {
   readonly release: string;
   /** A device, or `tag:NAME`. */
   readonly target: string;
-  /** Also where it is another app, or asks for more capabilities than what runs. */
+  /** Allows another app, a lower version, or more capabilities than the devices run. */
   readonly force?: boolean;
 }
 

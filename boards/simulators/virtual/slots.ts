@@ -7,6 +7,8 @@ import { ERRORS, LIMITS } from "../../../protocols/table.ts";
 import { firstBootRecord, IMAGE, imageAt, RECORD, RECORD_BYTES } from "../../definitions/boot-record.ts";
 import { type BoardImage, IMAGE_BYTES_MAX, imageOf } from "./image.ts";
 
+/** Two for the loader, the spare one, and the sector that describes it (firmware/system/update/spare.ts). */
+const SLOTS = 4;
 const PAGE_BYTES = 256;
 const SECTOR_BYTES = LIMITS.UPDATE_SECTOR_BYTES;
 
@@ -14,7 +16,7 @@ export class VirtualSlots {
   readonly record: Uint8Array;
   readonly #words: DataView;
   /** Each as long as it was ever used. */
-  readonly #slots = [new Uint8Array(0), new Uint8Array(0)];
+  readonly #slots = Array.from({ length: SLOTS }, () => new Uint8Array(0));
 
   /** `key` is the public one whose releases the board takes. */
   constructor({ key }: { readonly key: string }) {

@@ -28,6 +28,7 @@ import {
   trialTerms,
   work,
 } from "./record";
+import { spareSave, spareStep } from "./spare";
 
 const JOURNAL_WRITTEN: u32 = 7;
 
@@ -42,11 +43,12 @@ export function downloadOffset(): u32 {
   return written;
 }
 
-/** Takes the manifest at OFFERED into the record. The image before the active one is given up. */
+/** Takes the manifest at OFFERED into the record. The image before the active one moves to the spare slot. */
 export function downloadAccept(): void {
   const manifest = work() + OFFERED;
   const image = idleImage();
   const terms = trialTerms();
+  spareSave();
   hal_journal_write(JOURNAL_WRITTEN, 0);
   memory.copy(
     changetype<usize>(image),
@@ -100,6 +102,7 @@ export function downloadChunk(offset: u32, ptr: usize, length: u32): void {
 /** Erases, copies or hashes a sector. True when all is hashed. */
 export function downloadStep(): bool {
   if (downloadErases()) {
+    if (spareStep()) return false;
     hal_slot_erase(idleSlot(), erased);
     erased += UPDATE_SECTOR_BYTES;
     return false;

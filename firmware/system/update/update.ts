@@ -8,8 +8,9 @@
  *    '------------------------------ healthy for long enough, and a gateway has answered ------------'
  *
  * Replay: confirming raises the floor, below which no manifest is taken again. A gateway's `revert` needs no
- * signature, since it installs nothing: it returns to the image that this board ran last, once, unless the
- * signed release is final. Floor and key stay as they are.
+ * signature, since it installs nothing: it returns to the image that this board ran before the active one,
+ * unless the signed release is final. The board keeps at most two earlier images: one in the idle slot and
+ * one in the spare slot (spare.ts). Floor and key stay as they are.
  */
 import { crc32 } from "../../../assembly/codec/crc32";
 import { KIND_UPDATE_STATUS } from "../../../assembly/codec/schema.generated";
@@ -51,6 +52,7 @@ import {
 } from "./download";
 import { manifestJudge } from "./manifest";
 import { activeImage, bootRecord, idleImage, KEY, NEXT_KEY, recordSave, trialTerms, work } from "./record";
+import { spareFits, spareRestore, spareStep } from "./spare";
 
 /** Places in UPDATE_STATES and UPDATE_ACTIONS of protocols/table.ts. */
 const IDLE: u8 = 0;
@@ -126,7 +128,7 @@ export function updatePoll(now: u64): u64 {
   }
   if (state == READY) install();
   else if (state == TRIAL) judgeTrial();
-  else if (uptimeMs() - stoppedMs >= (outboxCount() == 0 ? TICK_MS : DRAIN_MS)) hal_restart();
+  else if (!spareStep() && uptimeMs() - stoppedMs >= (outboxCount() == 0 ? TICK_MS : DRAIN_MS)) hal_restart();
   return now + TICK_MS * 1000;
 }
 
@@ -191,8 +193,10 @@ function goOn(): void {
 function revert(sequence: u32): u32 {
   if (sequence != 0 && sequence == target()) enter(IDLE);
   if (state == RESTARTING || sequence != activeImage().sequence) return 0;
-  if (idleImage().isFilled == 0) return UPDATE_NO_WAY_BACK;
+  const isInSpare = idleImage().isFilled == 0;
+  if (isInSpare && !spareFits()) return UPDATE_NO_WAY_BACK;
   if (state != TRIAL && holds(HOLD_RESTART)) return UPDATE_HELD;
+  if (isInSpare) spareRestore();
   leave(UPDATE_TAKEN_BACK);
   return 0;
 }

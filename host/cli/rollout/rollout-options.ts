@@ -32,7 +32,7 @@ export function addRollout(program: Command): void {
     )
     .option("--metric <name:percent>", "revert if its mean changes by more, such as flow:20", metric)
     .option("--hours <from-to>", "send only then, by this machine's zone, such as 02:00-05:00", hours)
-    .option("--force", "also where it is another app, or asks for more capabilities")
+    .option("--force", "allow another app, a lower version, or more capabilities")
     .option("--detach", "start it, and do not follow it to its end")
     .action(async (target, release, options) => {
       process.exitCode = await (await commands()).updateCommand({ target, release }, withPassword(options));

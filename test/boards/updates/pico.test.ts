@@ -13,7 +13,11 @@ import { flipped, partsOf, updateOf, withParts } from "../../support/updates/rel
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
 const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
-const [SLOT_0, SLOT_1] = updateRegions(PICO).slots.map(({ offset }) => offset) as [number, number];
+const [SLOT_0, SLOT_1, SPARE] = updateRegions(PICO).slots.map(({ offset }) => offset) as [
+  number,
+  number,
+  number,
+];
 const RECORDS = PICO.flash.metadata.map(({ offset }) => offset);
 const first = await firstBuild();
 
@@ -110,6 +114,15 @@ test("a flipped bit is mended, or the image before runs; with none whole, the dr
   const copyAt = story.operations.findIndex(({ offset }) => offset === first.base.offset);
   const saved = await boot([SLOT_0], flashAt(copyAt));
   expect(saved.pico.flashImage(SLOT_0, SLOT_0 + 1)[0]).toBe(first.base.bytes[0]);
+});
+
+test("after a bad release the image before comes back from the spare slot, unless it is damaged", async () => {
+  const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_DEEP });
+  world.newMood = "traps";
+  expect(await world.update(await updateOf("pico", 6))).toBe("reverted APP_TRAP");
+  const damaged = await UpdateWorld.withPico({ flash: flipped(world.pico.flashImage(), SPARE + 9000) });
+  expect([await world.revert(5), runs(world)]).toEqual(["reverted UPDATE_TAKEN_BACK", "old"]);
+  expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);
 });
 
 if (IS_DEEP) {

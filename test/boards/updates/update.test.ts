@@ -101,19 +101,41 @@ describe.each(IS_DEEP ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeo
     expect(await held).toBe("UPDATE_BUSY");
   });
 
-  test("goes back one step when told, which opens no way for an older release", async () => {
+  test("goes back two steps when told, which opens no way for an older release", async () => {
     const world = await open();
     for (const sequence of [3, 5]) await world.update(await updateOf(board, sequence));
     expect(await world.update(await updateOf(board, 3))).toBe("refused UPDATE_REPLAY");
     expect(await world.update(await updateOf(board, 5, { settleMs: 1 }))).toBe("refused UPDATE_REPLAY");
     for (const _again of [1, 2]) expect(await world.revert(5)).toBe("reverted UPDATE_TAKEN_BACK");
     expect(world.version).toBe("1.3.0");
-    expect(await world.revert(3)).toBe("refused UPDATE_NO_WAY_BACK");
+    expect([await world.revert(3), world.version]).toEqual(["reverted UPDATE_TAKEN_BACK", "1.0.0"]);
+    expect(await world.update(await updateOf(board, 3), { retry: true })).toBe("refused UPDATE_REPLAY");
     expect(await world.update(await updateOf(board, 4))).toBe("refused UPDATE_REPLAY");
     expect(await world.update(await updateOf(board, 5), { retry: true })).toBe("confirmed");
     await world.update(await updateOf(board, 6, { isFinal: true }));
     expect(await world.revert(6)).toBe("refused UPDATE_NO_WAY_BACK");
     expect(await world.update(await updateOf(board, 5))).toBe("refused UPDATE_REPLAY");
+  });
+
+  test("keeps two earlier images, and none from before a final release", async () => {
+    const world = await open();
+    for (const sequence of [1, 2, 3]) await world.update(await updateOf(board, sequence));
+    for (const sequence of [3, 2]) expect(await world.revert(sequence)).toBe("reverted UPDATE_TAKEN_BACK");
+    expect([await world.revert(1), world.version]).toEqual(["refused UPDATE_NO_WAY_BACK", "1.1.0"]);
+    await world.update(await updateOf(board, 4, { isFinal: true }));
+    await world.update(await updateOf(board, 5));
+    await world.revert(5);
+    expect([await world.revert(4), world.version]).toEqual(["refused UPDATE_NO_WAY_BACK", "1.4.0"]);
+  });
+
+  test("rolls a good release back after it has tried bad ones and lost its power", async () => {
+    const world = await open();
+    await world.update(await updateOf(board, 1));
+    world.newMood = "traps";
+    for (const sequence of [2, 3])
+      expect(await world.update(await updateOf(board, sequence))).toBe("reverted APP_TRAP");
+    powerCycle(world);
+    expect([await world.revert(1), world.version]).toEqual(["reverted UPDATE_TAKEN_BACK", "1.0.0"]);
   });
 
   test.each(["sending", "held", "trial"])("is taken back in the phase %s", async (phase) => {

@@ -2,6 +2,7 @@
 import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
+import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { changes, inspect, prepare, read } from "../../../host/cli/rollout/release-tasks.ts";
 import "../../../host/gateway/features/rollouts/open-rollouts.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/gateway/rollout-service.ts";
@@ -13,10 +14,9 @@ import { APP, KEY, releaseOf } from "./releases.ts";
 /** What the app does, by its analog input. */
 export const DIAL = { well: 0, holds: 0.2, traps: 0.4 };
 export const FILE = await releaseOf(1, { boards: ["virtual"], trialMs: 60_000 });
-const UPDATE = await prepare({ file: FILE, board: "virtual" });
 const releases = {
   read: async (file: Uint8Array) => read(file),
-  prepare: async () => UPDATE,
+  prepare: async (file: Uint8Array, board: string) => prepare({ file, board }),
   changes,
   inspect,
 };
@@ -49,6 +49,14 @@ export class RolloutFleet extends GatewayWorld {
         "admin",
       ),
     );
+  }
+
+  /** Adds a release of that version and sequence number, and returns its id. */
+  async release(sequence: number, version: string): Promise<string> {
+    const app = await builtApp(APP);
+    const options = { key: KEY, sequence, boards: ["virtual"], settleMs: 600, trialMs: 60_000 };
+    const file = await makeRelease({ ...app, manifest: { ...app.manifest, version } }, options);
+    return (await this.settle(this.gateway.addRelease(file))).id;
   }
 
   steer(action: RolloutAction, id = 1): Promise<RolloutView> {

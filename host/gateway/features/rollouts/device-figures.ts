@@ -3,6 +3,7 @@ import type { Span } from "../../../store/history/streams.ts";
 import type { RolloutPolicy } from "../../rollout-service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
+import { spansOfFirmware } from "./firmware-spans.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 
 const ENTRIES_MAX = 1000;
@@ -13,9 +14,17 @@ const CRASHES = ["APP_TRAP", "APP_ISOLATED", "RESTARTED"];
 
 type Queries = Pick<GatewayHost["queries"], "logs" | "history">;
 
-/** To be taken before the update: a row keeps its last few boots only. */
-export function baseline(queries: Queries, row: DeviceRow, { policy }: Rollout, nowMs: number): Figures {
-  return figuresOf(queries, row, policy, Math.max(0, nowMs - policy.watchMs));
+/**
+ * Measures the firmware that the device would go back to. Call it before the update, because a row keeps
+ * only its last few boots. `reverted` are the times of the device's earlier rollouts that were reverted.
+ */
+export function baseline(
+  queries: Queries,
+  row: DeviceRow,
+  { policy }: Rollout,
+  { nowMs, reverted }: { readonly nowMs: number; readonly reverted: readonly Span[] },
+): Figures {
+  return figuresOf(queries, row, policy, spansOfFirmware(row, { nowMs, reverted, totalMs: policy.watchMs }));
 }
 
 export function watched(
@@ -29,7 +38,7 @@ export function watched(
   // By its hello, which is on the disk before it is served; its update status may have died with a box.
   if (`${row.app} ${row.version}` !== firmware) return failed(`It runs ${row.version} again.`);
   if (row.stopped) return failed("Its app has stopped.");
-  const after = figuresOf(queries, row, policy, sinceMs);
+  const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
   // Where it crashed before as well, the counts decide.
   if (after.crash !== undefined && before?.crash === undefined) return failed(after.crash);
   if (before?.mean !== undefined && after.mean === undefined)
@@ -41,24 +50,25 @@ function figuresOf(
   queries: Queries,
   { id: device, boots }: DeviceRow,
   { watchMs, metric }: RolloutPolicy,
-  fromMs: number,
+  spans: readonly Span[],
 ): Figures {
-  const toMs = fromMs + watchMs;
-  const { entries } = queries.logs({ device, fromMs, toMs, level: "error", limit: ENTRIES_MAX });
+  const entries = spans.flatMap(
+    (span) => queries.logs({ ...span, device, level: "error", limit: ENTRIES_MAX }).entries,
+  );
+  const isInside = (timeMs: number) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs);
+  const resolution = watchMs > RAW_MS_MAX ? "minute" : "raw";
+  const pointsOf = (span: Span, name: string) =>
+    queries.history({ ...span, device, metric: name, resolution, limit: POINTS_MAX });
   const crash = entries.find(({ name }) => CRASHES.includes(name));
   return {
     errors: entries.length,
-    restarts: boots.filter(({ originMs }) => originMs >= fromMs && originMs < toMs).length,
+    restarts: boots.filter(({ originMs }) => isInside(originMs)).length,
     ...(crash && { crash: crash.text ?? crash.name }),
-    ...(metric && meanOf(queries, { device, fromMs, toMs, metric: metric.name })),
+    ...(metric && meanOf(spans.flatMap((span) => pointsOf(span, metric.name)))),
   };
 }
 
-function meanOf(queries: Queries, series: Span & { device: string; metric: string }): Pick<Figures, "mean"> {
-  const resolution = series.toMs - series.fromMs > RAW_MS_MAX ? "minute" : "raw";
-  const values = queries
-    .history({ ...series, resolution, limit: POINTS_MAX })
-    .map(({ value }) => value)
-    .filter(Number.isFinite);
+function meanOf(points: readonly { readonly value: number }[]): Pick<Figures, "mean"> {
+  const values = points.map(({ value }) => value).filter(Number.isFinite);
   return values.length === 0 ? {} : { mean: values.reduce((sum, value) => sum + value) / values.length };
 }

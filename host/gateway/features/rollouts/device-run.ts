@@ -2,6 +2,7 @@
  * One device's part in a rollout, on the box that serves it: sends, watches or reverts, and says how it is.
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
+import type { Span } from "../../../store/history/streams.ts";
 import { codeOf } from "../../ports.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { UpdateOutcome } from "../../update-service.ts";
@@ -22,13 +23,21 @@ export class DeviceRun {
   readonly #host: Host;
   readonly #device: string;
   readonly #prepare: (board: string) => Promise<PreparedUpdate>;
+  /** When the device was in rollouts that were reverted. */
+  readonly #reverted: readonly Span[];
   /** What the call has heard since the run began. */
   #news: Partial<Report> = {};
   #call: AbortController | undefined;
   #step = -1;
   #sinceMs = 0;
 
-  constructor(host: Host, device: string, prepare: (board: string) => Promise<PreparedUpdate>) {
+  constructor(
+    host: Host,
+    device: string,
+    prepare: (board: string) => Promise<PreparedUpdate>,
+    reverted: readonly Span[],
+  ) {
+    this.#reverted = reverted;
     this.#host = host;
     this.#device = device;
     this.#prepare = prepare;
@@ -55,7 +64,10 @@ export class DeviceRun {
     if (!isSending) return state === "watching" ? { ...report, settled: step } : report;
     // Stored before anything is sent, so that a revert need not wait for an untouched device.
     if (report.phase === "untouched")
-      return { phase: "waiting", before: baseline(queries, row, rollout, clock.wallMs()) };
+      return {
+        phase: "waiting",
+        before: baseline(queries, row, rollout, { nowMs: clock.wallMs(), reverted: this.#reverted }),
+      };
     return this.#update(rollout, row, report);
   }
 

@@ -4,6 +4,7 @@
  */
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { Dispose } from "../../../io/seams.ts";
+import type { Span } from "../../../store/history/streams.ts";
 import { isOpen, type ReleaseTools } from "../../rollout-service.ts";
 import type { GatewayHost } from "../feature.ts";
 import { DeviceRun } from "./device-run.ts";
@@ -18,6 +19,8 @@ const WRITES_MAX = 64;
 
 interface Driven {
   readonly devices: readonly string[];
+  /** The times and devices of the earlier rollouts that were reverted. */
+  readonly reverted: readonly { readonly span: Span; readonly devices: ReadonlySet<string> }[];
   readonly runs: Map<string, DeviceRun>;
   /** By board. */
   readonly updates: Map<string, Promise<PreparedUpdate>>;
@@ -58,11 +61,13 @@ export class RolloutDriver {
   }
 
   async #round(): Promise<void> {
-    const open = (await this.#store.list()).filter(isOpen);
+    const all = await this.#store.list();
+    const open = all.filter(isOpen);
     this.#keepOnly(open);
     for (const rollout of open) {
       const driven = this.#driven.get(rollout.id) ?? {
         devices: await this.#store.devices(rollout),
+        reverted: await this.#revertedOf(all),
         runs: new Map(),
         updates: new Map(),
       };
@@ -73,6 +78,16 @@ export class RolloutDriver {
       if (!isBehind) await this.#serve(rollout, driven, reports);
       if (this.#host.ownership.isSpokesman) await this.#decide(rollout, reports);
     }
+  }
+
+  #revertedOf(all: readonly Rollout[]): Promise<Driven["reverted"]> {
+    const reverted = all.filter(({ state }) => state === "reverted");
+    return Promise.all(
+      reverted.map(async (rollout) => ({
+        span: { fromMs: rollout.startedMs, toMs: rollout.sinceMs },
+        devices: new Set(await this.#store.devices(rollout)),
+      })),
+    );
   }
 
   /** A box that is catching up would judge by half of what the devices have said. */
@@ -103,7 +118,12 @@ export class RolloutDriver {
       if (changes.length === WRITES_MAX) continue;
       const run =
         runs.get(device) ??
-        new DeviceRun(this.#host, device, (board) => this.#prepare(rollout, driven, board));
+        new DeviceRun(
+          this.#host,
+          device,
+          (board) => this.#prepare(rollout, driven, board),
+          driven.reverted.filter((one) => one.devices.has(device)).map(({ span }) => span),
+        );
       runs.set(device, run);
       const was = reports.get(device);
       const is = run.next(rollout, was, maySend);

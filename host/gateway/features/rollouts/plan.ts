@@ -2,6 +2,7 @@
 import { keyIdOf } from "../../../../protocols/manifest.ts";
 import type { KeptRelease } from "../../rollout-service.ts";
 import type { DeviceSummary } from "../../service.ts";
+import { isLower } from "./version-order.ts";
 
 export interface Plan {
   readonly devices: readonly string[];
@@ -52,7 +53,7 @@ export function whyNot({ firmware, board }: DeviceSummary, release: KeptRelease)
     return `trusts another key: sign with the one that begins with ${firmware.keyId}`;
   if (!release.boards.includes(board)) return `is a ${board}: make the release for that board too`;
   if (firmware.sequence >= release.sequence)
-    return "runs a newer release: revert its rollout, or release this version anew";
+    return "runs a release that was built later: revert its rollout, or run `tardi release` again for this version";
   return undefined;
 }
 
@@ -64,6 +65,8 @@ export function whyAsk(
 ): string | undefined {
   if (device.app !== release.name)
     return `runs ${device.app}, not ${release.name}: say --force if you mean it`;
+  if (isLower(release.version, device.version))
+    return `runs ${device.version}, and ${release.version} is a lower version: say --force if you mean it`;
   const { capabilities } = kept.find((one) => runs(device, one)) ?? release;
   const gained = release.capabilities.filter((one) => !capabilities.includes(one));
   return gained.length === 0

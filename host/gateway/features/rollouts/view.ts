@@ -1,4 +1,5 @@
 /** A rollout as it is shown. */
+import { ERRORS } from "../../../../protocols/table.ts";
 import type { DevicePhase, RolloutView } from "../../rollout-service.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
@@ -41,6 +42,8 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
 }
 
 function problemOf({ phase, settled, problem }: Report, state: Rollout["state"]): string | undefined {
+  // Asking again would not help such a board.
+  if (problem === ERRORS.UPDATE_NO_WAY_BACK.help) return problem;
   if (state === "reverted" && phase !== "reverted")
     return `${problem ?? "It was away, or held it off."} It may still run the release: revert again later.`;
   return problem ?? (settled === undefined ? undefined : LATE[phase]);

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
+import { spansOfFirmware } from "../../../../host/gateway/features/rollouts/firmware-spans.ts";
 import { planOf, whyAsk } from "../../../../host/gateway/features/rollouts/plan.ts";
 import { isInHours } from "../../../../host/gateway/features/rollouts/policy.ts";
 import { advanced } from "../../../../host/gateway/features/rollouts/saga.ts";
+import { isLower } from "../../../../host/gateway/features/rollouts/version-order.ts";
 import { DEFAULT_POLICY } from "../../../../host/gateway/rollout-service.ts";
 
 test("the canary has each board and tag, and who is away comes last", () => {
@@ -34,10 +36,39 @@ test("hours may span midnight, and follow summer time", () => {
 });
 
 test("another app, and more capabilities, must be meant", () => {
-  const now = { name: "pump", sequence: 1, capabilities: ["adc"] };
+  const now = { name: "pump", version: "1.0.0", sequence: 1, capabilities: ["adc"] };
   const ask = (next: object) =>
-    whyAsk({ app: "pump", firmware: now } as never, { ...now, ...next } as never, [now as never]);
+    whyAsk({ app: "pump", version: "1.0.0", firmware: now } as never, { ...now, ...next } as never, [
+      now as never,
+    ]);
   expect(ask({ sequence: 2 })).toBeUndefined();
   expect(ask({ name: "light" })).toContain("runs pump, not light");
   expect(ask({ capabilities: ["adc", "pins"] })).toContain("gain the use of pins");
+});
+
+test("versions are ordered as Semantic Versioning orders them", () => {
+  const prereleases = ["2", "10", "a", "a.1", "a.2", "a.10", "a.b", "b"].map((name) => `1.10.0-${name}`);
+  const rising = ["0.99.99", "1.9.1", "1.9.10", ...prereleases, "1.10.0", "10.0.0"];
+  for (const [at, one] of rising.entries())
+    for (const [otherAt, other] of rising.entries())
+      expect(isLower(one, other), `${one} ${other}`).toBe(at < otherAt);
+  expect([isLower("1.0.0", "nightly"), isLower("", "1.0.0")]).toEqual([false, false]);
+});
+
+test("the baseline is the latest time in which the current firmware ran", () => {
+  const spans = (
+    boots: Readonly<Record<number, string>>,
+    reverted: { fromMs: number; toMs: number }[] = [],
+  ) => {
+    const list = Object.entries(boots).map(([at, version]) => ({ originMs: Number(at), app: "a", version }));
+    const row = { app: "a", version: "1", boots: list };
+    return spansOfFirmware(row as never, { nowMs: 100_000, totalMs: 40_000, reverted }).map(Object.values);
+  };
+  expect(spans({ 90000: "1" })).toEqual([[60_000, 100_000]]);
+  expect(spans({ 0: "0", 80000: "1" })).toEqual([[82_000, 100_000]]);
+  expect(spans({ 0: "1", 70000: "2", 80000: "1" })).toEqual([
+    [82_000, 100_000],
+    [48_000, 70_000],
+  ]);
+  expect(spans({ 0: "1" }, [{ fromMs: 70_000, toMs: 100_000 }])).toEqual([[30_000, 70_000]]);
 });

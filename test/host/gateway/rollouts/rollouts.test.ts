@@ -48,11 +48,54 @@ test("a crash after the board has confirmed is seen by the watch", async () => {
   expect(fleet.versions).toEqual([OLD]);
 });
 
+test.each(["1.2.0", OLD])(
+  "and also when a reverted release with the version %s has just crashed",
+  async (version) => {
+    const fleet = await RolloutFleet.of(1);
+    fleet.dial = (_id, isNew) => (isNew ? DIAL.traps : DIAL.well);
+    await fleet.start({ release: await fleet.release(2, version) });
+    await fleet.until("reverted");
+    fleet.dial = () => DIAL.well;
+    await fleet.start({ release: await fleet.release(3, "1.3.0"), watchMs: 30_000 });
+    await fleet.until("watching");
+    // One trap only, which the comparison of counts would take for chance.
+    fleet.dial = () => DIAL.traps;
+    await fleet.clock.advance(250);
+    fleet.dial = () => DIAL.well;
+    expect((await fleet.until("reverted")).reason).toMatch(/^Canary: 1 of 1 failed/);
+    expect(fleet.versions).toEqual([OLD]);
+  },
+);
+
 test("so is a metric of the app's", async () => {
   const fleet = await RolloutFleet.of(1);
   await fleet.clock.advance(20_000);
   await fleet.start({ metric: { name: "count", percent: 50 } });
   expect((await fleet.until("reverted")).reason).toMatch(/^Canary: count went from 8.* more than 50 %/);
+});
+
+test("a lower version needs force, also when it was built later", async () => {
+  const fleet = await RolloutFleet.of(1);
+  const release = await fleet.release(2, "0.9.1");
+  await expect(fleet.start({ release })).rejects.toThrow("b0 runs 1.0.0, and 0.9.1 is a lower version");
+  await fleet.start({ release, force: true });
+  await fleet.until("done");
+  expect(fleet.versions).toEqual(["0.9.1"]);
+});
+
+test("a good rollout is reverted on boards that have since tried a bad release", async () => {
+  const fleet = await RolloutFleet.of(2);
+  await fleet.start();
+  await fleet.until("done");
+  // The second release goes into the slot that the first image had.
+  fleet.dial = (_id, isInSecondSlot) => (isInSecondSlot ? DIAL.well : DIAL.traps);
+  await fleet.start({ release: await fleet.release(2, "1.2.0") });
+  await fleet.until("reverted");
+  fleet.dial = () => DIAL.well;
+  await fleet.steer("revert", 1);
+  await fleet.clock.advance(10_000);
+  expect((await fleet.gateway.firmware()).rollouts[1]).toMatchObject({ state: "reverted", problems: [] });
+  expect(fleet.versions).toEqual([OLD, OLD]);
 });
 
 test("and silence; the board is named, and reverted when it is back", async () => {
