@@ -1,6 +1,8 @@
 /** `tardi boards run` in a terminal: the panel of the parts, redrawn in its place, and the keyboard. */
+
 import { emitKeypressEvents, type Key } from "node:readline";
 import type { Clock } from "../io/seams.ts";
+import { escapeControls } from "../observe/terminal-text.ts";
 import { KEYS_HELP, Panel } from "../testing/panel.ts";
 import type { Parts, Wiring } from "../testing/wiring.ts";
 
@@ -22,7 +24,7 @@ export async function playKeys(options: {
     // What wraps or scrolls could not be drawn over.
     const lines = [status(), KEYS_HELP, ...panel.lines()]
       .slice(0, (stdout.rows || 24) - 1)
-      .map((line) => line.slice(0, (stdout.columns || 80) - 1));
+      .map((line) => escapeControls(line).slice(0, (stdout.columns || 80) - 1));
     const back = drawn.length === 0 ? "" : `\u001b[${drawn.length}F\u001b[J`;
     if (lines.join() !== drawn.join()) stdout.write(`${back}${lines.join("\n")}\n`);
     drawn = lines;

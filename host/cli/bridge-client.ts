@@ -7,11 +7,13 @@ import { followBrokers } from "../../boards/simulators/virtual/broker-failover.t
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
+import { READING_VERBS } from "../gateway/bridge-verbs.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt-problem.ts";
+import { REASON } from "../io/mqtt-reasons.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Dispose } from "../io/seams.ts";
-import { logIn } from "./broker-login.ts";
+import { logInPreferringVersion5 } from "./broker-login.ts";
 
 export interface BridgeOptions {
   readonly url: string;
@@ -56,13 +58,19 @@ export class BridgeClient {
   static async open(options: BridgeOptions, reconnect = false): Promise<BridgeClient> {
     const name = `tardi-cli-${process.pid}-${systemRandom().u32().toString(16)}`;
     try {
-      const client = await logIn(options, { clientId: name, reconnectPeriod: reconnect ? 1_000 : 0 });
+      const client = await logInPreferringVersion5(options, {
+        clientId: name,
+        reconnectPeriod: reconnect ? 1_000 : 0,
+      });
       client.on("error", () => {
         // Requests time out with their own error.
       });
       if (reconnect) followBrokers(client, options.site, () => systemRandom().unit());
       const bridge = new BridgeClient(client, options.site);
-      await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 });
+      await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 }).catch((error) => {
+        client.end(true);
+        throw isForbidden(error) ? missingRole(client, "Asking the gateway", "viewer") : error;
+      });
       return bridge;
     } catch (cause) {
       if (cause instanceof TardigradeError) throw cause;
@@ -111,6 +119,13 @@ export class BridgeClient {
         bridgeTopic(this.site, `request/${verb}`),
         JSON.stringify({ ...body, transaction }),
         { qos: 1 },
+        (error) => {
+          if (!isForbidden(error)) return;
+          this.#pending.delete(transaction);
+          pending.cancelTimeout();
+          const role = READING_VERBS.some((reading) => reading === verb) ? "viewer" : "operator";
+          reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
+        },
       );
     });
   }
@@ -132,6 +147,20 @@ export class BridgeClient {
     this.#pending.clear();
     await this.client.endAsync(true);
   }
+}
+
+/** mqtt.js has the broker's reason in `code` for a publish, and in the SUBACK for a subscription. */
+function isForbidden(error: unknown): boolean {
+  const { code, packet } = Object(error) as { code?: unknown; packet?: { granted?: readonly unknown[] } };
+  return (packet?.granted?.[0] ?? code) === REASON.notAuthorized;
+}
+
+function missingRole(client: MqttClient, what: string, role: string): TardigradeError {
+  const who = client.options.username ?? "this client";
+  return new TardigradeError(
+    "FORBIDDEN",
+    `${what} needs the role ${role}, and the broker refused it for ${who}. Log in as another user with --username, or have an admin give the role with \`tardi user role\`. A wrong --site is refused in the same way.`,
+  );
 }
 
 function parse(text: string): Record<string, unknown> | undefined {

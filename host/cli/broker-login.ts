@@ -38,6 +38,23 @@ export function logIn(
   });
 }
 
+/**
+ * Logs in with MQTT 5, in which a broker says when it refuses a message. Falls back to MQTT 3.1.1 where the
+ * broker answers, but does not speak that version.
+ */
+export async function logInPreferringVersion5(
+  login: BrokerLogin,
+  options: IClientOptions,
+): Promise<MqttClient> {
+  try {
+    return await logIn(login, { ...options, protocolVersion: 5 });
+  } catch (error) {
+    const isAbsent = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNREACH|timeout/i.test(String(error));
+    if (isAbsent || loginProblem(error, login).isRefused) throw error;
+    return logIn(login, options);
+  }
+}
+
 /** Logs in and out again. */
 export async function tryBroker(login: BrokerLogin): Promise<LoginProblem | undefined> {
   try {

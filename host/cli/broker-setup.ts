@@ -63,13 +63,18 @@ export async function openBroker(
   const asked = {
     access,
     required: !isLoopback(mqtt.host),
-    ...(username === undefined ? {} : { shared: { username, isPassword } }),
+    ...(username === undefined
+      ? {}
+      : { shared: { username, isPassword, isDeviceOnly: mqtt.role === "device" } }),
   };
   if (asked.required || asked.shared !== undefined) access.require("mqtt");
   const broker = await openEmbeddedBroker({
     host: mqtt.host,
     port: mqtt.port,
-    rules: topicRules(site),
+    rules: topicRules(
+      site,
+      config.plain.controls.map(({ topic }) => topic.replace(/[^/]*\{[^/]*/g, "+")),
+    ),
     authenticate: auditedLogin(brokerLogin(asked), parts),
     onRouted: auditCommands(audit),
     ...(parts.tls === undefined ? {} : { tls: parts.tls }),

@@ -8,7 +8,7 @@ import { systemClock } from "../io/clock.ts";
 import { readClusterKey } from "../io/cluster-keys.ts";
 import type { Network } from "../io/seams.ts";
 import { dataOf } from "./config-file.ts";
-import { bold, dim, green, print, printJson, progress, red, table } from "./output.ts";
+import { bold, dim, green, print, printJson, printValue, progress, red, table } from "./output.ts";
 import { askMembers } from "./site/ask-boxes.ts";
 import { boxesCommand } from "./site/boxes-command.ts";
 import { changed } from "./site/changed.ts";
@@ -205,7 +205,7 @@ export async function getCommand(key: string, options: ClusterOptions): Promise<
   const item = await withClient(options, (client) => client.get(key));
   const value = item === undefined ? undefined : new TextDecoder().decode(item.value);
   if (options.json) printJson(item === undefined ? null : { ...item, value });
-  else if (value !== undefined) print(value);
+  else if (value !== undefined) printValue(value);
   return item === undefined ? 1 : 0;
 }
 

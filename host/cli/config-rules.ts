@@ -74,6 +74,11 @@ export function ruleProblems(
       add([name, "tls", "passphraseFile"], `${name}.tls has more than one passphrase; keep one`);
     }
   }
+  if (mqtt.role === "device" && (mqtt.mode === "external" || mqtt.username === undefined))
+    add(
+      ["mqtt", "role"],
+      "mqtt.role restricts mqtt.username at the embedded broker; set both, or remove mqtt.role",
+    );
   if (mqtt.tls !== undefined && mqtt.mode === "external") {
     add(
       ["mqtt", "tls"],
@@ -84,7 +89,7 @@ export function ruleProblems(
   if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
     add(
       ["mqtt", "host"],
-      `mqtt.host ${mqtt.host} is beyond this machine: add devices with \`tardi device add\`, or set mqtt.username and mqtt.password`,
+      `mqtt.host ${shown(mqtt.host)} is beyond this machine: add devices with \`tardi device add\`, or set mqtt.username and mqtt.password`,
       "AUTH_REQUIRED",
     );
   }
@@ -102,7 +107,7 @@ export function ruleProblems(
   if (beyond !== undefined && tokens.length === 0 && !known.people) {
     add(
       ["http", beyond.key],
-      `http.${beyond.key} ${beyond.value} is beyond this machine: add users with \`tardi user add\`, or set http.token, http.tokenFile or http.tokenEnv`,
+      `http.${beyond.key} ${shown(beyond.value ?? "")} is beyond this machine: add users with \`tardi user add\`, or set http.token, http.tokenFile or http.tokenEnv`,
       "AUTH_REQUIRED",
     );
   }

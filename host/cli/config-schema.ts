@@ -44,9 +44,19 @@ const Mqtt = section(
     host: text("Address the embedded broker listens on", { default: "127.0.0.1" }),
     port: port(1883),
     url: Type.Optional(text("External broker, such as mqtt://broker:1883", { pattern: MQTT_URL })),
-    username: Type.Optional(text("Required of clients (embedded) or shown to the broker (external)")),
+    username: Type.Optional(
+      text(
+        "Log-in that clients of the embedded broker may share, or the gateway's log-in at an external broker",
+      ),
+    ),
     password: Type.Optional(text("Its password; better passwordEnv")),
     passwordEnv: Type.Optional(text("Environment variable with the password", { pattern: ENVIRONMENT_NAME })),
+    role: Type.Optional(
+      oneOf(["operator", "device"], {
+        description:
+          "What clients with mqtt.username may do. With operator, the default, they can also command devices, update firmware and silence alerts. With device they can only report and receive commands",
+      }),
+    ),
     tls: Type.Optional(Tls),
   },
   "Where devices connect",

@@ -13,6 +13,7 @@ import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
+import { HIDDEN, isSecretKey } from "../io/yaml-secrets.ts";
 import {
   dotted,
   NOWHERE,
@@ -162,7 +163,12 @@ function schemaProblems(places: Places, value: unknown): Problem[] {
     if (error.keyword === "boolean") continue;
     if (error.keyword === "additionalProperties") {
       for (const name of params.additionalProperties ?? []) {
-        problems.push(problem(places.key([...path, name]), unknownKey(path, name, schema)));
+        problems.push(
+          problem(
+            places.key([...path, name]),
+            unknownKey(path, keyToShow(valueAt(value, path), name), schema),
+          ),
+        );
       }
     } else if (error.keyword === "required") {
       for (const name of params.requiredProperties ?? []) {
@@ -185,6 +191,16 @@ function allErrors(value: unknown): ReturnType<typeof Value.Errors> {
   } finally {
     Settings.Set({ maxErrors });
   }
+}
+
+/**
+ * A key without a value may be a part of a password: YAML reads `{ password: ab,cd }` as two keys, and
+ * `{ pasword:abcd }` as one.
+ */
+function keyToShow(section: unknown, name: string): string {
+  const keys = section as Readonly<Record<string, unknown>>;
+  if (keys[name] !== null) return name;
+  return Object.keys(keys).some(isSecretKey) ? HIDDEN : name.replace(/([:= ]).+/s, `$1${HIDDEN}`);
 }
 
 function unknownKey(path: Path, name: string, schema: SchemaNode): string {
@@ -242,7 +258,9 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
       problems.push(problem(at, `${section} has ${name} and ${name}Env; keep one`));
     const value = environment[variable];
     if (value !== undefined && value !== "") return value;
-    problems.push(problem(at, `${section}.${name}Env: the environment variable ${variable} is not set`));
+    // What is not written like the name of a variable may be the secret itself.
+    const which = /^[A-Z_][A-Z_0-9]*$/.test(variable) ? variable : "that it names";
+    problems.push(problem(at, `${section}.${name}Env: the environment variable ${which} is not set`));
     return undefined;
   };
   const mqttPassword = take(["mqtt"], "password");
@@ -360,9 +378,9 @@ function quoted(path: Path, found: unknown): string {
   if (found === null || found === undefined) return "empty";
   if (Array.isArray(found)) return "a list";
   if (typeof found === "object") return "a section";
+  // A secret of the wrong type, or with a wrong character, is a secret still.
+  if (path.some(isSecretKey)) return typeof found === "string" ? "what is there" : `a ${typeof found}`;
   if (typeof found === "number" || typeof found === "boolean") return String(found);
-  // A secret with a wrong character is a secret still.
-  if (/^(?:password|token|passphrase)$/.test(String(path.at(-1)))) return "what is there";
   return JSON.stringify(shown(String(found)));
 }
 

@@ -7,6 +7,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { systemClock } from "../io/clock.ts";
 import { detectPlatform } from "../io/platform.ts";
+import { withoutSecrets } from "../io/yaml-secrets.ts";
 import { tryBroker } from "./broker-login.ts";
 import { checkCertificates } from "./certificates.ts";
 import type { Config } from "./config.ts";
@@ -43,6 +44,7 @@ export async function doctorCommand(config: Config, source: string, json: boolea
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
       : await checkBroker("MQTT broker", config.mqtt),
+    ...checkSharedLogin(config.mqtt),
     await checkPort("HTTP port", config.http.host, config.http.port),
     ...(config.forward === undefined ? [] : [await checkBroker("forwarding", config.forward)]),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
@@ -83,6 +85,20 @@ function checkNode(): Finding {
   return finding("Node", problem === "" ? "ok" : "failed", `v${process.versions.node}`, problem);
 }
 
+function checkSharedLogin({ mode, username, role }: Config["mqtt"]): readonly Finding[] {
+  if (mode !== "embedded" || username === undefined) return [];
+  const check = "shared MQTT log-in";
+  if (role === "device") return [finding(check, "ok", `${username} can act only as a device`)];
+  return [
+    finding(
+      check,
+      "warning",
+      `whoever knows the password of ${username} can command devices, update firmware and silence alerts`,
+      "Set `mqtt.role: device`, and give people and programs their own log-in with `tardi user add`.",
+    ),
+  ];
+}
+
 async function checkBroker(
   check: string,
   { url = "", username, password }: { url?: string; username?: string; password?: string },
@@ -94,7 +110,7 @@ async function checkBroker(
   };
   const problem = await tryBroker(login);
   return problem === undefined
-    ? finding(check, "ok", `${url} lets ${username ?? "the gateway"} in`)
+    ? finding(check, "ok", `${withoutSecrets(url)} lets ${username ?? "the gateway"} in`)
     : finding(check, "failed", problem.detail, problem.advice);
 }
 

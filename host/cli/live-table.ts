@@ -2,7 +2,7 @@
 import type { MqttClient } from "mqtt";
 import { parseDeviceTopic, stateTopic } from "../../protocols/topic.ts";
 import { systemClock } from "../io/clock.ts";
-import { age, bold, dim, green, print, red, table, yellow } from "./output.ts";
+import { age, bold, dim, green, printScreen, red, table, yellow } from "./output.ts";
 
 export interface DeviceState {
   readonly state?: string;
@@ -18,7 +18,6 @@ const REDRAW_MS = 1_000;
 const METRICS_SHOWN = 3;
 const STATE_BYTES_MAX = 64 * 1024;
 const DEVICES_MAX = 10_000;
-const CLEAR = "\u001b[H\u001b[J";
 
 export class LiveTable {
   readonly #client: MqttClient;
@@ -70,8 +69,8 @@ export class LiveTable {
 
   #draw(): void {
     const rows = Math.max(5, (process.stdout.rows ?? 40) - 6);
-    print(
-      `${CLEAR}${bold(`site ${this.#site}`)}  ${this.summary()}\n\n${this.render(rows)}\n\n${dim(this.#status())}`,
+    printScreen(
+      `${bold(`site ${this.#site}`)}  ${this.summary()}\n\n${this.render(rows)}\n\n${dim(this.#status())}`,
     );
     this.#cancel = this.#clock.alarm(REDRAW_MS, () => this.#draw());
   }

@@ -1,15 +1,42 @@
 /**
  * What the commands write: results to standard output (a table, or JSON with --json), everything else to
  * standard error. A terminal gets colours and a line that rewrites itself; a pipe gets plain lines.
+ * Control characters in what is written are escaped, so every command should write through this file.
  */
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { ErrorJson } from "../../protocols/error-json.ts";
+import { escapeControls } from "../observe/terminal-text.ts";
 
 const ESC = "\u001b[";
-const colour = (code: number) => (text: string) =>
-  (process.stderr.isTTY || process.stdout.isTTY) && !process.env.NO_COLOR
-    ? `${ESC}${code}m${text}${ESC}0m`
-    : text;
+/** The colours below, and their end. No other escape sequence is let through. */
+const COLOURS = new RegExp(`(${ESC.replace("[", "\\[")}(?:[012]|3[123])m)`);
+const hasColours = () => (process.stderr.isTTY || process.stdout.isTTY) && !process.env.NO_COLOR;
+const colour = (code: number) => (text: string) => (hasColours() ? `${ESC}${code}m${text}${ESC}0m` : text);
+
+function safe(text: string): string {
+  if (!hasColours()) return escapeControls(text);
+  return text
+    .split(COLOURS)
+    .map((part, at) => (at % 2 === 0 ? escapeControls(part) : part))
+    .join("");
+}
+const toStdout = (text: string) => process.stdout.write(safe(text));
+const toStderr = (text: string) => process.stderr.write(safe(text));
+
+/** Writes over the terminal's current line of standard error. */
+export function rewriteLine(text: string): void {
+  process.stderr.write(`\r${ESC}2K${safe(text)}`);
+}
+
+/** Clears the terminal, and prints from its top. */
+export function printScreen(text: string): void {
+  process.stdout.write(`${ESC}H${ESC}J${safe(text)}\n`);
+}
+
+/** Prints a stored value. A program that reads it from a pipe gets it unchanged. */
+export function printValue(text: string): void {
+  process.stdout.write(`${process.stdout.isTTY ? escapeControls(text) : text}\n`);
+}
 
 export const red = colour(31);
 export const green = colour(32);
@@ -25,41 +52,38 @@ export function progress(text: string): {
   clear(): void;
 } {
   const tty = process.stderr.isTTY;
-  const draw = (detail: string) =>
-    process.stderr.write(`\r${ESC}2K${text}${detail ? ` ${dim(detail)}` : ""}`);
+  const draw = (detail: string) => rewriteLine(`${text}${detail ? ` ${dim(detail)}` : ""}`);
   if (tty) draw("");
-  else process.stderr.write(`${text}\n`);
+  else toStderr(`${text}\n`);
   return {
     update(detail) {
       if (tty) draw(detail);
     },
     done(detail = "") {
-      if (tty) process.stderr.write(`\r${ESC}2K${green("✓")} ${text}${detail ? ` ${dim(detail)}` : ""}\n`);
-      else if (detail) process.stderr.write(`${text}: ${detail}\n`);
+      if (tty) rewriteLine(`${green("✓")} ${text}${detail ? ` ${dim(detail)}` : ""}\n`);
+      else if (detail) toStderr(`${text}: ${detail}\n`);
     },
     clear() {
-      if (tty) process.stderr.write(`\r${ESC}2K`);
+      if (tty) rewriteLine("");
     },
   };
 }
 
 export function note(text: string): void {
-  process.stderr.write(`${text}\n`);
+  toStderr(`${text}\n`);
 }
 
 export function print(text: string): void {
-  process.stdout.write(`${text}\n`);
+  toStdout(`${text}\n`);
 }
 
 export function printJson(value: unknown): void {
-  process.stdout.write(
-    `${JSON.stringify(value, (_, item) => (typeof item === "bigint" ? item.toString() : item), 2)}\n`,
-  );
+  toStdout(`${JSON.stringify(value, (_, item) => (typeof item === "bigint" ? item.toString() : item), 2)}\n`);
 }
 
 /** Columns as wide as their content; numbers right-aligned. */
 export function table(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
-  const text = rows.map((row) => row.map(String));
+  const text = rows.map((row) => row.map((cell) => safe(String(cell).replace(/[\t\r\n]+/g, " "))));
   const widths = head.map((name, column) =>
     Math.max(name.length, ...text.map((row) => visible(row[column] ?? "").length)),
   );
@@ -95,19 +119,19 @@ export function age(ms: number): string {
 export function printError(error: unknown, json: boolean): void {
   if (json) {
     const body = isTardigradeError(error) ? error.toJSON() : { code: "INTERNAL", message: String(error) };
-    process.stderr.write(`${JSON.stringify({ error: body })}\n`);
+    toStderr(`${JSON.stringify({ error: body })}\n`);
     return;
   }
   const told = systemWords(error);
   if (told !== undefined) {
-    process.stderr.write(`${red("FILE_UNREADABLE")} ${told}\n`);
+    toStderr(`${red("FILE_UNREADABLE")} ${told}\n`);
     return;
   }
   if (!isTardigradeError(error)) {
-    process.stderr.write(`${red("INTERNAL")} ${error instanceof Error ? error.stack : String(error)}\n`);
+    toStderr(`${red("INTERNAL")} ${error instanceof Error ? error.stack : String(error)}\n`);
     return;
   }
-  process.stderr.write(`${red(error.code)} ${error.message}\n${details(error.toJSON())}`);
+  toStderr(`${red(error.code)} ${error.message}\n${details(error.toJSON())}`);
 }
 
 /** What the system says of a file that somebody named; a stack would tell them nothing. */

@@ -1,4 +1,5 @@
 /** Why a broker did not let somebody in, in words that say what to change. */
+import { withoutSecrets } from "./yaml-secrets.ts";
 
 export interface BrokerLogin {
   readonly url: string;
@@ -40,7 +41,8 @@ const REASONS: readonly (readonly [RegExp, detail: string, advice: string])[] = 
   [/closed|ECONNRESET|EPIPE/i, HANGS_UP, "Is this an MQTT port? One with TLS wants mqtts://."],
 ];
 
-export function loginProblem(error: unknown, { url, username }: BrokerLogin): LoginProblem {
+export function loginProblem(error: unknown, { url: given, username }: BrokerLogin): LoginProblem {
+  const url = withoutSecrets(given);
   const { code, message = "" } = Object(error) as { readonly code?: unknown; readonly message?: string };
   if (REFUSED.includes(Number(code))) {
     const detail =

@@ -14,6 +14,7 @@ import {
   parseDocument,
   visit,
 } from "yaml";
+import { isOnSecretLine, withoutSecrets } from "./yaml-secrets.ts";
 
 const DEPTH_MAX = 32;
 /** Nodes that aliases may stand for. */
@@ -41,7 +42,7 @@ export function parseTree(
   }
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, logLevel: "error" });
   const problems = [...document.errors, ...document.warnings].map((error) =>
-    problem(error.pos[0], advice(error.code, error.message)),
+    problem(error.pos[0], advice(error.code, error.message, isOnSecretLine(text, error.pos[0]))),
   );
   return { document, problems };
 }
@@ -75,8 +76,11 @@ function depthProblem(text: string): Problem | undefined {
   return undefined;
 }
 
-function advice(code: string, message: string): string {
-  const first = (message.split("\n", 1)[0] as string).replace(/\.$/, "");
+/** The parser's own messages quote the text, so they are not used for a line that holds a secret. */
+function advice(code: string, message: string, isSecret: boolean): string {
+  const first = isSecret
+    ? "YAML cannot read this line; give a password or token a line of its own, in single quotes"
+    : (message.split("\n", 1)[0] as string).replace(/\.$/, "");
   switch (code) {
     case "TAB_AS_INDENT":
       return "a tab indents this line; YAML takes spaces only";
@@ -106,8 +110,10 @@ export function plainValue(document: Document.Parsed, problems: Problem[]): unkn
         return node.resolve(document) === undefined ? visit.BREAK : undefined;
       },
     });
-    const message = error instanceof Error ? error.message : String(error);
-    problems.push(problem(position, `${message}; write the values out instead of aliases`));
+    // The name behind the colon may be a password that begins with a star.
+    const [message] = (error instanceof Error ? error.message : String(error)).split(": ", 1);
+    const remedy = "write the values out instead of aliases, and put a value that begins with * in quotes";
+    problems.push(problem(position, `${message}; ${remedy}`));
     return undefined;
   }
 }
@@ -182,6 +188,8 @@ export function dotted(path: Path): string {
   return text;
 }
 
-export function shown(text: string): string {
+/** Prepares a key or value of the file for a message: without secrets, and not too long. */
+export function shown(given: string): string {
+  const text = withoutSecrets(given);
   return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
 }

@@ -9,6 +9,7 @@
 import { pino } from "pino";
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose, Logger, LogLine } from "../io/seams.ts";
+import { escapeControls } from "./terminal-text.ts";
 
 export const LOGGER_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal", "silent"] as const;
 export type LoggerLevel = (typeof LOGGER_LEVELS)[number];
@@ -51,6 +52,8 @@ export function createLogger(options: CreateLoggerOptions): LeveledLogger {
       base: { ...options.base },
       messageKey: "message",
       timestamp: () => `,"time":"${new Date(clock.wallMs()).toISOString()}"`,
+      // JSON leaves the control characters above 0x7e as they are.
+      hooks: { streamWrite: escapeControls },
       formatters: { level: (label) => ({ level: label }) },
     },
     // Synchronous: a line about the end of the process must be out before it ends.

@@ -3,7 +3,7 @@ import { arch, platform } from "node:os";
 import { systemClock } from "../../io/clock.ts";
 import { systemRandom } from "../../io/random.ts";
 import { systemSerial } from "../../io/serial.ts";
-import { bold, dim, green, note, print, printJson, red, yellow } from "../output.ts";
+import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../output.ts";
 import { serialText } from "../ports-command.ts";
 import { openLink, thisComputer } from "../usb-boards.ts";
 import { json, markdown, type Versions } from "./check-report.ts";
@@ -42,9 +42,12 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
     withPowerCycle: options.powerCycle === true,
     ask: (text) => note(`${yellow("please")} ${text}`),
     onStart: (title) => {
-      if (process.stderr.isTTY) process.stderr.write(dim(`… ${title}`));
+      if (process.stderr.isTTY) rewriteLine(dim(`… ${title}`));
     },
-    onResult: (result) => note(`${process.stderr.isTTY ? "\r\u001b[2K" : ""}${resultText(result)}`),
+    onResult: (result) => {
+      if (process.stderr.isTTY) rewriteLine("");
+      note(resultText(result));
+    },
   });
   const versions: Versions = {
     tardigrade: options.version,

@@ -10,7 +10,7 @@ const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
 /** With its secrets: only who was invited gets it. */
 export function settingsFor(config: Config, own: Member): Readonly<Record<string, unknown>> {
   const { site, mqtt, plain, homeAssistant, forward, enrolment, sparkplug, prometheus, discovery } = config;
-  const { mode, url = "", username, password } = mqtt;
+  const { mode, url = "", username, password, role } = mqtt;
   const { host } = parseAddress(own.address);
   // Plugins are files of this machine.
   const { families, rules, controls } = plain;
@@ -22,6 +22,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
       ...(mode === "external" ? { url: reachable(url, host) } : listener(mqtt)),
       username,
       password,
+      role,
     },
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     homeAssistant,

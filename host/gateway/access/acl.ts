@@ -13,6 +13,10 @@
  *   | bridge/brokers                   | read           | read   | read            |
  *   | bridge/request/<verb that reads> |                | write  | write           |
  *   | bridge/request/<other verbs>     |                |        | write           |
+ *
+ * The shared log-in `mqtt.username` is an operator, and also the device that its client id names. With
+ * `mqtt.role: device` it is only that device, and may use topics outside tardi/ as third-party devices do,
+ * except that it may not publish commands there.
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
@@ -20,6 +24,7 @@ import { topicMatcher } from "../../io/mqtt-match.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { READING_VERBS } from "../bridge-verbs.ts";
 import type { AccessFile } from "./access-file.ts";
+import { commandTopics } from "./command-topics.ts";
 import { mayAs, nameOf, type Principal } from "./principal.ts";
 
 type PublishDecision = "take" | "route" | ErrorCode;
@@ -35,7 +40,9 @@ interface BrokerClient {
  */
 const DOWN = "/down";
 
-export function topicRules(site: string): BrokerRules<Principal> {
+/** `controlFilters` match the configured topics on which third-party devices take commands. */
+export function topicRules(site: string, controlFilters: readonly string[] = []): BrokerRules<Principal> {
+  const isCommand = commandTopics(controlFilters);
   const root = `${TOPIC_ROOT}/`;
   const prefix = `${root}${site}/`;
   const request = `${prefix}${BRIDGE}/request/`;
@@ -67,11 +74,15 @@ export function topicRules(site: string): BrokerRules<Principal> {
         return "TOPIC_INVALID";
     }
   };
+  const sharedDeviceReads = ({ id }: BrokerClient, topic: string): boolean =>
+    !topic.startsWith(root) ||
+    [brokersTopic(site), `${prefix}${id}${DOWN}`, `${prefix}${id}/availability`].includes(topic);
   return {
     publish: (client, topic) => {
       // A broker believes its own topics: what is published there can end other clients' connections (MQTT
       // 3.1.1, 4.7.2).
       if (topic.startsWith("$")) return "TOPIC_INVALID";
+      if (isSharedDevice(client) && !topic.startsWith(root)) return isCommand(topic) ? "FORBIDDEN" : "route";
       if (!topic.startsWith(prefix))
         return topic.startsWith(root) ? "TOPIC_INVALID" : elsewhere(client, topic);
       const slash = topic.indexOf("/", prefix.length);
@@ -82,7 +93,9 @@ export function topicRules(site: string): BrokerRules<Principal> {
       if (slash < 0) return isDeviceId(device) ? "TOPIC_FOREIGN" : "TOPIC_INVALID";
       return onDevice(client, device, topic.slice(slash + 1));
     },
-    subscribe: ({ principal }, filter) => {
+    subscribe: (client, filter) => {
+      const { principal } = client;
+      if (isSharedDevice(client)) return sharedDeviceReads(client, filter) ? undefined : "FORBIDDEN";
       if (principal.kind === "anonymous") return undefined;
       if (principal.kind === "device") {
         if (filter === brokersTopic(site)) return undefined;
@@ -95,10 +108,16 @@ export function topicRules(site: string): BrokerRules<Principal> {
       }
       return filter.startsWith(root) && filter.endsWith(DOWN) ? "FORBIDDEN" : undefined;
     },
-    receive: ({ principal }, topic) =>
-      principal.kind !== "user" || !topic.endsWith(DOWN) || !topic.startsWith(root),
+    receive: (client, topic) =>
+      isSharedDevice(client)
+        ? sharedDeviceReads(client, topic)
+        : client.principal.kind !== "user" || !topic.endsWith(DOWN) || !topic.startsWith(root),
     name: nameOf,
   };
+}
+
+function isSharedDevice({ principal }: BrokerClient): boolean {
+  return principal.kind === "anonymous" && principal.isDeviceOnly === true;
 }
 
 function elsewhere({ principal }: BrokerClient, topic: string): PublishDecision {

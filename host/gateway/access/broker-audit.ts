@@ -7,13 +7,10 @@ import type { ErrorCode } from "../../../protocols/table.ts";
 import type { BrokerLogin, Delivery } from "../../io/seams.ts";
 import type { AccessControl } from "./access-control.ts";
 import { type Audit, auditOf } from "./audit.ts";
+import { commandTopics } from "./command-topics.ts";
 import { nameOf, type Principal } from "./principal.ts";
 
-/**
- * `cmnd/plug/POWER`, `shellies/plug/relay/0/command`, `zigbee2mqtt/lamp/set`, `shelly/rpc`: where devices are
- * told what to do.
- */
-const COMMAND = /(?:^|\/)(?:cmnd|command|set|rpc)(?:\/|$)/i;
+const isCommand = commandTopics();
 const PAYLOAD_BYTES_MAX = 500;
 
 type Login = (login: BrokerLogin) => Promise<Principal | ErrorCode>;
@@ -51,7 +48,7 @@ export function auditCommands(audit: Audit): (delivery: Delivery, principal: Pri
   return (delivery, principal) => {
     const { topic, payload } = delivery;
     // What is said below tardi/ the gateway writes down itself, with how it ended.
-    if (principal.kind === "device" || topic.startsWith("tardi/") || !COMMAND.test(topic)) return;
+    if (principal.kind === "device" || topic.startsWith("tardi/") || !isCommand(topic)) return;
     const text = new TextDecoder().decode(payload.subarray(0, PAYLOAD_BYTES_MAX));
     audit.add({ ...auditOf(delivery, "publish", topic), args: parsed(text), outcome: "ok" });
   };

@@ -9,9 +9,9 @@ import { ROLES, type Role } from "./access-file.ts";
 export type Principal =
   /**
    * Nobody was asked, on an open gateway for this machine only; or who knows the one password of
-   * `mqtt.username`.
+   * `mqtt.username`. With `mqtt.role: device` the latter has no role.
    */
-  | { readonly kind: "anonymous"; readonly credential: string }
+  | { readonly kind: "anonymous"; readonly credential: string; readonly isDeviceOnly?: boolean }
   /** A person or a program with a role. */
   | { readonly kind: "user"; readonly name: string; readonly role: Role; readonly credential: string }
   | {
@@ -36,7 +36,7 @@ export function nameOf(principal: Principal): string {
 }
 
 export function roleOf(principal: Principal): Role | undefined {
-  if (principal.kind === "anonymous") return "admin";
+  if (principal.kind === "anonymous") return principal.isDeviceOnly ? undefined : "admin";
   return principal.kind === "user" ? principal.role : undefined;
 }
 

@@ -107,7 +107,9 @@ export class Inbox {
     const message =
       topic === ""
         ? `Client "${client}" could not log in: user name, password and client id must be those of \`tardi device add\` or \`tardi user add\`.`
-        : `Client "${client}" may not publish on "${topic.slice(0, 80)}".`;
+        : code === "FORBIDDEN"
+          ? `Client "${client}" is logged in as ${refusal.sender}, whose role does not allow "${topic.slice(0, 80)}". Reading needs the role viewer and changing needs operator: see \`tardi user role\` and mqtt.role.`
+          : `Client "${client}" may not publish on "${topic.slice(0, 80)}".`;
     this.#options.refused();
     this.#options.monitor.report(code, { component: "broker", message, context: { client } });
     // A refused log-in is written down where it was refused.

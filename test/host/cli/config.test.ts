@@ -184,7 +184,7 @@ data: 5
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
       t.yaml:1:7: site must match ^[a-z0-9][a-z0-9-]{0,30}$ (Name of the site, in topics), not "Home"
-      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, tls
+      t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, tls
       t.yaml:4:9: mqtt.port must be a whole number from 0 to 65535, not "abc"
       t.yaml:5:9: mqtt.mode must be one of embedded, external, not "externl"; did you mean "external"?
       t.yaml:6:1: unknown key "htpp" in the file. Did you mean "http"? Allowed: site, data, mqtt, http, store, serial, wifi, firmata, plain, homeAssistant, forward, sparkplug, enrolment, gossip, proxy, prometheus, tracing, otlp, backup, cluster, discovery, virtualAddress, limits, alerts, tuning, audit, log

@@ -3,7 +3,7 @@
 const VERSION = /^(\d+\.\d+\.\d+)(?:-(.+))?$/;
 const NUMBER = /^\d+$/;
 
-/** Returns whether `version` comes before `other`. A version of another form has no order, and gives false. */
+/** Returns whether `version` comes before `other`. It is false for a version of another form. */
 export function isLower(version: string, other: string): boolean {
   const [, numbers, prerelease] = VERSION.exec(version) ?? [];
   const [, otherNumbers, otherPrerelease] = VERSION.exec(other) ?? [];
