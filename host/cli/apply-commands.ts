@@ -56,7 +56,7 @@ export async function askUntilDecided(
       return (await bridge.request(
         "config/apply",
         { tag, ...request },
-        { timeoutMs: ASK_MS },
+        { timeoutMs: ASK_MS, isRepeatable: true },
       )) as ApplyReport;
     } catch (error) {
       if (!PASSING.test(codeOf(error))) throw error;

@@ -31,12 +31,15 @@ interface Pending {
   /** How far it is, where the answer takes long. */
   progressed(data: unknown): void;
   cancelTimeout: Dispose;
+  readonly repeat: (() => void) | undefined;
 }
 
 export interface RequestOptions {
   /** Without an answer, and without hearing how far it is. */
   readonly timeoutMs?: number;
   readonly onProgress?: (data: unknown) => void;
+  /** Asking twice does no harm, so the request is sent again whenever the site announces a takeover. */
+  readonly isRepeatable?: boolean;
 }
 
 export class BridgeClient {
@@ -45,11 +48,14 @@ export class BridgeClient {
   readonly #clock = systemClock();
   readonly #pending = new Map<string, Pending>();
   #transactions = 0;
+  #followsState = false;
 
   private constructor(client: MqttClient, site: string) {
     this.client = client;
     this.site = site;
-    client.on("message", (topic, payload) => {
+    client.on("message", (topic, payload, { retain }) => {
+      if (topic === bridgeTopic(site, "state") && !retain && payload.toString() === "online")
+        for (const { repeat } of this.#pending.values()) repeat?.();
       if (topic.startsWith(bridgeTopic(site, "response/"))) this.#answered(payload);
     });
   }
@@ -91,8 +97,13 @@ export class BridgeClient {
   request(
     verb: string,
     body: Readonly<Record<string, unknown>> = {},
-    { timeoutMs = ANSWER_MS, onProgress }: RequestOptions = {},
+    { timeoutMs = ANSWER_MS, onProgress, isRepeatable = false }: RequestOptions = {},
   ): Promise<unknown> {
+    if (isRepeatable && !this.#followsState) {
+      this.#followsState = true;
+      // Without the subscription the request only waits for its timeout.
+      this.client.subscribe(bridgeTopic(this.site, "state"), () => undefined);
+    }
     this.#transactions += 1;
     const transaction = `${process.pid}-${this.#transactions}`;
     return new Promise((resolve, reject) => {
@@ -106,8 +117,20 @@ export class BridgeClient {
             ),
           );
         });
+      const asked = JSON.stringify({ ...body, transaction });
+      const send = (): void =>
+        void this.client.publish(bridgeTopic(this.site, `request/${verb}`), asked, { qos: 1 }, (error) => {
+          if (!isForbidden(error)) return;
+          this.#pending.delete(transaction);
+          pending.cancelTimeout();
+          const role = READING_VERBS.some((reading) => reading === verb) ? "viewer" : "operator";
+          reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
+        });
       const pending: Pending = {
-        ...{ resolve, reject, cancelTimeout: timeOut() },
+        resolve,
+        reject,
+        cancelTimeout: timeOut(),
+        repeat: isRepeatable ? send : undefined,
         progressed: (data) => {
           pending.cancelTimeout();
           pending.cancelTimeout = timeOut();
@@ -115,18 +138,7 @@ export class BridgeClient {
         },
       };
       this.#pending.set(transaction, pending);
-      this.client.publish(
-        bridgeTopic(this.site, `request/${verb}`),
-        JSON.stringify({ ...body, transaction }),
-        { qos: 1 },
-        (error) => {
-          if (!isForbidden(error)) return;
-          this.#pending.delete(transaction);
-          pending.cancelTimeout();
-          const role = READING_VERBS.some((reading) => reading === verb) ? "viewer" : "operator";
-          reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
-        },
-      );
+      send();
     });
   }
 

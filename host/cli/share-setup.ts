@@ -80,8 +80,10 @@ export function shareOf(
         return { gateway, gateways: members.map(({ id }) => id), isSettled };
       },
       onGained: (listener) => {
-        const heard = ownership.on("settled", listener);
-        return () => heard[Symbol.dispose]();
+        const heard = [ownership.on("gained", listener), ownership.on("settled", listener)];
+        return () => {
+          for (const one of heard) one[Symbol.dispose]();
+        };
       },
       close: async () => {
         await ownership.close();

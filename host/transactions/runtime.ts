@@ -19,6 +19,8 @@ export interface CommonOptions {
   readonly callMs?: number;
   /** What has ended is remembered for so long after its deadline; an hour by default. */
   readonly keepMs?: number;
+  /** The longest wait between two attempts. */
+  readonly retryMsMax?: number;
   /** Hears what failed and is tried again. */
   readonly onError?: (error: unknown) => void;
 }
@@ -59,6 +61,7 @@ export class Runtime {
 
   /** Until it resolves, or `goesOn` says no: then it rejects with the last failure. */
   async retry<T>(attempt: () => Promise<T>, goesOn: (error: unknown) => boolean = () => true): Promise<T> {
+    const { retryMsMax = RETRY_MS.most } = this.#options;
     for (let failures = 0; ; failures += 1) {
       if (this.isClosed) throw closed();
       try {
@@ -68,7 +71,7 @@ export class Runtime {
         if (!goesOn(error)) throw error;
         this.report(error);
       }
-      const waitMs = Math.min(RETRY_MS.first * 2 ** failures, RETRY_MS.most) * (0.5 + this.random.unit() / 2);
+      const waitMs = Math.min(RETRY_MS.first * 2 ** failures, retryMsMax) * (0.5 + this.random.unit() / 2);
       await new Promise<void>((resolve) => this.#alarm(waitMs, resolve));
     }
   }

@@ -10,12 +10,15 @@
  * adopted it. So two members never serve a device at once: the second begins when the first has adopted a
  * membership that takes the device away, or the first's lease is over.
  *
+ * A member that has died does not adopt, and counts as alive until its lease ends. Meanwhile the others serve
+ * all that they gain, except what the membership that it adopted last gives to it.
+ *
  * The epoch is the store's revision at which the membership was seen to be settled. It rises from each owner
  * of a device to the next: the first one's membership was settled before the second's was written.
  */
 import type { Core } from "../../core/core.ts";
 import { createPlacement, type Placement } from "../../core/placement.ts";
-import type { Membership } from "./membership.ts";
+import type { Laggard, Membership } from "./membership.ts";
 
 /** Memberships that are adopted and do not hold yet. With more, nothing is served until one holds. */
 const PENDING_MAX = 8;
@@ -27,6 +30,8 @@ export class Assignment {
   readonly #core: Core;
   readonly #id: string;
   #settled: Placement | undefined;
+  /** Members that may still serve what their own placement gives them. */
+  #laggards: readonly { readonly id: string; readonly placement: Placement }[] = [];
   #epoch = 0;
   readonly #pending: Placement[] = [];
   /** What #isMine() said since the placements changed. */
@@ -44,7 +49,7 @@ export class Assignment {
     return this.#membership;
   }
   get isSettled(): boolean {
-    return this.#settled !== undefined && this.#pending.length === 0;
+    return this.#settled !== undefined && this.#pending.length === 0 && this.#laggards.length === 0;
   }
 
   /** Fencing token under which the device is served, 0 when it is not. Throws ARGUMENT above 1,024 bytes. */
@@ -60,6 +65,7 @@ export class Assignment {
 
   #isMine(device: string): boolean {
     if (this.#settled === undefined) return false;
+    if (this.#laggards.some(({ id, placement }) => placement.owner(device) === id)) return false;
     return [this.#settled, ...this.#pending].every((placement) => placement.owner(device) === this.#id);
   }
 
@@ -71,8 +77,7 @@ export class Assignment {
   /** Serves only what this membership gives, too. It names one member at least. */
   adopt(membership: Membership): void {
     this.#known.clear();
-    const nodes = membership.members.map(({ id, weight }) => ({ id, weight }));
-    this.#pending.push(createPlacement(this.#core, { kind: "rendezvous", nodes }));
+    this.#pending.push(this.#placementOf(membership));
     this.#membership = membership;
     if (this.#pending.length <= PENDING_MAX) return;
     this.#settled?.[Symbol.dispose]();
@@ -80,12 +85,15 @@ export class Assignment {
     this.#pending.shift()?.[Symbol.dispose]();
   }
 
-  /** The last membership adopted holds, as was seen at that revision of the store. */
-  settle(revision: number): void {
-    const last = this.#pending.pop();
-    if (last === undefined) return;
+  /**
+   * The last membership adopted holds, as was seen at that revision of the store, except for what the
+   * laggards may still serve.
+   */
+  settle(revision: number, laggards: readonly Laggard[] = []): void {
+    if (this.#pending.length === 0 && this.#laggards.length === 0) return;
     this.#drop();
-    this.#settled = last;
+    this.#settled = this.#placementOf(this.#membership);
+    this.#laggards = laggards.map(({ id, membership }) => ({ id, placement: this.#placementOf(membership) }));
     this.#epoch = revision;
   }
 
@@ -96,7 +104,14 @@ export class Assignment {
     this.#epoch = 0;
   }
 
+  #placementOf({ members }: Membership): Placement {
+    const nodes = members.map(({ id, weight }) => ({ id, weight }));
+    return createPlacement(this.#core, { kind: "rendezvous", nodes });
+  }
+
   #drop(): void {
+    for (const { placement } of this.#laggards) placement[Symbol.dispose]();
+    this.#laggards = [];
     this.#known.clear();
     this.#settled?.[Symbol.dispose]();
     this.#settled = undefined;

@@ -17,9 +17,9 @@
  * Slicer (Adya et al., OSDI 2016) and the consumer groups of Kafka (KIP-429, cooperative rebalancing) hand
  * over in the same order: first let go, then take.
  *
- * Liveness: a member that is cut off holds a handover up until its lease ends, `leaseMs` at most. One whose
- * `release` does not resolve holds it up for as long as it lives. Without the store nothing changes hands,
- * and everybody stops when their leases end.
+ * Liveness: a member that is cut off holds up the handover of its own devices until its lease ends, `leaseMs`
+ * at most. One whose `release` does not resolve holds that up for as long as it lives. Other devices do not
+ * wait for either. Without the store nothing changes hands, and everybody stops when their leases end.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
@@ -29,10 +29,10 @@ import { Assignment } from "./assignment.ts";
 import {
   encodeMember,
   encodeMembership,
-  isAdopted,
   isMemberId,
   isWeight,
   LOCAL_MAX,
+  laggardsOf,
   type MembershipView,
   memberKey,
   membershipKey,
@@ -79,6 +79,8 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   #former: number | undefined;
   /** Time since when the membership differs from the members that are alive. */
   #differsMs: number | undefined;
+  /** The membership and its laggards, as of the last time that this member gained devices. */
+  #gainedWith = "";
   /** What release() still has to be told. */
   readonly #leaving = new Set<string>();
   #releasing: Promise<void> | undefined;
@@ -213,16 +215,15 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     );
     if (await this.#propose(view)) return;
     const { membership } = view;
-    if (membership.revision !== this.#assignment.membership.revision) this.#adopt(view);
+    if (membership.revision !== this.#assignment.membership.revision)
+      this.#reassign(() => this.#assignment.adopt(membership));
     if (own.serving !== membership.revision || !isSame(own.local, this.#local())) {
       await this.#sayAdopted(lease);
       return;
     }
-    if (membership.revision > 0 && !this.#assignment.isSettled && isAdopted(view)) {
-      this.#assignment.settle(view.revision);
-      this.#reporter.tell("settled", { epoch: view.revision, members: membership.members }, "settled");
-    }
-    await this.#sleep(this.#assignment.isSettled ? this.#lookMs : this.#lookMs / LOOKS_DURING_HANDOVER);
+    if (membership.revision > 0 && !this.#assignment.isSettled) this.#settle(view);
+    const isCalm = this.#assignment.isSettled && this.#differsMs === undefined;
+    await this.#sleep(isCalm ? this.#lookMs : this.#lookMs / LOOKS_DURING_HANDOVER);
   }
 
   async #join(): Promise<void> {
@@ -284,16 +285,31 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     }
     this.#differsMs ??= this.#nowMs;
     const rank = view.live.findIndex(({ id }) => id === this.#options.id);
-    if (this.#nowMs - this.#differsMs < rank * this.#lookMs) return false;
+    if (this.#nowMs - this.#differsMs < (rank * this.#lookMs) / LOOKS_DURING_HANDOVER) return false;
     const { kv } = this.#options;
-    const { revision } = view.membership;
-    await kv.put(membershipKey(this.#prefix), encodeMembership(members), { when: { revision } });
+    const { membership, former = [] } = view;
+    const roster = encodeMembership(members, [membership, ...former]);
+    await kv.put(membershipKey(this.#prefix), roster, { when: { revision: membership.revision } });
     return true;
   }
 
-  #adopt({ membership }: MembershipView): void {
+  #settle(view: MembershipView): void {
+    const { membership, revision: epoch } = view;
+    const laggards = laggardsOf(view);
+    if (laggards === undefined) return;
+    const gainedWith = JSON.stringify([this.#lease?.id, membership.revision, laggards]);
+    if (gainedWith === this.#gainedWith) return;
+    this.#gainedWith = gainedWith;
+    this.#reassign(() => this.#assignment.settle(epoch, laggards));
+    if (laggards.length === 0)
+      this.#reporter.tell("settled", { epoch, members: membership.members }, "settled");
+    else this.#reporter.tell("gained", { epoch, waitsFor: laggards.map(({ id }) => id) }, "gained");
+  }
+
+  /** Notes for release() the devices that the change takes away. */
+  #reassign(change: () => void): void {
     const served = this.#served();
-    this.#assignment.adopt(membership);
+    change();
     for (const device of served) if (this.#assignment.epoch(device) === 0) this.#leaving.add(device);
   }
 

@@ -9,6 +9,9 @@
  * whenever other members are alive than it names. `serving` is the membership that a member has adopted: it
  * serves nothing that this one gives to another. `local` are devices that only this member can reach,
  * whatever the membership says.
+ *
+ * The roster also has "former": the last few memberships with their revisions. They tell what a member may
+ * still serve that has not adopted the newest one.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { KvItem } from "../kv/read.ts";
@@ -18,6 +21,8 @@ export const MEMBERS_MAX = 256;
 export const WEIGHT_MAX = 1_000_000;
 /** Local devices of a member. */
 export const LOCAL_MAX = 256;
+/** Former memberships in the roster, and the most members with which they fit beside the current one. */
+const FORMER = { max: 3, membersMax: 64 } as const;
 const DEVICE_CHARS_MAX = 128;
 const ID = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/;
 
@@ -44,6 +49,8 @@ export interface LiveMember extends Member {
 /** All of it at one moment. */
 export interface MembershipView {
   readonly membership: Membership;
+  /** Memberships before it, newest first. A roster that version 0.2.0 wrote has none. */
+  readonly former?: readonly Membership[];
   /** Members in the order of their ids. */
   readonly live: readonly LiveMember[];
   /** Revision of the store. */
@@ -69,8 +76,13 @@ export function membershipRange(prefix: string): { readonly from: string; readon
   return { from: `${prefix}/`, to: `${prefix}0` };
 }
 
-export function encodeMembership(members: readonly Member[]): Uint8Array {
-  return utf8.encode(JSON.stringify({ members: members.map(({ id, weight }) => ({ id, weight })) }));
+/** `before`: the memberships that it follows, newest first. */
+export function encodeMembership(members: readonly Member[], before: readonly Membership[] = []): Uint8Array {
+  const former = before
+    .filter((one) => one.revision > 0 && one.members.length <= FORMER.membersMax)
+    .slice(0, FORMER.max);
+  const roster = { members: members.map(({ id, weight }) => ({ id, weight })) };
+  return utf8.encode(JSON.stringify(former.length === 0 ? roster : { ...roster, former }));
 }
 export function encodeMember({
   weight,
@@ -86,20 +98,23 @@ export function readMembership(
   { items, revision }: { readonly items: readonly KvItem[]; readonly revision: number },
 ): MembershipView {
   let membership: Membership = { members: [], revision: 0 };
+  let former: readonly Membership[] = [];
   const live: LiveMember[] = [];
   const memberPrefix = memberKey(prefix, "");
   for (const { key, value, modRevision, lease } of items) {
     if (key === membershipKey(prefix)) {
-      const members = membersOf(jsonOf(value));
+      const roster = jsonOf(value);
+      const members = membersOf(roster);
       if (members === undefined) throw unreadable(key);
       membership = { members, revision: modRevision };
+      former = formerOf(roster);
     } else if (key.startsWith(memberPrefix)) {
       const member = memberOf(key.slice(memberPrefix.length), jsonOf(value));
       if (member === undefined) throw unreadable(key);
       live.push({ ...member, lease, revision: modRevision });
     }
   }
-  return { membership, live: live.sort(byId), revision };
+  return { membership, ...(former.length > 0 && { former }), live: live.sort(byId), revision };
 }
 
 /**
@@ -119,12 +134,36 @@ export function nextMembers({ membership, live }: MembershipView): readonly Memb
   return isSame ? undefined : next;
 }
 
-/**
- * Whether every live member has adopted the membership. A member without a lease serves nothing; one that has
- * gone on to a later membership does not count, since it may have skipped this one.
- */
+/** Whether every live member has adopted the membership, so that no handover is under way. */
 export function isAdopted({ membership, live }: MembershipView): boolean {
   return live.every(({ serving }) => serving === membership.revision);
+}
+
+/** A member that has not adopted the membership, with the one that it has. */
+export interface Laggard {
+  readonly id: string;
+  readonly membership: Membership;
+}
+
+/**
+ * Returns the live members that may still serve by a former membership. Undefined if the roster does not say
+ * what one of them may serve. A member that has adopted nothing yet serves nothing. It is only waited for
+ * until the roster names it, since devices would otherwise move twice.
+ */
+export function laggardsOf({
+  membership,
+  former = [],
+  live,
+}: MembershipView): readonly Laggard[] | undefined {
+  const laggards: Laggard[] = [];
+  for (const { id, serving } of live) {
+    const isNamed = membership.members.some((member) => member.id === id);
+    if (serving === membership.revision || (serving === 0 && isNamed)) continue;
+    const adopted = former.find(({ revision }) => revision === serving);
+    if (adopted === undefined) return undefined;
+    laggards.push({ id, membership: adopted });
+  }
+  return laggards;
 }
 
 export function isWeight(value: unknown): value is number {
@@ -143,6 +182,15 @@ function membersOf(value: unknown): readonly Member[] | undefined {
   const isSound =
     members.length <= MEMBERS_MAX && new Set(members.map(({ id }) => id)).size === members.length;
   return isSound ? members.sort(byId) : undefined;
+}
+
+/** What cannot be read is left out, which only makes a handover wait for all members. */
+function formerOf(roster: unknown): readonly Membership[] {
+  const listed: readonly unknown[] = isRecord(roster) && Array.isArray(roster.former) ? roster.former : [];
+  return listed.flatMap((one) => {
+    const [members = [], revision] = [membersOf(one), isRecord(one) ? one.revision : undefined];
+    return members.length > 0 && typeof revision === "number" ? [{ members, revision }] : [];
+  });
 }
 
 function memberOf(

@@ -50,6 +50,10 @@ export interface OwnershipState {
 export interface OwnershipEvents {
   /** A membership is settled: what it gives to this member may be served. */
   readonly settled: { readonly epoch: number; readonly members: readonly Member[] };
+  /**
+   * Before a membership is settled: what it gives may be served, unless a member in `waitsFor` may have it.
+   */
+  readonly gained: { readonly epoch: number; readonly waitsFor: readonly string[] };
   /** Devices went to others. */
   readonly released: { readonly devices: readonly string[] };
   /** The lease is over, and nothing is owned; the member joins again. */

@@ -144,6 +144,7 @@ test("a device whose shadow fills between vote and commit is an alert, and holds
   await world.settle(Promise.all([world.gateway.setDesired("c", all(1)), applied]));
   expect(world.gateway.alerts()).toMatchObject([{ code: "SHADOW_INVALID", id: "apply c" }]);
   await world.settle(world.gateway.setDesired("c", all(null)));
-  await world.clock.advance(1000);
+  await world.clock.advance(11_000);
+  expect(world.gateway.alerts()).toMatchObject([{ id: "apply c", state: "resolved" }]);
   expect((await apply({ fanOnC: 26 })).reason).not.toContain("another change");
 });

@@ -30,7 +30,15 @@ export function apply(shared: Store | undefined): Feature {
     };
     return {
       name: "apply",
-      ...{ tick: recover, brokerUp: recover, ownershipGained: recover },
+      tick: () => {
+        opened?.then((all) => all.reviewAlerts()).catch(() => undefined);
+        recover();
+      },
+      brokerUp: recover,
+      ownershipGained: () => {
+        opened?.then((all) => all.ownersChanged()).catch(() => undefined);
+        recover();
+      },
       answers: {
         applyGroup: async (tag, request) => {
           if (host.ownership.isShared && shared === undefined)

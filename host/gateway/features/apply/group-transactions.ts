@@ -28,6 +28,8 @@ import { Neighbours } from "../groups/neighbours.ts";
 export const DEVICES_MAX = 1_000;
 /** Longer than a takeover. */
 const VOTE_MS = 25_000;
+/** Between two failures a device may have an owner for only a second or two. */
+const RETRY_MS_MAX = 500;
 const DAY_MS = 86_400_000;
 /** Its key has the id of the transaction whose turn it is, or was last. No device has a space in its name. */
 const TURN = "the site";
@@ -51,6 +53,10 @@ export class GroupTransactions {
   readonly #neighbours: Neighbours;
   readonly #coordinator: Coordinator;
   readonly #reads = new Map<string, Promise<Transaction | undefined>>();
+  /**
+   * Devices that could not take a committed change, with the version of their desired shadow at that time.
+   */
+  readonly #lacking = new Map<string, number>();
   #isRecovered = false;
 
   constructor(host: GatewayHost, store: Store) {
@@ -62,6 +68,7 @@ export class GroupTransactions {
       store,
       keepMs: DAY_MS,
       callMs: 120_000,
+      retryMsMax: RETRY_MS_MAX,
       send: (to, request) => this.#send(to, request),
     });
   }
@@ -126,9 +133,25 @@ export class GroupTransactions {
       if (codeOf(error) !== "SHADOW_INVALID") throw error;
       // Other firmware since its vote. It can never take this, and must not hold up every later change.
       const message = `${device} is not what it was when it agreed to ${id}, and lacks that change. ${reasonOf(error)}`;
+      this.#lacking.set(device, queries.shadow(device).version);
       monitor.raise(`apply ${device}`, { code: "SHADOW_INVALID", message });
     });
     if (copies !== undefined) await new Promise<void>((resolve) => copies.whenMirrored(resolve));
+  }
+
+  /** Ends the alert of a device that has been removed or given a later setting, on whichever node. */
+  reviewAlerts(): void {
+    const { queries, monitor } = this.#host;
+    for (const [device, version] of this.#lacking) {
+      if (this.#host.row(device)?.isRemoved !== true && queries.shadow(device).version === version) continue;
+      this.#lacking.delete(device);
+      monitor.clear(`apply ${device}`);
+    }
+  }
+
+  /** Steps that went to a gateway which has died need not wait for their timeout. */
+  ownersChanged(): void {
+    this.#neighbours.repeat();
   }
 
   async close(): Promise<void> {
@@ -163,6 +186,7 @@ export class GroupTransactions {
           gateway,
           request: { id: request.id },
           timeoutMs: 0,
+          isRepeatable: true,
         });
       return { state };
     } catch (error) {

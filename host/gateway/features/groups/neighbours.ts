@@ -13,6 +13,8 @@ export const ASKED_MAX = 32;
 /** For the way there and back, beyond what the device may take. */
 export const WAY_MS = 3_000;
 
+const REPEAT_MS = 1_000;
+
 export interface NeighboursOptions {
   readonly site: string;
   readonly clock: Clock;
@@ -27,12 +29,17 @@ export interface Question {
   readonly gateway: string;
   readonly request: Readonly<Record<string, unknown>>;
   readonly timeoutMs: number;
+  /**
+   * Asking twice does no harm, so it is asked again in case the gateway has died and another serves by now.
+   */
+  readonly isRepeatable?: boolean;
 }
 
 interface Pending {
   resolve(data: unknown): void;
   reject(error: TardigradeError): void;
   readonly stopTimeout: Dispose;
+  readonly repeat: (() => void) | undefined;
 }
 
 export class Neighbours {
@@ -64,7 +71,7 @@ export class Neighbours {
     }
   }
 
-  #answerTo({ verb, device, gateway, request, timeoutMs }: Question): Promise<unknown> {
+  #answerTo({ verb, device, gateway, request, timeoutMs, isRepeatable }: Question): Promise<unknown> {
     const { site, clock, random, broker } = this.#options;
     const transaction = newId(random);
     return new Promise((resolve, reject) => {
@@ -74,10 +81,33 @@ export class Neighbours {
         const context = { component: "groups", device, gateway };
         reject(new TardigradeError("DEVICE_ELSEWHERE", message, { context }));
       });
-      this.#pending.set(transaction, { resolve, reject, stopTimeout });
       const asked = JSON.stringify({ ...request, device, transaction });
-      broker.publish(bridgeTopic(site, `request/${verb}`), asked, { qos: 1 });
+      const send = (): void => broker.publish(bridgeTopic(site, `request/${verb}`), asked, { qos: 1 });
+      this.#pending.set(transaction, {
+        resolve,
+        reject,
+        stopTimeout,
+        repeat: isRepeatable ? send : undefined,
+      });
+      const repeatLater = (): void => {
+        if (!isRepeatable || !this.#pending.has(transaction)) return;
+        clock.alarm(
+          REPEAT_MS,
+          () => {
+            this.#pending.get(transaction)?.repeat?.();
+            repeatLater();
+          },
+          { background: true },
+        );
+      };
+      send();
+      repeatLater();
     });
+  }
+
+  /** Asks the repeatable questions again at once, because devices have changed hands. */
+  repeat(): void {
+    for (const { repeat } of [...this.#pending.values()]) repeat?.();
   }
 
   /** Nobody is answered any more. */

@@ -157,6 +157,27 @@ describe("when a gateway joins", () => {
 });
 
 describe("when a gateway goes", () => {
+  test("and another joins before its lease has ended, only its own devices wait", () =>
+    story(async (site) => {
+      let isDead = false;
+      const a = site.join("a", { kv: mortal(site, () => isDead), leaseMs: 30_000 });
+      const b = site.join("b");
+      await site.until(
+        "both have theirs",
+        () => a.owned().length > 0 && a.owned().length + b.owned().length === DEVICES.length,
+      );
+      const ofDead = a.owned();
+      isDead = true;
+      const c = site.join("c");
+      const served = (): string[] => [...b.owned(), ...c.owned()].sort();
+      const others = DEVICES.filter((device) => !ofDead.includes(device)).sort();
+      await site.until("c has some of b's", () => c.owned().length > 0 && served().length === others.length);
+      expect([served(), c.ownership.state.isSettled]).toEqual([others, false]);
+      await site.until("all are served", () => served().length === DEVICES.length, 35_000);
+      await b.ownership.close();
+      await c.ownership.close();
+    }));
+
   test("in order, the others need not wait for its lease", () =>
     story(async (site) => {
       const a = site.join("a", { leaseMs: 60_000 });
