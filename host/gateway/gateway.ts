@@ -80,6 +80,12 @@ async function start(
   // Or it learnt it just now, and the new bound is passed already.
   if (clock.wallMs() - beforeMs > CLOCK_STEP_MS) await layers.stamps.renew();
   copies?.begin(projection.applied);
+  const { ownName } = projection.runs;
+  // A log that was restored from a site must not continue its last run: other nodes have more of that run.
+  if (copies === undefined && ownName !== undefined) {
+    const run = options.random.u32() * 2 ** 16 + (options.random.u32() & 0xffff);
+    appender.append({ type: "run", run, gateway: ownName }, { device: "" });
+  }
   appender.append({ type: "clock" }, { device: "" });
   /** As the state knows the devices that are not served here. */
   const takeSessions = (): void => {

@@ -28,7 +28,7 @@ export class SiteRig {
   readonly table = new ShareTable();
   readonly network: PeerNetwork;
   /** Who forwards for the site, and to whom. */
-  readonly office = new Office();
+  office = new Office();
   readonly receiver: SiteReceiver;
   /** False: nothing that is sent there arrives. */
   isReceiverUp = true;

@@ -102,6 +102,10 @@ export class Forwarded {
   get flows(): readonly SharedFlow[] {
     return [...this.#flows.values()];
   }
+  /** The newest term; 0 before the first. */
+  get term(): number {
+    return this.#head.term;
+  }
   get session(): string | undefined {
     return this.#head.session;
   }

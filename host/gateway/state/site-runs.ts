@@ -62,6 +62,11 @@ export class SiteRuns {
     return this.#own.length === 0;
   }
 
+  /** This gateway's name in the last site that it was part of; undefined if there was none. */
+  get ownName(): string | undefined {
+    return this.#own.at(-1)?.gateway;
+  }
+
   /** Offset of the last record that this gateway wrote while it was alone; undefined where it never was. */
   get pastEnd(): number | undefined {
     return this.#own.find(({ run }) => isPast(run))?.end;

@@ -16,8 +16,13 @@ export class Office {
 
   elect(name: string, signal: AbortSignal): Promise<Lock> {
     return new Promise((resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      this.#waiting.push({ name, take: () => resolve(this.#lockOf(name)) });
+      const candidate = { name, take: () => resolve(this.#lockOf(name)) };
+      const leave = (): void => {
+        if (this.#waiting.includes(candidate)) this.#waiting.splice(this.#waiting.indexOf(candidate), 1);
+        reject(signal.reason);
+      };
+      signal.addEventListener("abort", leave, { once: true });
+      this.#waiting.push(candidate);
       this.#next();
     });
   }

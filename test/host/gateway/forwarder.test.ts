@@ -1,7 +1,7 @@
 /** The forwarder and its journal on simulated seams: what is sent, what waits, what survives. */
 import { describe, expect, test } from "vitest";
 import { histogram, histogramFromBytes } from "../../../host/exports/stats.ts";
-import { ASIDE_MAX } from "../../../host/gateway/features/forwarding/forwarder.ts";
+import { ASIDE_MAX, NOTICE_MS } from "../../../host/gateway/features/forwarding/forwarder.ts";
 import type { GatewayOptions } from "../../../host/gateway/options.ts";
 import type { ExactlyOnceLink, Instead, PacketRefusal, PacketStore } from "../../../host/io/seams.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
@@ -251,6 +251,10 @@ describe("forwarder", () => {
     expect(world.gateway.alerts().find(({ id }) => id === "forward missed")).toMatchObject({
       message: expect.stringContaining("raise store.retentionMb"),
     });
+    await world.clock.advance(NOTICE_MS / 2);
+    expect(world.gateway.errorMonitor.isRaised("forward missed")).toBe(true);
+    await world.clock.advance(NOTICE_MS);
+    expect(world.gateway.errorMonitor.isRaised("forward missed")).toBe(false);
   });
 
   test("with a damaged journal it sends everything again, says so, and keeps what was there", async () => {

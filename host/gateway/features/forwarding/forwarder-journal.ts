@@ -220,6 +220,17 @@ export async function openForwarderJournal(options: ForwarderJournalOptions): Pr
   return new ForwarderJournal(options, { file, salt, sizeBytes: image.length, recovered });
 }
 
+/** Returns the offset of the newest record that the journal has made a packet of, and -1 without any. */
+export async function journalOffset(disk: Disk, folder: string): Promise<number> {
+  const names = await disk.list(folder).catch((): readonly string[] => []);
+  return names.includes("journal") ? replay(await bytesAt(disk, `${folder}/journal`)).lastOffset : -1;
+}
+
+async function bytesAt(disk: Disk, path: string): Promise<Uint8Array<ArrayBuffer>> {
+  const file = await disk.open(path);
+  return file.read(0, file.sizeBytes()).finally(() => file.close());
+}
+
 /** 62 random bits, 12 characters. */
 function uniqueText(random: Random): string {
   return [random.u32(), random.u32()].map((part) => (part % 36 ** 6).toString(36).padStart(6, "0")).join("");
@@ -233,8 +244,7 @@ function foldersAbove(folder: string): string[] {
 async function recover({ disk, folder, onDamaged }: ForwarderJournalOptions): Promise<Recovered> {
   if (!(await disk.list(folder)).includes("journal")) return NOTHING;
   const path = `${folder}/journal`;
-  const file = await disk.open(path);
-  const bytes = await file.read(0, file.sizeBytes()).finally(() => file.close());
+  const bytes = await bytesAt(disk, path);
   const recovered = replay(bytes);
   if (recovered === NOTHING && bytes.length > 0) {
     await disk.rename(path, `${path}.set-aside`);

@@ -49,6 +49,9 @@ const ALERT = {
   missed: "forward missed",
   forgotten: "forward forgotten",
 } as const;
+/** These report messages that were missed or sent twice, so they stay long enough to be seen. */
+const NOTICES = [ALERT.missed, ALERT.forgotten] as const;
+export const NOTICE_MS = 3_600_000;
 
 export interface ForwarderOptions {
   readonly link: (store: PacketStore) => ExactlyOnceLink;
@@ -142,6 +145,8 @@ export class Forwarder {
   /** Set aside since a message was taken; what was before this life, nobody knows. */
   #refusedInARow = Number.POSITIVE_INFINITY;
   #progressMs: number;
+  /** When this forwarder began, or last missed a part of the log. */
+  #noticeMs: number;
   #stop: Dispose;
   readonly #stopLink: readonly (Dispose | undefined)[];
 
@@ -162,6 +167,7 @@ export class Forwarder {
     }
     this.#next = Math.max(this.#seen, 0);
     if (this.#seen < 0) this.#next = log.start;
+    this.#noticeMs = clock.monotonicMs();
     this.#passRemoved();
     this.#progressMs = clock.monotonicMs();
     this.#link = options.link(journal);
@@ -248,8 +254,20 @@ export class Forwarder {
     this.#closed = true;
     this.#stop();
     for (const stop of this.#stopLink) stop?.();
-    await this.#link.close();
-    await this.#journal.close();
+    try {
+      await this.#link.close();
+      await this.#journal.close();
+    } finally {
+      this.#endAlerts();
+    }
+  }
+
+  /** The next forwarder, which may be on another node, raises what is still true. */
+  #endAlerts(): void {
+    const { monitor, clock } = this.#options;
+    for (const id of [ALERT.blocked, ALERT.refused, ALERT.unsteady]) monitor.clear(id);
+    for (const id of NOTICES)
+      if (monitor.isRaised(id)) clock.alarm(NOTICE_MS, () => monitor.clear(id), { background: true });
   }
 
   /** What the log's retention has taken goes nowhere, and somebody must know. */
@@ -258,6 +276,7 @@ export class Forwarder {
     const missed = log.start - this.#next;
     if (missed <= 0) return;
     this.#next = log.start;
+    this.#noticeMs = this.#options.clock.monotonicMs();
     meter.count("tardigrade_forward_missed_bytes_total", undefined, missed);
     this.#alert(
       ALERT.missed,
@@ -319,8 +338,10 @@ export class Forwarder {
       BLOCKED_MS / 2,
       () => {
         const waits = this.#journal.outstandingCount > 0 || this.#next <= this.#options.applied();
-        if (!waits) this.#progressMs = clock.monotonicMs();
-        else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {
+        if (!waits) {
+          this.#progressMs = clock.monotonicMs();
+          this.#alert(ALERT.blocked, undefined);
+        } else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {
           const reason = this.#link.reason?.();
           const why = reason === undefined ? "" : ` (${reason})`;
           const { backlogBytes } = this.info();
@@ -329,6 +350,9 @@ export class Forwarder {
             `${target} takes nothing${why}; ${backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`} wait for it.`,
           );
         }
+        const isOver = clock.monotonicMs() - this.#noticeMs >= NOTICE_MS;
+        if (isOver && !this.#options.monitor.isRaised(ALERT.blocked))
+          for (const id of NOTICES) this.#alert(id, undefined);
         this.wake();
         this.#stop = this.#watch();
       },

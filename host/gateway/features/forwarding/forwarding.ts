@@ -6,6 +6,7 @@ import { ALONE_MS } from "../../copies/copies.ts";
 import { every } from "../../every.ts";
 import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
 import { type Forwarder, type ForwarderOptions, openForwarder } from "./forwarder.ts";
+import { journalOffset } from "./forwarder-journal.ts";
 import { openSharedForwarder } from "./shared-forwarder.ts";
 
 /** What the configuration says of it. */
@@ -23,12 +24,48 @@ export interface ForwardingOptions
 export function forwarding(options: ForwardingOptions): Feature {
   return async (host) => {
     if (options.elect !== undefined && host.copies !== undefined) {
-      const shared = new SharedForwarding(options, host);
-      return { ...answersOf(() => shared.forwarder, host), close: () => shared.close() };
+      return sharedFeature(new SharedForwarding({ ...options, elect: options.elect }, host), host);
+    }
+    if (host.copies === undefined && (await followsSite(options, host))) {
+      const elect = async (): Promise<Lock> => soleOffice(host.projection.forwarded.term);
+      return sharedFeature(new SharedForwarding({ ...options, elect }, host), host);
     }
     const forwarder = await openForwarder(partsOf(options, host));
     return { ...answersOf(() => forwarder, host), close: () => forwarder.close() };
   };
+}
+
+function sharedFeature(shared: SharedForwarding, host: GatewayHost): OpenFeature {
+  return {
+    ...answersOf(() => shared.forwarder, host),
+    ownershipGained: () => shared.makeWay(),
+    close: () => shared.close(),
+  };
+}
+
+/**
+ * Whether a gateway that is alone continues where its former site's forwarder stopped, as after a restore.
+ * Version 0.2.0 went back to the gateway's own journal instead. A journal that has moved on since stays in
+ * use.
+ */
+async function followsSite({ folder = "forwarder" }: ForwardingOptions, host: GatewayHost): Promise<boolean> {
+  const { forwarded, runs } = host.projection;
+  return forwarded.last !== undefined && (await journalOffset(host.disk, folder)) <= (runs.pastEnd ?? -1);
+}
+
+/** The role of forwarder where there is nobody else to have it. */
+function soleOffice(lastTerm: number): Lock {
+  const token = (lastTerm % TOKENS) + 1;
+  return { token, isHeld: true, onLost: () => () => undefined, close: async () => undefined };
+}
+
+/**
+ * Returns a term above the last one. Tokens only rise within one store, and a site that begins again from a
+ * backup has a new store. So a term is the number of stores before, times TOKENS, plus the token.
+ */
+function termOf(token: number, lastTerm: number): number {
+  const term = lastTerm - (lastTerm % TOKENS) + token;
+  return term > lastTerm ? term : term + TOKENS;
 }
 
 function partsOf(options: ForwardingOptions, host: GatewayHost): ForwarderOptions {
@@ -62,6 +99,8 @@ function answersOf(open: () => Forwarder | undefined, { monitor }: GatewayHost):
   };
 }
 
+/** More than a store's revision ever gets: 2^40 changes take 35 years at a thousand a second. */
+const TOKENS = 2 ** 40;
 const AGAIN_MS = 1_000;
 const LOOK_MS = 250;
 /** In the journal's folder: all of the time before the site has arrived. */
@@ -69,16 +108,21 @@ const PAST_DONE = "past-done";
 /** Without a word of the others for so long, messages go out that may have gone out before. */
 const LEVEL_MS = 60_000;
 
+type ElectingOptions = ForwardingOptions & Required<Pick<ForwardingOptions, "elect">>;
+
 /** Stands for the office for as long as the gateway lives. */
 class SharedForwarding {
-  readonly #options: ForwardingOptions;
+  readonly #options: ElectingOptions;
   readonly #host: GatewayHost;
   readonly #closing = new AbortController();
   /** While this gateway has the office. */
   forwarder: Forwarder | undefined;
   readonly #running: Promise<void>;
+  /** Ends the wait for the office; undefined while this gateway is not in line. */
+  #candidacy: AbortController | undefined;
+  #gateways: readonly string[] = [];
 
-  constructor(options: ForwardingOptions, host: GatewayHost) {
+  constructor(options: ElectingOptions, host: GatewayHost) {
     this.#options = options;
     this.#host = host;
     this.#running = this.#run();
@@ -87,6 +131,33 @@ class SharedForwarding {
   async close(): Promise<void> {
     this.#closing.abort(new Error("The gateway is closing."));
     await this.#running;
+  }
+
+  /**
+   * Goes to the end of the line when another gateway has joined. Otherwise the office always passes to the
+   * gateway that has run longest, which in a series of restarts is the next to go.
+   */
+  makeWay(): void {
+    const before = this.#gateways;
+    this.#gateways = this.#host.ownership.state()?.gateways ?? [];
+    if (before.length > 0 && this.#gateways.some((name) => !before.includes(name))) this.#candidacy?.abort();
+  }
+
+  /** Resolves with undefined if this gateway has left the line to make way. */
+  async #elected(): Promise<Lock | undefined> {
+    const candidacy = new AbortController();
+    this.#candidacy = candidacy;
+    const onClosing = (): void => candidacy.abort();
+    this.#closing.signal.addEventListener("abort", onClosing);
+    try {
+      return await this.#options.elect(candidacy.signal);
+    } catch (error) {
+      if (candidacy.signal.aborted) return undefined;
+      throw error;
+    } finally {
+      this.#candidacy = undefined;
+      this.#closing.signal.removeEventListener("abort", onClosing);
+    }
   }
 
   async #run(): Promise<void> {
@@ -99,7 +170,8 @@ class SharedForwarding {
     );
     while (!signal.aborted) {
       try {
-        await this.#serve(await (this.#options.elect as NonNullable<ForwardingOptions["elect"]>)(signal));
+        const office = await this.#elected();
+        if (office !== undefined) await this.#serve(office);
       } catch (error) {
         if (signal.aborted) return;
         logger.debug("the site's forwarder is not elected yet", { error: String(error) });
@@ -157,15 +229,20 @@ class SharedForwarding {
    * must be able to get those. Waits ALONE_MS at most for them, since a box may be the only one left.
    */
   async #predecessorMirrored(): Promise<void> {
-    const { copies, projection, clock } = this.#host;
+    const { projection, clock } = this.#host;
     await projection.idle();
     for (let last: unknown; last !== projection.forwarded.last; await projection.idle()) {
       last = projection.forwarded.last;
       await new Promise<void>((resolve) => {
         clock.alarm(ALONE_MS, resolve, { background: true });
-        copies?.whenMirrored(resolve);
+        this.#mirrored().then(resolve);
       });
     }
+  }
+
+  #mirrored(): Promise<void> {
+    const { copies } = this.#host;
+    return copies === undefined ? Promise.resolve() : new Promise((resolve) => copies.whenMirrored(resolve));
   }
 
   /** Until the office is lost or the gateway closes. */
@@ -174,17 +251,18 @@ class SharedForwarding {
     const { signal } = this.#closing;
     const { promise: over, resolve: end } = Promise.withResolvers<void>();
     const stop = office.onLost(end);
-    signal.addEventListener("abort", () => end(), { once: true });
+    const onAbort = (): void => end();
+    signal.addEventListener("abort", onAbort);
     try {
       // A box that still catches up would send days again: it leaves the office to the next in line.
       if ((await copies?.level(LEVEL_MS))?.isBehind === true) return;
       await Promise.race([this.#predecessorMirrored(), over]);
       if (!office.isHeld || signal.aborted) return;
       const { runs, forwarded } = projection;
-      const { token: term } = office;
+      const term = termOf(office.token, forwarded.term);
       const parts = partsOf(this.#options, this.#host);
       // Where that took too long, at least nothing goes out before.
-      const mirrored = new Promise<void>((resolve) => copies?.whenMirrored(resolve));
+      const mirrored = this.#mirrored();
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
       const shared = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
       this.forwarder = shared.forwarder;
@@ -195,6 +273,7 @@ class SharedForwarding {
       stopLooking();
     } finally {
       stop();
+      signal.removeEventListener("abort", onAbort);
       const { forwarder } = this;
       this.forwarder = undefined;
       await forwarder?.close();
