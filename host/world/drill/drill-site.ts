@@ -146,6 +146,17 @@ export class DrillSite {
     for (const office of Object.values(this.#offices)) isReached ? office.look() : office.end(name);
   }
 
+  /** Partitions a node from the other nodes and from the store, or heals every partition. */
+  setPartitioned(name: BoxName, isPartitioned: boolean): void {
+    const number = BOXES.indexOf(name) + 1;
+    this.#network.heal();
+    for (const other of isPartitioned ? [1, 2, 3] : []) {
+      this.#network.cut(number, other);
+      this.#network.cut(other, number);
+    }
+    this.setStore(name, !isPartitioned);
+  }
+
   setBroker(isUp: boolean): void {
     for (const name of BOXES) this.boxes[name].client?.setUp(isUp);
     for (const id of BOARDS) this.boards[id].setNetwork(isUp);
@@ -178,7 +189,12 @@ export class DrillSite {
             elect: elect(this.#offices.alerts),
             store: this.store.client(clock, () => isAlive() && box.reachesStore),
           },
-          boxes: async () => BOXES.map((one) => ({ name: one })),
+          boxes: async () =>
+            BOXES.map((one) =>
+              this.#network.isCut(number, BOXES.indexOf(one) + 1) && one !== name
+                ? { name: one, answers: false }
+                : { name: one },
+            ),
         },
       },
     };

@@ -200,7 +200,7 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "box gone",
     "BOX_GONE",
-    "Box attic is gone",
+    "Node attic is unreachable",
     [2, 1],
     lasting((site, is) => (is ? site.kill("attic") : site.start("attic"))),
   ),

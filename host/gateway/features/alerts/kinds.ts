@@ -142,15 +142,17 @@ export const KINDS = {
   },
   BOX_GONE: {
     severity: "error",
-    when: "a box or the witness of a site with copies is missed for 40 s",
-    cause: "It has lost its power or its network. The others go on, without what hangs at its ports.",
-    advice: "Start it again, or take it out of the site.",
+    when: "a node or the witness of a site with copies is unreachable for 40 s",
+    cause:
+      "It has lost its power or its network. The other nodes go on, but do not hear the devices that reach only that node.",
+    advice: "Start it again or repair the network. If it is gone for good, run `tardi cluster remove`.",
   },
   NO_MAJORITY: {
     severity: "critical",
-    when: "the site's store does not answer a box for a minute; the box sends this by itself",
-    cause: "This box is cut off, or most of the others are gone.",
-    advice: "Run `tardi cluster status` there, and bring the network or the other boxes back.",
+    when: "the site's store does not answer a node for a minute; the node sends this by itself",
+    cause:
+      "This node is partitioned from the others, or most of them are down. Commands, settings and forwarding wait for a majority.",
+    advice: "Run `tardi cluster status` there, and bring the network or the other nodes back.",
   },
   COPY_BEHIND: {
     severity: "warning",

@@ -88,6 +88,57 @@ test("answered at one box, shown at all; a box without a majority says so by its
   ]);
 });
 
+const openAt = (site: DrillSite, box: BoxName): string[] =>
+  (site.boxes[box].gateway?.alerts() ?? []).flatMap((one) => (one.clearedMs === undefined ? one.code : []));
+
+test.each(["attic", "barn"] as const)(
+  "with %s partitioned both sides name who is unreachable, and no device",
+  async (box) => {
+    const { site, got } = await siteOf(1);
+    // These reach only the partitioned node, and another one serves them.
+    const stranded = BOARDS.filter((_, at) => BOXES[at % BOXES.length] !== box);
+    for (const isPartitioned of [true, false]) {
+      site.setPartitioned(box, isPartitioned);
+      for (const id of stranded) site.boards[id].setNetwork(!isPartitioned);
+      await site.clock.advance(5 * MINUTE);
+    }
+    const firing = got.filter(({ status }) => status === "firing");
+    const others = BOXES.filter((one) => one !== box).join(", ");
+    expect(firing.map(({ alert }) => alert.summary).sort()).toEqual([
+      `Node ${box} cannot reach ${others}: the site is split, or they are down`,
+      `Node ${box} is unreachable: it is down, or the site is split`,
+    ]);
+    expect(BOXES.flatMap((one) => openAt(site, one))).toEqual([]);
+  },
+);
+
+test("a device that falls silent long after a node has gone has an alert of its own", async () => {
+  const { site } = await siteOf(1);
+  site.kill("attic");
+  await site.clock.advance(5 * MINUTE);
+  site.boards.fridge.setPower(false);
+  await site.clock.advance(3 * MINUTE);
+  expect(openAt(site, "barn").sort()).toEqual(["BOX_GONE", "DEVICE_SILENT"]);
+});
+
+test.each(["loses the role", "dies"])(
+  "the alert of a blocked forwarder ends when its node %s",
+  async (how) => {
+    const { site } = await siteOf(1);
+    const box = BOXES.find((one) => site.boxes[one].gateway?.info().forwarder) as BoxName;
+    const other = BOXES.find((one) => one !== box) as BoxName;
+    site.uplink.pause();
+    await site.clock.advance(MINUTE);
+    expect(openAt(site, other)).toEqual(["FORWARD_BLOCKED"]);
+    if (how === "dies") site.kill(box);
+    else for (const isReached of [false, true]) site.setStore(box, isReached);
+    await site.clock.advance(1000);
+    site.uplink.resume();
+    await site.clock.advance(2 * MINUTE);
+    expect(openAt(site, other)).toEqual(how === "dies" ? ["BOX_GONE"] : []);
+  },
+);
+
 test("a rollout that has stopped is told once, whichever box dies, and ends with the next", async () => {
   const list: object[] = [];
   const transactions = {

@@ -5,12 +5,16 @@ import { WriteBehind } from "../write-behind.ts";
 import { Findings } from "./findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
-const ASK_MS = 20_000;
+const ASK_MS = 10_000;
 /** Longer than a restart for an upgrade takes. */
 const GONE_MS = 40_000;
 const CLOCK_EVERY_MS = 2 * MINUTE_MS;
 const BEHIND_BYTES = 1e6;
 const BEHIND_MS = 10 * MINUTE_MS;
+/**
+ * These describe what a node does or which role it has. They end with the node, unlike its disk or its ports.
+ */
+const OF_RUNNING_NODE = /^(?:forward|sparkplug$|one copy$|copy |enrolment$|rate |processor$|broker$|otlp$)/;
 
 export function boxesWatch(parts: WatchParts): Watch {
   const { site, findings, alerting } = parts;
@@ -26,20 +30,35 @@ export function boxesWatch(parts: WatchParts): Watch {
   };
 }
 
-function majority({ host, alerting }: WatchParts, { gateway, store }: SiteAlerts): () => void {
+function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void {
+  const { gateway, store } = site;
   const own = new Findings(host, alerting.own.conditions, gateway);
   let answeredMs = host.clock.monotonicMs();
   const answered = (): void => {
     answeredMs = host.clock.monotonicMs();
     own.clear(own.own("majority"));
   };
+  const silentMs = (): number => host.clock.monotonicMs() - answeredMs;
+  /** Unlike the store's list, these are known without a majority. */
+  let unanswered: readonly string[] = [];
+  const ask = async (): Promise<void> => {
+    unanswered = (await site.boxes()).flatMap(({ name, answers }) => (answers === false ? [name] : []));
+  };
   return () => {
     store.get("alerts").then(answered, () => undefined);
-    if (host.clock.monotonicMs() - answeredMs >= MINUTE_MS)
-      own.ofBox("majority", {
-        ...{ code: "NO_MAJORITY", sinceMs: host.clock.wallMs() - MINUTE_MS },
-        summary: `Box ${gateway} reaches no majority of its site, and serves only its own ports`,
-      });
+    if (silentMs() < MINUTE_MS / 2) unanswered = [];
+    else ask().catch(() => undefined);
+    if (silentMs() < MINUTE_MS) return;
+    const unheard = (host.copies?.peers ?? []).flatMap((peer) => (peer.isHeard ? [] : [peer.gateway]));
+    const names = [...new Set([...unanswered, ...unheard])].sort().join(", ");
+    own.ofBox("majority", {
+      code: "NO_MAJORITY",
+      sinceMs: host.clock.wallMs() - MINUTE_MS,
+      summary:
+        names === ""
+          ? `Node ${gateway} cannot reach a majority of its site's store`
+          : `Node ${gateway} cannot reach ${names}: the site is split, or they are down`,
+    });
   };
 }
 
@@ -62,9 +81,15 @@ function members(
       missedMs.set(name, firstMs);
       if (askedMs - firstMs < GONE_MS) continue;
       findings.ofSite(`box ${name}`, {
-        ...{ code: "BOX_GONE", summary: `Box ${name} is gone`, gateway: name, follows: ["one copy"] },
+        code: "BOX_GONE",
+        summary: `Node ${name} is unreachable: it is down, or the site is split`,
+        gateway: name,
         sinceMs: Math.round(clock.wallMs() - (askedMs - firstMs)),
       });
+      // With a lease it still writes to the store, and would raise them again.
+      if (live.includes(name)) continue;
+      for (const [key, { id }] of findings.conditions.all())
+        if (key === `${id}@${name}` && OF_RUNNING_NODE.test(id)) findings.clear(key);
     }
     const known = new Set([...live, ...boxes.map(({ name }) => name)]);
     for (const [key, { gateway }] of findings.conditions.all())
@@ -117,6 +142,11 @@ function copies({ clock, copies: log }: WatchParts["host"], findings: Findings):
   const least = new Map<string, { readonly bytes: number; readonly atMs: number }>();
   return () => {
     const nowMs = clock.monotonicMs();
+    // After a restart, a node that has been removed is not among the peers.
+    for (const [key, { id, code }] of findings.conditions.all()) {
+      const isOwn = code === "COPY_BEHIND" && key === findings.own(id);
+      if (isOwn && !log?.peers.some(({ gateway }) => id === `copy ${gateway}`)) findings.clear(key);
+    }
     for (const { gateway, isHeard, behindBytes } of log?.peers ?? []) {
       const [id, best] = [`copy ${gateway}`, least.get(gateway)];
       if (!isHeard || behindBytes < BEHIND_BYTES) {

@@ -9,6 +9,7 @@ import type { Patience } from "../records.ts";
 import { quantity } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";
 import { type Finding, nameOf } from "./findings.ts";
+import { Partition } from "./partition.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 
 const PAUSES_KEPT = 32;
@@ -34,8 +35,10 @@ interface Habit {
   readonly dropsMs: number[];
 }
 
-export function silenceWatch({ host, findings, alerting, settings }: WatchParts): Watch {
+export function silenceWatch(parts: WatchParts): Watch {
+  const { host, findings, alerting, settings } = parts;
   const { clock } = host;
+  const partition = new Partition(parts);
   const kept = new WriteBehind(alerting.site.records, "patience");
   const habits = new PerDevice<Habit>(() => {
     const nowMs = clock.monotonicMs();
@@ -82,6 +85,9 @@ export function silenceWatch({ host, findings, alerting, settings }: WatchParts)
     const missedMs =
       heard === undefined ? nowMs - habit.servedMs : isGone ? nowMs - (habit.dropsMs.at(-1) ?? 0) : silentMs;
     if (missedMs < Math.max(floorMs, isGone ? goneMs : quietMs)) return;
+    const slackMs = Math.round(usualMs(habit.pausesMs.map(Math.abs), habit));
+    const unreachable = host.isCabled(row.id) ? [] : partition.causesOf(silentMs, slackMs);
+    if (unreachable === undefined) return;
     findings.ofDevice(id, row, {
       ...{
         code: "DEVICE_SILENT",
@@ -90,8 +96,8 @@ export function silenceWatch({ host, findings, alerting, settings }: WatchParts)
         ofMany: "are silent",
       },
       sinceMs: Math.round(clock.wallMs() - silentMs),
-      slackMs: Math.round(usualMs(habit.pausesMs.map(Math.abs), habit)),
-      follows: [...causesOf(row), ...(isGone ? [] : [`app ${row.id}`])],
+      slackMs,
+      follows: [...causesOf(row), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
     });
   };
@@ -126,6 +132,7 @@ export function silenceWatch({ host, findings, alerting, settings }: WatchParts)
     look: (served) => {
       habits.keepOnly(served);
       if (!alerting.site.records.isLoaded) return;
+      partition.look();
       const floorMs = settings().silentSeconds * 1000;
       for (const row of served) {
         lookForSilence(row, habits.of(row.id), floorMs);
