@@ -27,6 +27,7 @@ import { accessPath, noteAuthentication, readAccess, readAuthentication } from "
 import { auditCommand } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
 import { age, note, print, printJson, table } from "./output.ts";
+import { readMembership } from "./site/membership-file.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -90,17 +91,21 @@ export async function userPassword(typed: string, options: AccessOptions & Passw
   const name = loginName(typed) ?? "";
   const { made, ...password } = await passwordFrom(options);
   await change(options, "user password", name, (access) => withPassword(access, name, password));
-  if (options.json) return printJson({ name, ...(made === undefined ? {} : { password: made }) });
-  print(`User ${name} has a new password; who is logged in with the old one is out within three seconds.`);
-  if (made !== undefined) print(`Password, shown this once: ${made}`);
+  if (options.json) printJson({ name, ...(made === undefined ? {} : { password: made }) });
+  else {
+    print(`User ${name} has a new password; who is logged in with the old one is out within three seconds.`);
+    if (made !== undefined) print(`Password, shown this once: ${made}`);
+  }
+  await confirmInSite(options, "the old password");
 }
 
 export async function userRole(typed: string, roleName: string, options: AccessOptions): Promise<void> {
   const name = loginName(typed) ?? "";
   const role = roleNamed(roleName);
   await change(options, "user role", `${name} ${role}`, (access) => withRole(access, name, role));
-  if (options.json) return printJson({ name, role });
-  print(`User ${name} is ${role}, with the same password; who is logged in logs in again.`);
+  if (options.json) printJson({ name, role });
+  else print(`User ${name} is ${role}, with the same password; who is logged in logs in again.`);
+  await confirmInSite(options, "the old role");
 }
 
 interface PasswordOptions {
@@ -148,6 +153,7 @@ export async function deviceRekey(id: string, options: AccessOptions): Promise<v
   const { password, ...hashes } = deviceSecret();
   await change(options, "device rekey", id, (access) => withNewKey(access, id, hashes));
   showSecret(id, password, options);
+  await confirmInSite(options, "the old password");
 }
 
 function deviceSecret() {
@@ -205,8 +211,25 @@ export async function revoke(
 ): Promise<void> {
   const known = what === "user" ? (loginName(name) ?? "") : name;
   await change(options, `${what} revoke`, known, (access) => without(access, what, known));
-  if (options.json) return printJson({ revoked: known });
-  print(`The ${what} ${known} is revoked; what it opened ends within three seconds.`);
+  if (!options.json) print(`The ${what} ${known} is revoked; what it opened ends within three seconds.`);
+  const unconfirmed = await confirmInSite(options, `the ${what}`);
+  if (options.json) printJson({ revoked: known, ...(unconfirmed && { unconfirmed }) });
+}
+
+/**
+ * Warns of each other node that may still accept `what`, and returns their names. Undefined outside a site.
+ */
+async function confirmInSite({ data }: AccessOptions, what: string): Promise<readonly string[] | undefined> {
+  const membership = readMembership(data);
+  if (membership === undefined) return undefined;
+  const { unconfirmedNodes } = await import("./site/confirm-credentials.ts");
+  const nodes = await unconfirmedNodes(data, membership);
+  for (const { node, reason } of nodes) note(`Warning: node ${node} may still accept ${what}: ${reason}.`);
+  if (nodes.length > 0)
+    note(
+      "A node gets the change as soon as it and this node reach a majority of the site. If that cannot wait, run this command on that node too, or stop it.",
+    );
+  return nodes.map(({ node }) => node);
 }
 
 export function list(what: "user" | "token" | "device", options: AccessOptions): void {

@@ -1,13 +1,13 @@
 /**
- * `tardi backup` and `tardi restore`: a gateway's data folder as one gzipped tar, whose own checksums tell a
+ * `tardi backup`: a gateway's data folder as one gzipped tar, whose own checksums tell a
  * damaged file. A stopped gateway's folder is locked meanwhile; a running one's is copied first.
  */
 import { createReadStream, existsSync } from "node:fs";
-import { lchown, mkdir, mkdtemp, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { mkdtemp, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { create, extract, list } from "tar";
+import { create, list } from "tar";
 import { TardigradeError } from "../../protocols/error.ts";
 import { codeOf } from "../gateway/ports.ts";
 import { nodeDisk } from "../io/disk.ts";
@@ -18,10 +18,24 @@ import { snapshot } from "./service/snapshot.ts";
 import { MEMBER_FOLDER } from "./site/membership-file.ts";
 
 /** Present in every data folder; what is no backup of ours lacks it. */
-const LOG_FOLDER = "log";
+export const LOG_FOLDER = "log";
 const LOCK = "log/lock";
 /** Closing one would let the folder go in the middle of the backup. */
 const isLock = (path: string): boolean => `/${path}`.endsWith("/lock") || path.endsWith(KERNEL_LOCK);
+/** What file systems and operating systems keep at the top of a disk. Only root may read some of it. */
+const OF_FILE_SYSTEM =
+  /^(?:lost\+found|\.zfs|\.snapshots?|\.Trash(?:es|-\d+)|\.fseventsd|\.Spotlight-V100|\.DS_Store|System Volume Information|\$RECYCLE\.BIN)$/;
+const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
+
+export function isOfFileSystem(name: string): boolean {
+  return OF_FILE_SYSTEM.test(name);
+}
+
+/** Whether a path inside a data folder stays out of backups and restored folders. */
+export function isLeftOut(path: string): boolean {
+  // A node that came back with its old Raft log would vote as if it had forgotten nothing.
+  return path === MEMBER_FOLDER || isLock(path) || isOfFileSystem(path);
+}
 
 export async function backupCommand(data: string, file: string, json: boolean): Promise<void> {
   if (!existsSync(join(data, LOG_FOLDER))) {
@@ -45,13 +59,11 @@ export async function backupCommand(data: string, file: string, json: boolean): 
   let files = 0;
   try {
     const cwd = lock ? data : await mkdtemp(join(work, "data-"));
-    // A box that came back with its old node would vote as if it had forgotten nothing.
-    const skips = (path: string): boolean =>
-      path === MEMBER_FOLDER || isLock(path) || resolve(data, path) === work;
+    const skips = (path: string): boolean => isLeftOut(path) || resolve(data, path) === work;
     if (!lock) await snapshot(data, { into: cwd, skips });
     await create(
       { gzip: true, file: partial, cwd, portable: true, filter: (path) => !skips(path) },
-      (await readdir(cwd)).sort(),
+      (await readdir(cwd)).filter((name) => !skips(name)).sort(),
     );
     ({ files } = await countEntries(partial));
     await sync(partial);
@@ -71,98 +83,48 @@ async function sync(path: string): Promise<void> {
   await file.sync();
 }
 
-/** Into an absent or empty folder only: a restore never overwrites. */
-export async function restoreCommand(file: string, data: string, json: boolean): Promise<void> {
-  if (!existsSync(file)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${file}.`);
-  if (existsSync(data) && (await readdir(data)).length > 0) {
-    throw new TardigradeError(
-      "FILE_UNREADABLE",
-      `${data} is not empty; a restore writes into an empty folder only. Move it away first.`,
-    );
-  }
-  const line = json ? undefined : progress(`Restoring ${file}`);
-  const { bytes } = await countEntries(file);
-  // Unpacked beside and renamed, so that an interrupted restore is not taken for a data folder.
-  const partial = join(dirname(resolve(data)), `.${process.pid}.restoring`);
-  await rm(partial, { recursive: true, force: true });
-  await mkdir(partial, { recursive: true });
-  try {
-    await checkRoom(partial, bytes, data);
-    await extract({ file, cwd: partial, strict: true });
-    keepPrivate(partial);
-    if (existsSync(data)) await giveToOwnerOf(data, partial);
-    await rm(data, { recursive: true, force: true });
-    await rename(partial, data);
-  } catch (cause) {
-    await rm(partial, { recursive: true, force: true });
-    if (cause instanceof TardigradeError) throw cause;
-    throw new TardigradeError("BACKUP_INVALID", `${file} cannot be unpacked: ${(cause as Error).message}`, {
-      cause,
-    });
-  }
-  line?.done();
-  if (json) printJson({ data: resolve(data) });
-  else print(`${data} is restored. Start the gateway on it with \`tardi gateway run\`.`);
-}
-
-async function checkRoom(folder: string, bytes: number, data: string): Promise<void> {
-  const { bavail, bsize } = await statfs(folder);
-  const problem = roomProblem({ bytes, freeBytes: bavail * bsize, data });
-  if (problem !== "") throw new TardigradeError("DISK_FULL", problem);
-}
-
-/** "" when the backup fits. */
-export function roomProblem(of: {
-  readonly bytes: number;
-  readonly freeBytes: number;
-  readonly data: string;
-}): string {
-  if (of.freeBytes > of.bytes) return "";
-  const mb = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MB`;
-  return `The backup takes ${mb(of.bytes)} unpacked, and the disk of ${of.data} has ${mb(of.freeBytes)} free. Free some, or restore to another disk with --data.`;
-}
-
-/**
- * The empty folder that was made for the gateway's account is still that account's after an administrator's
- * restore.
- */
-async function giveToOwnerOf(data: string, folder: string): Promise<void> {
-  if (process.getuid?.() !== 0) return;
-  const { uid, gid } = await stat(data);
-  const names = await readdir(folder, { recursive: true });
-  for (const path of [folder, ...names.map((name) => join(folder, name))]) await lchown(path, uid, gid);
-}
-
 /** Reads the whole archive, so that damage shows before anything depends on it. */
-async function countEntries(file: string): Promise<{ readonly files: number; readonly bytes: number }> {
+export async function countEntries(
+  file: string,
+): Promise<{ readonly files: number; readonly bytes: number }> {
   let files = 0;
   let bytes = 0;
   let hasLog = false;
   try {
     // tar stops at its own end mark, before the checksum of the whole stream; this reads to the very end.
-    await pipeline(createReadStream(file), createGunzip(), async (chunks) => {
-      for await (const _ of chunks);
-    });
+    if (await isGzipped(file))
+      await pipeline(createReadStream(file), createGunzip(), async (chunks) => {
+        for await (const _ of chunks);
+      });
     await list({
       file,
       strict: true,
       onReadEntry: (entry) => {
         files += 1;
         bytes += entry.size;
-        hasLog ||= entry.path.startsWith(`${LOG_FOLDER}/`);
+        hasLog ||= `/${entry.path}`.includes(`/${LOG_FOLDER}/`);
       },
     });
   } catch (cause) {
     throw new TardigradeError(
       "BACKUP_INVALID",
-      `${file} is damaged, or no file that \`tardi backup\` wrote: ${(cause as Error).message}`,
+      `${file} is damaged, or is no tar archive (${(cause as Error).message}). If it was repacked in another format, unpack it and name the folder.`,
       { cause },
     );
   }
-  if (!hasLog)
-    throw new TardigradeError(
-      "BACKUP_INVALID",
-      `${file} is no backup of a gateway: it holds no ${LOG_FOLDER}/.`,
-    );
+  if (!hasLog) throw notABackup(file);
   return { files, bytes };
+}
+
+export function notABackup(path: string): TardigradeError {
+  return new TardigradeError(
+    "BACKUP_INVALID",
+    `${path} is no backup of a gateway: it holds no ${LOG_FOLDER}/.`,
+  );
+}
+
+async function isGzipped(path: string): Promise<boolean> {
+  await using file = await open(path, "r");
+  const { buffer } = await file.read(Buffer.alloc(GZIP_MAGIC.length));
+  return buffer.equals(GZIP_MAGIC);
 }

@@ -9,12 +9,11 @@ import { readClusterKey } from "../io/cluster-keys.ts";
 import type { Network } from "../io/seams.ts";
 import { dataOf } from "./config-file.ts";
 import { bold, dim, green, print, printJson, printValue, progress, red, table } from "./output.ts";
-import { askMembers } from "./site/ask-boxes.ts";
 import { boxesCommand } from "./site/boxes-command.ts";
 import { changed } from "./site/changed.ts";
 import { openMemberClient } from "./site/member-client.ts";
 import { type Membership, readMembership } from "./site/membership-file.ts";
-import { mustLeaveMajority, removeBox } from "./site/remove-box.ts";
+import { removeBox } from "./site/remove-box.ts";
 
 export interface ClusterOptions {
   /** Where nodes serve clients. Without it: the site whose box this folder's gateway is, else NODES. */
@@ -153,17 +152,14 @@ function pause(): Promise<void> {
 }
 
 /** `node`: its id, or of a box its gateway's name. */
-export async function removeCommand(node: string, options: ClusterOptions): Promise<void> {
+export async function removeCommand(
+  node: string,
+  options: ClusterOptions & { readonly now?: boolean },
+): Promise<void> {
   const box = (options.endpoint ?? options.key) === undefined ? boxHere() : undefined;
-  const found = box?.membership.members.find(({ gateway }) => gateway === node);
-  if (box !== undefined && found !== undefined) {
-    mustLeaveMajority((await askMembers(box.data, box.membership)).boxes, node);
-    await withClient(options, (client) => removeBox(client, { site: box.membership.site, member: found }));
-    print(
-      `${node} is no box of the site any more. To join again it needs an invitation and an empty folder.`,
-    );
+  const isImmediate = options.now === true;
+  if (box !== undefined && (await withClient(options, (kv) => removeBox(kv, node, { ...box, isImmediate }))))
     return;
-  }
   const id = Number(node);
   if (!Number.isInteger(id) || id < 1)
     throw new TardigradeError("ARGUMENT", `"${node}" is no node's id, and no box of this gateway's site.`);

@@ -128,9 +128,11 @@ export function addCluster(program: Command): void {
     .requiredOption("--client <address>", "its address for clients")
     .addOption(new Option("--role <role>").choices(["voter", "learner"]).default("voter"))
     .action(async (node, options) => (await commands()).addCommand(id(node), options));
-  reach(cluster.command("remove <id>").description("remove a node, or a box by its name")).action(
-    async (node, options) => (await commands()).removeCommand(node, options),
-  );
+  reach(
+    cluster.command("remove <id>").description("remove a node by its id, or a node of a site by its name"),
+  )
+    .option("--now", "refuse its key at once, without letting it hand over its readings")
+    .action(async (node, options) => (await commands()).removeCommand(node, options));
   reach(cluster.command("transfer <id>").description("hand leadership to a node")).action(
     async (node, options) => (await commands()).transferCommand(id(node), options),
   );

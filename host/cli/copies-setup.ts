@@ -10,15 +10,16 @@ import { parseAddress } from "../cluster/address.ts";
 import type { Coordination, Lock } from "../cluster/coordination/coordination.ts";
 import { follow, untilDone } from "../cluster/coordination/followed.ts";
 import { KvCoordination } from "../cluster/coordination/kv-coordination.ts";
-import type { PeerAddress } from "../cluster/transport/peer-transport.ts";
+import type { PeerAddress, PeerTransport } from "../cluster/transport/peer-transport.ts";
 import { openTcpTransport, REDIAL, type TcpTransport } from "../cluster/transport/tcp-transport.ts";
 import type { Core } from "../core/core.ts";
 import { createBackoff } from "../core/policy/backoff.ts";
 import type { CopiesOptions } from "../gateway/copies/copies.ts";
+import { decodeFrame } from "../gateway/copies/frames.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
 import { claimSlot, releaseSlot } from "./site/node-slot.ts";
-import type { CopiesAccess, SiteAccess } from "./site/site-access.ts";
+import type { CopiesAccess, Handover, SiteAccess } from "./site/site-access.ts";
 
 const PREFIX = "gateways/";
 const utf8 = new TextEncoder();
@@ -47,7 +48,7 @@ export async function openCopies(
   { gateway, leaseSeconds, openKv, copies }: SiteAccess & { readonly copies: CopiesAccess },
   { data, core, clock, logger, meter }: CopiesSetupParts,
 ): Promise<CopiesSetup> {
-  const { network, listen, address } = copies;
+  const { network, listen, address, handover } = copies;
   const random = systemRandom();
   const transport = await openTcpTransport({
     ...{ network, clock, logger, meter, listen, id: numberOf(gateway) },
@@ -58,11 +59,11 @@ export async function openCopies(
   const coordination = new KvCoordination({ core, clock, random }, { kv, site });
   const others = new Others(
     { coordination, clock },
-    { gateway, transport, address: address ?? `${listen.host}:${transport.port}` },
+    { gateway, transport, handover, address: address ?? `${listen.host}:${transport.port}` },
   );
   const slot = claimSlot({ coordination, clock }, { gateway, data });
   return {
-    copies: { gateway, transport, peers: () => others.numbers, slot: slot.get },
+    copies: { gateway, transport: others.transport, peers: () => others.numbers, slot: slot.get },
     elect: (signal) =>
       coordination.elect("forwarder", utf8.encode(gateway), { signal, ttlMs: leaseSeconds * 1000 }),
     reach: () => coordination.get(PREFIX + gateway),
@@ -101,38 +102,85 @@ function numberOf(name: string): number {
   return crc32(utf8.encode(name)) || 1;
 }
 
+interface OthersOptions {
+  readonly gateway: string;
+  readonly transport: TcpTransport;
+  readonly address: string;
+  readonly handover: Handover | undefined;
+}
+
 class Others {
+  readonly #options: OthersOptions;
   readonly #stops: readonly Dispose[];
-  #addresses: ReadonlyMap<string, PeerAddress> | undefined;
+  #listed: ReadonlyMap<number, PeerAddress> | undefined;
+  /** Those that the store does not list, and with which a removal is being completed. */
+  #partners: ReadonlyMap<number, PeerAddress> = new Map();
 
   constructor(
     { coordination, clock }: { readonly coordination: Coordination; readonly clock: Clock },
-    {
-      gateway,
-      transport,
-      address,
-    }: { readonly gateway: string; readonly transport: TcpTransport; readonly address: string },
+    options: OthersOptions,
   ) {
+    const { gateway, address, handover } = options;
+    this.#options = options;
     this.#stops = [
-      untilDone(clock, () => coordination.put(PREFIX + gateway, utf8.encode(address))),
+      untilDone(
+        clock,
+        async () => handover?.isRemoved() || coordination.put(PREFIX + gateway, utf8.encode(address)),
+      ),
       follow({ coordination, clock }, PREFIX, (entries) => {
-        const addresses = new Map<string, PeerAddress>();
-        for (const { key, value } of entries) {
-          const name = key.slice(PREFIX.length);
-          if (name !== gateway) addresses.set(name, parseAddress(text.decode(value)));
-        }
-        this.#addresses = addresses;
-        transport.setPeers(new Map([...addresses].map(([name, at]) => [numberOf(name), at])));
+        const others = entries.filter(({ key }) => key !== PREFIX + gateway);
+        this.#listed = new Map(
+          others.map(({ key, value }) => [
+            numberOf(key.slice(PREFIX.length)),
+            parseAddress(text.decode(value)),
+          ]),
+        );
+        this.#connect();
       }),
+      ...(handover === undefined ? [] : [handover.onChange(() => this.#connect())]),
     ];
+    this.#connect();
   }
 
-  /** Undefined until the store has said who they are. */
+  /** Undefined until the store has said who they are. Nobody waits for a removed node that is offline. */
   get numbers(): readonly number[] | undefined {
-    return this.#addresses === undefined ? undefined : [...this.#addresses.keys()].map(numberOf);
+    const { transport, handover } = this.#options;
+    const isRemoved = handover?.isRemoved() === true;
+    if (this.#listed === undefined && !isRemoved) return undefined;
+    const partners = [...this.#partners.keys()].filter((id) => isRemoved || transport.isUp(id));
+    return [...(this.#listed?.keys() ?? []), ...partners];
+  }
+
+  /** A removed node is asked for its records and told which have arrived. It is sent no data of the site. */
+  get transport(): PeerTransport {
+    const { transport, handover } = this.#options;
+    const maySend = (to: number, message: Uint8Array): boolean => {
+      if (!this.#partners.has(to) || handover?.isRemoved() === true) return true;
+      const kind = decodeFrame(message)?.kind;
+      return kind === "have" || kind === "pull";
+    };
+    return {
+      send: (to, message) => maySend(to, message) && transport.send(to, message),
+      onMessage: (listener) => transport.onMessage(listener),
+      onPeer: (listener) => transport.onPeer(listener),
+      isUp: (peer) => transport.isUp(peer),
+      setGate: (gate) => transport.setGate(gate),
+      onReplaced: (listener) => transport.onReplaced(listener),
+      setPeers: (peers) => transport.setPeers(peers),
+      close: () => transport.close(),
+    };
   }
 
   close(): void {
     for (const stop of this.#stops) stop();
+  }
+
+  #connect(): void {
+    const { transport, handover } = this.#options;
+    const partners = (handover?.partners() ?? []).map(
+      ({ gateway, address }) => [numberOf(gateway), parseAddress(address)] as const,
+    );
+    this.#partners = new Map(partners.filter(([id]) => this.#listed?.has(id) !== true));
+    transport.setPeers(new Map([...(this.#listed ?? []), ...this.#partners]));
   }
 }

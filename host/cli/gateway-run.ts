@@ -30,6 +30,7 @@ import type { Config } from "./config.ts";
 import type { ConfigPlace } from "./config-file.ts";
 import { serialOptions, sourcesOf } from "./devices-setup.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
+import { mustNotBeRestoring, setMark } from "./folder-marks.ts";
 import { type Hangups, listenForHangups } from "./hangup.ts";
 import { openHttpToken } from "./http-token.ts";
 import { endWithStarter } from "./lifeline.ts";
@@ -217,6 +218,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     // Before anything in it is read: another gateway, here or in another container, may own the folder.
     const owner = await nodeDisk(resolve(config.data)).lock("lock");
     closers.unshift(() => owner.release());
+    mustNotBeRestoring(config.data);
     const certificates = openCertificates(config, { clock, logger });
     closers.unshift(() => certificates.close());
     const token = openHttpToken(config, logger);
@@ -236,6 +238,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
         ? { store: memoryState(), setAside: undefined, close: async () => undefined }
         : await openState(resolve(config.data), { clock, logger, delayMs: config.store.stateSeconds * 1000 });
     closers.unshift(() => state.close());
+    setMark(config.data, "ran-alone", shared === undefined);
     const options = await gatewayOptions(config, { clock, logger, core, shared });
     const alerts = await openAlerts(config, { core, clock, broker, shared });
     closers.unshift(() => alerts.close());
@@ -272,7 +275,11 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       onFatal: failed.resolve,
     });
     broker.begin();
-    shared?.show?.(() => boxStatus(gateway));
+    shared?.attach?.({
+      status: () => boxStatus(gateway),
+      knows: (device) => gateway.device(device) !== undefined,
+      retire: () => gateway.retire(),
+    });
     closers.unshift(() => gateway.close());
     certificates.notify(gateway.errorMonitor);
     parts.notify(gateway.errorMonitor);

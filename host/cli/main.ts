@@ -266,12 +266,12 @@ function addGateway(program: Command): void {
       await (await import("./backup.ts")).backupCommand(data, file, options.json === true);
     });
   config(program.command("restore <file>"))
-    .description("unpack a backup into an empty data folder")
+    .description("restore a backup, or a folder into which it was unpacked, into an empty data folder")
     .option("--data <folder>", "data folder, instead of the configuration's")
     .option("--json", "JSON on standard output")
     .action(async (file, options) => {
       const data = (await import("./config-file.ts")).dataOf(options);
-      await (await import("./backup.ts")).restoreCommand(file, data, options.json === true);
+      await (await import("./restore.ts")).restoreCommand(file, data, options.json === true);
     });
 }
 

@@ -141,7 +141,8 @@ export function watchedFile<T>(options: {
   };
 }
 
-function stampOf(path: string): string {
+/** Returns a string that changes whenever the file is written, and is empty while there is none. */
+export function stampOf(path: string): string {
   const found = statSync(path, { throwIfNoEntry: false });
   return found === undefined ? "" : `${found.ino} ${found.size} ${found.mtimeMs}`;
 }

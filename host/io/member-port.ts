@@ -28,6 +28,9 @@ export const MEMBER_PROTOCOLS = [
 export type MemberProtocol = (typeof MEMBER_PROTOCOLS)[number];
 /** Of a box that is none yet. */
 export const JOIN_PROTOCOL = "tardigrade-join";
+/** For a node that asks whether it has been removed. */
+export const REMOVAL_PROTOCOL = "tardigrade-removal";
+type GuestProtocol = typeof JOIN_PROTOCOL | typeof REMOVAL_PROTOCOL;
 /** For anybody: a line that says who the box is. */
 export const CARD_PROTOCOL = "tardigrade-card";
 
@@ -111,7 +114,7 @@ export class MemberPort {
   readonly #server: Server;
   readonly #sockets = new Map<TLSSocket, string>();
   readonly #dialled = new Map<TLSSocket, string>();
-  readonly #listeners = new Map<MemberProtocol, (stream: ByteStream) => void>();
+  readonly #listeners = new Map<unknown, (stream: ByteStream) => void>();
   readonly #strangers = new Set<string>();
   /** This machine's address, as the other boxes saw it last; undefined until it has reached one. */
   localHost: string | undefined;
@@ -120,7 +123,9 @@ export class MemberPort {
   /** Turns the address that is asked for into the one that is dialled. */
   locate = (address: Address, connect: Connect): Promise<ByteStream> => connect(address);
   card = (): string => "{}";
-  #onGuest: ((stream: ByteStream, guest: Guest) => void) | undefined;
+  /** Whether the key is that of a removed node which may still hand over its log. */
+  isLeaving = (_fingerprint: string): boolean => false;
+  readonly #guestListeners = new Map<unknown, (stream: ByteStream, guest: Guest) => void>();
 
   private constructor(known: Known, logger: Logger | undefined) {
     const { cert, key } = known.identity;
@@ -130,7 +135,7 @@ export class MemberPort {
       {
         ...{ cert, key, requestCert: true, rejectUnauthorized: false, minVersion: "TLSv1.3" },
         ...{
-          ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, CARD_PROTOCOL],
+          ALPNProtocols: [...MEMBER_PROTOCOLS, JOIN_PROTOCOL, REMOVAL_PROTOCOL, CARD_PROTOCOL],
           handshakeTimeout: HANDSHAKE_MS,
         },
       },
@@ -158,12 +163,12 @@ export class MemberPort {
   }
 
   /** Whoever listens there listens on this port, whatever address it names. */
-  network(protocol: MemberProtocol): Network {
-    const { identity, isMember } = this.#known;
+  network(protocol: MemberProtocol | typeof REMOVAL_PROTOCOL): Network {
+    const { identity } = this.#known;
     const connectTo: Connect = (address, fingerprint) =>
       dial(address, {
         ...{ identity, protocol },
-        isMember: (shown) => isMember(shown) && shown === (fingerprint ?? shown),
+        isMember: (shown) => this.#admits(shown, protocol) && shown === (fingerprint ?? shown),
         onConnected: (socket) => this.#reached(socket),
       });
     return {
@@ -176,15 +181,15 @@ export class MemberPort {
     };
   }
 
-  /** Boxes that want to join; they have proven no more than that they have a key. */
-  onGuest(listener: (stream: ByteStream, guest: Guest) => void): void {
-    this.#onGuest = listener;
+  /** Listens to nodes that need not be members; they have proven no more than that they have a key. */
+  onGuest(protocol: GuestProtocol, listener: (stream: ByteStream, guest: Guest) => void): void {
+    this.#guestListeners.set(protocol, listener);
   }
 
   /** Ends the connections of boxes that are members no longer. */
   review(): void {
     for (const [socket, fingerprint] of this.#sockets)
-      if (!this.#known.isMember(fingerprint)) socket.destroy();
+      if (!this.#admits(fingerprint, socket.alpnProtocol)) socket.destroy();
   }
 
   /** Ends connections with other machines; TCP takes minutes to notice that an address is gone. */
@@ -208,6 +213,12 @@ export class MemberPort {
     });
   }
 
+  #admits(fingerprint: string, protocol: unknown): boolean {
+    return (
+      this.#known.isMember(fingerprint) || (protocol === "tardigrade-copies" && this.isLeaving(fingerprint))
+    );
+  }
+
   #reached(socket: TLSSocket): void {
     const host = plain(socket.localAddress ?? "::1");
     // To itself.
@@ -225,14 +236,16 @@ export class MemberPort {
       socket.end(`${this.card()}\n`, () => socket.destroy());
       return;
     }
-    if (socket.alpnProtocol === JOIN_PROTOCOL) {
-      if (this.#onGuest === undefined || fingerprint === "") socket.destroy();
-      else this.#onGuest(probedStreamOf(socket), { fingerprint, host });
+    if (socket.alpnProtocol === JOIN_PROTOCOL || socket.alpnProtocol === REMOVAL_PROTOCOL) {
+      const onGuest = this.#guestListeners.get(socket.alpnProtocol);
+      if (onGuest === undefined || fingerprint === "") socket.destroy();
+      else onGuest(probedStreamOf(socket), { fingerprint, host });
       return;
     }
-    const listener = this.#listeners.get(socket.alpnProtocol as MemberProtocol);
-    if (!this.#known.isMember(fingerprint)) this.#refuse(fingerprint, host);
-    if (listener === undefined || !this.#known.isMember(fingerprint)) {
+    const listener = this.#listeners.get(socket.alpnProtocol);
+    const isAdmitted = this.#admits(fingerprint, socket.alpnProtocol);
+    if (!isAdmitted) this.#refuse(fingerprint, host);
+    if (listener === undefined || !isAdmitted) {
       socket.destroy();
       return;
     }

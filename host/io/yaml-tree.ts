@@ -40,7 +40,12 @@ export function parseTree(
     for (const { index } of text.matchAll(/\n/g)) lines.addNewLine(index + 1);
     return { document: parseDocument(""), problems: [unfit] };
   }
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, logLevel: "error" });
+  const document = parseDocument(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    logLevel: "error",
+    merge: true,
+  });
   const problems = [...document.errors, ...document.warnings].map((error) =>
     problem(error.pos[0], advice(error.code, error.message, isOnSecretLine(text, error.pos[0]))),
   );
@@ -167,8 +172,9 @@ function nodeAt(document: Document, path: Path): Node | undefined {
   for (const part of path) {
     const resolved: unknown = isAlias(node) ? node.resolve(document) : node;
     if (isMap(resolved)) {
-      const pair = resolved.items.find((it) => isScalar(it.key) && String(it.key.value) === String(part));
-      node = pair?.value;
+      const merged = resolved.items.find(({ key }) => isScalar(key) && key.source === "<<")?.value;
+      const pairs = [...resolved.items, ...(isMap(merged) ? merged.items : [])];
+      node = pairs.find((it) => isScalar(it.key) && String(it.key.value) === String(part))?.value;
     } else if (isSeq(resolved)) node = resolved.items[Number(part)];
     else return undefined;
   }

@@ -8,21 +8,24 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import { stampOf } from "../../io/access-store.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type { Clock, Dispose, Meter } from "../../io/seams.ts";
+import { accessPath } from "../access-setup.ts";
 import type { Config } from "../config.ts";
+import { BACKUP_NAME, copyCredentials } from "./backup-credentials.ts";
 
 const HOUR_MS = 3_600_000;
 /** Also between two tries. */
 const LOOK_MS = 600_000;
-const NAME = /^tardigrade-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z\.tar\.gz$/;
+const CREDENTIALS_LOOK_MS = 2_000;
 const INTERRUPTED = /^tardigrade-.{18}\.tar\.gz\.partial-\w{6}$/;
 
 interface Parts {
   readonly data: string;
   readonly clock: Clock;
   readonly meter: Meter;
-  readonly monitor: Pick<ErrorMonitor, "raise" | "clear">;
+  readonly monitor: Pick<ErrorMonitor, "raise" | "clear" | "isRaised">;
 }
 
 export function scheduleBackups(
@@ -31,12 +34,12 @@ export function scheduleBackups(
 ): Dispose {
   const closing = new AbortController();
   const { signal } = closing;
-  const timeMsOf = (name = ""): number => Date.parse(name.replace(NAME, "$1:$2:$3Z")) || 0;
+  const timeMsOf = (name = ""): number => Date.parse(name.replace(BACKUP_NAME, "$1:$2:$3Z")) || 0;
   const backUpIfDue = async (): Promise<void> => {
     // The folder is not made: it would hide that its disk is not mounted. Names from a clock that was ahead
     // are left alone.
     const names = (await readdir(folder))
-      .filter((name) => NAME.test(name) && timeMsOf(name) <= clock.wallMs())
+      .filter((name) => BACKUP_NAME.test(name) && timeMsOf(name) <= clock.wallMs())
       .sort();
     if (clock.wallMs() - timeMsOf(names.at(-1)) >= everyHours * HOUR_MS) {
       for (const left of await readdir(folder))
@@ -65,6 +68,22 @@ export function scheduleBackups(
     });
     clock.alarm(LOOK_MS, look, { background: true });
   };
+  let copiedStamp = "";
+  const lookAtCredentials = async (): Promise<void> => {
+    try {
+      const stamp = stampOf(accessPath(data));
+      if (stamp !== copiedStamp) await copyCredentials(data, folder);
+      copiedStamp = stamp;
+      monitor.clear("backup credentials");
+    } catch (error) {
+      const message = `The current credentials were not copied to ${folder}, so a restore could bring back revoked ones: ${(error as Error).message}`;
+      // One alert is enough for a folder that takes nothing.
+      if (monitor.isRaised("backup")) monitor.clear("backup credentials");
+      else if (!signal.aborted) monitor.raise("backup credentials", { code: "BACKUP_FAILED", message });
+    }
+    clock.alarm(CREDENTIALS_LOOK_MS, () => signal.aborted || lookAtCredentials(), { background: true });
+  };
   void look();
+  void lookAtCredentials();
   return () => closing.abort();
 }

@@ -8,16 +8,21 @@ import { systemSecrets } from "../../io/secrets.ts";
 import type { BoxParts } from "./box-parts.ts";
 import { changed } from "./changed.ts";
 import { addressAt } from "./own-address.ts";
+import type { NodeGateway } from "./site-access.ts";
+
+const NAMED_DEVICES_MAX = 5;
 
 export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "clock" | "logger" | "own"> {
   readonly site: string;
   /** What a new box needs to know of the site. */
   readonly settings: (own: Member) => Readonly<Record<string, unknown>>;
+  /** Resolves when this node's gateway has started. */
+  readonly started: Promise<Pick<NodeGateway, "knows">>;
 }
 
-/** Rejects with INVITATION_INVALID, MEMBER_TAKEN, and what the store says. */
+/** Rejects with INVITATION_INVALID, MEMBER_TAKEN, BOOT_STALE, and what the store says. */
 export async function admit(
-  { site, settings, own, kv, ...rest }: AdmissionParts,
+  { site, settings, own, kv, started, ...rest }: AdmissionParts,
   request: Request,
   guest: Guest,
 ): Promise<Admission> {
@@ -25,6 +30,7 @@ export async function admit(
   const parts = { ...rest, secrets: systemSecrets() };
   const { secret, gateway, port, host = guest.host, isWitness = false } = request;
   if (!(await isInvited(parts, secret))) throw notInvited();
+  if (request.devices !== undefined) mustBeUnknown(request.devices, await started);
   const address = addressAt(host, port);
   const node = await nextNode(coordination);
   const member = { gateway, node, address, fingerprint: guest.fingerprint };
@@ -46,6 +52,16 @@ export async function admit(
     members: await membersOf(coordination),
     settings: isWitness ? {} : settings(own()),
   };
+}
+
+function mustBeUnknown(devices: readonly string[], gateway: Pick<NodeGateway, "knows">): void {
+  const known = devices.filter((device) => gateway.knows(device));
+  if (known.length === 0) return;
+  const more = known.length > NAMED_DEVICES_MAX ? ` and ${known.length - NAMED_DEVICES_MAX} more` : "";
+  throw new TardigradeError(
+    "BOOT_STALE",
+    `While it ran alone it numbered the messages of devices that the site has numbered too: ${known.slice(0, NAMED_DEVICES_MAX).join(", ")}${more}.`,
+  );
 }
 
 function notInvited(): TardigradeError {

@@ -2,12 +2,11 @@
  * `tardi cluster alone`: of two boxes without a witness the first decides. Where it is gone for good, this
  * takes the second out of the site; its gateway notices, and serves all devices.
  */
-import { renameSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../config-file.ts";
 import { note } from "../output.ts";
 import { askMembers } from "./ask-boxes.ts";
-import { memberFolder, readMembership } from "./membership-file.ts";
+import { readMembership, setMembershipAside } from "./membership-file.ts";
 
 /** Throws REQUEST_INVALID where it is alone, or the others still decide. */
 export async function aloneCommand(options: {
@@ -26,9 +25,7 @@ export async function aloneCommand(options: {
     throw refusal(
       `${alive.join(" and ")} answers: two that serve the same devices would store everything twice. Stop it first, or look at \`tardi cluster status\`.`,
     );
-  const folder = memberFolder(config.data);
-  const aside = `${folder}-left-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
-  renameSync(folder, aside);
+  const aside = setMembershipAside(config.data);
   note(
     `${membership.gateway} goes on alone; its place in the site stands in ${aside}. Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. \`tardi cluster invite\` begins a site anew.`,
   );

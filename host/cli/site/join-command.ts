@@ -5,20 +5,31 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
 import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/member-port.ts";
 import { configOf } from "../config-file.ts";
+import { setMark } from "../folder-marks.ts";
 import { gatewayCommand } from "../gateway-run.ts";
 import { note, progress } from "../output.ts";
 import type { BoxOptions } from "./invite-command.ts";
-import { isMember, MEMBER_PORT, memberFolder, openIdentity, writeMembership } from "./membership-file.ts";
+import {
+  isMember,
+  MEMBER_PORT,
+  openIdentity,
+  readRemoval,
+  setMembershipAside,
+  writeMembership,
+} from "./membership-file.ts";
 import { ownName } from "./own-address.ts";
+import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";
 
 const CONFIG = "tardigrade.yaml";
+/** The request to join is one line, of which the inviting node reads 256 KB. */
+const DEVICES_CHARS_MAX = 250_000;
 
 /** Exit code of the gateway that it runs. */
 export async function joinCommand(
@@ -28,6 +39,7 @@ export async function joinCommand(
   const admission = await takeUp(line, options);
   configure(admission, options.config);
   checkBroker(admission, options);
+  checkAlerts(admission, options);
   return options.run === false ? 0 : gatewayCommand(options);
 }
 
@@ -43,12 +55,20 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     );
   const { config } = configOf(options.config, options.data);
   const { data } = config;
-  if (isMember(data))
+  if (isMember(data) && readRemoval(data) === undefined)
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `This folder is that of a box already: run \`tardi gateway run\`. To leave its site, remove ${memberFolder(data)}.`,
+      `This folder belongs to a node of a site already: run \`tardi gateway run\`. To move the node, run \`tardi cluster remove\` on its site while it is running, then join.`,
     );
   const { name: gateway = ownName(), port = MEMBER_PORT, host } = options;
+  const { devices, hasOldCredentials } = await examineFolder(data);
+  if (JSON.stringify(devices).length > DEVICES_CHARS_MAX)
+    throw unmergeable(data, `It has ${devices.length} third-party devices, more than the site can check.`);
+  if (isMember(data)) {
+    // From here on the folder is like a restored backup of the node, also if the join fails.
+    setMark(data, "restored");
+    setMembershipAside(data);
+  }
   const shown = progress(`Joining by ${invitation.address.host}`);
   const identity = await openIdentity(data, gateway);
   const stream = await dial(invitation.address, {
@@ -56,10 +76,25 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     isMember: (fingerprint) => fingerprint.startsWith(invitation.fingerprint),
   });
   const kind = { ...(host === undefined ? {} : { host }), ...(isWitness ? { isWitness } : {}) };
-  const request = { secret: invitation.secret, gateway, port, ...kind };
-  const admission = await ask(stream, request, systemClock());
+  const request = {
+    secret: invitation.secret,
+    gateway,
+    port,
+    ...kind,
+    ...(devices.length > 0 && { devices }),
+  };
+  const admission = await ask(stream, request, systemClock()).catch((error: unknown) => {
+    if (!isTardigradeError(error) || devices.length === 0) throw error;
+    if (error.code === "BOOT_STALE") throw unmergeable(data, error.message);
+    if (error.code !== "LINK_DOWN") throw error;
+    throw unmergeable(
+      data,
+      "The inviting node hung up. If it runs 0.2.0 it cannot check a used folder, so upgrade it first, or start afresh.",
+    );
+  });
   shown.done(`${gateway} is ${isWitness ? "a witness" : `box ${admission.node}`} of ${admission.site}`);
   const { site, node, members } = admission;
+  if (hasOldCredentials) await setCredentialsAside(data);
   await writeMembership(data, {
     ...{ version: 1, site, gateway, node, port, isFirst: false, members },
     ...kind,
@@ -82,12 +117,32 @@ function checkBroker({ settings }: Admission, options: BoxOptions): void {
     );
 }
 
+/** Any node may come to send the site's alerts, and each judges its own devices by its own rules. */
+function checkAlerts({ settings }: Admission, options: BoxOptions): void {
+  const { alerts } = configOf(options.config, options.data).config;
+  const site = settings.alerts as Partial<typeof alerts> | undefined;
+  for (const list of ["receivers", "rules"] as const) {
+    const missing = (site?.[list] ?? []).filter(({ name }) => !alerts[list].some((own) => own.name === name));
+    if (missing.length > 0)
+      note(
+        `Warning: this node lacks the site's alerts.${list} ${missing.map(({ name }) => name).join(", ")}, so some alerts would never be sent. Copy the section alerts from above into its configuration.`,
+      );
+  }
+}
+
+/** The alerts are under YAML's merge key, so that a script may still append a section `alerts` of its own. */
+function textOf({ alerts, ...rest }: Admission["settings"]): string {
+  if (alerts === undefined) return stringify(rest);
+  const comment = "# The site's alerts. A section `alerts` elsewhere in this file takes their place.";
+  return `${stringify(rest)}${comment}\n<<:\n${stringify({ alerts }).replaceAll(/^(?=.)/gm, "  ")}`;
+}
+
 /** A configuration that is there stays as it is. */
 function configure({ settings }: Admission, path: string = CONFIG): void {
   if (existsSync(path)) {
     note(`${path} stays as it is; the site's boxes have:\n${stringify(settings)}`);
     return;
   }
-  writeFileSync(path, stringify(settings), { mode: 0o600, flag: "wx" });
+  writeFileSync(path, textOf(settings), { mode: 0o600, flag: "wx" });
   note(`Wrote ${join(process.cwd(), path)}`);
 }

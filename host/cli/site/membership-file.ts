@@ -3,10 +3,11 @@
  * knows. Without this file a gateway is alone.
  *
  *   member/member.json   site, gateway, node, where it listens, the boxes that it knew last
+ *   member/removed.json  only if the site has removed this node
  *   member/key.pem, cert.pem
  *   member/raft, member/state   its node of the replicated store
  */
-import { chmodSync, existsSync, mkdirSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, renameSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Member } from "../../cluster/members/member.ts";
@@ -64,6 +65,46 @@ export function writeMembership(data: string, membership: Membership): Promise<v
     text: `${JSON.stringify(membership, null, 2)}\n`,
     result: undefined,
   }));
+}
+
+/** What a node notes when it stops because its site has removed it. */
+export interface RemovalNote {
+  /** How much of its log no other node had at that time. */
+  readonly uncopiedBytes: number;
+}
+
+const removalPath = (data: string): string => join(memberFolder(data), "removed.json");
+
+export function readRemoval(data: string): RemovalNote | undefined {
+  const text = readText(removalPath(data));
+  return text === undefined ? undefined : (JSON.parse(text) as RemovalNote);
+}
+
+export function writeRemoval(data: string, note: RemovalNote): Promise<void> {
+  return changeText(removalPath(data), async () => ({
+    text: `${JSON.stringify(note)}\n`,
+    result: undefined,
+  }));
+}
+
+/** Says why a removed node does not run, and what to do with it. */
+export function removedError({ gateway, site }: Membership, { uncopiedBytes }: RemovalNote): TardigradeError {
+  const rejoin = "run `tardi cluster invite` on a node of the site, and `tardi cluster join` in this folder";
+  const advice =
+    uncopiedBytes === 0
+      ? `The other nodes have all of its readings. To add it again, ${rejoin}.`
+      : `${uncopiedBytes} bytes of its log are on no other node, so keep its data folder. Start it again to retry the handover, or ${rejoin}, which merges them.`;
+  return new TardigradeError(
+    "MEMBER_INVALID",
+    `Node ${gateway} has been removed from site ${site}. ${advice}`,
+  );
+}
+
+/** Moves the node's key and Raft log out of the way, and returns where they are. */
+export function setMembershipAside(data: string): string {
+  const aside = `${memberFolder(data)}-left-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
+  renameSync(memberFolder(data), aside);
+  return aside;
 }
 
 /** Made at the first call. Throws FILE_UNREADABLE. */

@@ -1,7 +1,9 @@
 /** What all boxes of a site have alike in their tardigrade.yaml. */
+import { isDeepStrictEqual } from "node:util";
 import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import type { Member } from "../../cluster/members/member.ts";
+import { DEFAULT_SETTINGS } from "../../gateway/features/alerts/settings.ts";
 import type { Config } from "../config.ts";
 
 /** Of this machine alone. */
@@ -25,6 +27,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
       role,
     },
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
+    alerts: alertsFor(config, host),
     homeAssistant,
     discovery,
     enrolment: enrolment && { ...enrolment, tokenEnv: undefined },
@@ -34,6 +37,21 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     sparkplug: sparkplug && { ...sparkplug, url: reachable(sparkplug.url, host), passwordEnv: undefined },
     forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
   });
+}
+
+/** Returns the keys of the section `alerts` that differ from their defaults, or undefined if none does. */
+function alertsFor({ alerts }: Config, host: string): Readonly<Record<string, unknown>> | undefined {
+  const defaults: Readonly<Record<string, unknown>> = { ...DEFAULT_SETTINGS, thresholds: [] };
+  const all = { ...alerts, receivers: alerts.receivers.map((one) => receiverFor(one, host)) };
+  const set = Object.entries(all).filter(([key, value]) => !isDeepStrictEqual(value, defaults[key]));
+  return set.length === 0 ? undefined : Object.fromEntries(set);
+}
+
+type Receiver = Config["alerts"]["receivers"][number];
+
+/** The secrets themselves go along, since the new node does not have this one's environment variables. */
+function receiverFor({ passwordEnv, tokenEnv, ...receiver }: Receiver, host: string): Receiver {
+  return receiver.url === undefined ? receiver : { ...receiver, url: reachable(receiver.url, host) };
 }
 
 /** A certificate is one machine's: until the new box has its own, its broker stays on loopback. */

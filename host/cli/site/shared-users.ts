@@ -5,6 +5,7 @@
  *   access/users/<name>, access/tokens/<id>, access/devices/<id>   in the store
  *   member/access.json                                             what this box and the site last agreed on
  */
+import { hash } from "node:crypto";
 import { join } from "node:path";
 import { follow } from "../../cluster/coordination/followed.ts";
 import { type AccessEntries, accessOf, entriesOf, merge } from "../../gateway/access/access-entries.ts";
@@ -20,10 +21,20 @@ const LOOK_MS = 1_000;
 const utf8 = new TextEncoder();
 const text = new TextDecoder();
 
+export interface SharedUsers {
+  /** Returns the digest of the credentials that this node last agreed on with the site; "" before that. */
+  digest(): string;
+  close(): void;
+}
+
+export function digestOf(entries: AccessEntries): string {
+  return hash("sha256", serializeAccess(accessOf(entries)));
+}
+
 export function shareUsers(
   data: string,
   { coordination, clock, logger }: Pick<BoxParts, "coordination" | "clock" | "logger">,
-): Dispose {
+): SharedUsers {
   const path = accessPath(data);
   const basePath = join(memberFolder(data), "access.json");
   const entriesAt = (at: string, found = readText(at)): AccessEntries =>
@@ -36,6 +47,7 @@ export function shareUsers(
   let site: AccessEntries | undefined;
   /** The file when both agreed last. */
   let seen: string | undefined;
+  let digest = "";
   let isDue = true;
   let told = "";
   const agree = async (): Promise<void> => {
@@ -52,6 +64,7 @@ export function shareUsers(
     // Somebody may have changed it meanwhile: then at the next look.
     if (!isSame && !(await write(path, entries, found ?? ""))) return;
     await write(basePath, entries);
+    digest = digestOf(entries);
     seen = isSame ? found : merged;
     isDue = site !== agreed;
     told = "";
@@ -70,9 +83,12 @@ export function shareUsers(
     isDue = true;
   });
   void look();
-  return () => {
-    isClosed = true;
-    stop();
-    stopFollowing();
+  return {
+    digest: () => digest,
+    close: () => {
+      isClosed = true;
+      stop();
+      stopFollowing();
+    },
   };
 }

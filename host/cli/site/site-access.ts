@@ -10,7 +10,7 @@ import type { Member } from "../../cluster/members/member.ts";
 import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
 import { nodeNetwork } from "../../io/network.ts";
-import type { Network } from "../../io/seams.ts";
+import type { Dispose, Network } from "../../io/seams.ts";
 import type { Config } from "../config.ts";
 
 export interface CopiesAccess {
@@ -18,6 +18,25 @@ export interface CopiesAccess {
   readonly listen: PeerAddress;
   /** Where the others reach it, host:port; where it listens without. */
   readonly address?: string;
+  /** Who exchanges copies during a removal, although the store does not list it. */
+  readonly handover?: Handover;
+}
+
+export interface Handover {
+  /** Whether this node is the removed one. */
+  readonly isRemoved: () => boolean;
+  /** For a removed node the members, and for a member the removed nodes that have yet to hand over. */
+  readonly partners: () => readonly Member[];
+  readonly onChange: (listener: () => void) => Dispose;
+}
+
+/** What a node needs of its gateway, once that has started. */
+export interface NodeGateway {
+  /** What the other nodes are shown when they ask. */
+  status(): Pick<BoxStatus, "gateway">;
+  knows(device: string): boolean;
+  /** Refuses devices from now on, and resolves when another node has this one's log, or after a while. */
+  retire(): Promise<{ readonly uncopiedBytes: number }>;
 }
 
 export interface BrokersAccess {
@@ -36,8 +55,8 @@ export interface SiteAccess {
   readonly copies?: CopiesAccess;
   /** The way to the embedded brokers of the other boxes. */
   readonly brokers?: BrokersAccess;
-  /** What the other boxes are shown of this gateway when they ask. */
-  readonly show?: (status: () => Pick<BoxStatus, "gateway">) => void;
+  /** To be called when the gateway has started. */
+  readonly attach?: (gateway: NodeGateway) => void;
   /** Asks them all. */
   readonly boxes?: () => Promise<SiteBoxes>;
 }

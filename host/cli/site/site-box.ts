@@ -10,7 +10,7 @@ import { answer } from "../../cluster/members/greeting.ts";
 import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
 import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
 import type { Core } from "../../core/core.ts";
-import { MemberPort } from "../../io/member-port.ts";
+import { JOIN_PROTOCOL, MemberPort } from "../../io/member-port.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { openClusterNode } from "../cluster-run.ts";
@@ -19,10 +19,18 @@ import { admit } from "./admission.ts";
 import { askBox, askBoxes } from "./ask-boxes.ts";
 import { openDiscovery } from "./discovery.ts";
 import type { HintSources } from "./hints.ts";
-import { type Membership, memberFolder, openIdentity, writeMembership } from "./membership-file.ts";
+import {
+  type Membership,
+  memberFolder,
+  openIdentity,
+  readRemoval,
+  removedError,
+  writeMembership,
+} from "./membership-file.ts";
 import { tellMoves } from "./moved-box.ts";
+import { Removal } from "./removal.ts";
 import { shareUsers } from "./shared-users.ts";
-import type { SiteAccess } from "./site-access.ts";
+import type { NodeGateway, SiteAccess } from "./site-access.ts";
 import { keepVoters } from "./voter-keeper.ts";
 
 const NODE = { electionMs: 1_000, heartbeatMs: 100, entries: 8_192 } as const;
@@ -36,12 +44,12 @@ export interface SiteBoxParts {
   readonly discovery?: HintSources | undefined;
   /** Where clients reach its embedded broker. */
   readonly brokerUrl?: (own: Member) => string | undefined;
-  /** The node's log or state cannot be trusted any more. */
+  /** The node's log or state cannot be trusted any more, or the site has removed it. */
   readonly onFatal: (error: Error) => void;
 }
 
 export interface SiteBox
-  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "show" | "boxes">> {
+  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "boxes">> {
   close(): Promise<void>;
 }
 
@@ -51,6 +59,8 @@ export async function openSiteBox(
   { core, clock, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
 ): Promise<SiteBox> {
   const { site, gateway, node: id } = membership;
+  const noted = readRemoval(data);
+  if (noted?.uncopiedBytes === 0) throw removedError(membership, noted);
   const identity = await openIdentity(data, gateway);
   let { members } = membership;
   const own = (): Member => ownOf(members, gateway);
@@ -88,6 +98,17 @@ export async function openSiteBox(
     closers.push(() => {
       for (const stop of stops) stop();
     });
+    const parts = { clock, logger, node: running.node, network: stores, kv, coordination, own, others };
+    const removal = new Removal(data, port, parts);
+    closers.push(() => removal.close());
+    const started = Promise.withResolvers<NodeGateway>();
+    removal.learnt
+      .then(async () => {
+        const left = settings === undefined ? { uncopiedBytes: 0 } : await (await started.promise).retire();
+        await removal.record(left.uncopiedBytes);
+        return removedError(membership, left);
+      })
+      .then(onFatal, onFatal);
     if (membership.isFirst) stops.push(untilDone(clock, () => addMember(coordination, own())));
     stops.push(
       follow({ coordination, clock }, MEMBERS, (entries) => {
@@ -96,52 +117,69 @@ export async function openSiteBox(
         if (!found.some((member) => member.node === id)) return;
         members = found;
         port.review();
+        removal.membersChanged();
         writeMembership(data, { ...membership, members }).catch((error: unknown) =>
           logger.error("the boxes of the site could not be written down", { error }),
         );
       }),
     );
 
-    const parts = { clock, logger, node: running.node, network: stores, kv, coordination, own, others };
-    if (settings !== undefined) {
+    const users = settings === undefined ? undefined : shareUsers(data, parts);
+    if (settings !== undefined && users !== undefined) {
+      const admission = { ...parts, site, settings, started: started.promise };
       port.onGuest(
-        (stream, guest) =>
-          void answer(stream, (request) => admit({ ...parts, site, settings }, request, guest), clock),
+        JOIN_PROTOCOL,
+        (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),
       );
-      stops.push(shareUsers(data, parts), shareSettings(data, { ...parts, box: gateway }));
+      stops.push(users.close, shareSettings(data, { ...parts, box: gateway }));
     }
     stops.push(keepVoters(parts));
     if (membership.host === undefined) stops.push(tellMoves(parts, port));
 
     const listen = { host: "127.0.0.1", port: port.port };
-    let gatewayStatus: () => Pick<BoxStatus, "gateway"> = () => ({});
+    let attached: NodeGateway | undefined;
     const status = (): BoxStatus => {
       const { role, leader } = running.node.status;
-      return { node: { id, role, leader }, ...gatewayStatus() };
+      return { node: { id, role, leader }, ...attached?.status() };
     };
     const statuses = { network: port.network("tardigrade-status"), clock };
     await statuses.network.listen(listen, (stream) => {
-      stream.write(new TextEncoder().encode(`${JSON.stringify(status())}\n`));
+      stream.write(
+        new TextEncoder().encode(`${JSON.stringify({ ...status(), credentials: users?.digest() })}\n`),
+      );
       stream.close();
     });
     return {
       openKv,
-      show: (shown) => {
-        gatewayStatus = shown;
+      attach: (given) => {
+        attached = given;
+        started.resolve(given);
       },
       boxes: () =>
         askBoxes({ site, members }, async (member) =>
           // Without a network it still knows itself.
-          member.gateway === gateway ? status() : askBox(member, statuses),
+          member.gateway === gateway ? status() : withoutDigest(await askBox(member, statuses)),
         ),
       brokers: { network: port.network("tardigrade-brokers"), own, others },
-      copies: { network: port.network("tardigrade-copies"), listen, address: own().address },
+      copies: {
+        network: port.network("tardigrade-copies"),
+        listen,
+        address: own().address,
+        handover: removal.handover,
+      },
       close,
     };
   } catch (error) {
     await close();
     throw error;
   }
+}
+
+/** The digest of the credentials is for the nodes alone, not for the HTTP API. */
+function withoutDigest(status: BoxStatus | undefined): BoxStatus | undefined {
+  if (status === undefined) return undefined;
+  const { credentials: _digest, ...shown } = status;
+  return shown;
 }
 
 function ownOf(members: readonly Member[], gateway: string): Member {

@@ -4,6 +4,9 @@
  *   {"version":1,"secret":"…","gateway":"barn","port":7300}      with host, where that must not be guessed
  *   {"site":"plant","node":2,"address":"10.0.0.8:7300","members":[…],"settings":{…}}
  *   or {"code":"MEMBER_TAKEN","message":"…"}
+ *
+ * A node that brings readings of its own adds "devices", and says version 2. A node that cannot check them
+ * then hangs up, instead of taking it in unchecked.
  */
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
@@ -11,6 +14,7 @@ import type { ByteStream, Clock } from "../../io/seams.ts";
 import type { Member } from "./member.ts";
 
 const VERSION = 1;
+const VERSION_WITH_DEVICES = 2;
 const LINE_BYTES_MAX = 256 * 1024;
 const ANSWER_MS = 30_000;
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/;
@@ -26,6 +30,8 @@ export interface Request {
   readonly host?: string;
   /** It will only vote. */
   readonly isWitness?: boolean;
+  /** Devices whose messages it numbered while it ran alone. It is refused if the site knows one of them. */
+  readonly devices?: readonly string[];
 }
 
 export interface Admission {
@@ -43,7 +49,8 @@ export interface Admission {
 export async function ask(stream: ByteStream, request: Request, clock: Clock): Promise<Admission> {
   try {
     const answer = lineOf(stream, clock);
-    stream.write(utf8.encode(`${JSON.stringify({ version: VERSION, ...request })}\n`));
+    const version = request.devices === undefined ? VERSION : VERSION_WITH_DEVICES;
+    stream.write(utf8.encode(`${JSON.stringify({ version, ...request })}\n`));
     const said = JSON.parse(await answer) as Admission | { readonly code: string; readonly message: string };
     if (!("code" in said)) return said;
     throw new TardigradeError(
@@ -77,11 +84,12 @@ export async function answer(
 }
 
 function requestOf(value: unknown): Request | undefined {
-  const { version, secret, gateway, port, host, isWitness } = Object(value) as Partial<
+  const { version, secret, gateway, port, host, isWitness, devices } = Object(value) as Partial<
     Request & { version: number }
   >;
   const isWhole =
-    version === VERSION &&
+    version === (devices === undefined ? VERSION : VERSION_WITH_DEVICES) &&
+    (devices === undefined || (Array.isArray(devices) && devices.every((id) => typeof id === "string"))) &&
     typeof secret === "string" &&
     typeof gateway === "string" &&
     NAME.test(gateway) &&
@@ -92,6 +100,7 @@ function requestOf(value: unknown): Request | undefined {
     ...{ secret, gateway, port: port as number },
     ...(host === undefined ? {} : { host }),
     ...(isWitness === true ? { isWitness } : {}),
+    ...(devices === undefined ? {} : { devices }),
   };
 }
 

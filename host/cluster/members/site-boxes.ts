@@ -3,6 +3,8 @@ import type { Member } from "./member.ts";
 
 export interface BoxStatus {
   readonly node: { readonly id: number; readonly role: string; readonly leader: number };
+  /** A digest of its users, tokens and device passwords. Witnesses and nodes of 0.2.0 give none. */
+  readonly credentials?: string;
   /** Of its gateway; absent while that starts. */
   readonly gateway?: {
     /** Devices that it serves. */

@@ -37,7 +37,8 @@ export interface Merged {
 
 /**
  * What was changed here since both agreed on `base` goes to the site, everything else comes from there. Of a
- * name that both made anew the site's counts.
+ * name that both made anew the site's counts. A revocation wins over a change that a partitioned node made
+ * meanwhile.
  */
 export function merge(base: AccessEntries, here: AccessEntries, site: AccessEntries): Merged {
   const entries = new Map(site);
@@ -46,9 +47,16 @@ export function merge(base: AccessEntries, here: AccessEntries, site: AccessEntr
     const mine = here.get(key);
     if (mine === base.get(key) || mine === site.get(key)) continue;
     if (!base.has(key) && site.has(key)) continue;
+    if (!site.has(key) && isSameCredential(base.get(key), mine)) continue;
     news.set(key, mine);
     if (mine === undefined) entries.delete(key);
     else entries.set(key, mine);
   }
   return { entries, news };
+}
+
+/** A new password or role keeps the time of creation. A credential that was added again has another. */
+function isSameCredential(before: string | undefined, after: string | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  return JSON.parse(before).createdMs === JSON.parse(after).createdMs;
 }

@@ -5,8 +5,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { roomProblem } from "../../../host/cli/backup.ts";
 import { buildProgram } from "../../../host/cli/main.ts";
+import { roomProblem } from "../../../host/cli/restore.ts";
 
 let home = "";
 /** Nobody listens there any more. */
@@ -76,8 +76,8 @@ test.each([
   ["doctor --config HOME/open.yaml", /`tardi user add`/],
   ["doctor --config HOME/secret.yaml", /environment variable NOBODY_SET_THIS is not set/],
   ["backup HOME/x.tar.gz --data HOME/missing", /name it with --data or --config/],
-  ["restore HOME/letter.txt --data HOME/new --json", /no file that `tardi backup` wrote/],
-  ["restore HOME/letter.txt --data HOME/full", /empty folder only. Move it away/],
+  ["restore HOME/letter.txt --data HOME/new --json", /no tar archive.*unpack it and name the folder/],
+  ["restore HOME/letter.txt --data HOME/full", /it holds log.*empty folder only. Move its contents away/],
   ["start --column temp", /such as temp_max:-40:85/],
   ["start --csv HOME/missing.csv", /--csv names a table/],
   ["start --port 99999", /must be 1 to 65535/],

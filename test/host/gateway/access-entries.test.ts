@@ -42,3 +42,9 @@ test("what the site forgot is forgotten here, and its word counts for a name tha
   expect([...entries]).toEqual([["b", "there"]]);
   expect(news.size).toBe(0);
 });
+
+test("a revocation wins over a change that a partitioned node made, but not over a user who was added again", () => {
+  const user = (role: string, createdMs: number) => of(["users/ana", JSON.stringify({ role, createdMs })]);
+  expect(merge(user("viewer", 1), user("admin", 1), of())).toEqual({ entries: of(), news: of() });
+  expect(merge(user("viewer", 1), user("admin", 2), of()).news).toEqual(user("admin", 2));
+});
