@@ -16,6 +16,7 @@ const NEEDS_DEBIAN = [
   "test/boards/pico/**",
   "test/bench/device.test.ts",
   "test/bench/native.test.ts",
+  "test/chaos/site.test.ts",
   "test/conform/board.test.ts",
   "test/conform/mps2.test.ts",
   "test/conform/serial.test.ts",

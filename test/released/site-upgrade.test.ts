@@ -6,6 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
 
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
@@ -43,5 +44,8 @@ describe.runIf(DEEP)("a site under load", () => {
   });
   test("whose gateways copy each other's logs is upgraded, and taken back", OPTIONS, async () => {
     expect(await upgrade("2708bba", ["copies", "back"])).toMatchObject(whole);
+  });
+  test("of 0.2.0, with boards and third-party devices, is upgraded node by node", OPTIONS, async () => {
+    await expectCleanRun("upgrade", "--from", await programOf("788976c7"));
   });
 });

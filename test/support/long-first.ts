@@ -7,6 +7,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** Ten seconds or more each. Those that mostly wait stand between those that compute. */
 export const LONG: readonly string[] = [
+  "chaos/site",
   "page/page",
   "peers/pack",
   "peers/alert-receivers",

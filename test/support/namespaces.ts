@@ -13,10 +13,17 @@ import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:chi
 import { writeFileSync } from "node:fs";
 import { type Ran, run } from "./processes.ts";
 
-/** Runs a program to its end. Nothing that it starts outlives it, or reaches a network beyond its own. */
-export function runIsolated(command: readonly string[]): Promise<Ran> {
+/**
+ * Returns the arguments with which `unshare` runs a command in namespaces of its own. Nothing that the
+ * command starts or mounts outlives it, or reaches a network beyond its own.
+ */
+export function isolated(command: readonly string[]): readonly string[] {
   const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
-  return run("unshare", [...asRoot, "--net", "--pid", "--kill-child", "--mount-proc", ...command]);
+  return [...asRoot, "--net", "--pid", "--kill-child", "--mount-proc", ...command];
+}
+
+export function runIsolated(command: readonly string[]): Promise<Ran> {
+  return run("unshare", isolated(command));
 }
 
 /** This namespace, as the others reach it, whichever of them there are. */
