@@ -28,6 +28,7 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "libnewlib-arm-none-eabi", proof: "/usr/lib/arm-none-eabi/newlib" },
   { name: "qemu-system-arm", proof: "/usr/bin/qemu-system-arm" },
   { name: "openssl", proof: "/usr/bin/openssl" },
+  { name: "curl", proof: "/usr/bin/curl" },
   { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
   { name: "fonts-dejavu-core", proof: "/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf" },
   { name: "nginx", proof: "/usr/sbin/nginx" },

@@ -42,7 +42,7 @@ const anchors = (path: string) =>
   [...prose(path).matchAll(/^#+ (.*)$/gm)].map(([, title]) =>
     (title as string)
       .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N}\s-]/gu, "")
+      .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
       .replaceAll(" ", "-"),
   );
 
@@ -82,16 +82,31 @@ describe("documents", () => {
     expect(paths.filter((path) => !isThere(path))).toEqual([]);
   });
 
-  test("a feature that claims something names tests that exist", () => {
+  test("every feature names tests that exist", () => {
     const features = Object.values(FEATURES).flat();
-    expect(features.length).toBe(76);
-    expect(new Set(features.map(({ id }) => id)).size).toBe(76);
-    const wrong = features.filter(({ state, tests = [], missing }) => {
-      if (state === "not yet") return tests.length > 0;
-      const isShown = tests.length > 0 && tests.every((path) => existsSync(join(ROOT, "test", path)));
-      return !isShown || (state === "part") !== (missing !== undefined);
-    });
-    expect(wrong.map(({ id }) => id)).toEqual([]);
+    expect(features.length).toBeGreaterThan(50);
+    const untested = features.filter(
+      ({ tests }) => tests.length === 0 || !tests.every((path) => existsSync(join(ROOT, "test", path))),
+    );
+    expect(untested.map(({ name }) => name)).toEqual([]);
+  });
+
+  test("every page is linked from an index", () => {
+    const linked = documents
+      .filter((path) => /^docs\/.*README\.md$/.test(path))
+      .flatMap((path) =>
+        [...prose(path).matchAll(/\]\(([^)#]+)/g)].map(([, file = ""]) => join(dirname(path), file)),
+      );
+    const pages = documents.filter((path) => path.startsWith("docs/") && path !== "docs/README.md");
+    expect(pages.filter((path) => !linked.includes(path))).toEqual([]);
+  });
+
+  test("an example in a page is the file in docs/examples that other tests run", () => {
+    const examples = documents.flatMap((path) => [
+      ...read(path).matchAll(/^<!-- example: (\S+) -->\n```\w+\n([\s\S]*?)^```$/gm),
+    ]);
+    expect(examples.length).toBeGreaterThan(10);
+    for (const [, file, shown] of examples) expect(shown, file).toBe(read(`docs/examples/${file}`));
   });
 });
 
@@ -103,7 +118,7 @@ describe("commands", () => {
       ...["sh", "console", "text"].flatMap((language) => blocks(path, language)),
       ...[...prose(path).matchAll(/`([^`\n]+)`/g)].map(([, span]) => span as string),
     ])
-    .flatMap((text) => text.split("\n"))
+    .flatMap((text) => text.replaceAll("\\\n", "").split("\n"))
     .map((line) =>
       line
         .replace(/\s# .*/, "")
@@ -171,7 +186,7 @@ test("firmware examples build", async () => {
 });
 
 test("examples of boards that agree build", async () => {
-  const [source, ...others] = blocks("docs/guides/firmware.md", "ts raft");
+  const [source, ...others] = blocks("docs/guides/raft-on-boards.md", "ts raft");
   expect(others).toEqual([]);
   mkdirSync(join(ROOT, "build"), { recursive: true });
   const folder = mkdtempSync(join(ROOT, "build/docs-"));

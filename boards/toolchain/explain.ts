@@ -154,7 +154,7 @@ function driverAdvice(word: string): string | undefined {
 function importAdvice(path: string): string {
   if (/tardigrade\/.*drivers/.test(path)) {
     const files = drivers().map(({ file }) => file);
-    return `In "tardigrade/firmware/drivers/" are ${files.join(", ")}. docs/reference/drivers.md shows how to write another.`;
+    return `In "tardigrade/firmware/drivers/" are ${files.join(", ")}. docs/guides/write-a-driver.md shows how to write another.`;
   }
   if (path.includes("node:") || /\b(fs|path|os|http|net|crypto)\b/.test(path)) {
     return 'A device has no Node modules. Pins, ADC, telemetry, shadow and commands come from "tardigrade/firmware".';

@@ -1,12 +1,6 @@
 /**
- * A driver is a class with one method, `step`, which `Steps` calls with 0, 1, 2 and so on.
- *
- * 1. Take the bus in the constructor, and make buffers there. Nothing allocates later.
- * 2. In a step make a few short transfers. Where the data sheet says to wait, return its longest time.
- * 3. Check every status and checksum, and return the first fault. `Steps` makes the error record.
- * 4. Set readings to NaN at a fault, so that no old value passes for a new one.
- * 5. Set the part up in each run: it may have lost its supply since the last.
- * 6. Write its simulated part from the sheet, as those in boards/parts are, and test one against the other.
+ * Runs a sensor driver as a sequence of steps with waits between them, because an app cannot block. The guide
+ * is docs/guides/write-a-driver.md.
  */
 import { PART_BUSY } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";

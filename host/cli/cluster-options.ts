@@ -23,7 +23,9 @@ function localNodes(consensus: string): ClusterNodes {
 
 export function addCluster(program: Command): void {
   const commands = () => import("./cluster-commands.ts");
-  const cluster = program.command("cluster").description("a replicated key-value store on several nodes");
+  const cluster = program
+    .command("cluster")
+    .description("manage the nodes of a site, or a stand-alone key-value store");
   const reach = (command: Command) =>
     command
       .option(

@@ -336,7 +336,9 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       httpPort: api.port,
       failed: failed.promise,
       reload: () => {
-        logger.info("certificates and token are read again; the configuration is read at the start only");
+        logger.info(
+          "reloading certificates and the token; tardigrade.yaml needs a restart, or `tardi config set`",
+        );
         certificates.look();
         token.reload();
       },

@@ -57,7 +57,7 @@ function scenariosAt(path: string): readonly string[] {
   if (found.length > 0) return found.sort().map((name) => join(path, name));
   throw new TardigradeError(
     "FILE_UNREADABLE",
-    `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/guides/simulation.md.`,
+    `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/guides/firmware-tests.md.`,
   );
 }
 

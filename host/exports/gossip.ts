@@ -1,16 +1,6 @@
 /**
- * tardigrade/gossip: hundreds of programs know which of them live, and share small facts, without a centre
- * and without a majority. Nothing is on a disk, and members may disagree for a while.
- *
- * Members probe each other by SWIM. One that misses a probe is a suspect, and dead unless it objects within
- * 5 periods for each digit of the group's size; Lifeguard gives it six times as long while nobody confirms.
- * News travels as rumours, and every ten periods a member compares digests with another, which mends what
- * rumours missed and joins the sides of a partition.
- *
- * Packets go by UDP, sealed with the group's token. Whoever has the token can say anything about anybody.
- *
- * Gateways join a group by the section `gossip` of [tardigrade.yaml](configuration.md); `tardi gossip` then
- * shows the boxes of all sites, and which of them heard a device last, by the boxes' clocks.
+ * `tardigrade/gossip`: group membership and small shared facts without a majority, by SWIM with Lifeguard.
+ * The guide is docs/library/gossip.md.
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import { parseAddress } from "../cluster/address.ts";

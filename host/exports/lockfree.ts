@@ -1,19 +1,6 @@
 /**
- * Structures without locks, in memory that worker threads share. One thread creates, the others `attach` by
- * the handle.
- *
- * | structure | threads | what |
- * |---|---|---|
- * | `ring`, `bytesRing` | one producer, one consumer | records; messages of any length |
- * | `queue` | any | records; a thread that stops in the middle can hold up others: `isStalled` |
- * | `latest` | one writer | the newest record, always whole |
- * | `stack`, `pool` | any | records, the last first; blocks by number |
- * | `deque` | its owner and thieves | 32-bit numbers |
- * | `map` | any | whole numbers; its capacity counts deleted keys too |
- *
- * Sizes are fixed. Views of a record are good until the next one: take out what you keep. `pushBatch` and
- * `shiftBatch` are fastest. Forms with `Sync` block the thread. When a thread dies, `abandonOnExit` tells the
- * other end (`SHARED_PEER_GONE`), and another may take over.
+ * `tardigrade/lockfree`: lock-free queues, stacks and maps in memory that worker threads share. The guide is
+ * docs/library/lockfree.md.
  */
 
 import { TardigradeError } from "../../protocols/error.ts";

@@ -1,18 +1,6 @@
 /**
- * tardigrade/locks: one holder at a time, across processes and machines. Each lock is a lease that is renewed
- * while it is held; when that fails, the holder's `signal` aborts before anybody else gets it.
- *
- * No lock can stop a process that stood still between asking and acting. So each gives a `token` above all
- * before: send it with every write, and let what is written to refuse a lower one than it has seen.
- *
- * The site's store, etcd and ZooKeeper agree by consensus. Their tokens rise whatever clocks do, and they
- * serve waiters in turn.
- *
- * **What Redis and Redlock cannot promise.** Two hold at once when a server's clock jumps ahead, or a server
- * restarts without its data, or a replica takes over. Tokens still rise in the first case. In the second they
- * do only if that server's clock is not behind; after a failover, or a restart from an older snapshot, one
- * can be given twice. Waiters are in no order. Run each server with `appendfsync always`, `noeviction` and no
- * replica, or take these locks only to save work, never to keep data right.
+ * `tardigrade/locks`: distributed locks with fencing tokens, on the replicated store, etcd, ZooKeeper or
+ * Redis. The guide is docs/library/locks.md.
  */
 import { openClient, openEtcdStore } from "../cluster/client/open-client.ts";
 import type { SharedStore } from "../cluster/client/shared-store.ts";

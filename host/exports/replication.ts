@@ -1,21 +1,6 @@
 /**
- * tardigrade/replication: values by key on the disks of up to 32 members, in three ways behind one interface.
- * Unlike the replicated store of tardigrade/cluster, they can go on without a majority; each pays for it.
- *
- * | mode | a write is acknowledged by | goes on with | reads |
- * |---|---|---|---|
- * | leader, `async` | the leader's disk | the leader | a promotion can lose writes |
- * | leader, `semi-sync` | and one follower's | the leader and any follower | linearizable |
- * | leader, `sync` | all disks | all | linearizable; any one disk has everything |
- * | several leaders | the member's own disk | any member | may be old; concurrent writes are merged |
- * | leaderless | `w` of the key's `n` | `r` and `w` of those | linearizable if r + w > n and no `merge` |
- * | leaderless, `sloppy` | any `w` | any `r` and `w` | may be old; concurrent writes are merged |
- *
- * Each key stands by itself: there is no order between keys, and `update()` is atomic only with a leader. In
- * every mode members compare Merkle trees each second, and agree again once they reach each other. A member
- * keeps its keys in memory too, 100,000 at most. Members and quorums are fixed. A member that lost its disk
- * is filled again, but what it had acknowledged has one copy less until then; if it led, promote another
- * before it starts.
+ * `tardigrade/replication`: keys and values on the disks of several members, with one leader, several leaders
+ * or none. The guide is docs/library/replication.md.
  */
 import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";

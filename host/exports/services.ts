@@ -1,14 +1,6 @@
 /**
- * `tardigrade/services`: a program on a box of a site finds the services that the boxes'
- * [proxies](proxy.md#services-on-other-boxes) announce, and calls them itself, without a proxy of its own.
- *
- * It follows the site's store, and keeps what it knows while the store is away. Each request goes to the
- * least busy box by mutual TLS, with a proxy's time-outs, retries, breakers and limits. The program shows the
- * box's own key, so it must be able to read the gateway's data folder, and no route or role stands in its
- * way.
- *
- * A request's body is held in memory; an answer streams, and keeps one of `concurrency` places until it is
- * read or cancelled. Redirects are not followed, and nothing is decompressed.
+ * `tardigrade/services`: finds and calls the HTTP services that the proxies of a site's nodes announce. The
+ * guide is docs/library/services.md.
  */
 
 import { TardigradeError } from "../../protocols/error.ts";

@@ -1,15 +1,6 @@
 /**
- * tardigrade/transactions: several services do something together or not at all, whichever of them dies; and
- * a log of events. Both keep their records in a folder, or in the site's replicated store.
- *
- * A service writes three handlers, the same for every protocol. Its participant takes lost, late and repeated
- * requests off them. Only the call that a crash interrupted comes again, with the same `key`.
- *
- * Take a **saga** where steps take long and can be undone; others see them meanwhile. Take **TCC** where
- * things can be reserved, **2PC** where they can be locked, and **3PC** where three or more must not wait for
- * a coordinator that is gone. Read `state` of the result: an abort is an outcome, and does not reject.
- *
- * A participant in another language answers each POST of a `Request` with a `Reply`.
+ * `tardigrade/transactions`: sagas, TCC, 2PC and 3PC across services, and an event log. The guide is
+ * docs/library/transactions.md.
  */
 import { mkdir } from "node:fs/promises";
 import type { RequestListener } from "node:http";

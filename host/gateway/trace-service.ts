@@ -1,10 +1,4 @@
-/**
- * Where a message's time goes. Each hop is a span, whose parent is the hop before it:
- *
- *   board      callback ─► batch ─► link ─┬─► store ─┬─► replicate          (then it is acknowledged)
- *   its box                               │          └─► apply ─► queue ─► forward
- *   other boxes                           └─► copy ────► apply ─► queue ─► forward      (one box forwards)
- */
+/** The spans of a message's trace, and what the API shows of traces. See docs/reference/traces.md. */
 
 export const HOPS = {
   callback: { what: "from when the callback was due until it recorded", resource: "the board's processor" },

@@ -5,7 +5,7 @@ import { code, page, prose, table } from "./markdown.ts";
 
 export function alertsPage(): string {
   return page("host/gateway/features/alerts/kinds.ts and host/world/drill/faults.ts", "Alerts", [
-    "Other [error codes](errors.md) are alerts while they last, such as `DISK_FULL`, or by their rate: one `fatal` or `critical`, 10 `error` or 600 `warning` a minute, unless `alerts.thresholds` says otherwise.",
+    "The gateway raises the alerts in this table by itself. [Set up alerts](../guides/alerts.md) explains how to get notified. Other [error codes](errors.md) become alerts too. Some, such as `DISK_FULL`, are an alert for as long as the condition lasts. The rest become an alert at a rate of one `fatal` or `critical` error, 10 of severity `error`, or 600 of severity `warning` a minute. `alerts.thresholds` changes those rates.",
     table(Object.entries(KINDS), [
       { title: "code", of: ([name]) => code(name) },
       { title: "severity", of: ([, { severity }]) => severity },
@@ -13,7 +13,7 @@ export function alertsPage(): string {
       { title: "likely cause and next step", of: ([, { cause, advice }]) => prose(`${cause} ${advice}`) },
     ]),
     "## The drill",
-    "`tardi start --drill` runs three gateways and the shipped firmware in simulated time; network, disks, the replicated store, the machine's figures and the plugin's thread are simulated. Boards send every 30 s. Each fault must give one alert, and a week without faults none.",
+    "`tardi start --drill` injects the faults below into three gateways and the included firmware, in simulated time. The network, the disks, the replicated store, the machines' resource measurements and the plugin's thread are simulated. Each board sends every 30 s. Each fault must raise exactly one alert, and a week without faults must raise none.",
     table(FAULTS, [
       { title: "fault", of: ({ name }) => name },
       { title: "alert", of: (fault) => code(fault.code) },

@@ -40,12 +40,18 @@ const TITLES: Readonly<Record<string, string>> = {
   text: "Around a device's bytes",
 };
 
-const FIRMWARE_INTRO = `What an app imports from \`tardigrade/firmware\` ([guide](../guides/firmware.md), [drivers](drivers.md)). A function that can fail returns \`i32\`: 0 or a positive result, or the negative of an [error
-number](errors.md); \`.status\` of an object is the same, for its options. Create objects at top level or in \`setup()\`, use them in callbacks. Names of metrics, events, commands and keys have 1
-to 24 bytes, a log line 160. Pins and channels are the board's numbers, 32 in use at most. Periods of limits and windows reach 4,294,967 ms.`;
-const RAFT_INTRO = `An app of a [board among peers](../guides/firmware.md#boards-that-agree) imports these from \`tardigrade/firmware/raft\` instead. Its pins have the modes \`INPUT\` and \`OUTPUT\`; \`STRAPS_INVALID\` is a board with both jumpers.`;
+const FIRMWARE_INTRO = `These are the exports of \`tardigrade/firmware\`. See also [the guide](../guides/firmware.md) and [the drivers](drivers.md).
+
+- A function that can fail returns an \`i32\`. That is 0 or a positive result on success, and the negative of an [error number](errors.md) on failure.
+- The \`.status\` of an object reports in the same way whether its options were valid.
+- Create objects at the top level or in \`setup()\`, and use them in callbacks.
+- The name of a metric, event, command or shadow key has 1 to 24 bytes. A log line has at most 160 bytes.
+- Pins and channels have the board's own numbers. An app can use at most 32 of them.
+- The period of a rate limit or a window can be at most 4,294,967 ms.`;
+const RAFT_INTRO =
+  "An app for [boards that share values by Raft](../guides/raft-on-boards.md) imports from `tardigrade/firmware/raft` instead. Its pins have the modes `INPUT` and `OUTPUT`. The error `STRAPS_INVALID` means that a board has both of the jumpers that set its number.";
 const PLUGIN_INTRO =
-  "What a [plugin](../guides/plugins.md) in AssemblyScript imports from `tardigrade/plugin`.";
+  "These are the exports of `tardigrade/plugin`, for [plugins](../guides/plugins.md) that are written in AssemblyScript.";
 
 export function firmwarePage(): string {
   const entry = "firmware/index.ts";
@@ -58,7 +64,7 @@ export function firmwarePage(): string {
     FIRMWARE_INTRO,
     `Capabilities of app.json: ${Object.keys(CAPABILITIES).map(code).join(", ")}.`,
     ...sections,
-    "## Boards that agree",
+    "## Raft on boards",
     RAFT_INTRO,
     raft,
   ]);

@@ -6,8 +6,9 @@ import { code, page, prose, table } from "./markdown.ts";
 /** Commands that share an option before it stands once, above the table. */
 const SHARED_MIN = 6;
 
-const INTRO = `In a clone write \`npm run tardi --\` for \`tardi\`. \`tardi COMMAND --help\` says the same in a terminal. Options in bold are needed. The exit code is 0 when what was asked for was
-done. Options of many commands, which the table only names:`;
+const INTRO = `This page lists every command, and \`tardi COMMAND --help\` shows the same in a terminal. In a clone of the repository you can write \`npm run tardi --\` in place of \`tardi\`. Options in bold are required. A command exits with code 0 when it has succeeded.
+
+Many commands share the following options, so the table gives only their names:`;
 
 export function commandPage(): string {
   const commands = leavesOf(buildProgram());

@@ -27,14 +27,13 @@ const WORDS_MAX = 12;
 /** A bound that is there for safety alone. */
 const NUMBER_MAX = 1e12;
 
-const INTRO = `Every key may be left out, but for those marked *needed* within their section. A list's keys are written \`serial[].port\`.
-Sites and devices are 1 to 31 of a-z, 0-9 and -. A mistake is told with its line:
+const INTRO = `Every key is optional, except that a key marked *needed* is required once its section is present. The keys of a list's entries are written like \`serial[].port\`. Site names and device ids have 1 to 31 characters from a-z, 0-9 and \`-\`. The gateway reports each mistake with its line and column:
 
 \`\`\`text
 CONFIG_INVALID site.yaml:2:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, …
 \`\`\`
 
-\`tardi config\` shows and [changes](../guides/service.md#change-settings) all of them but \`data\` without the file.`;
+\`tardi config\` shows every key. It can also [change](../guides/settings.md) every key except \`data\` without editing the file.`;
 
 export function configurationPage(): string {
   const sections = Object.entries(configSchemaJson().properties as Record<string, Schema>);

@@ -5,8 +5,8 @@
 import { type Case, PAYLOADS } from "../../test/support/plain-payloads.ts";
 import { code, page, table } from "./markdown.ts";
 
-const INTRO = `What becomes of each message when its family is in \`plain.families\` ([other devices](../guides/third-party-devices.md)). Each row is a test. A sensor or component that is not here is read by
-the same rules: a number is a reading, a word a state.`;
+const INTRO =
+  "These tables show how the gateway translates each message of a [third-party device](../guides/third-party-devices.md) whose family is listed in `plain.families`. Every row is also a test. Sensors and components that are not shown follow the same rules: a number becomes a reading, and a word becomes a state.";
 
 export function familyPage(): string {
   const sections = Object.values(PAYLOADS).map(({ name, manual, cases }) => {
@@ -20,9 +20,9 @@ export function familyPage(): string {
       { title: "states", of: statesOf },
       { title: "to change one", of: changesOf },
     ]);
-    return `## ${name}\n\nAfter [its manual](${manual}).\n\n${rows}`;
+    return `## ${name}\n\nThe payloads are from [the vendor's manual](${manual}).\n\n${rows}`;
   });
-  return page("test/support/plain-payloads.ts", "Payloads of plain MQTT devices", [INTRO, ...sections]);
+  return page("test/support/plain-payloads.ts", "Payloads of third-party devices", [INTRO, ...sections]);
 }
 
 function textOf(payload: unknown): string {

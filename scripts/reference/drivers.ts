@@ -1,4 +1,4 @@
-/** docs/reference/drivers.md: each driver's calls, and how to write one, from their sources. */
+/** docs/reference/drivers.md: each driver's calls, from its source, and one whole driver as an example. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { allOf, entryTable } from "./exported-names.ts";
@@ -7,8 +7,8 @@ import { page, prose } from "./markdown.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const DRIVERS = "firmware/drivers";
 const EXAMPLE = `${DRIVERS}/sht4x.ts`;
-const INTRO = `Each is imported by its name, \`import { Bme280 } from "tardigrade/firmware/drivers/bme280"\`, and made at top level ([guide](../guides/firmware.md#sensors-displays-storage), [buses](firmware.md#i2c),
-[error codes](errors.md)). \`measure()\` returns 0, or -PART_BUSY while the last one is under way. They were tried on simulated parts only. [Write your own](#write-a-driver).`;
+const INTRO =
+  'Import each driver by its name, as in `import { Bme280 } from "tardigrade/firmware/drivers/bme280"`, and create it at the top level of your app. `measure()` returns 0, or -PART_BUSY while the previous measurement is still running. The drivers were tested only against simulated parts, and they have [known limits](../guides/write-a-driver.md#known-limits-of-the-included-drivers). See also [the guide](../guides/firmware.md#read-sensors-and-store-values), [the buses](firmware.md#i2c) and [the error codes](errors.md).';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
@@ -24,6 +24,9 @@ export function driverPage(): string {
       const path = `${DRIVERS}/${name}`;
       return `## ${basename(name, ".ts")}\n\n${prose(moduleComment(path))}\n\n${entryTable(allOf(path))}`;
     });
-  const lesson = [moduleComment("firmware/sdk/driver.ts"), `\`\`\`ts driver\n${read(EXAMPLE)}\`\`\``];
-  return page(DRIVERS, "Drivers", [INTRO, ...sections, "## Write a driver", ...lesson]);
+  const lesson = [
+    "[Write a sensor driver](../guides/write-a-driver.md) explains the rules that this driver follows.",
+    `\`\`\`ts driver\n${read(EXAMPLE)}\`\`\``,
+  ];
+  return page(DRIVERS, "Drivers", [INTRO, ...sections, "## An example to copy", ...lesson]);
 }

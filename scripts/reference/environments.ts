@@ -4,12 +4,12 @@ import { code, page, table } from "./markdown.ts";
 
 export function environmentsPage(): string {
   return page("host/io/platform.ts and host/cli/platform-choices.ts", "Environments", [
-    "The gateway's log and `tardi doctor` say where it runs. The first that fits counts; limits are read from the cgroup.",
+    "The gateway detects the environment in which it runs, and shows it in its log and in `tardi doctor`. It uses the first row that matches. It reads memory and CPU limits from the cgroup.",
     table(KINDS, [
       { title: "environment", of: ({ kind }) => kind },
       { title: "known by", of: ({ sign }) => sign },
     ]),
-    "It changes these defaults. `tardi config get` marks them `environment`; set a key to overrule it.",
+    "The environment changes the following defaults. `tardi config get` marks such values with `environment`. To override one, set its key yourself.",
     table(CHOICES, [
       { title: "with", of: ({ where }) => where },
       {
@@ -25,6 +25,6 @@ export function environmentsPage(): string {
       { title: "data on", of: ([storage]) => storage },
       { title: "warning", of: ([, text]) => text },
     ]),
-    "Without a gateway, the policies run in [a function](../examples/hosts/function.ts) and [a browser](../examples/hosts/browser.ts), and the core in [any WebAssembly host](../examples/hosts/bare-core.ts).",
+    "Without a gateway, the policies also run in [a serverless function](../examples/hosts/function.ts) and in [a browser](../examples/hosts/browser.ts). The core runs in [any WebAssembly host](../examples/hosts/bare-core.ts).",
   ]);
 }

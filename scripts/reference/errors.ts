@@ -3,8 +3,8 @@ import { statusOf } from "../../host/api/error-status.ts";
 import { CATEGORIES, ERRORS, type ErrorCode, type ErrorRow } from "../../protocols/table.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
-const INTRO = `Programs match on the code, which is never used again for something else; a number's hundred is its category. \`recovery\` is what to do by default ([the
-ladder](../library/policies.md#recovery)). How to read an error, and what travels of it: [operate](../guides/service.md#read-an-error).`;
+const INTRO =
+  "Programs should match on an error's code, which never changes its meaning. The first digit of an error's number is its category. The column `recovery` is the default [recovery strategy](../library/policies.md#escalate-recovery). [Troubleshooting](../guides/troubleshooting.md#read-an-error-message) explains the parts of an error message.";
 
 export function errorPage(): string {
   const sections = CATEGORIES.map((category, index) => {

@@ -36,10 +36,11 @@ interface Description {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-const INTRO = `\`GET /openapi.json\` describes it for programs (OpenAPI 3.1); names of operations and types stay, so clients can be generated:
-\`npx openapi-typescript http://localhost:8080/openapi.json -o api.ts\`. Where somebody has to log in, each request but
-\`/startupz\`, \`/healthz\` and \`/readyz\` sends \`Authorization: Bearer TOKEN\`: GET wants the role viewer, audit and settings admin, all else operator. Bodies are JSON of at most 16 KB. Times are
-milliseconds since 1970. Errors are a \`Failure\` with a [code](errors.md), never a stack.`;
+const INTRO = `\`GET /openapi.json\` describes this API in OpenAPI 3.1. The names of operations and types do not change, so you can generate a client, for example with \`npx openapi-typescript http://localhost:8080/openapi.json -o api.ts\`.
+
+If [authentication](../guides/authentication.md) is on, send \`Authorization: Bearer TOKEN\` with every request except \`/startupz\`, \`/healthz\` and \`/readyz\`. The audit log and the settings need the role \`admin\`. Any other GET request needs \`viewer\`, and everything else needs \`operator\`.
+
+Request bodies are JSON of at most 16 KB. Times are milliseconds since 1970. An error is returned as a \`Failure\` with a [code](errors.md), and never contains a stack trace.`;
 
 export async function httpPage(): Promise<string> {
   const { paths, components } = await describedApi();

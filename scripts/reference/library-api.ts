@@ -3,9 +3,9 @@ import { allOf, type Entry, entryTable } from "./exported-names.ts";
 import { code, page } from "./markdown.ts";
 
 const POLICY_INTRO =
-  "What `tardigrade/policy` and `tardigrade-core/policy` export; [policies](../library/policies.md) says which to take. `?` marks what may be left out.";
+  "These are the exports of `tardigrade/policy` and `tardigrade-core/policy`. [The guide](../library/policies.md) helps you to choose a policy. A `?` marks an optional argument or field.";
 const LIBRARY_INTRO =
-  "What the other entry points of the [library](../library/README.md) export. `?` marks what may be left out.";
+  "These are the exports of the [library's](../library/README.md) entry points that have no reference page of their own. A `?` marks an optional argument or field.";
 const OTHERS = ["stats", "trace", "clock", "hash", "replica", "cluster", "sim"] as const;
 /** Every entry point has them. */
 export const COMMON = ["TardigradeError", "isTardigradeError"];

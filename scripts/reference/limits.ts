@@ -23,44 +23,51 @@ const seconds = (ms: number): string => `${ms / 1000} s`;
 const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
   Gateway: [
     ["a device's message", `${count(LIMITS.MESSAGE_BYTES_MAX)} bytes`, "refused"],
-    ["an MQTT packet, all that came in part", "1 MB, 64 MB", "its connection ends"],
+    ["one MQTT packet", "1 MB", "the connection is closed"],
+    ["all partly received MQTT packets together", "64 MB", "the connection is closed"],
     ["the configuration", "256 KB", "refused"],
-    ["HTTP connections, event streams", "512, 64 with 1 MB each", "refused; a slow client is cut"],
-    ["records in memory, of one device, its commands", "50,000 and 16 MB, 64, 8", "refused"],
+    ["HTTP connections", "512", "refused"],
+    ["event streams", "64, each with 1 MB of unsent data", "refused; a slow client is disconnected"],
+    ["records that wait for the disk", "50,000 and 16 MB; 64 for one device", "refused"],
+    ["open commands for one device", "8", "refused"],
     [
       "releases, and the size of one",
       `${RELEASES_MAX}, ${mib(RELEASE_BYTES_MAX)}`,
-      "the oldest unused one goes; refused",
+      "the oldest unused release is deleted; a larger one is refused",
     ],
     [
-      "a device's past settings, firmware and notes; what it reported",
+      "the history of a device's settings, firmware and notes; of its reported values",
       `${PAST_DAYS} days; \`store.history.rawDays\``,
-      "the oldest go, but for the one that still held",
+      "older entries are deleted, except the one that was still in effect",
     ],
-    ["rollouts", count(ROLLOUTS_MAX), "the oldest that has ended goes"],
+    ["rollouts", count(ROLLOUTS_MAX), "the oldest finished rollout is deleted"],
     ["boards that wait for enrolment", count(WAITING_MAX), "refused, and not listed"],
   ],
   Broker: [
     [
-      "a client that is away",
+      "the queue of a disconnected client",
       `${count(BROKER.sessionMessagesMax)} messages, ${mib(BROKER.clientQueueBytesMax)}, ${SESSION_EXPIRY_S_MAX / 86_400} days`,
-      "newer ones are dropped",
+      "newer messages are dropped",
     ],
-    ["clients that are away", `${count(BROKER.sessionsMax)} sessions`, "the oldest is forgotten"],
+    ["disconnected clients", `${count(BROKER.sessionsMax)} sessions`, "the oldest session is deleted"],
     [
       "retained messages",
       `${count(BROKER.retainedMessagesMax)}, ${mib(BROKER.retainedBytesMax)}`,
-      "passed on, not kept",
+      "the message is delivered but not retained",
     ],
-    ["all that is kept", mib(BROKER.keptBytesMax), "nothing more is queued"],
-    ["a client that does not read", seconds(BROKER.drainTimeoutMs), "its connection ends"],
+    ["all queued and retained messages together", mib(BROKER.keptBytesMax), "nothing more is queued"],
+    ["a client that does not read", seconds(BROKER.drainTimeoutMs), "its connection is closed"],
     ["a client's subscriptions", count(SUBSCRIPTIONS_MAX), "refused"],
-    ["a client's open QoS 2 messages", count(RECEIVE_MAX), "its connection ends"],
+    ["a client's open QoS 2 messages", count(RECEIVE_MAX), "its connection is closed"],
   ],
   "Linked brokers": [
-    ["a publisher's wait for a silent box", seconds(AWAY_TICKS * TICK_MS), "acknowledged without that box"],
     [
-      "QoS 1 and 2 in memory for a silent box, except `bridge/request`",
+      "a publisher's wait for an unreachable node",
+      seconds(AWAY_TICKS * TICK_MS),
+      "the message is acknowledged without that node",
+    ],
+    [
+      "QoS 1 and 2 messages queued for an unreachable node, except `bridge/request`",
       `${count(QUEUE_MESSAGES_MAX)} messages, ${mib(QUEUE_BYTES_MAX)}, ${seconds(QUEUE_MS)}`,
       "the oldest are dropped and counted",
     ],
@@ -73,18 +80,18 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     [
       "state sent to another node, in memory on both sides",
       mib(DRIVER_DEFAULTS.snapshotBytesMax),
-      "that node cannot catch up",
+      "the other node cannot catch up",
     ],
   ],
 };
 
 export function limitsPage(): string {
-  const columns = ["for", "at most", "beyond it"].map((title, at) => ({
+  const columns = ["subject", "limit", "what happens beyond it"].map((title, at) => ({
     title,
     of: (row: Limit) => row[at] ?? "",
   }));
   return page("scripts/reference/limits.ts", "Limits", [
-    "Those that can be set are keys of [tardigrade.yaml](configuration.md).",
+    "This page lists the fixed limits. Limits that you can change are keys of [tardigrade.yaml](configuration.md).",
     ...Object.entries(SECTIONS).flatMap(([title, rows]) => [`## ${title}`, table(rows, columns)]),
   ]);
 }

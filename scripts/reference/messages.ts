@@ -14,8 +14,7 @@ import { code, page, prose, table } from "./markdown.ts";
 
 const WAYS = { up: "Device to gateway", down: "Gateway to device", both: "Both ways" } as const;
 
-const INTRO = `Version ${PROTOCOL_MAJOR}.${PROTOCOL_MINOR}. A message is a CBOR map: key 0 is the kind, the others are below. How they are used: [protocol](protocol.md). Numbered messages have
-boot, seq and uptimeUs under 1 to 3. A range is the largest value, or the bytes or entries at most; *since* is the minor version that a field came with.`;
+const INTRO = `This is protocol version ${PROTOCOL_MAJOR}.${PROTOCOL_MINOR}, and the [protocol page](protocol.md) explains how the messages are used. A message is a CBOR map. Key 0 is its kind, and the tables list the other keys. Numbered messages have \`boot\`, \`seq\` and \`uptimeUs\` under the keys 1 to 3. A field's range is its largest value, or its maximum number of bytes or entries. *Since* gives the minor version that introduced a field.`;
 
 export function messagePage(): string {
   const sections = (MESSAGES as readonly MessageRow[]).map((message) => {

@@ -2,7 +2,8 @@
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
-const INTRO = `\`GET /metrics\`. A \`duration\` is a histogram in seconds. Which ones to watch: [operate](../guides/service.md#alerts).`;
+const INTRO =
+  "The gateway serves these metrics at `GET /metrics`. A metric of the kind `duration` is a histogram in seconds. [Monitoring](../guides/monitoring.md#prometheus) says what to watch.";
 
 export function metricPage(): string {
   const rows = table(METRICS, [

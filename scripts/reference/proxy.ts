@@ -1,17 +1,15 @@
-/** The page of `tardi proxy`: the command's module comment, an example that a test runs, the metrics. */
+/** docs/reference/proxy.md: the metrics of `tardi proxy`. */
 import { PROXY_METRICS } from "../../host/proxy/metrics.ts";
-import { commentOf, read } from "./entry-pages.ts";
 import { page, table } from "./markdown.ts";
 
-const SOURCE = "host/cli/proxy/proxy-command.ts";
+const INTRO =
+  "`tardi proxy` serves these metrics at `/.tardi/metrics`. [The guide](../guides/proxy.md) explains how to set it up, and its keys are listed under `proxy` in [tardigrade.yaml](configuration.md).";
 
 export function proxyPage(): string {
-  const [intro = "", ...sections] = commentOf(SOURCE);
-  const example = `\`\`\`yaml\n${read("docs/examples/services/tardigrade.yaml")}\`\`\``;
   const metrics = table(PROXY_METRICS, [
     { title: "name", of: ({ name }) => `\`${name}\`` },
     { title: "labels", of: ({ labels }) => labels.join(", ") },
     { title: "meaning", of: ({ help }) => help },
   ]);
-  return page(SOURCE, "Proxy", [intro, example, ...sections, "## Metrics", metrics]);
+  return page("host/proxy/metrics.ts", "Proxy metrics", [INTRO, metrics]);
 }

@@ -49,7 +49,7 @@ const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string,
 
 export function requestsPage(): string {
   return page("scripts/reference/requests.ts", "Requests over MQTT", [
-    "Published on `tardi/<site>/bridge/request/<verb>`, as the [protocol](protocol.md#topics-in-json) shows.",
+    "Publish a request as JSON on `tardi/<site>/bridge/request/<verb>`. The [protocol](protocol.md#mqtt-topics) has an example, and describes the response.",
     "A field of the wrong type, or one that the verb does not have, is refused with `REQUEST_INVALID`. Every request may have `transaction`, which the response repeats. Every request that a viewer may make may also have `device`: in a site, the node that owns that device answers.",
     table(VERBS, [
       { title: "verb", of: code },

@@ -1,31 +1,31 @@
-/** docs/status.md: what of the specification is there, from scripts/reference/features.ts. */
+/** docs/status.md: the features and their limits, from scripts/reference/features.ts. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { FEATURES, type Feature } from "./features.ts";
+import { FEATURES } from "./features.ts";
 import { page, prose, table } from "./markdown.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-const INTRO = `Each row of the specification, and the test that shows it. **done**: all of it, in the package or the command line. **part**: the last column says what is missing. *Ran* says how
-far it came towards hardware: simulated (a virtual board in Node), emulated (the processor's own code on an emulator), tried on silicon. **Nothing was tried on silicon yet**: to be
-the first, [check your board](guides/board-check.md).`;
+const INTRO = `This page lists what Tardigrade can do, the known limits of each feature, and the tests that cover it. Numeric limits are in the [reference](reference/limits.md).
+
+No feature has been tested on a real board yet. If you have a Pico, please [check it](guides/board-check.md). For features that involve boards, the column *tested on* says what was used instead. A *virtual board* runs the app's WebAssembly in Node.js. An *emulator* runs the processor's real machine code.`;
+const BOARDS = {
+  simulated: "virtual board",
+  emulated: "emulator",
+  "tried on silicon": "real board",
+} as const;
 
 export function statusPage(): string {
-  const all = Object.values(FEATURES).flat();
-  const count = (state: Feature["state"]): number => all.filter((feature) => feature.state === state).length;
-  const sums = `Of ${all.length} features ${count("done")} are done, ${count("part")} in part, ${count("not yet")} not yet.`;
   const sections = Object.entries(FEATURES).map(([title, features]) => {
     const rows = table(features, [
-      { title: "id", of: ({ id }) => id },
       { title: "feature", of: ({ name }) => prose(name) },
-      { title: "state", of: ({ state }) => (state === "done" ? "**done**" : state) },
-      { title: "ran", of: ({ ran }) => ran ?? "–" },
-      { title: "shown by", of: ({ tests = [] }) => tests.map(linkOf).join(", ") },
-      { title: "missing", of: ({ missing }) => prose(missing ?? "") },
+      { title: "limits", of: ({ limits = "" }) => prose(limits) },
+      { title: "tested on", of: ({ ran }) => (ran === undefined ? "" : BOARDS[ran]) },
+      { title: "tests", of: ({ tests }) => tests.map(linkOf).join(", ") },
     ]);
     return `## ${title}\n\n${rows}`;
   });
-  return page("scripts/reference/features.ts", "Status", [`${INTRO}\n\n${sums}`, ...sections]);
+  return page("scripts/reference/features.ts", "Features and their limits", [INTRO, ...sections]);
 }
 
 /**

@@ -11,16 +11,16 @@ import { allOf, entryTable } from "./exported-names.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 const WIRING =
-  "Under `parts`, each has its name, a `type` and these keys; pins are GP numbers. A control may stand there too, with its first value, and a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`: two input registers each, and a control of that name.";
+  "Each entry under `parts` has a name, a `type`, and the keys in this table. Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
 const SCENARIOS =
-  "A file has `steps`, and may have `name`, `version: 1`, `author`, `description` and `app`, a path from the file. The first step runs 250 ms after the board has greeted the gateway. A trap fails the scenario.";
+  "A scenario file has `steps`. It may also have `name`, `version: 1`, `author`, `description`, and `app`, which is a path relative to the file. The first step runs 250 ms after the board has connected to the gateway. A trap in the app fails the scenario.";
 
 export function testingPage(): string {
   const types = Object.entries(PART_TYPES) as [PartTypeName, PartType][];
   const exported = allOf("host/exports/testing.ts").filter(({ name }) => !name.endsWith("TardigradeError"));
   const firstOfTests = exported.findIndex(({ name }) => name === "displayText");
   return page("host/testing", "Tests of firmware", [
-    "[Simulation](../guides/simulation.md) shows how these are used.",
+    "[Test firmware without hardware](../guides/firmware-tests.md) shows how to use what this page lists.",
     "## wiring.yaml",
     WIRING,
     table(types, [

@@ -1,34 +1,40 @@
-import { readFileSync } from "node:fs";
+/** docs/reference/traces.md: the spans of a message, and which traces are kept. */
 import { HOPS } from "../../host/gateway/trace-service.ts";
 import { KEPT_MAX } from "../../host/gateway/tracing/tracer.ts";
 import { WAITING_MAX } from "../../host/io/otlp.ts";
 import { code, page, table } from "./markdown.ts";
 
 const SOURCE = "host/gateway/trace-service.ts";
+const INTRO =
+  "A trace shows where a message spends its time. Each step is a span, and its parent is the step before it. [Monitoring](../guides/monitoring.md#find-out-where-messages-are-delayed) explains how to turn tracing on.";
+const DIAGRAM = `  board           callback ─► batch ─► link ─┬─► store ─┬─► replicate          (then it is acknowledged)
+  receiving node                             │          └─► apply ─► queue ─► forward
+  other nodes                                └─► copy ────► apply ─► queue ─► forward      (only one node forwards)`;
 
 export function tracesPage(): string {
-  const comment = readFileSync(new URL(`../../${SOURCE}`, import.meta.url), "utf8").split("\n */")[0] ?? "";
-  const [intro = "", drawing = ""] = comment.replaceAll(/^\/\*\*\n|^ \* ?/gm, "").split("\n\n");
   return page(SOURCE, "Traces", [
-    intro,
-    `\`\`\`text\n${drawing}\n\`\`\``,
+    INTRO,
+    `\`\`\`text\n${DIAGRAM}\n\`\`\``,
     table(Object.entries(HOPS), [
       { title: "span", of: ([hop]) => code(hop) },
       { title: "time", of: ([, { what }]) => what },
       { title: "when it is long, look at", of: ([, { resource }]) => resource },
     ]),
-    "Only a sampled batch has `callback` and `batch`; they cost it some 10 bytes. A board's clock is set by its gateway, so `link` is too long by the way down. Between boxes, times are as good as their clocks.",
+    "Only a sampled batch has the spans `callback` and `batch`, which add about 10 bytes to its message. A board takes its time from its gateway, so `link` also includes the delay of the message that set the board's clock. Spans that cross nodes are only as accurate as those nodes' clocks.",
     table(
       [
-        ["sampled", "by its id, `tracing.ratio` of all; board and boxes decide alike"],
-        ["slow", "it took `tracing.slowMs` since the board sent it"],
-        ["failed", "it tells of an error or of dropped readings, or the other broker refused it"],
+        [
+          "sampled",
+          "Its trace id falls into the share `tracing.ratio`. The board and all nodes make the same decision.",
+        ],
+        ["slow", "More than `tracing.slowMs` have passed since the board sent it."],
+        ["failed", "It reports an error or dropped readings, or the upstream broker refused it."],
       ],
       [
         { title: "kept as", of: ([reason]) => reason ?? "" },
         { title: "when", of: ([, when]) => when ?? "" },
       ],
     ),
-    `A box shows the last ${KEPT_MAX} of each, until it ends. The forwarder gives a kept message the user property \`traceparent\` (MQTT 5), by which the next service goes on with the trace. \`otlp\` sends spans, log lines and metrics; at most ${WAITING_MAX} spans and as many lines wait for the receiver.`,
+    `Each node keeps the last ${KEPT_MAX} traces of each kind in memory. The forwarder adds the MQTT 5 user property \`traceparent\` to a traced message, so that the next service can continue the trace. If \`otlp\` is configured, the gateway exports spans, log lines and metrics. At most ${WAITING_MAX} spans, and as many log lines, wait for the collector.`,
   ]);
 }

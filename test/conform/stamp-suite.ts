@@ -1,5 +1,5 @@
 /**
- * How every board stamps what it says (docs/reference/protocol.md, Stamps), by the same app as the board
+ * How every board stamps what it says (docs/reference/protocol.md, Timestamps), by the same app as the board
  * suite.
  */
 import { afterEach, describe, expect, test } from "vitest";

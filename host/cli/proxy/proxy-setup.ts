@@ -162,7 +162,7 @@ function certificateOf(
 function noProxy(source: string): TardigradeError {
   return new TardigradeError(
     "CONFIG_INVALID",
-    `${source === "defaults" ? "There is no tardigrade.yaml here" : `${source} has no key proxy`}: name services and routes under proxy, as docs/reference/proxy.md shows.`,
+    `${source === "defaults" ? "There is no tardigrade.yaml here" : `${source} has no key proxy`}: name services and routes under proxy, as docs/guides/proxy.md shows.`,
   );
 }
 

@@ -6,9 +6,12 @@ const REMEDIES = new Map([
   ["off", "Name a network with `tardi wifi set`."],
   [
     "module silent",
-    "The Pico's pin 0 goes to the module's RX and pin 1 to its TX, on its AT port at 115,200 baud. Has it power?",
+    "Check that the module has ESP-AT firmware, power and a common ground, and that GP0 and GP1 go to its AT port (GPIO16 and GPIO17 of an ESP32-WROOM-32). The radio of a Pico W is not supported. See docs/guides/wifi.md.",
   ],
-  ["module too old", "It needs ESP-AT 2.2 or later, and for TLS the command AT+CIPSSLCPSK."],
+  [
+    "module too old",
+    "Flash a newer ESP-AT: 2.4 or later on an ESP32 or ESP32-C3, and 2.2 or later on an ESP8266.",
+  ],
   ["module restarted", "Its supply may be too weak: it draws up to 500 mA as it sends."],
   ["network not found", "Check its name, that it has 2.4 GHz, and the distance."],
   ["wrong password", "Give the network's password again with `tardi wifi set`."],
@@ -20,7 +23,10 @@ const REMEDIES = new Map([
     "gateway not reached",
     "Does it run with a section `wifi`, at that address and port, and past its firewall?",
   ],
-  ["gateway refuses", "Check `wifi.devices`, `wifi.tls` and the device's password; see the gateway's log."],
+  [
+    "gateway refuses",
+    "Check `wifi.devices`, `wifi.tls` and the device's password, and read the gateway's log. An ESP32 or ESP32-C3 with ESP-AT before 2.4 also fails this way.",
+  ],
 ]);
 /** Longer than joining and both tries to connect. */
 const SETTLE_MS = 150_000;

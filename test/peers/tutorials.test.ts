@@ -1,0 +1,42 @@
+/** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { ROOT, run } from "../support/processes.ts";
+import { timeoutFor } from "../support/timeout.ts";
+import { matchShown } from "../support/tutorials/shown-output.ts";
+import { readSteps } from "../support/tutorials/steps.ts";
+
+const FOLDER = join(ROOT, "docs/tutorials");
+/** These wait for rollouts and leases for about a minute each, so only `npm run test:deep` runs them. */
+const LONG = ["signed-update.md", "three-nodes.md"];
+const pages = readdirSync(FOLDER).filter((page) => process.env.TARDIGRADE_DEEP || !LONG.includes(page));
+
+test.concurrent.each(pages)("%s works as written", { timeout: timeoutFor(1, 300_000) }, async (page) => {
+  const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];
+  const follow = [process.execPath, join(ROOT, "test/support/tutorials/follow.ts"), join(FOLDER, page)];
+  const { code, stdout, stderr } = await run("unshare", [...asRoot, "--net", ...follow]);
+  expect(code, `${stdout}\n${stderr}`).toBe(0);
+  expect(stdout).toContain("$ tardi ");
+});
+
+describe("the comparison with a page", () => {
+  const shown = ["lamp-01  online  lamp 0.2.0  2 s ago  0"];
+  test("allows other spacing, times and counts", () => {
+    expect(matchShown(shown, "device\nlamp-01 online lamp 0.2.0 11 s ago 0\n")).toBeDefined();
+  });
+  test.each([
+    "lamp-02 online lamp 0.2.0 2 s ago 0",
+    "lamp-01 offline lamp 0.2.0 2 s ago 0",
+    "lamp-01 online lamp 0.3.0 2 s ago 0",
+    "lamp-01 online lamp 0.2.0 2 s ago 4",
+  ])("refuses %s", (printed) => {
+    expect(matchShown(shown, printed)).toBeUndefined();
+  });
+  test("finds the full text of a shortened word", () => {
+    expect(matchShown(["Password: ab…"], "Password: xyz")).toEqual(new Map([["ab…", "xyz"]]));
+  });
+  test("refuses a block of commands that it would not run", () => {
+    expect(() => readSteps("```sh\ntardi devices\n```\n")).toThrow("skip");
+  });
+});

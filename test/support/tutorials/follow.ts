@@ -1,0 +1,121 @@
+/**
+ * Follows one tutorial as a reader does, in an empty home folder, and prints the transcript. Tutorials use
+ * the default ports, so this program needs a network namespace of its own:
+ *
+ *   unshare --net node test/support/tutorials/follow.ts docs/tutorials/first-reading.md
+ */
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { ended, MAIN } from "../processes.ts";
+import { until } from "../until.ts";
+import { matchShown } from "./shown-output.ts";
+import { readSteps, type Step, type Typed } from "./steps.ts";
+
+/** A wait ends here only if something hangs. */
+const WAIT = { limitMs: 100_000 };
+
+/** What a shell keeps from one command to the next. */
+type Shell = Record<string, string>;
+interface Started {
+  readonly child: ChildProcess;
+  printed: string;
+}
+
+const scratch = mkdtempSync(join(tmpdir(), "tardigrade-tutorial-"));
+const home = join(scratch, "home");
+const running = new Map<string, Started>();
+const copied = new Map<string, string>();
+
+function openShell(): Shell {
+  const PATH = [scratch, dirname(process.execPath), process.env.PATH].join(":");
+  const TARDIGRADE_CACHE =
+    process.env.TARDIGRADE_CACHE ?? join(process.env.HOME ?? home, ".cache/tardigrade");
+  return { PATH, TARDIGRADE_CACHE, HOME: home, PWD: home, NO_COLOR: "1" };
+}
+
+function start(shell: Shell, line: string): Started {
+  const pasted = line.replaceAll(/[^\s="]+…/g, (word) => copied.get(word) ?? word);
+  const child = spawn("bash", ["-c", `exec 2>&1\n${pasted}`], {
+    cwd: shell.PWD,
+    env: shell,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const started = { child, printed: "" };
+  child.stdout?.on("data", (chunk: Buffer) => {
+    started.printed += chunk.toString();
+  });
+  return started;
+}
+
+function isAsShown({ shown }: Typed, printed: string): boolean {
+  const words = matchShown(shown, printed);
+  for (const [short, full] of words ?? []) copied.set(short, full);
+  return words !== undefined;
+}
+
+async function run(shell: Shell, typed: Typed, kind: "run" | "repeat" | "fails"): Promise<void> {
+  const variables = join(scratch, "variables");
+  let printed = "";
+  const attempt = async (): Promise<boolean> => {
+    const started = start(shell, `${typed.line}\ncode=$?; env -0 > ${variables}; exit $code`);
+    await ended(started.child);
+    printed = started.printed;
+    return (started.child.exitCode !== 0) === (kind === "fails") && isAsShown(typed, printed);
+  };
+  try {
+    if (kind === "repeat") await until(`the shown output of ${typed.line}`, attempt, WAIT);
+    else if (!(await attempt())) throw new Error(`Output or exit code is not as shown: ${typed.line}`);
+  } finally {
+    process.stdout.write(`$ ${typed.line}\n${printed}`);
+  }
+  for (const [, name = "", value = ""] of readFileSync(variables, "utf8").matchAll(/(\w+)=([^\0]*)\0/g))
+    shell[name] = value;
+}
+
+async function keepRunning(terminal: string, commands: readonly Typed[]): Promise<void> {
+  const shell = openShell();
+  const last = commands.at(-1) as Typed;
+  for (const typed of commands.slice(0, -1)) await run(shell, typed, "run");
+  const started = start(shell, `exec ${last.line}`);
+  running.set(terminal, started);
+  const isReady = (): boolean => {
+    if (started.child.exitCode !== null) throw new Error(`It has exited: ${last.line}`);
+    return isAsShown(last, started.printed);
+  };
+  try {
+    await until(`the shown output of ${last.line}`, isReady, WAIT);
+  } finally {
+    process.stdout.write(`$ ${last.line}\n${started.printed}`);
+  }
+}
+
+async function end(terminal: string, signal: NodeJS.Signals): Promise<void> {
+  const started = running.get(terminal);
+  if (started === undefined) throw new Error(`Nothing runs in the terminal "${terminal}".`);
+  running.delete(terminal);
+  started.child.kill(signal);
+  await ended(started.child);
+}
+
+async function follow(steps: readonly Step[]): Promise<void> {
+  const shell = openShell();
+  for (const step of steps) {
+    if (step.kind === "write") writeFileSync(join(shell.PWD ?? home, step.file), step.text);
+    else if (step.kind === "start") await keepRunning(step.terminal, step.commands);
+    else if ("terminal" in step) await end(step.terminal, step.kind === "stop" ? "SIGINT" : "SIGKILL");
+    else for (const typed of step.commands) await run(shell, typed, step.kind);
+  }
+}
+
+try {
+  execFileSync("ip", ["link", "set", "lo", "up"]);
+  mkdirSync(home);
+  const tardi = `#!/bin/sh\nexec "${process.execPath}" "${MAIN}" "$@"\n`;
+  writeFileSync(join(scratch, "tardi"), tardi, { mode: 0o755 });
+  await follow(readSteps(readFileSync(process.argv[2] ?? "", "utf8")));
+} finally {
+  for (const terminal of [...running.keys()]) await end(terminal, "SIGKILL");
+  rmSync(scratch, { recursive: true, force: true });
+}
