@@ -15,7 +15,7 @@ kind: StatefulSet
 metadata: { name: tardigrade }
 spec:
   serviceName: tardigrade
-  # More would be sites of their own until they are joined: docs/guides/sites.md.
+  # Further replicas would be separate sites unless you join them: docs/guides/sites.md.
   replicas: 1
   selector:
     matchLabels: { app: tardigrade }

@@ -9,8 +9,8 @@ import { code, page } from "./markdown.ts";
  * name.
  */
 const TITLES: Readonly<Record<string, string>> = {
-  timer: "Time and chance",
-  alarm: "Once, later",
+  timer: "Timers, time and random numbers",
+  alarm: "One-shot timers",
   "local-time": "Time of day",
   sleep: "Sleep",
   pins: "Pins and ADC",
@@ -23,11 +23,11 @@ const TITLES: Readonly<Record<string, string>> = {
   pulses: "Pulses",
   driver: "For drivers",
   storage: "Stored numbers",
-  "text-buffer": "Texts",
+  "text-buffer": "Strings",
   telemetry: "Readings, events, errors, log",
   shadow: "Shadow",
   command: "Commands",
-  "codes.generated": "Statuses to return or compare with",
+  "codes.generated": "Status codes",
   policies: "Policies",
   limiters: "Rate limits",
   anomaly: "Anomalies",
@@ -36,7 +36,8 @@ const TITLES: Readonly<Record<string, string>> = {
   sampler: "Samplers",
   clocks: "Clocks",
   placement: "Placement",
-  synod: "Agreeing on one number",
+  synod: "Single-decree Paxos",
+  updates: "Updates",
   text: "Around a device's bytes",
 };
 

@@ -30,7 +30,7 @@ export function commandPage(): string {
   const common = [...shared.keys()].map((text) => `- ${text}`).join("\n");
   const rows = table(commands, [
     { title: "command", of: (command) => code(usageOf(command)) },
-    { title: "what", of: (command) => prose(command.description()) },
+    { title: "description", of: (command) => prose(command.description()) },
     { title: "options", of: optionsOf },
   ]);
   return page("the commands' own help", "Commands", [INTRO, common, rows]);

@@ -43,7 +43,7 @@ export function configurationPage(): string {
       { title: "key", of: ({ path }) => code(path) },
       { title: "default", of: defaultOf },
       { title: "range", of: ({ schema }) => rangeOf(schema) },
-      { title: "what", of: ({ schema }) => prose(schema.description ?? "") },
+      { title: "description", of: ({ schema }) => prose(schema.description ?? "") },
     ],
   );
   return page("host/cli/config-schema.ts", "tardigrade.yaml", [INTRO, rows]);

@@ -7,13 +7,13 @@ export function environmentsPage(): string {
     "The gateway detects the environment in which it runs, and shows it in its log and in `tardi doctor`. It uses the first row that matches. It reads memory and CPU limits from the cgroup.",
     table(KINDS, [
       { title: "environment", of: ({ kind }) => kind },
-      { title: "known by", of: ({ sign }) => sign },
+      { title: "detected by", of: ({ sign }) => sign },
     ]),
     "The environment changes the following defaults. `tardi config get` marks such values with `environment`. To override one, set its key yourself.",
     table(CHOICES, [
-      { title: "with", of: ({ where }) => where },
+      { title: "condition", of: ({ where }) => where },
       {
-        title: "it chooses",
+        title: "defaults",
         of: ({ settings }) =>
           Object.entries(settings)
             .map((pair) => code(pair.join(": ")))

@@ -17,7 +17,7 @@ export function errorPage(): string {
       { title: "severity", of: ([, row]: (typeof rows)[number]) => row.severity },
       { title: "recovery", of: ([, row]: (typeof rows)[number]) => row.recovery },
       { title: "HTTP", of: ([name]: (typeof rows)[number]) => String(statusOf(name)) },
-      { title: "what happened, what to do", of: ([, row]: (typeof rows)[number]) => prose(row.help) },
+      { title: "meaning and remedy", of: ([, row]: (typeof rows)[number]) => prose(row.help) },
     ];
     return `## ${index + 1}xx ${category}\n\n${table(rows, columns)}`;
   });

@@ -261,7 +261,7 @@ export function entryTable(entries: readonly Entry[]): string {
   return table(rows, [
     { title: "name", of: ({ signatures }) => signatures.map(code).join("<br>") },
     {
-      title: "what",
+      title: "description",
       of: ({ entry }) => [prose(entry.doc), ...membersOf(entry)].filter(Boolean).join("<br>"),
     },
   ]);

@@ -52,7 +52,7 @@ export async function httpPage(): Promise<string> {
   );
   const routeTable = table(routes, [
     { title: "route", of: ({ route }) => code(route) },
-    { title: "what", of: ({ operation }) => prose(operation.summary ?? "") },
+    { title: "description", of: ({ operation }) => prose(operation.summary ?? "") },
     { title: "takes (`?`: may be left out)", of: ({ operation }) => inputsOf(operation).join("<br>") },
     { title: "answers", of: ({ operation }) => answerOf(operation) },
   ]);

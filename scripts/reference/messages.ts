@@ -38,7 +38,7 @@ function fieldTable(fields: readonly Field[]): string {
     { title: "field", of: ({ field }) => code(field.optional === true ? `${field.name}?` : field.name) },
     { title: "type, range", of: ({ field }) => rangeOf(field) },
     { title: "since", of: ({ field }) => (field.since === undefined ? "" : `1.${field.since}`) },
-    { title: "what", of: ({ field }) => prose(field.doc) },
+    { title: "description", of: ({ field }) => prose(field.doc) },
   ]);
 }
 

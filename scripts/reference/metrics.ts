@@ -12,7 +12,7 @@ export function metricPage(): string {
       of: ({ name, labels }) => code(labels.length === 0 ? name : `${name}{${labels.join(",")}}`),
     },
     { title: "kind", of: ({ kind }) => kind },
-    { title: "what", of: ({ help }) => prose(help) },
+    { title: "description", of: ({ help }) => prose(help) },
   ]);
   return page("host/observe/metric-table.ts", "Metrics", [INTRO, rows]);
 }

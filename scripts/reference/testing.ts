@@ -26,8 +26,8 @@ export function testingPage(): string {
     table(types, [
       { title: "type", of: ([type]) => code(type) },
       { title: "class", of: ([, { Class }]) => code(Class.name) },
-      { title: "needs", of: ([, { needs }]) => keysOf(needs) },
-      { title: "may have", of: ([, { takes }]) => keysOf(takes) },
+      { title: "required keys", of: ([, { needs }]) => keysOf(needs) },
+      { title: "optional keys", of: ([, { takes }]) => keysOf(takes) },
       { title: "controls", of: ([, { controls }]) => keysOf(controls) },
       { title: "leads", of: ([type]) => leadsOf(type) },
     ]),

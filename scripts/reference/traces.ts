@@ -18,7 +18,7 @@ export function tracesPage(): string {
     table(Object.entries(HOPS), [
       { title: "span", of: ([hop]) => code(hop) },
       { title: "time", of: ([, { what }]) => what },
-      { title: "when it is long, look at", of: ([, { resource }]) => resource },
+      { title: "if it is slow, check", of: ([, { resource }]) => resource },
     ]),
     "Only a sampled batch has the spans `callback` and `batch`, which add about 10 bytes to its message. A board takes its time from its gateway, so `link` also includes the delay of the message that set the board's clock. Spans that cross nodes are only as accurate as those nodes' clocks.",
     table(

@@ -11,6 +11,7 @@ export const LONG: readonly string[] = [
   "page/page",
   "peers/pack",
   "peers/alert-receivers",
+  "peers/tutorials",
   "packages/core-package",
   "boards/native/toolchain",
   "host/cli/site-boxes",

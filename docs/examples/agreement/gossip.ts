@@ -1,4 +1,4 @@
-// Three members, here in one program. The shed knows only the barn, and hears what the attic has seen.
+// Three members run in one program. The shed has only the barn's address, but learns the attic's facts too.
 import { randomBytes } from "node:crypto";
 import { type Fact, type GroupMember, openGossip } from "tardigrade/gossip";
 

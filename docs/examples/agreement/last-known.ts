@@ -1,4 +1,4 @@
-// node last-known.ts PORT PORT PORT: three boxes, here in one program, keep their devices' last known values.
+// node last-known.ts PORT PORT PORT: three members in one program replicate their devices' latest values.
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { openLeaderless } from "tardigrade/replication";
@@ -13,7 +13,7 @@ const members = Object.fromEntries(process.argv.slice(2).map((port, at) => [at +
 const openBox = (id: number) =>
   openLeaderless<Reading>({
     ...{ id, members, token, folder: `box-${id}`, n: 3, r: 1, w: 1, repairMs: 100 },
-    // Of two that were written apart, the one that was measured later counts.
+    // Of two concurrent writes, the one that was measured later wins.
     merge: (readings) => readings.reduce((one, other) => (other.atMs > one.atMs ? other : one)),
   });
 

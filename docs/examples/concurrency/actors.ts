@@ -1,4 +1,4 @@
-// A meter's lines come in pieces. After a garbled one, its parser starts afresh.
+// A meter's lines arrive in pieces. After a garbled line, the parser actor is restarted.
 import { isMainThread } from "node:worker_threads";
 import { actorSystem, actorThreads } from "tardigrade/actors";
 

@@ -1,4 +1,4 @@
-// A thread samples; the main one uploads full batches, or what it has after a quiet second.
+// A worker takes samples. The main thread uploads each full batch, or a partial one after an idle second.
 import { isMainThread, Worker, workerData } from "node:worker_threads";
 import { attach, select, sharedChannels } from "tardigrade/channels";
 
@@ -17,7 +17,7 @@ if (isMainThread) {
       { timeoutMs: 1000 },
     );
     if (value !== undefined && batch.push(value) < 100) continue;
-    uploaded += batch.splice(0).length; // Await the upload here: the sampler then waits too.
+    uploaded += batch.splice(0).length; // If you await the upload here, the sampler waits too.
     if (name === "reading" && value === undefined) break;
   }
   console.log(`${uploaded} readings uploaded`);

@@ -1,4 +1,4 @@
-// How long was a freezer too warm? A year of readings, searched in place on all cores.
+// Searches a year of readings on all cores, to find out how long a freezer was too warm.
 import { isMainThread } from "node:worker_threads";
 import { type Task, taskPool } from "tardigrade/tasks";
 

@@ -1,4 +1,4 @@
-// node tank.ts: a tank that is drawn from by day, and a pump that draws too much current for its flow.
+// node tank.ts: forecasts a tank's level, and detects a pump that draws too much current for its flow.
 import { crossing, forecast, isolationForest } from "tardigrade/insight";
 
 const litres = Array.from({ length: 96 }, (_, hour) => 900 - 5 * hour + 20 * Math.sin((hour * Math.PI) / 12));

@@ -1,7 +1,7 @@
 proxy:
   port: 8000
   services:
-    # An old camera: it hangs, sends without end, and falls over at the third caller.
+    # An old camera that hangs, sends endless responses, and crashes with more than two callers.
     - name: camera
       urls: [http://192.168.1.20]
       concurrency: 2
@@ -15,7 +15,7 @@ proxy:
     - path: /camera
       stripPath: true
       service: camera
-    # A tenth of the requests try the new version, until it does worse than the old one.
+    # A tenth of the requests go to the new version, unless it does worse than the old one.
     - path: /orders
       service: orders
       canary: { service: orders-next, percent: 10 }

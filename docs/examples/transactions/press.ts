@@ -1,4 +1,4 @@
-// node press.ts redis://127.0.0.1:6379: two workers, and a press that obeys only the newest holder.
+// node press.ts redis://127.0.0.1:6379: two workers share a press, which obeys only the newest token.
 import { Redis } from "ioredis";
 import { redisLocks } from "tardigrade/locks";
 
