@@ -57,6 +57,8 @@ export interface SiteAccess {
   readonly brokers?: BrokersAccess;
   /** To be called when the gateway has started. */
   readonly attach?: (gateway: NodeGateway) => void;
+  /** Resolves when this node learns that the site has removed it. */
+  readonly removed?: Promise<void>;
   /** Asks them all. */
   readonly boxes?: () => Promise<SiteBoxes>;
 }

@@ -8,13 +8,15 @@ import type { SiteAccess } from "./site-access.ts";
 
 export function siteAlerts(
   site: string,
-  { gateway, leaseSeconds, openKv, boxes: ask }: SiteAccess,
+  { gateway, leaseSeconds, openKv, boxes: ask, removed }: SiteAccess,
   { core, clock }: Pick<ShareParts, "core" | "clock">,
 ): SiteAlerts & { close(): Promise<void> } {
   const kv = openKv();
   const store = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
   return {
-    ...{ gateway, store },
+    gateway,
+    store,
+    removed,
     elect: (signal) =>
       store.elect("alerts", new TextEncoder().encode(gateway), { signal, ttlMs: leaseSeconds * 1000 }),
     boxes: async () =>

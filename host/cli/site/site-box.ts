@@ -49,7 +49,7 @@ export interface SiteBoxParts {
 }
 
 export interface SiteBox
-  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "boxes">> {
+  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "removed" | "boxes">> {
   close(): Promise<void>;
 }
 
@@ -151,6 +151,7 @@ export async function openSiteBox(
     });
     return {
       openKv,
+      removed: removal.learnt,
       attach: (given) => {
         attached = given;
         started.resolve(given);

@@ -45,6 +45,8 @@ export interface DrillSiteOptions extends Pick<DrillBoardParts, "system" | "imag
   /** For one life of a box, whose clock ends with it. */
   readonly settings: (box: BoxName, clock: Clock) => Partial<AlertSettings>;
   readonly onOpen?: (box: BoxName, gateway: Gateway, clock: Clock) => void;
+  /** Resolves when the node learns that it has been removed. */
+  readonly removed?: (box: BoxName) => Promise<void> | undefined;
   /** Of every box. */
   readonly rollouts?: Pick<GatewayOptions, "transactions" | "releases">;
 }
@@ -189,6 +191,7 @@ export class DrillSite {
             elect: elect(this.#offices.alerts),
             store: this.store.client(clock, () => isAlive() && box.reachesStore),
           },
+          removed: this.#options.removed?.(name),
           boxes: async () =>
             BOXES.map((one) =>
               this.#network.isCut(number, BOXES.indexOf(one) + 1) && one !== name

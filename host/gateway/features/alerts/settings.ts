@@ -67,6 +67,8 @@ export interface SiteAlerts {
   readonly store: SiteStore;
   /** Resolves when this box is the one that judges and sends. */
   elect(signal: AbortSignal): Promise<Lock>;
+  /** Resolves when this node learns that the site has removed it. */
+  readonly removed?: Promise<void> | undefined;
   /** The boxes that should be there. Without `answers` their lease says whether they are. */
   boxes(): Promise<readonly { readonly name: string; readonly answers?: boolean }[]>;
 }

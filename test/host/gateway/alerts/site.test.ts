@@ -18,7 +18,7 @@ const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
 async function siteOf(
   seed: number,
   onSending: (box: BoxName) => void = () => undefined,
-  more: Pick<DrillSiteOptions, "rollouts"> = {},
+  more: Pick<DrillSiteOptions, "rollouts" | "removed"> = {},
 ) {
   const got: (Notification & { box: BoxName })[] = [];
   const site = new DrillSite({
@@ -111,6 +111,21 @@ test.each(["attic", "barn"] as const)(
     expect(BOXES.flatMap((one) => openAt(site, one))).toEqual([]);
   },
 );
+
+test("a partitioned node that learns of its removal ends the alert that it has sent", async () => {
+  const removal = Promise.withResolvers<void>();
+  const { site, got } = await siteOf(1, undefined, {
+    removed: (box) => (box === "barn" ? removal.promise : undefined),
+  });
+  site.setStore("barn", false);
+  await site.clock.advance(2 * MINUTE);
+  removal.resolve();
+  await site.clock.advance(500);
+  const told = (): string[] => got.map(({ status, alert }) => `${status} ${alert.code}`);
+  expect(told()).toEqual(["firing NO_MAJORITY", "resolved NO_MAJORITY"]);
+  await site.clock.advance(2 * MINUTE);
+  expect(told()).toHaveLength(2);
+});
 
 test("a device that falls silent long after a node has gone has an alert of its own", async () => {
   const { site } = await siteOf(1);

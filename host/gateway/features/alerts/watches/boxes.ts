@@ -38,6 +38,13 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
     answeredMs = host.clock.monotonicMs();
     own.clear(own.own("majority"));
   };
+  let isRemoved = false;
+  // The store will never answer it again, and nobody else can end an alert that this node has sent.
+  site.removed?.then(() => {
+    isRemoved = true;
+    answered();
+    alerting.step();
+  });
   const silentMs = (): number => host.clock.monotonicMs() - answeredMs;
   /** Unlike the store's list, these are known without a majority. */
   let unanswered: readonly string[] = [];
@@ -45,6 +52,7 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
     unanswered = (await site.boxes()).flatMap(({ name, answers }) => (answers === false ? [name] : []));
   };
   return () => {
+    if (isRemoved) return;
     store.get("alerts").then(answered, () => undefined);
     if (silentMs() < MINUTE_MS / 2) unanswered = [];
     else ask().catch(() => undefined);
