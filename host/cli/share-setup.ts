@@ -7,12 +7,14 @@ import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { SharedStore } from "../cluster/client/shared-store.ts";
+import { Feed } from "../cluster/coordination/feed.ts";
 import { DeviceOwnership, type DeviceOwnershipOptions } from "../cluster/ownership/device-ownership.ts";
 import {
   readMembership as readRoster,
   membershipRange as rosterRange,
 } from "../cluster/ownership/membership.ts";
 import type { Core } from "../core/core.ts";
+import { createBackoff } from "../core/policy/backoff.ts";
 import type { DeviceShare, OpenShare } from "../gateway/features/ownership-gate.ts";
 import { readText } from "../io/access-store.ts";
 import { systemRandom } from "../io/random.ts";
@@ -22,6 +24,7 @@ import type { SiteAccess } from "./site/site-access.ts";
 const LEASE_FILE = "lease";
 /** For the store's word on who is left, when the gateway closes. */
 const LOOK_MS = 1_000;
+const WATCH_AGAIN = { baseMs: 100, capMs: 2_000 } as const;
 
 /** Before a site's keys in the store. */
 export function prefixOf(site: string): string {
@@ -52,6 +55,14 @@ export function shareOf(
         ...keptLease(data),
       },
     );
+    const prefix = `${prefixOf(site)}/`;
+    const feed = new Feed({
+      kv,
+      clock,
+      prefix,
+      backoff: createBackoff({ core, random: systemRandom() }, WATCH_AGAIN),
+    });
+    feed.listen(prefix, () => ownership.look());
     ownership.on("settled", ({ members, epoch }) =>
       logger.info("devices are shared", { gateways: members.map(({ id }) => id).join(", "), epoch }),
     );
@@ -86,6 +97,7 @@ export function shareOf(
         };
       },
       close: async () => {
+        feed.close();
         await ownership.close();
         const isLast = await Promise.race([isEmpty(kv, site), patience(clock)]);
         kv.close();

@@ -87,6 +87,9 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   /** Members by the local devices that only they can reach. */
   #locals: ReadonlyMap<string, string> = new Map();
   #isOpen = true;
+  #isLookDue = false;
+  /** The loop sleeps between two reads, and not after a failure. */
+  #isResting = false;
   #wake: (() => void) | undefined;
   readonly #running: Promise<void>;
 
@@ -153,6 +156,12 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     return this.#reporter.on(event, listener);
   }
 
+  /** Reads the membership now instead of after `lookMs`. For a caller that watches the store's keys. */
+  look(): void {
+    this.#isLookDue = true;
+    if (this.#isResting) this.#wake?.();
+  }
+
   /** Gives up all devices. Resolves after release(), waiting 2 s at most for the store's answer. */
   async close(): Promise<void> {
     if (this.#isOpen) {
@@ -199,6 +208,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     if (this.#lease === undefined) await this.#join();
     const lease = this.#lease;
     if (lease === undefined) return;
+    this.#isLookDue = false;
     const view = await this.#read();
     // Renewals go on meanwhile, and may have found that it is over.
     if (!this.#isOpen || this.#lease !== lease) return;
@@ -222,8 +232,11 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
       return;
     }
     if (membership.revision > 0 && !this.#assignment.isSettled) this.#settle(view);
+    if (this.#isLookDue) return;
     const isCalm = this.#assignment.isSettled && this.#differsMs === undefined;
+    this.#isResting = true;
     await this.#sleep(isCalm ? this.#lookMs : this.#lookMs / LOOKS_DURING_HANDOVER);
+    this.#isResting = false;
   }
 
   async #join(): Promise<void> {

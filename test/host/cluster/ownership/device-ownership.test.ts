@@ -157,6 +157,20 @@ describe("when a gateway joins", () => {
 });
 
 describe("when a gateway goes", () => {
+  test("and the other is told to look, it takes over without waiting for its next read", () =>
+    story(async (site) => {
+      const a = site.join("a");
+      await site.until("all are a's", () => a.owned().length === DEVICES.length);
+      const b = site.join("b", { lookMs: 10_000 });
+      await site.until("b has some", () => b.ownership.state.isSettled && b.owned().length > 0, 10_000);
+      await a.ownership.close();
+      await site.context.sleep(1_000);
+      expect(b.owned().length).toBeLessThan(DEVICES.length);
+      b.ownership.look();
+      await site.until("all are b's", () => b.owned().length === DEVICES.length, 1_000);
+      await b.ownership.close();
+    }));
+
   test("and another joins before its lease has ended, only its own devices wait", () =>
     story(async (site) => {
       let isDead = false;
