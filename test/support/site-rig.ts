@@ -36,6 +36,8 @@ export class SiteRig {
   /** For the gateways that are opened from now on. */
   copies: Pick<CopiesOptions, "version" | "catchUpBytesPerSecond"> = {};
   segmentBytes = 64 * 1024;
+  /** Further options of the gateways that are opened from now on. */
+  more: (name: string) => Partial<GatewayOptions> = () => ({});
   /** What ended gateways that were not killed. */
   readonly fatal: Error[] = [];
 
@@ -87,6 +89,7 @@ export class SiteRig {
           if (box.life === life) this.fatal.push(error);
         },
         ...(isAlone ? { forwarder: this.#forwarder(box, life) } : this.#sitePart(name, life, transport)),
+        ...this.more(name),
       }),
     );
     box.gateway = gateway;
@@ -118,6 +121,7 @@ export class SiteRig {
       },
       copies: {
         ...{ gateway: name, transport, ...this.copies },
+        slot: () => box.number,
         peers: () => this.boxes.map(({ number }) => number).filter((number) => number !== box.number),
       },
     };

@@ -222,9 +222,15 @@ export class Projection {
     const touched = new Set<DeviceRow>();
     const byClock = new Map<RunClocks, Reading[]>();
     const byRun = new Map<SiteRun | undefined, SiteEffects>();
-    const effectsOf = (run: SiteRun | undefined): SiteEffects => {
+    const effectsOf = (
+      transaction: StateTransaction,
+      { body }: Positioned,
+      run: SiteRun | undefined,
+    ): SiteEffects => {
       const isCopy = run !== undefined && !run.isOwn;
-      const clocks = this.clocks.of(isCopy ? clockOf(run) : undefined);
+      const isFirst = body.type === "run" && body.isAfterHole !== true;
+      const gateway = isCopy ? clockOf(run) : undefined;
+      const clocks = this.clocks.of(transaction, { gateway, run: run?.run, isFirst });
       const readings = byClock.get(clocks) ?? [];
       byClock.set(clocks, readings);
       const effects = {
@@ -234,17 +240,22 @@ export class Projection {
       byRun.set(run, effects);
       return effects;
     };
+    const storeReadings = (transaction: StateTransaction): void => {
+      for (const [clocks, readings] of byClock)
+        this.#options.history.appendAll(transaction, readings.splice(0), clocks.current);
+    };
     await this.#whenRoom((transaction) => {
       for (const record of batch) {
         if (record.offset <= this.applied) continue;
         const run = this.runs.apply(record, this.applied);
-        const effects = byRun.get(run) ?? effectsOf(run);
+        const effects = byRun.get(run) ?? effectsOf(transaction, record, run);
+        // What came before was timed by the clock as it was.
+        if (record.body.type === "clock") storeReadings(transaction);
         this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
         indexLogs(transaction, record, effects);
         this.applied = record.offset;
       }
-      for (const [clocks, readings] of byClock)
-        this.#options.history.appendAll(transaction, readings, clocks.current);
+      storeReadings(transaction);
       this.histograms.save(transaction);
       this.runs.save(transaction);
       this.forwarded.save(transaction);
@@ -338,9 +349,7 @@ export class Projection {
     const { body, wallMs, gateway, source } = record;
     if (body.type !== "clock") return;
     const { history } = this.#options;
-    const { clocks, isCopy, readings, touched } = effects;
-    // What came before was told by the clock as it was.
-    history.appendAll(transaction, readings.splice(0), clocks.current);
+    const { clocks, isCopy, touched } = effects;
     const heardBy = isCopy ? gateway : undefined;
     const rows = [...this.rows.values()].filter((row) => row.heardBy === heardBy);
     const now = { history, rows, wallMs };

@@ -24,9 +24,17 @@ const KEY = "gateway/clock";
 /** Clocks of the site's other gateways, whose readings were copied. */
 const OTHERS = "gateway/clock/";
 const OTHERS_END = "gateway/clock0";
+/** Clocks of a node's earlier runs, whose last records may be copied after the next run has begun. */
+const FORMER = "gateway/former-clock/";
+const FORMER_END = "gateway/former-clock0";
+const FORMER_MAX = 16;
 
 /** The run that the log is in, as its records told. */
 interface Run {
+  /**
+   * Its number in a site (site-runs.ts); absent where the gateway ran alone, and in data of version 0.2.0.
+   */
+  number?: number;
   /** When it began, by the clock as it is now. */
   beganMs: number;
   /** Each with what it was off, oldest first; the last one gives the times of now. */
@@ -40,7 +48,7 @@ interface Now {
 }
 
 export class RunClocks {
-  readonly #key: string;
+  #key: string;
   readonly #draw: () => number;
   /** A log may begin in the midst of a run. Clock 0 is never off: what has its true time is of that one. */
   #run: Run;
@@ -67,12 +75,32 @@ export class RunClocks {
     if (bytes !== undefined) this.#run = JSON.parse(new TextDecoder().decode(bytes)) as Run;
   }
 
+  get runNumber(): number | undefined {
+    return this.#run.number;
+  }
+
+  /** Makes these the clocks of a site's run. */
+  claim(transaction: StateTransaction, number: number): this {
+    this.#run.number = number;
+    this.#save(transaction);
+    return this;
+  }
+
+  /** Moves these clocks to `formerKey`. Returns a copy in their place, with which the next run begins. */
+  handOn(transaction: StateTransaction, formerKey: string): RunClocks {
+    const next = new RunClocks(this.#key, this.#draw);
+    next.#run = structuredClone(this.#run);
+    this.#key = formerKey;
+    this.#save(transaction);
+    return next;
+  }
+
   /**
    * A gateway has started. Nothing ties its times to those before, but for a run that never heard what time
    * it was: it ended before this one began, and moves on with it. Returns whether one has moved.
    */
   begin(transaction: StateTransaction, now: Now): boolean {
-    const { beganMs } = this.#run;
+    const { beganMs, number } = this.#run;
     const lastMs = Math.max(
       ...now.rows.map(({ lastSeenMs }) => lastSeenMs).filter((ms) => ms >= beganMs && ms < UNSET_MS_MAX),
     );
@@ -83,6 +111,7 @@ export class RunClocks {
     this.#run = goesOn
       ? { beganMs: this.#run.beganMs, clocks: [...this.#run.clocks, next] }
       : { beganMs: now.wallMs, clocks: [next] };
+    if (number !== undefined) this.#run.number = number;
     this.#save(transaction);
     return isLost;
   }
@@ -118,36 +147,72 @@ export class RunClocks {
   }
 }
 
-/** The clock of each gateway whose readings are here. */
+/**
+ * The clocks of each node whose readings are here. Runs are copied in any order, and a step must move the
+ * same readings at every node, so each run keeps clocks of its own.
+ */
 export class SiteClocks {
   #last = 1;
-  readonly #own = new RunClocks(KEY, () => this.#next());
-  readonly #others = new Map<string, RunClocks>();
+  /** Those of each node's run that began here last, by their keys. */
+  readonly #newest = new Map([[KEY, new RunClocks(KEY, () => this.#next())]]);
+  readonly #former = new Map<string, RunClocks>();
 
-  /** Without a name this gateway's. */
-  of(gateway: string | undefined): RunClocks {
-    if (gateway === undefined) return this.#own;
-    let clocks = this.#others.get(gateway);
-    if (clocks === undefined) {
-      clocks = new RunClocks(OTHERS + gateway, () => this.#next());
-      this.#others.set(gateway, clocks);
-    }
-    return clocks;
+  /**
+   * Returns the clocks for a record. `gateway` is undefined for this one, and `run` where it runs alone.
+   * `isFirst`: the record is the first of its run.
+   */
+  of(
+    transaction: StateTransaction,
+    {
+      gateway,
+      run,
+      isFirst,
+    }: {
+      readonly gateway?: string | undefined;
+      readonly run?: number | undefined;
+      readonly isFirst: boolean;
+    },
+  ): RunClocks {
+    const key = gateway === undefined ? KEY : OTHERS + gateway;
+    const newest = this.#newest.get(key) ?? this.#add(this.#newest, key);
+    if (run === undefined || newest.runNumber === run) return newest;
+    if (newest.runNumber === undefined) return newest.claim(transaction, run);
+    const prefix = `${FORMER}${gateway ?? ""} `;
+    const known = this.#former.get(prefix + run);
+    if (known !== undefined) return known;
+    this.#forgetOldest(transaction, prefix);
+    if (!isFirst) return this.#add(this.#former, prefix + run).claim(transaction, run);
+    const next = newest.handOn(transaction, prefix + newest.runNumber);
+    this.#former.set(prefix + newest.runNumber, newest);
+    this.#newest.set(key, next);
+    return next.claim(transaction, run);
   }
 
   /** What clocks before this one gave is not corrected any more. */
   get first(): number {
-    return Math.min(this.#own.first, ...[...this.#others.values()].map(({ first }) => first));
+    return Math.min(...[...this.#newest.values(), ...this.#former.values()].map(({ first }) => first));
   }
 
   load(state: StateReader): void {
-    this.#own.load(state);
-    this.#last = this.#own.current;
-    for (const [key] of state.range({ from: OTHERS, to: OTHERS_END })) {
-      const clocks = this.of(key.slice(OTHERS.length));
-      clocks.load(state);
-      this.#last = Math.max(this.#last, clocks.current);
-    }
+    for (const [key] of state.range({ from: OTHERS, to: OTHERS_END })) this.#add(this.#newest, key);
+    for (const [key] of state.range({ from: FORMER, to: FORMER_END })) this.#add(this.#former, key);
+    const all = [...this.#newest.values(), ...this.#former.values()];
+    for (const clocks of all) clocks.load(state);
+    this.#last = Math.max(...all.map(({ current }) => current));
+  }
+
+  #add(to: Map<string, RunClocks>, key: string): RunClocks {
+    const clocks = new RunClocks(key, () => this.#next());
+    to.set(key, clocks);
+    return clocks;
+  }
+
+  #forgetOldest(transaction: StateTransaction, prefix: string): void {
+    const own = [...this.#former].filter(([key]) => key.startsWith(prefix));
+    const [[key] = []] = own.sort(([, one], [, other]) => one.current - other.current);
+    if (key === undefined || own.length < FORMER_MAX) return;
+    this.#former.delete(key);
+    transaction.delete(key);
   }
 
   #next(): number {
