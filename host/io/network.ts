@@ -6,7 +6,7 @@ import type { ByteStream, Dispose, Network } from "./seams.ts";
 /** A writer that ignores write() saying false is cut off when this many bytes wait. */
 const SEND_BYTES_HARD_MAX = 16 * 1024 * 1024;
 /** The kernel probes a connection that was idle for so long, and ends it after ten probes, a second apart. */
-const KEEP_ALIVE_MS = 5_000;
+const KEEP_ALIVE_MS = 30_000;
 /** A closed stream gives up its unsent bytes when the other side takes none for so long. */
 const LINGER_MS = 10_000;
 

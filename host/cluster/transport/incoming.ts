@@ -14,7 +14,7 @@ import {
   type Hello,
   PEER_PROTOCOL_VERSION,
 } from "./frame.ts";
-import { SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
+import { RECEIVER_SILENT_TICKS_MAX, startTicks } from "./liveness.ts";
 import type { PeerGate } from "./peer-transport.ts";
 
 /** Connections taken at a time, greeted or not; more are refused. */
@@ -163,7 +163,7 @@ export class IncomingLinks {
     if (link.silentTicks === 1) this.#options.onHeard(link.from);
     if (!link.hasHeartbeats) return;
     if (link.silentTicks === 1) link.stream.write(HEARTBEAT);
-    else if (link.silentTicks > SILENT_TICKS_MAX) this.#end(link, "TIMED_OUT");
+    else if (link.silentTicks > RECEIVER_SILENT_TICKS_MAX) this.#end(link, "TIMED_OUT");
   }
 
   #refuse(link: Link, code: ErrorCode): void {

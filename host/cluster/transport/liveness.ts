@@ -14,6 +14,11 @@ import type { Clock, Dispose } from "../../io/seams.ts";
 export const TICK_MS = 1_000;
 /** Silence is counted in ticks, so that a process that was paused does not blame the other end. */
 export const SILENT_TICKS_MAX = 5;
+/**
+ * The receiver can wait longer, because the sender's next connection replaces a dead one at once. Its limit
+ * only frees the connections of a sender that never returns.
+ */
+export const RECEIVER_SILENT_TICKS_MAX = 60;
 
 /** Calls `tick` every TICK_MS until the returned function is called, which `tick` itself may do. */
 export function startTicks(clock: Clock, tick: () => void): Dispose {

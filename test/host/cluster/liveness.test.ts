@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import { encodeResponse, KIND, MORE } from "../../../host/cluster/service/protocol.ts";
 import { decodeHello, encodeAnswer, encodeHello } from "../../../host/cluster/transport/frame.ts";
+import { RECEIVER_SILENT_TICKS_MAX, TICK_MS } from "../../../host/cluster/transport/liveness.ts";
 import type { ByteStream, Network } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
@@ -97,7 +98,7 @@ describe("the transport", () => {
     const { world, a, b, stick } = await pair();
     stick({ out: true, back: true });
     await a.transport.close();
-    await world.clock.advance(HEALED_MS);
+    await world.clock.advance(RECEIVER_SILENT_TICKS_MAX * TICK_MS + HEALED_MS);
     expect(b.counts["in TIMED_OUT"]).toBe(1);
   });
 
