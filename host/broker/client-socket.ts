@@ -15,7 +15,7 @@ export interface ClientSocket {
   pause(): unknown;
   resume(): unknown;
   setNoDelay(noDelay: boolean): unknown;
-  setTimeout(ms: number, onTimeout: () => void): unknown;
+  readonly setTimeout: (ms: number, onTimeout: () => void) => unknown;
   end(): unknown;
   destroy(): unknown;
   destroySoon(): void;
@@ -70,7 +70,7 @@ export class StreamSocket extends EventEmitter implements ClientSocket {
   cork(): void {}
   uncork(): void {}
   setNoDelay(): void {}
-  setTimeout(): void {}
+  readonly setTimeout = (): void => undefined;
 
   #flow(): void {
     while (!this.#isPaused && !this.destroyed && this.#unread.length > 0 && this.listenerCount("data") > 0)

@@ -26,6 +26,8 @@ const CLOCK_STEP_MS = 1_000;
 /** A node that retires gives up when no other node has copied any more of its log for this long. */
 const RETIRE_MS = 20_000;
 const RETIRE_LOOK_MS = 50;
+/** Third-party devices wait this long at most for a node that starts and does not hear the others. */
+const SOURCES_MS = 6_000;
 
 /** Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a disk error. */
 export function openGateway(options: GatewayOptions): Promise<Gateway> {
@@ -136,36 +138,49 @@ async function start(
   await subscribe(options, layers, { queries, disposers });
   disposers.push(...(await storing.open()));
   await proxies.listen(options.sources ?? []);
+  const openSources = once(async () => (layers.life.isOver ? undefined : proxies.open()));
   const openLinks = async (): Promise<void> => {
     if (layers.life.isOver) return;
     links.open();
-    await proxies.open();
+    await openSources();
     layers.life.isStarted = true;
   };
   if (copies === undefined) await openLinks();
   else {
-    // Devices at this machine go on where they were, also where its disk is a new one.
-    copies.joined
-      .then(level)
-      .then(openLinks)
-      .catch((error: unknown) => reportError(monitor, "links", error));
+    const failed = (error: unknown): void => reportError(monitor, "links", error);
+    // Local links open only after catching up with the other nodes, so that boards resume at the right
+    // sequence number even on a new disk. Third-party devices need the others only for their names.
+    copies.joined.then(level).then(openLinks).catch(failed);
+    disposers.push(clock.alarm(SOURCES_MS, () => openSources().catch(failed), { background: true }));
   }
   logger.info("gateway is up", { site, devices: projection.rows.size, logEnd: log.end });
   return queries;
 }
 
+function once(call: () => Promise<void>): () => Promise<void> {
+  let called: Promise<void> | undefined;
+  return () => {
+    called ??= call();
+    return called;
+  };
+}
+
 async function retire(
   { clock }: GatewayOptions,
-  { storing, proxies, links, copies }: Layers,
-): Promise<{ readonly uncopiedBytes: number }> {
+  { storing, proxies, links, copies, log }: Layers,
+): ReturnType<Gateway["retire"]> {
   await storing.retire();
   await proxies.close();
   links.close();
   let [leastBytes, progressMs] = [Number.POSITIVE_INFINITY, clock.monotonicMs()];
   for (;;) {
-    const uncopiedBytes = copies?.uncopiedBytes ?? 0;
-    if (uncopiedBytes < leastBytes) [leastBytes, progressMs] = [uncopiedBytes, clock.monotonicMs()];
-    if (uncopiedBytes === 0 || clock.monotonicMs() - progressMs > RETIRE_MS) return { uncopiedBytes };
+    // What was acknowledged was on two disks, and should stay so.
+    const [uncopiedBytes = log.syncedEnd - log.start, secondBytes = uncopiedBytes] =
+      copies?.uncopiedBytes ?? [0];
+    const lackedBytes = uncopiedBytes + secondBytes;
+    if (lackedBytes < leastBytes) [leastBytes, progressMs] = [lackedBytes, clock.monotonicMs()];
+    if (lackedBytes === 0 || clock.monotonicMs() - progressMs > RETIRE_MS)
+      return { uncopiedBytes, isRedundant: lackedBytes === 0 };
     await new Promise<void>((resolve) => clock.alarm(RETIRE_LOOK_MS, resolve));
   }
 }

@@ -93,10 +93,15 @@ export interface Gateway extends GatewayService {
   /** Resolves when everything synced so far is applied to the state. For tests and orderly shutdowns. */
   settled(): Promise<void>;
   /**
-   * Prepares a node's removal from its site: it refuses and sheds all devices, and then waits until another
-   * node has all of its log. `uncopiedBytes` is above 0 if that made no progress for 20 s. Call close() next.
+   * Prepares a node's removal from its site: it refuses and sheds all devices, and then waits until two other
+   * nodes have all of its log, or until copying has made no progress for 20 s. Call close() next.
    */
-  retire(): Promise<{ readonly uncopiedBytes: number }>;
+  retire(): Promise<{
+    /** How much of the log no other node has. */
+    readonly uncopiedBytes: number;
+    /** Two other nodes have all of it, or the only other one has. */
+    readonly isRedundant: boolean;
+  }>;
   close(): Promise<void>;
 }
 

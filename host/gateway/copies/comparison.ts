@@ -75,8 +75,8 @@ type Unasked<Kind extends Question["kind"]> = Omit<FrameOf<Kind>, "id">;
 interface Round {
   readonly peer: CopyPeer;
   readonly untilMs: number;
-  /** What this node had applied before the round. The other node must have it too. */
-  readonly places: readonly (readonly [run: number, place: number])[];
+  /** What this node had applied when it last looked. The other node must have it too. */
+  places: readonly (readonly [run: number, place: number])[];
   readonly clockSteps: number;
   /** The readings of the current series that only one side has. */
   open: { readonly device: string; readonly metric: string; own: RawPoint[]; theirs: RawPoint[] } | undefined;
@@ -225,15 +225,16 @@ export class Comparison {
 
   /** Adds what this node lacks of the current series. */
   async #repair(round: Round): Promise<void> {
-    const { clock, history, projection, meter } = this.#parts;
+    const { history, projection, meter } = this.#parts;
     const { open, untilMs } = round;
     if (open !== undefined && open.theirs.length > 0) {
       const { device, metric } = open;
-      const askedMs = clock.wallMs();
       // A reading that seems to be missing may stand among the newest, or in the future.
-      await this.#fetch(round, { device, metric, fromMs: untilMs, toMs: TIME_MS_MAX });
-      const isNew = ({ timeMs }: RawPoint): boolean =>
-        timeMs > askedMs - SETTLED_MS && timeMs < clock.wallMs() + SETTLED_MS;
+      const tail = { device, metric, fromMs: untilMs, toMs: TIME_MS_MAX };
+      const before = new Set(this.#read(tail, DIFFERENCES_MAX).points.map(({ timeMs }) => timeMs));
+      round.places = this.#places();
+      await this.#fetch(round, tail);
+      const isNew = ({ timeMs }: RawPoint): boolean => timeMs >= untilMs && !before.has(timeMs);
       const { lacked, misplaced } = lackedOf(open, isNew);
       const readings = this.#withRoom(open, lacked).map((point) => ({ device, metric, ...point }));
       if (misplaced > 0) round.misplaced.set(device, (round.misplaced.get(device) ?? 0) + misplaced);
@@ -272,7 +273,7 @@ export class Comparison {
     this.#differing.add(peer);
     const count = [...misplaced.values()].reduce((sum, one) => sum + one, 0);
     const devices = `${[...misplaced.keys()].slice(0, 3).join(", ")}${misplaced.size > 3 ? " and others" : ""}`;
-    const message = `${count} readings of ${devices} have other times here than on node ${peer.gateway}. They cannot be repaired, because it is unknown which time is right. Check the clocks of the nodes.`;
+    const message = `This node and node ${peer.gateway} disagree on the time of ${count} reading${count === 1 ? "" : "s"} of ${devices}. That cannot be repaired, because it is unknown which time is right. Check the clocks of the nodes.`;
     monitor.raise(alertOf(peer), { code: "HISTORY_DIFFERS", message });
     monitor.update(alertOf(peer), message);
   }

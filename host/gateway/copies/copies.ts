@@ -207,16 +207,18 @@ export class Copies implements Cover {
   }
 
   /**
-   * Returns how many bytes of this log the most complete other node lacks, the copies of third nodes
-   * included.
+   * Returns how many bytes of this log each other node lacks, the least first. Copies of third nodes count.
    */
-  get uncopiedBytes(): number {
-    const lackedBy = ({ have }: Pick<CopyPeer, "have">): number => {
+  get uncopiedBytes(): readonly number[] {
+    const lackedBy = (peer: CopyPeer): number => {
       let bytes = 0;
-      for (const [run, place] of this.#held) bytes += Math.max(0, place - (have.get(run) ?? BEGINNING));
+      // A node that is not heard may have lost its disk.
+      for (const [run, place] of this.#held)
+        bytes += Math.max(0, place - (peer.isHeard ? peer.placeOf(run) : BEGINNING));
       return bytes;
     };
-    return Math.min(lackedBy({ have: new Map() }), ...this.#heard().map(lackedBy));
+    const ids = this.#options.peers() ?? [...this.#peers.keys()];
+    return ids.map((id) => lackedBy(this.#peerOf(id))).sort((a, b) => a - b);
   }
 
   /** In the runs that this gateway wrote, as far as its log has them. */
