@@ -5,6 +5,7 @@
  * name has it, more than once if need be; `--seeds N`: at most so many each.
  * `npm run planted -- models`: in actors, channels, transactional memory and tasks; `-- paxos`: in Paxos.
  * `npm run planted -- gossip`, `-- replication`: in those, by their worlds.
+ * `npm run planted -- site`: in the way of a reading through a site, by simulated sites with linked brokers.
  * `npm run planted -- pbft`: in PBFT, by storms and worlds with hostile nodes.
  */
 import { parseArgs } from "node:util";
@@ -17,6 +18,7 @@ import { huntInPbft } from "../test/support/pbft/hunt.ts";
 import { FAMILIES, type Family, hunt as huntInFamily } from "../test/support/worlds/planted.ts";
 import { huntInGossip, PLANTED_GOSSIP } from "../test/support/worlds/planted-gossip.ts";
 import { huntInReplication, PLANTED_REPLICATION } from "../test/support/worlds/planted-replication.ts";
+import { huntInSites, PLANTED_SITE } from "../test/support/worlds/planted-site.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { huntInModels } from "./planted-models.ts";
 
@@ -67,6 +69,15 @@ if (process.argv.includes("paxos")) {
       if (how === undefined) missed += 1;
       console.log(`${how === undefined ? "MISSED" : "caught"}  ${family}: ${bug.name}\n        ${how ?? ""}`);
     }
+  process.exit(missed === 0 ? 0 : 1);
+}
+
+if (process.argv.includes("site")) {
+  for (const bug of PLANTED_SITE.filter(({ name }) => options.only.some((text) => name.includes(text)))) {
+    const how = await huntInSites(bug, Number(options.seeds));
+    if (how === undefined) missed += 1;
+    console.log(`${how === undefined ? "MISSED" : "caught"}  ${bug.name}\n        ${how ?? ""}`);
+  }
   process.exit(missed === 0 ? 0 : 1);
 }
 

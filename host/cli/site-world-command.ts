@@ -21,6 +21,8 @@ export interface SiteWorldCommandOptions extends PlayOptions {
   readonly serial: number;
   readonly picos: number;
   readonly copies?: boolean;
+  readonly ownBrokers?: boolean;
+  readonly meters: number;
   /** Source of the app. */
   readonly app: string;
   readonly faults: "all" | "none" | readonly string[];
@@ -28,6 +30,7 @@ export interface SiteWorldCommandOptions extends PlayOptions {
 
 export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
   const { gateways, boards, serial, picos, app, copies = false, faultEvery: faultEveryMs = {} } = options;
+  const { ownBrokers = false, meters } = options;
   const faults = faultsOf(options.faults);
   checkRates(faultEveryMs, faults);
   const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
@@ -50,7 +53,20 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
   const forMs = options.for * SECOND_MS;
   const job: SiteJob = {
     kind: "site",
-    options: { forMs, gateways, boards, serial, copies, faults, faultEveryMs, system, image, ...emulated },
+    options: {
+      forMs,
+      gateways,
+      boards,
+      serial,
+      copies,
+      ownBrokers,
+      meters,
+      faults,
+      faultEveryMs,
+      system,
+      image,
+      ...emulated,
+    },
     wiring: usableWiring(app),
   };
   return playWorlds(options, {
@@ -70,6 +86,13 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
             ["records of a later version", sum(({ laterRecords }) => laterRecords)],
           ] as const)
         : []),
+      ...(ownBrokers
+        ? ([
+            ["readings of third-party devices", sum(({ meterReadings }) => meterReadings)],
+            ["nodes removed and replaced", sum(({ removals }) => removals)],
+            ["restores of the site", sum(({ restores }) => restores)],
+          ] as const)
+        : []),
     ],
     doubts: (sum) => [
       ...faultDoubts({ isArmed: options.faults !== "none", faults: sum((report) => report.faults) }),
@@ -80,7 +103,8 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
     ],
     again: () => {
       const kinds = typeof options.faults === "string" ? options.faults : options.faults.join(",");
-      return `--gateways ${gateways}${copies ? " --copies" : ""} --boards ${boards} --serial ${serial} --picos ${picos} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
+      const brokers = ownBrokers ? ` --own-brokers --meters ${meters}` : "";
+      return `--gateways ${gateways}${copies ? " --copies" : ""}${brokers} --boards ${boards} --serial ${serial} --picos ${picos} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
     },
   });
 }

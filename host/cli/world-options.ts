@@ -46,6 +46,8 @@ export function addWorld(program: Command): void {
         .conflicts(["nodes", "clients", "consensus", "byzantine"]),
     )
     .option("--copies", "the site's gateways share the boards, and copy each other's logs")
+    .option("--own-brokers", "with --copies: each gateway has a broker of its own, linked with the others")
+    .option("--meters <n>", "with --own-brokers: third-party MQTT devices of the site", integer(0, 1_000), 0)
     .option("--boards <n>", "boards of the site, dealt out among its gateways", integer(1, 1_000), 20)
     .option("--serial <n>", "so many of the boards hang at serial ports", integer(0, 1_000), 0)
     .option("--picos <n>", "so many others are emulated Picos", integer(0, 20), 0)

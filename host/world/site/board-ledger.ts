@@ -33,6 +33,10 @@ export class BoardLedger {
     this.#onDurable = onDurable;
   }
 
+  get acknowledgedCount(): number {
+    return this.#durable.size;
+  }
+
   /** All that it sent is acknowledged, in a session that is open. */
   get isAcknowledged(): boolean {
     return this.#isWelcome && this.#open.length === 0;

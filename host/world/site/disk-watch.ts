@@ -85,9 +85,10 @@ export class DiskWatch {
     for (const other of this.#disks.values()) other.single = new Map(placesOf(other));
   }
 
-  /** It says ONE_COPY. */
+  /** It says ONE_COPY, or runs alone. */
   isAlone(gateway: number): boolean {
-    return this.#disks.get(gateway)?.host.copies?.isAlone === true;
+    const host = this.#disks.get(gateway)?.host;
+    return host !== undefined && host.copies?.isAlone !== false;
   }
 
   /** What is wrong with a board's being told now that this message is durable. */
@@ -113,17 +114,17 @@ export class DiskWatch {
   mayLose(gateway: number): boolean {
     this.#look();
     const disk = this.#disks.get(gateway);
-    if (disk === undefined || this.isAlone(gateway) || !this.#areJoined) return false;
+    if (disk === undefined || this.isAlone(gateway) || !this.areJoined) return false;
     return [...this.#disks.values()].some((other) => other !== disk && hasAll(other, disk.single));
   }
 
   /** Each disk has what any has. */
   get isLevel(): boolean {
     const disks = [...this.#disks.values()];
-    return this.#areJoined && disks.every((one) => disks.every((other) => hasAll(one, placesOf(other))));
+    return this.areJoined && disks.every((one) => disks.every((other) => hasAll(one, placesOf(other))));
   }
 
-  get #areJoined(): boolean {
+  get areJoined(): boolean {
     const joined = [...this.#disks.values()].filter(({ host }) => host.projection.runs.isJoined);
     return joined.length === this.#gateways;
   }
@@ -132,7 +133,7 @@ export class DiskWatch {
     const nowMs = this.#clock.monotonicMs();
     for (const [gateway, disk] of this.#disks) {
       if (!this.#running.has(gateway)) continue;
-      if (disk.host.copies?.isAlone === true) disk.aloneMs = nowMs;
+      if (this.isAlone(gateway)) disk.aloneMs = nowMs;
       // Also what it took between the last look and the alert's end.
       if (nowMs - disk.aloneMs <= 2 * LOOK_MS) disk.single = new Map(placesOf(disk));
     }

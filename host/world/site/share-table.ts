@@ -7,17 +7,23 @@ export class ShareTable {
   readonly #gained = new Map<string, () => void>();
   readonly #hosts = new Map<string, ShareHost>();
 
+  /** A gateway without a lease does not know who owns what. */
+  isLeased: (gateway: string) => boolean = () => true;
+
   shareOf(gateway: string): OpenShare {
     return (host): DeviceShare => {
       this.#hosts.set(gateway, host);
       return {
         serves: (device) => this.#owners.get(device) === gateway,
-        owner: (device) => this.#owners.get(device),
+        owner: (device) => (this.isLeased(gateway) ? this.#owners.get(device) : undefined),
         holder: (device) =>
           [...this.#hosts].find(
             ([name, { local }]) => name !== gateway && [...local()].includes(device),
           )?.[0],
-        state: () => ({ gateway, gateways: [...this.#hosts.keys()], isSettled: true }),
+        state: () => {
+          const gateways = this.isLeased(gateway) ? [...this.#hosts.keys()].filter(this.isLeased) : [];
+          return { gateway, gateways, isSettled: gateways.length > 0 };
+        },
         onGained: (listener) => {
           this.#gained.set(gateway, listener);
           return () => undefined;
@@ -32,7 +38,7 @@ export class ShareTable {
       };
     };
   }
-  hasLease(gateway: string): boolean {
+  isMember(gateway: string): boolean {
     return this.#hosts.has(gateway);
   }
   ownerOf(device: string): string | undefined {

@@ -1,7 +1,8 @@
 /**
- * What the gateways of one simulated site have in common when they copy each other's logs: a broker that does
- * not die, the network between them, who serves which board and who forwards. That stands for the replicated
- * store, which has worlds of its own: who hears no majority serves nothing once its lease is over.
+ * What the gateways of one simulated site have in common when they copy each other's logs: their linked
+ * brokers or one that does not die, the network between them, who serves which board and who forwards. That
+ * stands for the replicated store, which has worlds of its own: who hears no majority serves nothing once its
+ * lease is over.
  */
 import type { GatewayOptions } from "../../gateway/options.ts";
 import type { Clock } from "../../io/seams.ts";
@@ -9,9 +10,12 @@ import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import { PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
 import { DiskWatch } from "./disk-watch.ts";
+import { LinkedBrokers } from "./linked-brokers.ts";
+import { nameOf } from "./node-names.ts";
 import { Office } from "./office.ts";
 import { ShareTable } from "./share-table.ts";
 import { SiteReceiver } from "./site-receiver.ts";
+import type { Host } from "./tcp.ts";
 
 const LOOK_MS = 500;
 /** Between the death of a gateway and somebody else's turn. */
@@ -26,10 +30,17 @@ export interface SharedSiteOptions {
   /** Those that may move: a serial board stays where it is plugged. */
   readonly boards: readonly string[];
   readonly broker: SimulatedBrokerOptions;
+  /** Each node has a broker of its own, and `broker` is not used. */
+  readonly hasOwnBrokers: boolean;
 }
 
 export class SharedSite {
   readonly broker: SimulatedBroker;
+  readonly linked: LinkedBrokers | undefined;
+  /** Nodes that were removed, until a new node joins under their number. */
+  readonly removed = new Set<number>();
+  /** The node that runs alone from a backup of the site. */
+  restored: number | undefined;
   readonly network: PeerNetwork;
   readonly disks: DiskWatch;
   /** Where the site forwards to. */
@@ -37,7 +48,10 @@ export class SharedSite {
   readonly #office = new Office();
   readonly #options: SharedSiteOptions;
   readonly #table = new ShareTable();
-  readonly #up = new Set<number>();
+  /** The nodes that are up, each with whether its process runs at this moment. */
+  readonly #up = new Map<number, () => boolean>();
+  /** When each node last renewed its lease. */
+  readonly #ableMs = new Map<string, number>();
   /** When a board was last served by who may. */
   readonly #servedMs = new Map<string, number>();
 
@@ -46,20 +60,31 @@ export class SharedSite {
     this.#options = options;
     this.broker = new SimulatedBroker(broker);
     this.network = new PeerNetwork({ clock, random: random.fork("between gateways") });
+    this.linked = options.hasOwnBrokers ? new LinkedBrokers(clock, this.network) : undefined;
     this.disks = new DiskWatch(clock, options.gateways);
     this.receiver = new SiteReceiver(clock, random.fork("receiver"));
     this.#office.isAble = (name) => this.#able().includes(name);
+    this.#table.isLeased = (name) =>
+      clock.monotonicMs() - (this.#ableMs.get(name) ?? Number.NEGATIVE_INFINITY) < TRUSTED_MS;
     this.#look();
+  }
+
+  /** Returns the other members of the site. */
+  othersOf(number: number): readonly number[] {
+    const all = Array.from({ length: this.#options.gateways }, (_, index) => index + 1);
+    return all.filter((other) => other !== number && !this.removed.has(other));
   }
 
   /** Of one life of a gateway; `isAlive` ends with it. */
   partsOf(
     number: number,
-    { version, isAlive }: { readonly version: number; readonly isAlive: () => boolean },
+    { version, isAlive, run }: { readonly version: number; readonly isAlive: () => boolean } & Host,
   ): Pick<GatewayOptions, "share" | "copies" | "forwarder"> {
     const name = nameOf(number);
-    const all = Array.from({ length: this.#options.gateways }, (_, index) => index + 1);
-    const own = this.network.transport(number, (call) => call());
+    this.removed.delete(number);
+    if (this.restored === number)
+      return { forwarder: { target: "receiver", link: (store) => this.receiver.link(store, isAlive) } };
+    const own = this.network.transport(number, run);
     // What a dead process would still say is not heard.
     const send = (to: number, message: Uint8Array): boolean => isAlive() && own.send(to, message);
     return {
@@ -75,15 +100,16 @@ export class SharedSite {
       copies: {
         ...{ gateway: name, version, transport: { ...own, send } },
         slot: () => number,
-        peers: () => all.filter((other) => other !== number),
+        peers: () => this.othersOf(number),
       },
     };
   }
 
-  began(number: number): void {
-    this.#up.add(number);
+  began(number: number, isRunning: () => boolean): void {
+    if (this.restored !== number) this.#up.set(number, isRunning);
   }
-  died(number: number): void {
+  died(number: number, { isKilled }: { readonly isKilled: boolean }): void {
+    this.linked?.died(number, { isKilled });
     this.#up.delete(number);
     this.#office.end(nameOf(number), { isDead: true });
     this.#table.forget(nameOf(number));
@@ -96,18 +122,21 @@ export class SharedSite {
     const all = Array.from({ length: gateways }, (_, index) => index + 1);
     const hears = (one: number, other: number): boolean =>
       one === other ||
-      (this.#up.has(other) && !this.network.isCut(one, other) && !this.network.isCut(other, one));
-    const witnessed = gateways === 2 ? Math.min(...this.#up) : undefined;
+      (this.#up.get(other)?.() === true &&
+        !this.network.isCut(one, other) &&
+        !this.network.isCut(other, one));
+    const witnessed = gateways === 2 ? Math.min(...this.#up.keys()) : undefined;
     const hasMajority = (one: number): boolean =>
       one === witnessed || all.filter((other) => hears(one, other)).length > gateways / 2;
-    return all.filter((one) => this.#up.has(one) && hasMajority(one)).map(nameOf);
+    return all.filter((one) => this.#up.get(one)?.() === true && hasMajority(one)).map(nameOf);
   }
 
   #look(): void {
     const { clock, random, boards } = this.#options;
     const nowMs = clock.monotonicMs();
-    const able = this.#able().filter((name) => this.#table.hasLease(name));
-    for (const name of [...this.#up].map(nameOf)) if (!able.includes(name)) this.#office.end(name);
+    const able = this.#able().filter((name) => this.#table.isMember(name));
+    for (const name of able) this.#ableMs.set(name, nowMs);
+    for (const name of [...this.#up.keys()].map(nameOf)) if (!able.includes(name)) this.#office.end(name);
     this.#office.look();
     for (const board of boards) {
       const owner = this.#table.ownerOf(board);
@@ -122,8 +151,4 @@ export class SharedSite {
     }
     clock.alarm(LOOK_MS, () => this.#look());
   }
-}
-
-export function nameOf(gateway: number): string {
-  return `gateway-${gateway}`;
 }

@@ -7,6 +7,7 @@ import { deviceTopic } from "../../../protocols/topic.ts";
 import type { SimulatedClient } from "../broker.ts";
 import type { SimulatedLine } from "../serial.ts";
 import type { BoardLedger } from "./board-ledger.ts";
+import { MqttDevice, type MqttDeviceOptions } from "./mqtt-device.ts";
 import type { SimulatedGateway } from "./simulated-gateway.ts";
 import type { SiteBoard, SiteBoardOptions } from "./site-board.ts";
 
@@ -18,12 +19,15 @@ export interface SimulatedBoardOptions extends SiteBoardOptions {
   readonly image: BoardImage;
   readonly line: SimulatedLine | undefined;
   readonly gateway: SimulatedGateway;
+  /** Where the nodes have brokers of their own, these and the nodes that the board can reach. */
+  readonly route?: Pick<MqttDeviceOptions, "brokers" | "nodes"> | undefined;
 }
 
 export class SimulatedBoard implements SiteBoard {
   readonly id: string;
   readonly ledger: BoardLedger;
   readonly line: SimulatedLine | undefined;
+  readonly mqtt: MqttDevice | undefined;
   readonly #options: SimulatedBoardOptions;
   readonly #board: VirtualBoard;
   #client: SimulatedClient | undefined;
@@ -47,6 +51,22 @@ export class SimulatedBoard implements SiteBoard {
       if (this.#board.isPowered) ledger.stream("received", bytes);
       this.#board.receive(bytes);
     });
+    const { route, gateway } = options;
+    if (route !== undefined && line === undefined)
+      this.mqtt = new MqttDevice({
+        ...route,
+        id,
+        clock,
+        random,
+        topic: deviceTopic(gateway.site, id, "down"),
+        availability: deviceTopic(gateway.site, id, "availability"),
+        onUp: () => this.#board.setLink(true),
+        onDown: () => this.#board.setLink(false),
+        onMessage: (payload) => {
+          if (this.#board.isPowered) ledger.received(payload);
+          this.#board.receive(payload);
+        },
+      });
     // A UART is always up: nothing tells it whether anybody listens.
     if (line !== undefined) this.#board.setLink(true);
   }
@@ -64,9 +84,10 @@ export class SimulatedBoard implements SiteBoard {
       this.ledger.stream("sent", bytes);
       return true;
     }
-    if (this.#client === undefined) return false;
+    const topic = deviceTopic(this.#options.gateway.site, this.id, "up");
+    if (this.#client === undefined && this.mqtt?.publish(topic, bytes) !== true) return false;
     this.ledger.sent(bytes);
-    this.#client.publish(deviceTopic(this.#options.gateway.site, this.id, "up"), bytes, { qos: 1 });
+    this.#client?.publish(topic, bytes, { qos: 1 });
     return true;
   }
 
@@ -79,6 +100,7 @@ export class SimulatedBoard implements SiteBoard {
   connect(): void {
     const { clock, random } = this.#options;
     if (this.#client !== undefined || this.#isCutOff || this.line !== undefined) return;
+    if (this.mqtt !== undefined) return this.mqtt.connect();
     clock.alarm(RECONNECT_MS * (0.2 + random.unit()), () => {
       const { broker, site } = this.#options.gateway;
       if (this.#client !== undefined || this.#isCutOff || broker === undefined) return;
@@ -95,6 +117,7 @@ export class SimulatedBoard implements SiteBoard {
 
   /** Its connection is gone. */
   disconnect(): void {
+    this.mqtt?.disconnect();
     const client = this.#client;
     this.#client = undefined;
     if (client === undefined) return;

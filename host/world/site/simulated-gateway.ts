@@ -1,6 +1,6 @@
 /**
  * One gateway of a simulated site. Alone it has its embedded broker: both die together, the disk stays. Where
- * it shares its site (shared-site.ts), the broker lives on.
+ * it shares its site (shared-site.ts), it has a linked broker, or all use one that lives on.
  */
 
 import { NEWEST_VERSION } from "../../gateway/copies/versions.ts";
@@ -8,8 +8,10 @@ import type { Feature, GatewayHost } from "../../gateway/features/feature.ts";
 import { type Gateway, type GatewayOptions, openGatewayWith } from "../../gateway/gateway.ts";
 import { decodeRecord, type LogRecord } from "../../gateway/ingest/record.ts";
 import type { SerialBinding } from "../../gateway/links/device-links.ts";
+import { PlainSource } from "../../gateway/links/plain/plain-source.ts";
 import { REOPEN } from "../../gateway/links/serial-link.ts";
 import type { Broker } from "../../io/seams.ts";
+import type { RawPoint } from "../../store/history/history.ts";
 import { openSegmentLog } from "../../store/segment-log.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
 import type { SimulatedClock } from "../clock.ts";
@@ -19,7 +21,9 @@ import { type SimulatedLine, SimulatedSerial } from "../serial.ts";
 import { SkewedClock } from "../skewed-clock.ts";
 import { SimulatedState } from "../state.ts";
 import { LATER_VERSION, laterRecords } from "./later-version.ts";
-import { nameOf, type SharedSite } from "./shared-site.ts";
+import { nameOf } from "./node-names.ts";
+import type { SharedSite } from "./shared-site.ts";
+import { METER_METRIC, meterDecoder } from "./simulated-meter.ts";
 
 const SEGMENT_BYTES = 64 * 1024;
 const READ_BYTES = 1024 * 1024;
@@ -61,12 +65,14 @@ export type Death = "kill" | "power" | "disk";
 export class SimulatedGateway {
   readonly site: string;
   readonly name: string;
+  readonly number: number;
   disk: SimulatedDisk;
   readonly #options: SimulatedGatewayOptions;
   readonly #brokerOptions: SimulatedBrokerOptions;
   #clock: SkewedClock;
   #broker: SimulatedBroker | undefined;
   #connection: Broker | undefined;
+  #isRetired = false;
   #gateway: Gateway | undefined;
   #isStarting = false;
   #host: GatewayHost | undefined;
@@ -82,6 +88,7 @@ export class SimulatedGateway {
   constructor(options: SimulatedGatewayOptions) {
     const { site, number, clock, random, conditions, shared } = options;
     this.site = site;
+    this.number = number;
     this.name = shared === undefined ? site : nameOf(number);
     this.#options = options;
     this.#clock = new SkewedClock(clock, options.clockRate);
@@ -119,6 +126,26 @@ export class SimulatedGateway {
     return this.#options.shared?.disks.mayLose(this.#options.number) ?? false;
   }
 
+  /** It runs, has room on its disk and is not being removed. */
+  get canStore(): boolean {
+    const hasRoom = this.disk.capacityBytes === Number.POSITIVE_INFINITY;
+    return this.isUp && hasRoom && !this.#clock.isPaused && !this.#isRetired;
+  }
+
+  /** The process is not scheduled until resume(). */
+  pause(): void {
+    this.#clock.pause();
+  }
+  resume(): void {
+    this.#clock.resume();
+  }
+
+  /** Resolves with whether its disk may be thrown away; never, if the process dies first. */
+  async retire(): Promise<boolean> {
+    this.#isRetired = true;
+    return (await this.#gateway?.retire())?.isRedundant === true;
+  }
+
   /** A serial port for the device; before the first start. */
   plug(device: string): SimulatedLine {
     const port = `/dev/ttyACM${this.#links.length}`;
@@ -133,19 +160,23 @@ export class SimulatedGateway {
     const isAlive = (): boolean => life === this.life;
     const { site, number, random, clock, clockRate, shared } = this.#options;
     this.#isStarting = true;
-    this.#clock = new SkewedClock(clock, clockRate);
+    this.#isRetired = false;
+    const own = new SkewedClock(clock, clockRate);
+    this.#clock = own;
     if (shared === undefined) this.#broker = new SimulatedBroker(this.#brokerOptions);
-    const broker = this.#broker ?? (shared as SharedSite).broker.connect({ clientId: this.name });
-    this.#connection = broker;
     const backoff = (failures: number): number =>
       (Math.min(REOPEN.capMs, REOPEN.baseMs * 2 ** (failures - 1)) * (1 + random.unit())) / 2;
-    const options: GatewayOptions = {
-      ...{ site, broker, clock: this.#clock, logger: LOGGER, meter: METER },
-      ...shared?.partsOf(number, { version, isAlive }),
+    const options: Omit<GatewayOptions, "broker"> = {
+      site,
+      clock: own,
+      logger: LOGGER,
+      meter: METER,
+      ...shared?.partsOf(number, { version, isAlive, run: (call) => own.run(call) }),
       disk: this.disk.mount(),
       random: random.fork(`life ${life}`),
       state: this.#state.mount(),
       serial: { ports: this.#serial.ports(), links: this.#links, backoff },
+      sources: shared?.linked === undefined ? [] : [new PlainSource([meterDecoder()])],
       log: { segmentBytes: SEGMENT_BYTES },
       onFatal: (error) => {
         if (isAlive()) this.#options.onEnd(error);
@@ -156,18 +187,38 @@ export class SimulatedGateway {
       return { name: "world" };
     };
     try {
-      const gateway = await openGatewayWith(options, [
-        inside,
-        ...(shared === undefined ? [] : [shared.disks.feature(number, isAlive)]),
-        ...(version === LATER_VERSION ? [(host: GatewayHost) => laterRecords(host, () => this.isQuiet)] : []),
-      ]);
-      if (life !== this.life) return;
+      const embedded =
+        shared?.linked &&
+        (await shared.linked.open(number, {
+          ...options,
+          clock: own,
+          others: options.copies && (() => shared.othersOf(number)),
+          isAlive,
+          onFatal: (error) => options.onFatal?.(error),
+        }));
+      if (!isAlive()) return;
+      // An embedded broker dies with its process, and says nothing more.
+      this.#connection = embedded
+        ? undefined
+        : (this.#broker ?? shared?.broker.connect({ clientId: this.name }));
+      const gateway = await openGatewayWith(
+        { ...options, broker: embedded ?? (this.#connection as Broker) },
+        [
+          inside,
+          ...(shared === undefined ? [] : [shared.disks.feature(number, isAlive)]),
+          ...(version === LATER_VERSION
+            ? [(host: GatewayHost) => laterRecords(host, () => this.isQuiet)]
+            : []),
+        ],
+      );
+      if (!isAlive()) return;
+      embedded?.begin();
       this.#isStarting = false;
       this.#gateway = gateway;
-      shared?.began(number);
+      shared?.began(number, () => !own.isPaused);
       this.#options.onUp();
     } catch (error) {
-      if (life === this.life) this.#options.onEnd(error as Error);
+      if (isAlive()) this.#options.onEnd(error as Error);
     }
   }
 
@@ -193,7 +244,7 @@ export class SimulatedGateway {
     this.#clock.end();
     this.#serial.kill();
     shared?.disks.died(number, { isDiskLost: kind === "disk" });
-    shared?.died(number);
+    shared?.died(number, { isKilled: kind === "kill" });
     this.#state.crash(kind === "kill");
     if (kind === "disk" || random.chance(REBUILT)) this.#state = new SimulatedState({ clock, random });
     if (kind === "kill") this.disk.kill();
@@ -224,6 +275,12 @@ export class SimulatedGateway {
       for (const { count = 1 } of this.#gateway?.history(query) ?? []) charted += count;
     }
     return { counted: summary?.counts.readings ?? 0, charted };
+  }
+
+  /** Returns a meter's raw history. */
+  readingsOf(device: string): readonly RawPoint[] {
+    const query = { device, metric: METER_METRIC, fromMs: 0, toMs: 8e15, limit: Number.POSITIVE_INFINITY };
+    return this.host?.history.raw(this.host.state, query).points ?? [];
   }
 
   jumpWall(ms: number): void {

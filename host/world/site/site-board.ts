@@ -5,6 +5,7 @@ import type { SimulatedClock } from "../clock.ts";
 import type { SeededRandom } from "../random.ts";
 import type { SimulatedLine } from "../serial.ts";
 import type { BoardLedger } from "./board-ledger.ts";
+import type { MqttDevice } from "./mqtt-device.ts";
 
 export interface SiteBoardOptions {
   readonly id: string;
@@ -19,6 +20,8 @@ export interface SiteBoard {
   readonly ledger: BoardLedger;
   /** Its cable; undefined for one that speaks MQTT. */
   readonly line: SimulatedLine | undefined;
+  /** Its client, where the nodes have brokers of their own. */
+  readonly mqtt?: MqttDevice | undefined;
   readonly isDrained: boolean;
   /** What went wrong in its firmware or app. */
   readonly failure: string | undefined;

@@ -1,6 +1,8 @@
 /** What must hold of a site's logs at the end. Each check yields what is violated. */
 import type { LogRecord } from "../../gateway/ingest/record.ts";
+import type { RawPoint } from "../../store/history/history.ts";
 import type { DeliveryRecord } from "./delivery-record.ts";
+import type { SimulatedMeter } from "./simulated-meter.ts";
 import type { SiteBoard } from "./site-board.ts";
 import type { SiteReceiver } from "./site-receiver.ts";
 
@@ -15,6 +17,32 @@ export interface FinalState {
     readonly counted: number;
     readonly charted: number;
   }[];
+  readonly meters: readonly { readonly meter: SimulatedMeter; readonly points: readonly RawPoint[] }[];
+}
+
+/** Each node has every reading that a third-party device saw acknowledged, and it was forwarded. */
+export function* checkMeters(gateways: readonly FinalState[], receiver: SiteReceiver): Generator<string> {
+  const textOf = (points: readonly RawPoint[] = []): string =>
+    points
+      .map(({ value }) => value)
+      .sort()
+      .join();
+  for (const { name, meters } of gateways)
+    for (const [index, { meter, points }] of meters.entries()) {
+      const wrong = meter.judge(points.map(({ value }) => value));
+      if (wrong !== undefined) yield `${wrong} at ${name}`;
+      if (textOf(points) !== textOf(gateways[0]?.meters[index]?.points))
+        yield `${name} and ${gateways[0]?.name} have different histories of ${meter.id}`;
+    }
+  for (const { meter } of gateways[0]?.meters ?? []) {
+    const forwarded = [...receiver.readings].filter(([key]) => key.startsWith(`${meter.id} `));
+    const wrong = meter.judge(forwarded.flatMap(([, values]) => values));
+    if (wrong !== undefined) yield `${wrong} at the receiver`;
+    for (const [key] of forwarded) {
+      const times = receiver.messages.get(key) ?? 0;
+      if (times > 1 && !receiver.withOneCopy.has(key)) yield `message ${key} was forwarded ${times} times`;
+    }
+  }
 }
 
 export function* checkGateway({ name, boards }: FinalState, isCopied: boolean): Generator<string> {

@@ -7,6 +7,7 @@ import { GOOD_LINK, type PeerNetwork } from "../peer-network.ts";
 import type { SeededRandom } from "../random.ts";
 import { CLEAN } from "../serial.ts";
 import { LATER_VERSION } from "./later-version.ts";
+import { NODE_FAULTS_EVERY_MS, type NodeFault, type NodeFaults } from "./node-faults.ts";
 import type { BrokerConditions, Death, SimulatedGateway } from "./simulated-gateway.ts";
 import type { SiteBoard } from "./site-board.ts";
 
@@ -33,6 +34,14 @@ export const SITE_FAULTS = [
   "lossy-gateways",
   "lost-disk",
   "version",
+  // Where each has a broker of its own (node-faults.ts):
+  "partition",
+  "stuck-connection",
+  "starvation",
+  "lasting-full-disk",
+  "roaming",
+  "remove-and-join",
+  "restore",
 ] as const;
 export type SiteFault = (typeof SITE_FAULTS)[number];
 
@@ -60,6 +69,7 @@ const EVERY_MS: Readonly<Record<SiteFault, number>> = {
   version: 40_000,
   noise: 10_000,
   unplug: 15_000,
+  ...NODE_FAULTS_EVERY_MS,
 };
 const OF_COPIES: ReadonlySet<SiteFault> = new Set<SiteFault>([
   "cut-gateways",
@@ -75,6 +85,11 @@ const OF_BOARDS: ReadonlySet<SiteFault> = new Set<SiteFault>([
   "board-power-cut",
   ...OF_LINES,
 ]);
+/** A lossy broker is no model of TCP connections, and another version's code does not run here. */
+const OF_ONE_BROKER: ReadonlySet<SiteFault> = new Set<SiteFault>(["loss", "duplication", "delay", "version"]);
+const isNodeFault = (kind: SiteFault): kind is NodeFault => kind in NODE_FAULTS_EVERY_MS;
+/** At their full rate, crashes come so often that no node lives through a long fault. */
+const CALM_PACE = 8;
 export const GOOD_CONDITIONS: BrokerConditions = { loss: 0, duplication: 0, latencyMs: 1 };
 
 export interface SiteFaultTarget {
@@ -87,6 +102,8 @@ export interface SiteFaultTarget {
   readonly boards: readonly SiteBoard[];
   /** Between gateways that copy each other's logs. */
   readonly network: PeerNetwork | undefined;
+  /** Where each gateway has a broker of its own. */
+  readonly nodes: NodeFaults | undefined;
   crash(gateway: SimulatedGateway, kind: Death): void;
   note(fault: SiteFault, detail: string): void;
 }
@@ -99,6 +116,8 @@ export class SiteFaults {
    * Half of the sites never go back to the first version, which keeps all that is newer from being written.
    */
   readonly #oldestVersion: number;
+  /** Short faults come this many times less often. */
+  readonly #pace: number;
   #running = false;
   /** No cut heals meanwhile. */
   #isIsolating = false;
@@ -108,8 +127,10 @@ export class SiteFaults {
     this.#target = target;
     this.#wired = target.boards.filter(({ line }) => line !== undefined);
     this.#oldestVersion = target.random.chance(0.5) ? FIRST_VERSION : NEWEST_VERSION;
+    this.#pace = target.nodes !== undefined && target.random.chance(0.7) ? CALM_PACE : 1;
     this.#kinds = kinds
       .filter((kind) => target.network !== undefined || !OF_COPIES.has(kind))
+      .filter((kind) => (target.nodes === undefined ? !isNodeFault(kind) : !OF_ONE_BROKER.has(kind)))
       .filter((kind) => this.#wired.length > 0 || !OF_LINES.has(kind));
   }
 
@@ -124,6 +145,7 @@ export class SiteFaults {
   heal(): void {
     this.#running = false;
     const { conditions, gateways, boards, network } = this.#target;
+    this.#target.nodes?.heal();
     network?.heal();
     if (network !== undefined) network.conditions = GOOD_LINK;
     for (const { line } of boards) if (line !== undefined) line.faults = CLEAN;
@@ -140,10 +162,14 @@ export class SiteFaults {
     const { clock, random, gateways, boards, everyMs } = this.#target;
     const many = OF_BOARDS.has(kind) ? Math.max(1, boards.length / 10) : gateways.length;
     const [draw, givenMs] = [-Math.log(1 - random.unit()), everyMs?.[kind] ?? everyMs?.all];
-    clock.alarm(givenMs === undefined ? (draw * EVERY_MS[kind]) / many : draw * givenMs, () => {
+    const usualMs = (EVERY_MS[kind] * (isNodeFault(kind) ? 1 : this.#pace)) / many;
+    clock.alarm(givenMs === undefined ? draw * usualMs : draw * givenMs, () => {
       if (!this.#running) return;
+      const { nodes } = this.#target;
+      if (nodes?.isRestoring === true) return this.#arm(kind);
       this.count += 1;
-      if (OF_COPIES.has(kind)) this.#doToSite(kind);
+      if (isNodeFault(kind)) nodes?.apply(kind);
+      else if (OF_COPIES.has(kind)) this.#doToSite(kind);
       else if (OF_LINES.has(kind)) this.#doToLine(kind);
       else this.#do(kind);
       this.#arm(kind);
@@ -253,7 +279,7 @@ export class SiteFaults {
         note(kind, `${one} ${isBoth ? "and" : "to"} ${other}`);
         network.cut(one, other);
         if (isBoth) network.cut(other, one);
-        this.#after(random.unit() * 20_000, () => this.#isIsolating || network.heal());
+        this.#after(random.unit() * 20_000, () => this.#isIsolating || this.#healCuts(network));
         return;
       }
       case "isolated-owner":
@@ -268,7 +294,7 @@ export class SiteFaults {
         return;
       case "lost-disk":
         // What was told with one copy, and said so, may be lost with that copy: no fault of anybody.
-        if (!gateway.mayLoseDisk) return;
+        if (!gateway.mayLoseDisk || this.#target.nodes?.isBusy === true) return;
         note(kind, gateway.name);
         crash(gateway, "disk");
         return;
@@ -287,15 +313,19 @@ export class SiteFaults {
     if (owner === 0 || this.#isIsolating) return;
     note("isolated-owner", `${owner}`);
     this.#isIsolating = true;
-    network.heal();
+    this.#healCuts(network);
     for (let other = 1; other <= gateways.length; other += 1) {
       network.cut(owner, other);
       network.cut(other, owner);
     }
     this.#after(8_000 + random.unit() * 8_000, () => {
       this.#isIsolating = false;
-      network.heal();
+      this.#healCuts(network);
     });
+  }
+
+  #healCuts(network: PeerNetwork): void {
+    if (this.#target.nodes?.isPartitioned !== true) network.heal();
   }
 
   #someVersion(): number {

@@ -17,6 +17,8 @@ export class SiteReceiver {
   readonly delivered = new Map<string, number[]>();
   /** How often each message came, by "device boot seq". */
   readonly messages = new Map<string, number>();
+  /** The values in each message as it first came, by the same key. */
+  readonly readings = new Map<string, readonly number[]>();
   /** Those of them that a forwarder began or ended while its journal had one copy. */
   readonly withOneCopy = new Set<string>();
 
@@ -109,6 +111,11 @@ export class SiteReceiver {
     this.#open.set(messageId, key);
     if (type === "drop") return;
     if (seq !== undefined) this.messages.set(key, (this.messages.get(key) ?? 0) + 1);
+    if (!this.readings.has(key))
+      this.readings.set(
+        key,
+        readings.map(({ value }) => value),
+      );
     const values = this.delivered.get(device) ?? [];
     values.push(...readings.map(({ value }) => value));
     this.delivered.set(device, values);

@@ -10,6 +10,8 @@
  * it holds; and then each message that a board ever numbered stands in its gateway's log once, as it was
  * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost:
  * "durable" means two disks, all hold the same, each counts a reading once, and it was forwarded once.
+ * With brokers of their own the site has third-party devices too, whose ledgers know every PUBACK, and each
+ * device that can reach a running node must be served (availability.ts).
  */
 
 import type { Circuit } from "../../../boards/parts/circuit.ts";
@@ -20,15 +22,18 @@ import { SimulatedClock } from "../clock.ts";
 import { SimulatedCrash } from "../disk.ts";
 import type { FaultRates } from "../fault-rates.ts";
 import { seededRandom } from "../random.ts";
+import { watchAvailability } from "./availability.ts";
 import { BoardLedger } from "./board-ledger.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
 import { EmulatedPico } from "./emulated-pico.ts";
+import { NodeFaults } from "./node-faults.ts";
 import { ShadowWriter } from "./shadow-writer.ts";
 import { SharedSite } from "./shared-site.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
 import { type BrokerConditions, brokerUnder, type Death, SimulatedGateway } from "./simulated-gateway.ts";
+import { SimulatedMeter } from "./simulated-meter.ts";
 import type { SiteBoard } from "./site-board.ts";
-import { checkForwarded, checkGateway, checkSame, type FinalState } from "./site-checks.ts";
+import { checkForwarded, checkGateway, checkMeters, checkSame, type FinalState } from "./site-checks.ts";
 import { GOOD_CONDITIONS, type SiteFault, SiteFaults } from "./site-faults.ts";
 
 export interface SiteWorldOptions {
@@ -44,6 +49,10 @@ export interface SiteWorldOptions {
   readonly picos?: { readonly count: number; readonly flash: Uint8Array };
   /** The gateways share the boards, and copy each other's logs. */
   readonly copies?: boolean;
+  /** With `copies`: each gateway has the real embedded broker, linked with the others. */
+  readonly ownBrokers?: boolean;
+  /** With `ownBrokers`: so many third-party MQTT devices. Every third device reaches only one gateway. */
+  readonly meters?: number;
   readonly faults: readonly SiteFault[];
   readonly faultEveryMs?: FaultRates<SiteFault>;
   /** The firmware, and the app that all boards run. */
@@ -66,6 +75,11 @@ export interface SiteWorldReport {
   readonly messages: number;
   readonly readings: number;
   readonly disksLost: number;
+  /** Readings of third-party devices that were acknowledged. */
+  readonly meterReadings: number;
+  /** Nodes that were removed and replaced, and restores of the whole site. */
+  readonly removals: number;
+  readonly restores: number;
   /** Messages that the site's forwarder delivered. */
   readonly forwarded: number;
   /** Delivered twice, after a forwarder that said ONE_COPY. */
@@ -94,6 +108,8 @@ export async function runSiteWorld(options: SiteWorldOptions): Promise<SiteWorld
     );
   if (options.copies === true && options.gateways < 2)
     throw new TardigradeError("ARGUMENT", "Copies need two gateways at least.");
+  if (options.ownBrokers === true ? options.copies !== true : (options.meters ?? 0) > 0)
+    throw new TardigradeError("ARGUMENT", "Third-party devices need own brokers, and those need copies.");
   return new SiteWorld(options).run();
 }
 
@@ -104,7 +120,9 @@ class SiteWorld {
   readonly #conditions: BrokerConditions = { ...GOOD_CONDITIONS };
   readonly #gateways: SimulatedGateway[] = [];
   readonly #boards: SiteBoard[] = [];
+  readonly #meters: SimulatedMeter[] = [];
   readonly #shared: SharedSite | undefined;
+  readonly #nodeFaults: NodeFaults | undefined;
   readonly #homes = new Map<SimulatedGateway, SiteBoard[]>();
   readonly #faults: SiteFaults;
   readonly #shadows: ShadowWriter;
@@ -119,10 +137,12 @@ class SiteWorld {
     const syncMs = random.unit() * 20;
     const atBroker = options.boards - (options.serial ?? 0) - (options.picos?.count ?? 0);
     const names = Array.from({ length: atBroker }, (_, index) => `board-${index + 1}`);
+    for (let number = 1; number <= (options.meters ?? 0); number += 1) names.push(`meter-${number}`);
     if (options.copies === true)
       this.#shared = new SharedSite({
         ...{ clock, random: random.fork("site"), gateways: options.gateways, boards: names },
         broker: brokerUnder(this.#conditions, { clock, random: random.fork("broker") }),
+        hasOwnBrokers: options.ownBrokers === true,
       });
     for (let number = 1; number <= options.gateways; number += 1) {
       const own = random.fork(`gateway ${number}`);
@@ -151,6 +171,14 @@ class SiteWorld {
       this.#boards.push(board);
       this.#homes.get(gateway)?.push(board);
     }
+    const site = this.#shared;
+    if (site?.linked !== undefined) {
+      for (let number = 1; number <= (options.meters ?? 0); number += 1) {
+        const parts = { clock, random: random.fork(`meter ${number}`), brokers: site.linked };
+        this.#meters.push(new SimulatedMeter(number, { ...parts, nodes: this.#reachedBy(number) }));
+      }
+      this.#nodeFaults = this.#newNodeFaults(site);
+    }
     this.#shadows = new ShadowWriter({
       ...{ clock, random: random.fork("shadows"), gateways: this.#gateways, boards: this.#boards },
       note: (what) => this.#note(what),
@@ -160,11 +188,46 @@ class SiteWorld {
         ...{ clock, random: random.fork("faults"), conditions: this.#conditions, syncMs },
         ...{ gateways: this.#gateways, boards: this.#boards, network: this.#shared?.network },
         everyMs: options.faultEveryMs,
+        nodes: this.#nodeFaults,
         crash: (gateway, kind) => this.#crash(gateway, kind),
         note: (fault, detail) => this.#note(`${fault}: ${detail}`),
       },
       options.faults,
     );
+  }
+
+  #reachedBy(device: number): readonly number[] {
+    const all = this.#gateways.map(({ number }) => number);
+    return device % 3 === 1 ? [all[this.#random.below(all.length)] as number] : all;
+  }
+
+  #newNodeFaults(site: SharedSite): NodeFaults {
+    return new NodeFaults({
+      site,
+      clock: this.#clock,
+      random: this.#random.fork("node faults"),
+      gateways: this.#gateways,
+      meters: this.#meters,
+      crash: (gateway, kind, downMs) => this.#crash(gateway, kind, downMs),
+      cutDevices: (isCutOff) => {
+        for (const board of this.#boards) board.cutOff(isCutOff);
+        for (const { mqtt } of this.#meters) mqtt[isCutOff ? "disconnect" : "connect"]();
+      },
+      isCalm: () => this.#unsettled() === undefined,
+      note: (fault, detail) => this.#note(`${fault}: ${detail}`),
+    });
+  }
+
+  #watchAvailability(): () => void {
+    const devices = [
+      ...this.#boards.map(({ id, mqtt, ledger }) => ({ id, mqtt, progress: () => ledger.acknowledgedCount })),
+      ...this.#meters.map(({ id, mqtt, acknowledged }) => ({ id, mqtt, progress: () => acknowledged.size })),
+    ].map(({ id, mqtt, progress }) => ({
+      id,
+      progress,
+      ableNodes: () => mqtt?.nodes.filter((number) => this.#gateways[number - 1]?.canStore) ?? [],
+    }));
+    return watchAvailability(this.#clock, devices, (what) => this.#violated(what));
   }
 
   #newBoard(number: number, gateway: SimulatedGateway, isWired: boolean): SiteBoard {
@@ -182,6 +245,7 @@ class SiteWorld {
       image,
       gateway,
       line: isWired ? gateway.plug(id) : undefined,
+      route: this.#shared?.linked && { brokers: this.#shared.linked, nodes: this.#reachedBy(number) },
     });
   }
 
@@ -190,7 +254,11 @@ class SiteWorld {
     for (const gateway of this.#gateways) void gateway.start();
     for (const board of this.#boards) board.start();
     if (this.#shared !== undefined) this.#shadows.start();
+    for (const meter of this.#meters) meter.start();
+    const stopWatching = this.#watchAvailability();
     await this.#until(() => false, this.#options.forMs);
+    await this.#until(() => this.#nodeFaults?.isRestoring !== true, DRAIN_MS);
+    stopWatching();
     if (this.#violation === undefined) await this.#heal();
     const ends = this.#violation === undefined ? await this.#check() : [];
     const accounts = ends.flatMap(({ boards }) => boards.map(({ account }) => account));
@@ -206,6 +274,9 @@ class SiteWorld {
       shadowChanges: this.#shadows.changes,
       shadowConflicts: this.#shadows.conflicts,
       disksLost: this.#shared?.disks.lostCount ?? 0,
+      meterReadings: this.#meters.reduce((sum, { acknowledged }) => sum + acknowledged.size, 0),
+      removals: this.#nodeFaults?.removals ?? 0,
+      restores: this.#nodeFaults?.restores ?? 0,
       forwarded: this.#shared?.receiver.messages.size ?? 0,
       forwardedAgain: [...(this.#shared?.receiver.messages.values() ?? [])].filter((times) => times > 1)
         .length,
@@ -221,14 +292,19 @@ class SiteWorld {
       const own = shared === undefined ? (this.#homes.get(gateway) ?? []) : this.#boards;
       await gateway.settled();
       const counts = own.map((board) => ({ board, ...gateway.countsOf(board.id) }));
+      const meters = this.#meters.map((meter) => ({ meter, points: gateway.readingsOf(meter.id) }));
       const records = await gateway.records();
       const boards = counts.map((one) => ({ ...one, account: new DeliveryRecord(records, one.board.id) }));
-      return { name: gateway.name, records, boards };
+      return { name: gateway.name, records, boards, meters };
     };
     const ends = (await this.#settled(Promise.all(this.#gateways.map(end)))) ?? [];
     const checks = ends.map((one) => checkGateway(one, shared !== undefined));
     if (shared !== undefined)
-      checks.push(checkSame(ends), ...ends.map((one) => checkForwarded(one, shared.receiver)));
+      checks.push(
+        checkSame(ends),
+        checkMeters(ends, shared.receiver),
+        ...ends.map((one) => checkForwarded(one, shared.receiver)),
+      );
     for (const [first] of checks) this.#violated(first);
     return ends;
   }
@@ -278,13 +354,13 @@ class SiteWorld {
     this.#note(`VIOLATION ${what}`);
   }
 
-  #crash(gateway: SimulatedGateway, kind: Death): void {
+  #crash(gateway: SimulatedGateway, kind: Death, downMs?: number): void {
     this.#crashes += 1;
     gateway.crash(kind);
     // Their broker went with it.
     if (this.#shared === undefined) for (const board of this.#homes.get(gateway) ?? []) board.disconnect?.();
     const { life } = gateway;
-    this.#clock.alarm(50 + this.#random.unit() * RESTART_MS, () => {
+    this.#clock.alarm(downMs ?? 50 + this.#random.unit() * RESTART_MS, () => {
       if (gateway.life === life) void gateway.start();
     });
   }
@@ -301,6 +377,7 @@ class SiteWorld {
   async #heal(): Promise<void> {
     this.#faults.heal();
     this.#shadows.stop();
+    for (const meter of this.#meters) meter.stop();
     this.#note("healed");
     for (const gateway of this.#gateways) gateway.isQuiet = true;
     for (const gateway of this.#gateways) if (!gateway.isUp) void gateway.start();
@@ -314,8 +391,12 @@ class SiteWorld {
   #undelivered(): string | undefined {
     // A board whose power is off just now has its app stopped when it is back.
     for (const board of this.#boards) board.stopApp();
-    const held = this.#boards.filter(({ isDrained }) => !isDrained).map(({ id }) => id);
+    const held = [...this.#boards, ...this.#meters].filter(({ isDrained }) => !isDrained).map(({ id }) => id);
     if (held.length > 0) return `${held.join(", ")} still held messages`;
+    return this.#nodeFaults?.isBusy === true ? "a node was being removed" : this.#unsettled();
+  }
+
+  #unsettled(): string | undefined {
     if (!this.#gateways.every(({ isUp }) => isUp)) return "a gateway was down";
     if (this.#shared === undefined) return undefined;
     if (!this.#shared.disks.isLevel || !this.#gateways.every(({ isCopied }) => isCopied))

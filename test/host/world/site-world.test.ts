@@ -7,10 +7,12 @@ import { beforeAll, describe, expect, test } from "vitest";
 import type { BoardImage } from "../../../boards/simulators/virtual/board.ts";
 import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import { SITE_FAULTS } from "../../../host/world/site/site-faults.ts";
+import { SITE_FAULTS, type SiteFault } from "../../../host/world/site/site-faults.ts";
 import { runSiteWorld } from "../../../host/world/site/site-world.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
+import { huntInSites, LINKED_SITE, PLANTED_SITE } from "../../support/worlds/planted-site.ts";
+import { planted } from "./planted-hunt.ts";
 
 const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 2_000 : 5;
 const A_TEST = 5;
@@ -125,6 +127,53 @@ describe("gateways that copy each other's logs, disks that die among all faults"
       /more than the site's 2/,
     );
   });
+});
+
+describe("nodes with linked brokers and third-party devices, under all faults", () => {
+  const LINKED_SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 2_000 : 5;
+  const linked = (seed: number, faults: readonly SiteFault[] = SITE_FAULTS) =>
+    runSiteWorld({ ...LINKED_SITE, seed, faults, system, image });
+
+  test.each(Array.from({ length: LINKED_SEEDS / A_TEST }, (_, at) => at * A_TEST + 1))(
+    "seeds from %i on",
+    { timeout: 300_000 },
+    async (from) => {
+      for (let seed = from; seed < from + A_TEST; seed += 1) {
+        const { violation, meterReadings } = await linked(seed);
+        expect(violation, `seed ${seed}`).toBeUndefined();
+        expect(meterReadings).toBeGreaterThanOrEqual(LINKED_SITE.meters * 60);
+      }
+    },
+  );
+
+  test.each([
+    ["remove-and-join", "removals"],
+    ["restore", "restores"],
+  ] as const)("%s loses nothing and forwards nothing twice", async (fault, figure) => {
+    const options = { ...LINKED_SITE, seed: 1, forMs: 30_000, system, image, faultEveryMs: { all: 10_000 } };
+    const report = await runSiteWorld({ ...options, faults: [fault] });
+    expect(report).toMatchObject({ forwardedAgain: 0 });
+    expect(report.violation).toBeUndefined();
+    expect(report[figure]).toBeGreaterThan(0);
+  });
+
+  test("a seed repeats", async () => {
+    const play = () =>
+      runSiteWorld({ ...LINKED_SITE, seed: 2, forMs: 15_000, faults: SITE_FAULTS, system, image });
+    expect(await play()).toEqual(await play());
+  });
+
+  test.each(PLANTED_SITE)("the place of the planted bug is in the source: $name", (bug) => {
+    expect(planted(bug).size).toBeGreaterThan(0);
+  });
+
+  test.runIf(process.env.TARDIGRADE_DEEP === "1").each(PLANTED_SITE)(
+    "the simulation finds it when $name",
+    { timeout: 1_800_000 },
+    async (bug) => {
+      expect(await huntInSites(bug, 500)).toBeDefined();
+    },
+  );
 });
 
 test("a calm site stores all that is measured", async () => {
