@@ -46,7 +46,7 @@ const starve: Fault = async ({ node, forMs, random }) => {
     node.signal("SIGSTOP");
     await sleep(gapMs * (1 - STARVED_SHARE));
     node.signal("SIGCONT");
-    await sleep(gapMs * STARVED_SHARE);
+    await node.letRun(gapMs * STARVED_SHARE);
   }
 };
 

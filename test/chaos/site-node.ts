@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { lanAddress, plugIn, within } from "../support/namespaces.ts";
 import { ended } from "../support/processes.ts";
 
@@ -71,7 +72,7 @@ export class SiteNode {
     this.#gateway = gateway;
     this.isSupervised = true;
     const restarted = ended(gateway).then(async () => {
-      await new Promise((resolve) => setTimeout(resolve, RESTART_MS));
+      await sleep(RESTART_MS);
       if (!this.isSupervised || this.#gateway !== gateway) return;
       this.crashes += 1;
       await this.start();
@@ -87,6 +88,21 @@ export class SiteNode {
 
   signal(signal: NodeJS.Signals): void {
     this.#gateway?.kill(signal);
+  }
+
+  /**
+   * Waits until the gateway has had a CPU to itself for this long. Time in which it waited for a CPU does not
+   * count, so a busy machine does not starve it more than a quiet one.
+   */
+  async letRun(forMs: number): Promise<void> {
+    const gateway = this.#gateway as ChildProcess;
+    const hasEnded = (): boolean => gateway.exitCode !== null || gateway.signalCode !== null;
+    // The second field is the time on a run queue, in nanoseconds.
+    const waitedMs = (): number =>
+      Number(readFileSync(`/proc/${gateway.pid}/schedstat`, "utf8").split(" ")[1]) / 1e6;
+    const nowMs = (): number => (hasEnded() ? Number.POSITIVE_INFINITY : performance.now() - waitedMs());
+    const endMs = nowMs() + forMs;
+    while (nowMs() < endMs) await sleep(5);
   }
 
   tardi(...args: readonly string[]): Promise<string> {
