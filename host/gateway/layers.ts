@@ -164,7 +164,6 @@ export function layersOf(
     devicesMax: limits.devicesMax,
     isShared: () => ownership.isShared,
     serves: (device) => ownership.serves(device),
-    stallMs: () => storing.stallMs,
     heard: (device) => presence.heard(device),
     sampling: (device) => tracer?.sampling(device),
     opened: (device) => {

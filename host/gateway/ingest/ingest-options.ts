@@ -26,8 +26,6 @@ export interface IngestOptions extends UnsequencedParts {
   readonly isShared: () => boolean;
   /** Whether this node owns the device. */
   readonly serves: (device: string) => boolean;
-  /** How long the process stood still lately. */
-  readonly stallMs: () => number;
   /** To the device's `down` topic. */
   readonly send: (device: string, message: Message) => void;
   /** Any valid message came from it. */

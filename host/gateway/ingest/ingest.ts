@@ -14,6 +14,7 @@ import { Acknowledger } from "./acknowledger.ts";
 import { driftReport, gapText, replacedReport } from "./device-reports.ts";
 import { DeviceRequests, welcomeTo } from "./device-requests.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
+import { LateHellos, SECOND_HELLO_MS } from "./late-hellos.ts";
 import type { Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import {
@@ -38,16 +39,15 @@ import { takeUnsequenced } from "./unsequenced.ts";
  */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
 
-/** A second hello confirms the first if it comes within this span. Boards repeat after 0.5 to 30 s. */
-const DOUBT_MS = { min: 400, max: 40_000 } as const;
+/** A board whose boot seems to have begun later by more than this waits until a second hello confirms it. */
+const UNCONFIRMED_MS_MAX = 300_000;
 
 export class Ingest {
   readonly #options: IngestOptions;
   readonly sessions = new Map<string, Session>();
   readonly totals: IngestTotals = { accepted: 0, duplicates: 0, refused: 0 };
   readonly #duplicates = new Map<string, number>();
-  /** When each device first sent a hello that says that it was erased. */
-  readonly #doubted = new Map<string, number>();
+  readonly #lateHellos: LateHellos;
   readonly #requests: DeviceRequests;
   readonly #acknowledger: Acknowledger;
   #sleptMs: number;
@@ -55,6 +55,7 @@ export class Ingest {
   constructor(options: IngestOptions) {
     this.#options = options;
     this.#sleptMs = options.clock.sleptMs?.() ?? 0;
+    this.#lateHellos = new LateHellos(options.clock);
     this.#requests = new DeviceRequests(options);
     this.#acknowledger = new Acknowledger({
       clock: options.clock,
@@ -327,13 +328,14 @@ export class Ingest {
       if (session.greeting === undefined) this.#welcome(session, hello, undefined);
       return;
     }
-    if (verdict.replaced && known !== undefined && !this.#isFresh(session, hello)) return;
+    const mapped = known?.session.helloBoot === hello.boot ? known.session : session;
+    const originMs =
+      known === undefined ? wallMs - hello.uptimeUs / 1000 : this.#originOf(hello, mapped, verdict.replaced);
+    if (originMs === undefined) return;
     // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
     // watermark only.
     const target = verdict.replaced ? newSession(device) : session;
     const { boot, seq, replaced, gaps } = verdict;
-    const mapped = known?.session.helloBoot === hello.boot && !replaced ? known.session : target;
-    const originMs = sharedOrigin(mapped, hello, { wallMs, stallMs: this.#options.stallMs() });
     const older = known?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
     const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
     const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
@@ -350,19 +352,27 @@ export class Ingest {
   }
 
   /**
-   * A hello that waited in a starved process or a stuck connection is older than what the other nodes have
-   * heard since, and so looks like that of an erased board. A board that was really erased says it again.
+   * Returns when the hello's boot began, or undefined if the hello must be ignored until another bears it
+   * out. `known` is what the site knows of the board.
    */
-  #isFresh(session: Session, hello: Hello): boolean {
-    const { device } = session;
-    const nowMs = this.#options.clock.monotonicMs();
-    const doubtedMs = nowMs - (this.#doubted.get(device) ?? Number.NEGATIVE_INFINITY);
-    if (isOtherBoard(session, hello) || (doubtedMs >= DOUBT_MS.min && doubtedMs <= DOUBT_MS.max)) {
-      this.#doubted.delete(device);
-      return true;
+  #originOf(hello: Hello, known: Session, isReplaced: boolean): number | undefined {
+    const { device } = known;
+    const { clock } = this.#options;
+    const { originMs, laterMs } = sharedOrigin(known, hello, clock.wallMs());
+    const wasDoubted = this.#lateHellos.isDoubted(device);
+    const isSurprising = isReplaced ? !isOtherBoard(known, hello) : laterMs > 0;
+    if (!isSurprising || this.#lateHellos.isConfirmed(device, hello)) {
+      this.#lateHellos.forget(device);
+      return isReplaced ? clock.wallMs() - hello.uptimeUs / 1000 : originMs;
     }
-    if (doubtedMs > DOUBT_MS.max) this.#doubted.set(device, nowMs);
-    return false;
+    if (isReplaced || laterMs > UNCONFIRMED_MS_MAX) return undefined;
+    // Every hello reaches a starved node late, so the board is served meanwhile, and asked only once.
+    const askAgain = (): void => {
+      const session = this.sessions.get(device);
+      if (session?.open === true && this.#lateHellos.isDoubted(device)) this.#requests.hello(session);
+    };
+    if (!wasDoubted) clock.alarm(2 * SECOND_HELLO_MS.min, askAgain, { background: true });
+    return known.originMs;
   }
 
   /**

@@ -284,18 +284,18 @@ function isAnotherLife(session: Session, hello: Hello, shared: Sharing | undefin
 /**
  * Returns when the hello's boot began. A board that moves sends its last messages to two nodes, and both must
  * give them the same time. So the origin that the site knows stays, unless it is off by more than the nodes'
- * clocks and the hello's delay explain. `stallMs` is how long the hello may have waited for this process.
+ * clocks and the network explain. `laterMs` is how much later than known the returned origin is.
  */
 export function sharedOrigin(
   session: Session,
   hello: Hello,
-  { wallMs, stallMs }: { readonly wallMs: number; readonly stallMs: number },
-): number {
+  wallMs: number,
+): { readonly originMs: number; readonly laterMs: number } {
   const originMs = originOf(hello, wallMs);
   const isKnown = session.known && session.originMs !== 0 && hello.boot === session.helloBoot;
-  const laterMs = originMs - session.originMs;
-  const isSame = laterMs >= -SAME_ORIGIN_MS && laterMs <= SAME_ORIGIN_MS + stallMs;
-  return isKnown && isSame ? session.originMs : originMs;
+  const laterMs = isKnown ? originMs - session.originMs : 0;
+  if (isKnown && Math.abs(laterMs) <= SAME_ORIGIN_MS) return { originMs: session.originMs, laterMs: 0 };
+  return { originMs, laterMs };
 }
 const SAME_ORIGIN_MS = 2_000;
 

@@ -16,8 +16,6 @@ const TICK_MS = 250;
 /** The disk must be full for this long before the node sheds, and have room for ROOM_MS before it returns. */
 const FULL_MS = 1_000;
 const ROOM_MS = 10_000;
-/** A stall of the process is remembered for this long, which covers the messages that queued up behind it. */
-const STALL_KEPT_MS = 10_000;
 
 export interface StoringParts {
   readonly site: string;
@@ -40,7 +38,6 @@ export class Storing {
   #isRetired = false;
   #disk: { readonly isFull: boolean; readonly sinceMs: number };
   #tickedMs: number;
-  #stall = { lengthMs: 0, endedMs: 0 };
 
   constructor(parts: StoringParts) {
     const { site, broker, clock, ownership } = parts;
@@ -68,14 +65,6 @@ export class Storing {
 
   get isShedding(): boolean {
     return this.#isShedding;
-  }
-
-  /** How long the process stood still lately. Messages that arrive now may have waited that long. */
-  get stallMs(): number {
-    if (!this.#parts.ownership.isShared) return 0;
-    const nowMs = this.#parts.clock.monotonicMs();
-    const pastMs = nowMs - this.#stall.endedMs < STALL_KEPT_MS ? this.#stall.lengthMs : 0;
-    return Math.max(pastMs, nowMs - this.#tickedMs - TICK_MS);
   }
 
   /** Returns whether this node owns the device or stands in for its owner. */
@@ -124,7 +113,6 @@ export class Storing {
     const { clock, isFull } = this.#parts;
     const nowMs = clock.monotonicMs();
     const lateMs = nowMs - this.#tickedMs - TICK_MS;
-    if (lateMs > TICK_MS && lateMs >= this.stallMs) this.#stall = { lengthMs: lateMs, endedMs: nowMs };
     this.#tickedMs = nowMs;
     if (isFull() !== this.#disk.isFull) this.#disk = { isFull: isFull(), sinceMs: nowMs };
     this.#followDisk(nowMs - this.#disk.sinceMs);

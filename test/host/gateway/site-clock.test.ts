@@ -1,6 +1,9 @@
 /** A node whose clock disagrees with the site's notices that, and corrects its readings. */
 import { afterEach, expect, test } from "vitest";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
+import { decodeMessage } from "../../../protocols/message.ts";
+import { deviceTopic } from "../../../protocols/topic.ts";
+import { SITE } from "../../support/gateway-world.ts";
 import { BOXES, TalkingSite } from "../../support/talking-site.ts";
 
 const HOUR_MS = 3_600_000;
@@ -83,4 +86,35 @@ test("a clock that is set moves the same readings at a node that copies two runs
   await site.quiet();
   expect(site.values("cellar", "one")).toEqual(site.values("attic", "one"));
   expect(site.values("cellar", "one")[30]?.[0]).toBeLessThan(beganMs + HOUR_MS / 2);
+});
+
+test("a hello that arrives late does not make a board count anew or move its readings", async () => {
+  const beganMs = await begin(0, ["barn", "cellar"]);
+  const spy = site.world.broker.connect({ clientId: "spy" });
+  const hellos: Uint8Array[] = [];
+  const topic = deviceTopic(SITE, "one", "up");
+  const stop = await spy.subscribe(topic, ({ payload }) => void hellos.push(payload));
+  // No node hears this hello, so none knows its session.
+  await site.give(["one"], "nobody");
+  await site.pass(1_500);
+  stop();
+  await site.give(["one"], "barn");
+  await site.pass(20_000);
+  const late = hellos.filter((payload) => {
+    const decoded = decodeMessage(payload);
+    return decoded.ok && decoded.message.kind === "hello";
+  });
+  expect(late.length).toBeGreaterThan(0);
+  for (let count = 0; count < 3; count += 1) {
+    site.world.broker.connect({ clientId: "one" }).publish(topic, late[0] as Uint8Array);
+    await site.pass(1_000);
+  }
+  await site.quiet();
+  expect(
+    site
+      .gateway("barn")
+      .errors()
+      .map(({ code }) => code),
+  ).not.toContain("BOOT_STALE");
+  expectTrueTimes(beganMs);
 });
