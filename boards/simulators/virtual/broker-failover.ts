@@ -9,6 +9,8 @@ const BROKERS_MAX = 16;
 /** A box without power closes no connection. Where there is another, waiting long is not worth it. */
 const KEEPALIVE_S = 5;
 const CONNECT_MS = 5000;
+/** Where no other broker answered, a slow one is better than none, so the client waits longer for it. */
+const PATIENT_S = 30;
 
 interface Endpoint {
   readonly host: string;
@@ -24,8 +26,12 @@ export function followBrokers(client: MqttClient, site: string, unit: () => numb
   let known: readonly Endpoint[] = [first];
   let untried: Endpoint[] = [];
   let current = first;
+  /** The broker that the client was last connected to. */
+  let home = first;
+  let isPatient = false;
   const subscribe = (): void => {
     untried = [];
+    home = current;
     // A broker that refuses it has no others to tell of.
     client.subscribe(topic, { qos: 0 }, () => undefined);
   };
@@ -38,16 +44,21 @@ export function followBrokers(client: MqttClient, site: string, unit: () => numb
       ...endpointsOf(payload.toString(), options.protocol).filter((one) => !isSame(one, first)),
     ];
     if (known.length === 1) return;
-    Object.assign(options, { keepalive: KEEPALIVE_S, connectTimeout: CONNECT_MS });
+    const keepalive = isPatient ? PATIENT_S : KEEPALIVE_S;
+    Object.assign(options, { keepalive, connectTimeout: CONNECT_MS });
     // A box that has just joined may not know the password yet.
     options.reconnectOnConnackError = true;
-    client.keepaliveManager?.setKeepalive(KEEPALIVE_S);
+    client.keepaliveManager?.setKeepalive(keepalive);
     client.keepaliveManager?.reschedule();
   });
   client.on("close", () => {
-    if (untried.length === 0) untried = known.filter((one) => !isSame(one, current));
-    const [next] = untried.splice(Math.floor(unit() * untried.length), 1);
-    if (next === undefined) return;
+    if (known.length === 1 && isSame(current, first)) return;
+    // Each other broker is tried once, then the last one that worked.
+    if (isSame(current, home)) untried = known.filter((one) => !isSame(one, home));
+    const [next = home] = untried.splice(Math.floor(unit() * untried.length), 1);
+    isPatient = isSame(next, home);
+    const keepalive = isPatient ? PATIENT_S : KEEPALIVE_S;
+    Object.assign(options, { keepalive, connectTimeout: isPatient ? 3 * CONNECT_MS : CONNECT_MS });
     current = next;
     Object.assign(options, { ...next, hostname: next.host, servername: undefined });
   });

@@ -66,7 +66,11 @@ export class MqttLink implements BoardLink {
         if (!error && client.connected) board.setLink(true);
       });
     });
-    client.on("close", () => board.setLink(false));
+    client.on("close", () => {
+      board.setLink(false);
+      // The board repeats what it must, after a new hello. An old hello would only mislead the gateway.
+      for (const id of Object.keys(client.outgoing)) client.removeOutgoingMessage(Number(id));
+    });
     client.on("message", (topic, payload) => {
       if (topic === down) board.receive(payload);
     });
