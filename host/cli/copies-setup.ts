@@ -3,7 +3,7 @@
  * listens, and finds the others there.
  *
  *   gateways/<name>   host:port
- *   slots/<number>    name (node-slot.ts)
+ *   slots/<number>    name and data folder (site/node-slot.ts)
  */
 import { crc32 } from "../../protocols/crc.ts";
 import { parseAddress } from "../cluster/address.ts";
@@ -61,7 +61,7 @@ export async function openCopies(
     { coordination, clock },
     { gateway, transport, handover, address: address ?? `${listen.host}:${transport.port}` },
   );
-  const slot = claimSlot({ coordination, clock }, { gateway, data });
+  const slot = claimSlot({ coordination, clock, random }, { gateway, data });
   return {
     copies: { gateway, transport: others.transport, peers: () => others.numbers, slot: slot.get },
     elect: (signal) =>

@@ -69,7 +69,11 @@ export function shareOf(
     ownership.on("released", ({ devices: gone }) =>
       logger.info("devices went to others", { devices: gone.length }),
     );
-    ownership.on("lost", () => logger.warn("the lease is over; no device is served until there is another"));
+    ownership.on("lost", () =>
+      logger.warn(
+        "this node has lost its lease; it keeps storing readings, but cannot command devices until it has another",
+      ),
+    );
     let told = "";
     ownership.on("settled", () => {
       told = "";

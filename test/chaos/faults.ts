@@ -95,15 +95,14 @@ const remove: Fault = async ({ site, node, forMs }) => {
 
 /**
  * All three disks are lost, and the site is built again from one node's backup. The devices pause before the
- * backup, because nothing could bring back what is acknowledged between a backup and the loss.
+ * backup, because a backup cannot know what is acknowledged or forwarded between it and the loss.
  */
 const restore: Fault = async ({ site, node, forMs }) => {
   const [first, ...others] = site.nodes;
   const backup = join(site.root, "backup.tar.gz");
   await sleep(forMs);
   await site.order("pause");
-  const isQuiet = async () => (await site.order("report")).every(({ waiting }) => waiting === 0);
-  await until("every reading is acknowledged before the backup", isQuiet, LIMIT);
+  await until("every reading is acknowledged and forwarded before the backup", () => site.isDrained(), LIMIT);
   await sleep(CALM_MS);
   await node.tardi("backup", backup);
   await Promise.all(site.nodes.map((each) => each.stop("SIGKILL")));

@@ -116,6 +116,15 @@ export class Site {
     return (await Promise.all(answers)).flat();
   }
 
+  /** Returns whether every reading is acknowledged and has reached the uplink. */
+  async isDrained(): Promise<boolean> {
+    const forwarded = new Set(this.#forwarded);
+    return (await this.order("report")).every(
+      ({ id, waiting, acknowledged }) =>
+        waiting === 0 && acknowledged.every((n) => forwarded.has(`${id} ${n}`)),
+    );
+  }
+
   /** Reads the ledgers first: whatever they call acknowledged must be in what is read after them. */
   async evidence(): Promise<Evidence> {
     const devices = await this.order("report");

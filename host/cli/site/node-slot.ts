@@ -5,43 +5,56 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { crc32 } from "../../../protocols/crc.ts";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../cluster/coordination/followed.ts";
 import { SLOTS } from "../../gateway/ingest/adapter-boots.ts";
 import { readText } from "../../io/access-store.ts";
-import type { Clock, Dispose } from "../../io/seams.ts";
+import type { Clock, Dispose, Random } from "../../io/seams.ts";
 
 const PREFIX = "slots/";
 const FILE = "slot";
 
-/** Until its first claim is answered, a node uses the slot that it asks for first. */
+/**
+ * The slot belongs to the data folder: a node with a new disk does not know which boots its predecessor used,
+ * so it takes another slot. Until its first claim is answered, it uses the slot that it asks for first.
+ */
 export function claimSlot(
-  { coordination, clock }: { readonly coordination: Coordination; readonly clock: Clock },
+  {
+    coordination,
+    clock,
+    random,
+  }: { readonly coordination: Coordination; readonly clock: Clock; readonly random: Random },
   { gateway, data }: { readonly gateway: string; readonly data: string },
 ): { readonly get: () => number; readonly close: Dispose } {
-  const name = new TextEncoder().encode(gateway);
   const path = join(data, FILE);
-  const [noted, notedFor] = readText(path)?.split(" ") ?? [];
+  const noted = readText(path);
+  const [number, name, folder] = noted?.split(" ") ?? [];
+  const isOwn = name === gateway && Number(number) >= 1 && Number(number) < SLOTS;
+  const holder = `${gateway} ${isOwn ? folder : random.u32()}`;
   // Slot 0 belongs to a gateway that runs alone.
-  let slot = notedFor === gateway ? Number(noted) : 1 + (crc32(name) % (SLOTS - 1));
+  let slot = isOwn ? Number(number) : 1 + (random.u32() % (SLOTS - 1));
   const close = untilDone(clock, async () => {
     const taken = await slotsOf(coordination);
-    const free = Array.from({ length: SLOTS - 1 }, (_, step) => 1 + ((slot - 1 + step) % (SLOTS - 1)));
-    const wanted = free.find((one) => taken.get(one) === gateway) ?? free.find((one) => !taken.has(one));
+    const all = Array.from({ length: SLOTS - 1 }, (_, step) => 1 + ((slot - 1 + step) % (SLOTS - 1)));
+    const wanted = all.find((one) => taken.get(one) === holder) ?? all.find((one) => !taken.has(one));
     if (wanted === undefined) throw new Error(`A site has at most ${SLOTS - 1} nodes.`);
-    if (!taken.has(wanted) && !(await coordination.compareAndSet(PREFIX + wanted, undefined, name)))
+    const value = new TextEncoder().encode(holder);
+    if (!taken.has(wanted) && !(await coordination.compareAndSet(PREFIX + wanted, undefined, value)))
       throw new Error("Another node has just claimed the slot.");
     slot = wanted;
-    if (notedFor !== gateway || Number(noted) !== slot)
-      writeFileSync(path, `${slot} ${gateway}`, { flush: true });
+    if (noted !== `${slot} ${holder}`) writeFileSync(path, `${slot} ${holder}`, { flush: true });
+    await releaseSlot(coordination, gateway, slot);
   });
   return { get: () => slot, close };
 }
 
-export async function releaseSlot(coordination: Coordination, gateway: string): Promise<void> {
+export async function releaseSlot(
+  coordination: Coordination,
+  gateway: string,
+  except?: number,
+): Promise<void> {
   for (const [slot, holder] of await slotsOf(coordination))
-    if (holder === gateway) await coordination.delete(PREFIX + slot);
+    if (holder.startsWith(`${gateway} `) && slot !== except) await coordination.delete(PREFIX + slot);
 }
 
 async function slotsOf(coordination: Coordination): Promise<ReadonlyMap<number, string>> {

@@ -1,6 +1,6 @@
 /**
  * The MQTT 3.1.1 client of a simulated device. It speaks to the nodes' real brokers in bytes, notices a dead
- * connection by its keep-alive, and then tries another of the nodes that it can reach.
+ * connection by its keep-alive, and then tries the next of the nodes that it can reach.
  */
 import type { ByteStream, Clock } from "../../io/seams.ts";
 import type { SeededRandom } from "../random.ts";
@@ -36,9 +36,11 @@ export class MqttDevice {
   #isDialing = false;
   #heardMs = 0;
   #lastId = 0;
+  #turn: number;
 
   constructor(options: MqttDeviceOptions) {
     this.#options = options;
+    this.#turn = options.random.below(options.nodes.length);
   }
 
   /** The nodes that the device can reach; none while it is switched off. */
@@ -76,8 +78,9 @@ export class MqttDevice {
   }
 
   #dial(): void {
-    const { id, clock, random, brokers, nodes, availability } = this.#options;
-    const stream = brokers.dial(nodes[random.below(nodes.length)] as number);
+    const { id, clock, brokers, nodes, availability } = this.#options;
+    this.#turn += 1;
+    const stream = brokers.dial(nodes[this.#turn % nodes.length] as number);
     if (stream === undefined) return this.connect();
     this.#stream = stream;
     this.#heardMs = clock.monotonicMs();

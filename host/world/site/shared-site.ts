@@ -4,6 +4,7 @@
  * stands for the replicated store, which has worlds of its own: who hears no majority serves nothing once its
  * lease is over.
  */
+import { SLOTS } from "../../gateway/ingest/adapter-boots.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
 import type { Clock } from "../../io/seams.ts";
 import { SimulatedBroker, type SimulatedBrokerOptions } from "../broker.ts";
@@ -46,6 +47,7 @@ export class SharedSite {
   /** Where the site forwards to. */
   readonly receiver: SiteReceiver;
   readonly #office = new Office();
+  #claims = 0;
   readonly #options: SharedSiteOptions;
   readonly #table = new ShareTable();
   /** The nodes that are up, each with whether its process runs at this moment. */
@@ -69,6 +71,12 @@ export class SharedSite {
     this.#look();
   }
 
+  /** Returns a slot for a new disk, as the replicated store gives it. */
+  claimSlot(): number {
+    this.#claims += 1;
+    return 1 + (this.#claims % (SLOTS - 1));
+  }
+
   /** Returns the other members of the site. */
   othersOf(number: number): readonly number[] {
     const all = Array.from({ length: this.#options.gateways }, (_, index) => index + 1);
@@ -78,7 +86,12 @@ export class SharedSite {
   /** Of one life of a gateway; `isAlive` ends with it. */
   partsOf(
     number: number,
-    { version, isAlive, run }: { readonly version: number; readonly isAlive: () => boolean } & Host,
+    {
+      version,
+      slot,
+      isAlive,
+      run,
+    }: { readonly version: number; readonly slot: number; readonly isAlive: () => boolean } & Host,
   ): Pick<GatewayOptions, "share" | "copies" | "forwarder"> {
     const name = nameOf(number);
     this.removed.delete(number);
@@ -99,7 +112,7 @@ export class SharedSite {
       },
       copies: {
         ...{ gateway: name, version, transport: { ...own, send } },
-        slot: () => number,
+        slot: () => slot,
         peers: () => this.othersOf(number),
       },
     };

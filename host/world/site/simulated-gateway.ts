@@ -73,6 +73,7 @@ export class SimulatedGateway {
   #broker: SimulatedBroker | undefined;
   #connection: Broker | undefined;
   #isRetired = false;
+  #slot = 0;
   #gateway: Gateway | undefined;
   #isStarting = false;
   #host: GatewayHost | undefined;
@@ -101,6 +102,7 @@ export class SimulatedGateway {
   #newDisk(): SimulatedDisk {
     const { clock, random, syncMs } = this.#options;
     const disk = new SimulatedDisk({ random: random.fork(`disk${this.life || ""}`), clock });
+    this.#slot = this.#options.shared?.claimSlot() ?? 0;
     disk.syncMs = syncMs;
     disk.onCrash = () => {
       if (disk === this.disk)
@@ -171,7 +173,7 @@ export class SimulatedGateway {
       clock: own,
       logger: LOGGER,
       meter: METER,
-      ...shared?.partsOf(number, { version, isAlive, run: (call) => own.run(call) }),
+      ...shared?.partsOf(number, { version, slot: this.#slot, isAlive, run: (call) => own.run(call) }),
       disk: this.disk.mount(),
       random: random.fork(`life ${life}`),
       state: this.#state.mount(),
