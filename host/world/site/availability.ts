@@ -15,7 +15,7 @@ const LOOK_MS = 250;
 
 export interface WatchedDevice {
   readonly id: string;
-  /** Counts its acknowledged messages. */
+  /** Counts its acknowledged messages, and its own faults, after which its wait begins again. */
   readonly progress: () => number;
   /** The running nodes with room that it can reach now. */
   readonly ableNodes: () => readonly number[];

@@ -27,6 +27,8 @@ export interface MqttDeviceOptions {
 }
 
 export class MqttDevice {
+  /** How often a fault of the device itself has ended its connection. */
+  disconnects = 0;
   readonly #options: MqttDeviceOptions;
   readonly #awaited = new Map<number, () => void>();
   #stream: ByteStream | undefined;
@@ -62,6 +64,7 @@ export class MqttDevice {
 
   disconnect(): void {
     this.#isWanted = false;
+    this.disconnects += 1;
     this.#drop();
   }
 

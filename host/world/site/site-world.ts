@@ -224,7 +224,7 @@ class SiteWorld {
       ...this.#meters.map(({ id, mqtt, acknowledged }) => ({ id, mqtt, progress: () => acknowledged.size })),
     ].map(({ id, mqtt, progress }) => ({
       id,
-      progress,
+      progress: () => progress() + (mqtt?.disconnects ?? 0),
       ableNodes: () => mqtt?.nodes.filter((number) => this.#gateways[number - 1]?.canStore) ?? [],
     }));
     return watchAvailability(this.#clock, devices, (what) => this.#violated(what));
