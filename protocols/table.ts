@@ -572,12 +572,6 @@ export const ERRORS = {
     "degrade",
     "Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check their clocks and disks.",
   ),
-  CLOCK_WRONG: store(
-    421,
-    "warning",
-    "degrade",
-    "The clock of a node disagrees with the other nodes of the site. Synchronize it, for example with NTP.",
-  ),
   KV_COMPACTED: store(
     440,
     "warning",

@@ -182,6 +182,11 @@ export class Copies implements Cover {
     return this.#options.peers()?.every((id) => this.#peers.get(id)?.isHeard) ?? false;
   }
 
+  /** Says what is wrong with this machine's clock; undefined if it agrees with the other nodes. */
+  get clockProblem(): string | undefined {
+    return this.#parts.clock.problem;
+  }
+
   /** No other gateway keeps copies now. */
   get isAlone(): boolean {
     return this.#isAlone;
@@ -376,11 +381,11 @@ export class Copies implements Cover {
   }
 
   #compareClocks(): void {
-    const { clock, monitor } = this.#parts;
+    const { clock } = this.#parts;
     const heard = this.#heard().filter(({ version }) => version >= DIGESTS_VERSION);
     for (const peer of heard) peer.say({ kind: "pullTime", askedMs: clock.monotonicMs() });
     const others = this.#options.peers()?.length ?? this.#peers.size;
-    clock.judge(this.#options.gateway, others + 1, monitor);
+    clock.judge(this.#options.gateway, others + 1);
   }
 
   /** Whether a second disk keeps up. */

@@ -1,6 +1,6 @@
 /**
  * The wall clock of a node in a site. The nodes ask each other for the time. If a majority agrees on another
- * time than this machine has, the node uses theirs and raises CLOCK_WRONG. The gateway sees that as a clock
+ * time than this machine has, the node uses theirs and raises CLOCK_OFF. The gateway sees that as a clock
  * that was set, and so moves the readings that it has stored since its start (state/run-clocks.ts).
  *
  * Nodes always report their machine's time, never the corrected one, so corrections cannot feed on each
@@ -8,7 +8,6 @@
  */
 import type { Clock } from "../../io/seams.ts";
 import { passedMs, STEP_MS_MIN, WallSteps } from "../ingest/wall-steps.ts";
-import type { ErrorReports } from "../ports.ts";
 import { UNSET_MS_MAX } from "../state/run-clocks.ts";
 
 /** Clocks that are closer than this agree. */
@@ -18,7 +17,6 @@ const ROUND_TRIP_MS_MAX = 1_000;
 const SAMPLE_KEPT_MS = 3_000;
 /** A disagreement without a majority is reported after this long, because a third node may still answer. */
 const DOUBT_MS = 10_000;
-const ALERT = "clock";
 
 interface Sample {
   readonly node: string;
@@ -30,12 +28,13 @@ interface Sample {
 export class SiteClock implements Clock {
   readonly monotonicMs: Clock["monotonicMs"];
   readonly alarm: Clock["alarm"];
+  /** Says what is wrong with this machine's clock; undefined if it agrees with the others. */
+  problem: string | undefined;
   readonly #machine: Clock;
   readonly #steps: WallSteps;
   readonly #samples = new Map<string, Sample>();
   #correctionMs = 0;
   #agreedMs: number;
-  #alertText: string | undefined;
 
   constructor(machine: Clock) {
     this.#machine = machine;
@@ -69,7 +68,7 @@ export class SiteClock implements Clock {
   }
 
   /** Corrects the clock by the latest answers. `nodeCount` includes this node. */
-  judge(own: string, nodeCount: number, monitor: ErrorReports): void {
+  judge(own: string, nodeCount: number): void {
     const nowMs = this.monotonicMs();
     this.wallMs();
     const machineMs = this.#machine.wallMs();
@@ -87,13 +86,12 @@ export class SiteClock implements Clock {
       ({ aheadMs }) => Math.abs(aheadMs - this.#correctionMs) > CLOCK_TOLERANCE_MS,
     );
     if (agreedMs !== undefined || differing === undefined) this.#agreedMs = nowMs;
-    if (Math.abs(this.#correctionMs) > CLOCK_TOLERANCE_MS / 2) {
-      const text = `The clock of node ${own} is ${spanText(-this.#correctionMs)} the other nodes. The node uses their time instead, and has corrected its readings.`;
-      this.#alert(text, monitor);
-    } else if (differing !== undefined && nowMs - this.#agreedMs >= DOUBT_MS) {
-      const text = `The clock of node ${own} is ${spanText(-differing.aheadMs)} that of node ${differing.node}. No majority shows which is right, so some readings may have the wrong time.`;
-      this.#alert(text, monitor);
-    } else this.#alert(undefined, monitor);
+    const clock = `The clock of node ${own} is`;
+    if (Math.abs(this.#correctionMs) > CLOCK_TOLERANCE_MS / 2)
+      this.problem = `${clock} ${spanText(-this.#correctionMs)} the other nodes, so the node uses their time`;
+    else if (differing !== undefined && nowMs - this.#agreedMs >= DOUBT_MS)
+      this.problem = `${clock} ${spanText(-differing.aheadMs)} that of node ${differing.node}, and no majority shows which is right`;
+    else this.problem = undefined;
   }
 
   #correct(correctionMs: number): void {
@@ -102,17 +100,6 @@ export class SiteClock implements Clock {
     if (correctionMs !== 0 && changeMs < 2 * STEP_MS_MIN) return;
     this.#steps.look();
     this.#correctionMs = correctionMs;
-  }
-
-  #alert(text: string | undefined, monitor: ErrorReports): void {
-    if (text === this.#alertText) return;
-    this.#alertText = text;
-    monitor.clear(ALERT);
-    if (text !== undefined)
-      monitor.raise(ALERT, {
-        code: "CLOCK_WRONG",
-        message: `${text} Synchronize the clocks, for example with NTP.`,
-      });
   }
 }
 

@@ -22,14 +22,16 @@ async function begin(offMs: number, others: readonly string[]): Promise<number> 
   await site.add("one", "attic");
   await site.pass(30_000);
   for (const name of others) await site.open(name);
-  await site.pass(20_000);
+  await site.pass(40_000);
   return beganMs;
 }
-const clockAlerts = (name: string): string[] =>
+const clockAlerts = (name: string) =>
   site
     .gateway(name)
-    .errorMonitor.raised()
-    .flatMap(({ code, message }) => (code === "CLOCK_WRONG" ? [message] : []));
+    .alerts()
+    .flatMap(({ code, summary, clearedMs }) =>
+      code === "CLOCK_OFF" && clearedMs === undefined ? [summary] : [],
+    );
 
 function expectTrueTimes(beganMs: number, names: readonly string[] = BOXES): void {
   const all = names.map((name) => site.values(name, "one"));
@@ -50,7 +52,7 @@ test.each([
     expect(clockAlerts("attic")).toEqual([expect.stringContaining(`node attic is ${words} the other nodes`)]);
     expect([...clockAlerts("barn"), ...clockAlerts("cellar")]).toEqual([]);
     clock.jumpWall(-offMs);
-    await site.pass(10_000);
+    await site.pass(120_000);
     await site.quiet();
     expect(clockAlerts("attic")).toEqual([]);
     expectTrueTimes(beganMs);
@@ -60,7 +62,7 @@ test.each([
 test("of two nodes that disagree neither gives way, and both say so", async () => {
   await begin(2 * HOUR_MS, ["barn"]);
   expect(clockAlerts("attic")).toEqual([
-    expect.stringMatching(/2 hours ahead of that of node barn. No majority/),
+    expect.stringMatching(/2 hours ahead of that of node barn, and no majority/),
   ]);
   expect(clockAlerts("barn")).toEqual([expect.stringMatching(/2 hours behind that of node attic/)]);
 });

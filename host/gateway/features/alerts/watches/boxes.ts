@@ -1,4 +1,5 @@
 /** The boxes of a site: one is gone, its clock is off, its copy falls behind, or this one has no majority. */
+import { DIGESTS_VERSION } from "../../../copies/versions.ts";
 import type { SiteAlerts } from "../settings.ts";
 import { duration, size } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";
@@ -22,7 +23,7 @@ export function boxesWatch(parts: WatchParts): Watch {
   for (const [key, { code }] of alerting.own.conditions.all())
     if ((code === "NO_MAJORITY") === (site === undefined)) alerting.own.conditions.set(key, undefined);
   const looks = site === undefined ? [] : [majority(parts, site), members(parts, site), clocks(parts, site)];
-  looks.push(copies(parts.host, findings));
+  looks.push(copies(parts.host, findings), ownClock(parts));
   return {
     look: () => {
       for (const look of looks) look();
@@ -112,13 +113,33 @@ function members(
   };
 }
 
-/** Each box writes its time now and then; the leader compares what arrives with its own. */
-function clocks({ host: { clock }, findings, alerting }: WatchParts, { gateway }: SiteAlerts): () => void {
+/** Nodes that copy their logs compare their clocks themselves, and correct them (copies/site-clock.ts). */
+function ownClock({ host: { copies: log }, findings }: WatchParts): () => void {
+  return () => {
+    const summary = log?.clockProblem;
+    if (summary === undefined) findings.clear(findings.own("own clock"));
+    else findings.ofBox("own clock", { code: "CLOCK_OFF", summary, explains: ["clock"] });
+  };
+}
+
+/**
+ * For nodes that cannot compare their clocks directly, because they copy no logs or one runs version 0.2.0.
+ * Each writes its time now and then, and the leader compares what arrives with its own.
+ */
+function clocks(
+  { host: { clock, copies: log }, findings, alerting }: WatchParts,
+  { gateway }: SiteAlerts,
+): () => void {
   const told = new WriteBehind(alerting.site.records, "clocks");
   /** `leadsMs`: its clock less our monotonic one, the last two times: a late write is no wrong clock. */
   const seen = new Map<string, { readonly wallMs: number; readonly leadsMs: readonly number[] }>();
   let toldMs = Number.NEGATIVE_INFINITY;
   return () => {
+    if (log !== undefined && log.siteVersion >= DIGESTS_VERSION) {
+      for (const name of alerting.leads ? alerting.site.records.all("clocks").keys() : [])
+        findings.clear(`clock ${name}`);
+      return;
+    }
     const nowMs = clock.monotonicMs();
     if (nowMs - toldMs >= CLOCK_EVERY_MS) {
       toldMs = nowMs;
