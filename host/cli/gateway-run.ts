@@ -323,7 +323,14 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     if (config.virtualAddress !== undefined) {
       const { openVirtualAddress } = await import("./site/virtual-address-setup.ts");
       closers.unshift(
-        openVirtualAddress(config.virtualAddress.hook, { site: config.site, shared, core, clock, logger }),
+        openVirtualAddress(config.virtualAddress.hook, {
+          site: config.site,
+          shared,
+          core,
+          clock,
+          logger,
+          isAble: () => !gateway.isShedding(),
+        }),
       );
     }
     return {

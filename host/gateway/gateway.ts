@@ -57,6 +57,7 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
       ...queries.answers,
       errorMonitor: monitor,
       settled: () => projection.idle(),
+      isShedding: () => all.storing.isShedding,
       retire: () => retire(options, all),
       close: () => close(options, all, disposers),
     };

@@ -92,6 +92,8 @@ export interface Gateway extends GatewayService {
   readonly errorMonitor: ErrorMonitor;
   /** Resolves when everything synced so far is applied to the state. For tests and orderly shutdowns. */
   settled(): Promise<void>;
+  /** Returns whether this node sends devices to the other nodes, because its disk is full or it retires. */
+  isShedding(): boolean;
   /**
    * Prepares a node's removal from its site: it refuses and sheds all devices, and then waits until two other
    * nodes have all of its log, or until copying has made no progress for 20 s. Call close() next.

@@ -15,6 +15,8 @@ const UNOPPOSED: Lease = { isHeld: true, onLost: () => () => undefined, close: a
 export interface VirtualAddressParts {
   readonly site: string;
   readonly shared: SiteAccess | undefined;
+  /** False while this node refuses devices. */
+  readonly isAble: () => boolean;
   readonly core: Core;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -23,7 +25,7 @@ export interface VirtualAddressParts {
 /** Returns what gives the address up. */
 export function openVirtualAddress(
   command: readonly string[],
-  { site, shared, core, clock, logger }: VirtualAddressParts,
+  { site, shared, isAble, core, clock, logger }: VirtualAddressParts,
 ): () => Promise<void> {
   const hook = (event: AddressEvent, signal?: AbortSignal): Promise<void> => {
     const over = new AbortController();
@@ -40,7 +42,10 @@ export function openVirtualAddress(
   const coordination = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
   const name = new TextEncoder().encode(shared.gateway);
   const giveUp = holdVirtualAddress({
-    ...{ hook, clock, logger },
+    hook,
+    clock,
+    logger,
+    isAble,
     elect: (signal) => coordination.elect("virtual-address", name, { signal }),
   });
   return async () => {

@@ -18,6 +18,8 @@ export type AddressEvent = "gain" | "renew" | "lose";
 
 export interface VirtualAddressOptions {
   readonly elect: (signal: AbortSignal) => Promise<Lease>;
+  /** False while this node refuses devices, so that they should reach another. */
+  readonly isAble?: () => boolean;
   /** Settles when the hook has ended; the signal ends it early. */
   readonly hook: (event: AddressEvent, signal?: AbortSignal) => Promise<void>;
   readonly clock: Clock;
@@ -39,7 +41,8 @@ async function campaign(options: VirtualAddressOptions, closing: AbortSignal): P
   while (!closing.aborted) {
     isClear ||= await succeeds(options, "lose");
     // It rejects while the site has no majority.
-    const lease = isClear ? await options.elect(closing).catch(() => undefined) : undefined;
+    const stands = isClear && options.isAble?.() !== false;
+    const lease = stands ? await options.elect(closing).catch(() => undefined) : undefined;
     if (lease !== undefined) {
       await hold(options, lease, closing);
       // In this order, so that the next box gains it only when this one has let go.
@@ -55,7 +58,8 @@ async function hold(options: VirtualAddressOptions, lease: Lease, closing: Abort
   const stop = lease.onLost(() => lost.abort());
   const over = AbortSignal.any([closing, lost.signal]);
   let event: AddressEvent = "gain";
-  while (lease.isHeld && !over.aborted && (await succeeds(options, event, over))) {
+  const mayHold = (): boolean => lease.isHeld && !over.aborted && options.isAble?.() !== false;
+  while (mayHold() && (await succeeds(options, event, over))) {
     event = "renew";
     await pause(options.clock, RENEW_MS, over);
   }

@@ -16,8 +16,9 @@ beforeEach(() => {
   [clock, calls] = [new SimulatedClock(), []];
 });
 
-function stand(failing?: AddressEvent): () => Promise<void> {
+function stand(failing?: AddressEvent, isAble = () => true): () => Promise<void> {
   return holdVirtualAddress({
+    isAble,
     ...{ clock, logger: quietLogger },
     hook: async (event) => {
       calls.push(event);
@@ -51,6 +52,16 @@ test("a lost lease ends it at once, and the box stands again", async () => {
   await after(0);
   loseLease();
   expect(await after(0)).toBe("lose resign");
+  expect(await after(RETRY_MS)).toBe("gain");
+});
+
+test("a node that refuses devices gives the address up until it takes them again", async () => {
+  let isAble = true;
+  stand(undefined, () => isAble);
+  await after(0);
+  isAble = false;
+  expect(await after(RENEW_MS + 3 * RETRY_MS)).toBe("lose resign");
+  isAble = true;
   expect(await after(RETRY_MS)).toBe("gain");
 });
 

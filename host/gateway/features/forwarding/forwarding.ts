@@ -170,6 +170,7 @@ class SharedForwarding {
     );
     while (!signal.aborted) {
       try {
+        if (this.#host.storing.isShedding) throw new Error("This node cannot write the forwarder's journal.");
         const office = await this.#elected();
         if (office !== undefined) await this.#serve(office);
       } catch (error) {
@@ -253,11 +254,15 @@ class SharedForwarding {
     const stop = office.onLost(end);
     const onAbort = (): void => end();
     signal.addEventListener("abort", onAbort);
+    // With a full disk this node would hold up the forwarding of the whole site.
+    const stopWatching = every(LOOK_MS, clock, () => {
+      if (this.#host.storing.isShedding) end();
+    });
     try {
       // A box that still catches up would send days again: it leaves the office to the next in line.
       if ((await copies?.level(LEVEL_MS))?.isBehind === true) return;
       await Promise.race([this.#predecessorMirrored(), over]);
-      if (!office.isHeld || signal.aborted) return;
+      if (!office.isHeld || signal.aborted || this.#host.storing.isShedding) return;
       const { runs, forwarded } = projection;
       const term = termOf(office.token, forwarded.term);
       const parts = partsOf(this.#options, this.#host);
@@ -273,6 +278,7 @@ class SharedForwarding {
       stopLooking();
     } finally {
       stop();
+      stopWatching();
       signal.removeEventListener("abort", onAbort);
       const { forwarder } = this;
       this.forwarder = undefined;
