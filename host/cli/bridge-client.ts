@@ -23,6 +23,7 @@ export interface BridgeOptions {
 }
 
 const ANSWER_MS = 5_000;
+const REPEAT_AFTER_MS = [0, 250];
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 
 interface Pending {
@@ -55,7 +56,7 @@ export class BridgeClient {
     this.site = site;
     client.on("message", (topic, payload, { retain }) => {
       if (topic === bridgeTopic(site, "state") && !retain && payload.toString() === "online")
-        for (const { repeat } of this.#pending.values()) repeat?.();
+        this.#repeatAfterTakeover();
       if (topic.startsWith(bridgeTopic(site, "response/"))) this.#answered(payload);
     });
   }
@@ -140,6 +141,13 @@ export class BridgeClient {
       this.#pending.set(transaction, pending);
       send();
     });
+  }
+
+  /** One node announces a takeover, and another may begin to serve its new devices a moment later. */
+  #repeatAfterTakeover(): void {
+    for (const transaction of this.#pending.keys())
+      for (const delayMs of REPEAT_AFTER_MS)
+        this.#clock.alarm(delayMs, () => this.#pending.get(transaction)?.repeat?.(), { background: true });
   }
 
   #answered(payload: Buffer): void {

@@ -193,7 +193,7 @@ const Cluster = Type.Object(
       default: 1,
       description: "Its share of the devices beside the others'",
     }),
-    leaseSeconds: whole("Devices of a gateway that died wait so long", {
+    leaseSeconds: whole("The devices of a gateway that died are served again within this time", {
       minimum: 1,
       maximum: 600,
       default: 10,

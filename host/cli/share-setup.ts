@@ -31,6 +31,15 @@ export function prefixOf(site: string): string {
   return `sites/${site}`;
 }
 
+/**
+ * `leaseSeconds` is the time within which a dead gateway's devices are served again. The lease ends after
+ * four fifths of it, which leaves time for the handover and for work, also where gateways die at that very
+ * pace. It is renewed so often that it still rides out a store that is silent for 63 % of `leaseSeconds`.
+ */
+export function leaseOf(leaseSeconds: number): { readonly leaseMs: number; readonly renewals: number } {
+  return { leaseMs: Math.max(1_000, leaseSeconds * 800), renewals: 8 };
+}
+
 export interface ShareParts {
   /** The gateway's data folder, which nobody else has open. */
   readonly data: string;
@@ -50,7 +59,8 @@ export function shareOf(
     const ownership = new DeviceOwnership(
       { core, clock, random: systemRandom() },
       {
-        ...{ kv, id: gateway, weight, prefix: prefixOf(site), leaseMs: leaseSeconds * 1000 },
+        ...{ kv, id: gateway, weight, prefix: prefixOf(site) },
+        ...leaseOf(leaseSeconds),
         ...{ devices, local, release, meter, name: "device-ownership" },
         ...keptLease(data),
       },

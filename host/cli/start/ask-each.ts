@@ -20,7 +20,7 @@ export async function askEach<Answer>(
   const left = new Set(devices);
   const ask = async (device: string): Promise<void> => {
     const answer = await bridge
-      .request(verb, { ...body, device }, { timeoutMs: 2000 })
+      .request(verb, { ...body, device }, { timeoutMs: 2000, isRepeatable: true })
       .catch(() => undefined);
     if (answer !== undefined && holds(answer as Answer)) left.delete(device);
     else await sleep(100);

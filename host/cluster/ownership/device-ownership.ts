@@ -54,7 +54,6 @@ interface Lease {
 }
 
 const PREFIX_CHARS_MAX = 200;
-const RENEWALS = 4;
 const LOOKS_DURING_HANDOVER = 5;
 /** Time for the store's answers when a member leaves: its lease ends by itself. */
 const GOODBYE_MS = 2_000;
@@ -69,6 +68,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   readonly #weight: number;
   readonly #leaseMs: number;
   readonly #beliefMs: number;
+  readonly #renewalMs: number;
   readonly #lookMs: number;
   readonly #assignment: Assignment;
   readonly #backoff;
@@ -97,7 +97,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     this.#reporter = new Reporter("device-ownership", options);
     const { name } = this.#reporter;
     const { prefix = "ownership", id, weight = 1 } = options;
-    const { leaseMs = 10_000, clockShare = 0.05, lookMs = 500 } = options;
+    const { leaseMs = 10_000, clockShare = 0.05, lookMs = 500, renewals = 4 } = options;
     if (!isMemberId(id))
       throw argument(name, "A gateway's id has 1 to 63 letters, digits, dots, underscores and dashes.");
     if (prefix.length < 1 || prefix.length > PREFIX_CHARS_MAX || prefix.startsWith("$"))
@@ -106,6 +106,8 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     if (!(clockShare >= 0.001 && clockShare <= 0.5)) throw argument(name, "clockShare is from 0.001 to 0.5.");
     whole(name, "leaseMs", leaseMs, { min: 1_000, max: 600_000 });
     whole(name, "lookMs", lookMs, { min: 20, max: 60_000 });
+    whole(name, "renewals", renewals, { min: 2, max: 20 });
+    this.#renewalMs = leaseMs / renewals;
     this.#seams = seams;
     this.#options = options;
     this.#prefix = prefix;
@@ -378,9 +380,8 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
 
   #keepUp(lease: Lease): void {
     const { clock, random } = this.#seams;
-    const everyMs = this.#leaseMs / RENEWALS;
     const inMs = Math.min(
-      everyMs * (0.75 + random.u32() / 2 ** 33),
+      this.#renewalMs * (0.75 + random.u32() / 2 ** 33),
       // The end is told of when it comes.
       Math.max(0, lease.untilMs - this.#nowMs),
     );

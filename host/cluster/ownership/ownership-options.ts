@@ -15,6 +15,11 @@ export interface DeviceOwnershipOptions extends CommonOptions {
   readonly weight?: number;
   /** After a gateway's death its devices wait for so long, 1,000 to 600,000; 10,000 by default. */
   readonly leaseMs?: number;
+  /**
+   * How often the lease is renewed within its time, 2 to 20; 4 by default. More ride out a longer outage of
+   * the store.
+   */
+  readonly renewals?: number;
   /** Part of the lease's time that clocks may drift apart in, 0.001 to 0.5; 0.05 by default. */
   readonly clockShare?: number;
   /**

@@ -1,8 +1,10 @@
 /** A gateway's error over MQTT, through a real broker, to who asked on the command line. */
+import { connectAsync } from "mqtt";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { BridgeClient } from "../../../host/cli/bridge-client.ts";
 import { printError } from "../../../host/cli/output.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { bridgeTopic } from "../../../protocols/topic.ts";
 import { type BridgeRig, bridgeRig } from "../../support/bridge-rig.ts";
 import { type FakeService, fakeService } from "../../support/fake-service.ts";
 
@@ -62,4 +64,26 @@ describe("an error over MQTT", () => {
     expect(JSON.stringify(error)).not.toContain("secret detail");
     expect(rig.monitor.errors()[0]?.last[0]?.message).toBe("secret detail");
   });
+});
+
+test("a repeatable request that nobody answered is sent again when the site announces a takeover", async () => {
+  await using rig = await bridgeRig(fakeService());
+  const client = await BridgeClient.open({ ...rig.reach, site: "other" });
+  const topic = (name: string): string => bridgeTopic("other", name);
+  // It plays a site whose first gateway dies with the request.
+  const site = await connectAsync(rig.reach.url);
+  let isTakenOver = false;
+  site.on("message", (_, payload) => {
+    const { transaction } = JSON.parse(payload.toString());
+    if (isTakenOver)
+      site.publish(topic("response/info"), JSON.stringify({ transaction, status: "ok", data: 1 }));
+    else site.publish(topic("state"), "online");
+    isTakenOver = true;
+  });
+  await site.subscribeAsync(topic("request/info"));
+  try {
+    expect(await client.request("info", {}, { isRepeatable: true, timeoutMs: 20_000 })).toBe(1);
+  } finally {
+    await Promise.all([client.close(), site.endAsync()]);
+  }
 });

@@ -13,7 +13,7 @@ export const ASKED_MAX = 32;
 /** For the way there and back, beyond what the device may take. */
 export const WAY_MS = 3_000;
 
-const REPEAT_MS = 1_000;
+const REPEAT_MS = 500;
 
 export interface NeighboursOptions {
   readonly site: string;

@@ -1,5 +1,6 @@
 /** Single events between gateways that share devices, in a simulated cluster without faults. */
 import { describe, expect, test } from "vitest";
+import { leaseOf } from "../../../../host/cli/share-setup.ts";
 import {
   DeviceOwnership,
   type DeviceOwnershipOptions,
@@ -157,6 +158,19 @@ describe("when a gateway joins", () => {
 });
 
 describe("when a gateway goes", () => {
+  test("a site's lease outlasts 6 s without the store, and leaves a second of its 10 after a takeover", () =>
+    story(async (site) => {
+      let isDead = false;
+      const a = site.join("a", { ...leaseOf(10), kv: mortal(site, () => isDead) });
+      const b = site.join("b", leaseOf(10));
+      await site.until("both have some", () => a.owned().length > 0 && b.owned().length > 0);
+      isDead = true;
+      await site.context.sleep(6_000);
+      expect(a.owned().length).toBeGreaterThan(0);
+      await site.until("all are b's", () => b.owned().length === DEVICES.length, 3_000);
+      await b.ownership.close();
+    }));
+
   test("and the other is told to look, it takes over without waiting for its next read", () =>
     story(async (site) => {
       const a = site.join("a");
