@@ -3,6 +3,8 @@ import { connectAsync } from "mqtt";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { BridgeClient } from "../../../host/cli/bridge-client.ts";
 import { printError } from "../../../host/cli/output.ts";
+import { openPlainBroker } from "../../../host/cli/start/plain-broker.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { type BridgeRig, bridgeRig } from "../../support/bridge-rig.ts";
@@ -67,11 +69,13 @@ describe("an error over MQTT", () => {
 });
 
 test("a repeatable request that nobody answered is sent again when the site announces a takeover", async () => {
-  await using rig = await bridgeRig(fakeService());
-  const client = await BridgeClient.open({ ...rig.reach, site: "other" });
+  const port = await freePort();
+  const broker = await openPlainBroker(port);
+  const url = `mqtt://127.0.0.1:${port}`;
+  const client = await BridgeClient.open({ url, site: "other" });
   const topic = (name: string): string => bridgeTopic("other", name);
   // It plays a site whose first gateway dies with the request.
-  const site = await connectAsync(rig.reach.url);
+  const site = await connectAsync(url);
   let isTakenOver = false;
   site.on("message", (_, payload) => {
     const { transaction } = JSON.parse(payload.toString());
@@ -85,5 +89,6 @@ test("a repeatable request that nobody answered is sent again when the site anno
     expect(await client.request("info", {}, { isRepeatable: true, timeoutMs: 20_000 })).toBe(1);
   } finally {
     await Promise.all([client.close(), site.endAsync()]);
+    await broker.close();
   }
 });

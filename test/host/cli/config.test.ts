@@ -239,7 +239,7 @@ firmata:
     ["a second document", "site: a\n---\nsite: b\n"],
     ["an unknown tag", "site: !!python/object x\n"],
     ["an alias of nothing", "site: home\ndata: *there\n"],
-    ["a merge key", "<<: {site: x}\n"],
+    ["a wrong value under a merge key", "site: a\n<<:\n  mqtt: { port: high }\n"],
     ["an open bracket", "http: {port: 1\n"],
     ["a list", "- site: home\n"],
     ["a text", "hello\n"],
