@@ -303,9 +303,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
-      name: "Fault injection for networks, disks and crashes",
-      limits: "Limits on memory and CPU are not injected.",
-      tests: ["host/store/log-crash.test.ts", "host/store/log-faults.test.ts"],
+      name: "Fault injection for networks, disks, crashes and CPU starvation",
+      limits: "Memory limits are not injected.",
+      tests: ["host/store/log-crash.test.ts", "host/store/log-faults.test.ts", "chaos/site.test.ts"],
     },
     {
       name: "Integration tests with real brokers and processes",
