@@ -316,7 +316,9 @@ export class Ingest {
     }
     session ??= newSession(device);
     const wallMs = this.#options.clock.wallMs();
-    const shared = { wallMs, ...copied };
+    // The session's origin may be by another node's clock, so only the board's silence shows that it was
+    // erased.
+    const shared = { wallMs, ...(known && { silentMs: known.silentMs }), ...copied };
     const verdict = judgeHello(session, hello, this.#options.isShared() ? shared : undefined);
     if (verdict.kind === "refuse") {
       const message = `${device} speaks protocol ${hello.major}.${hello.minor}; update the older side.`;
