@@ -28,16 +28,16 @@ export const KINDS = {
 
 export type Kind = keyof typeof KINDS;
 
-/** Opens a session: who the device is, which boot this is and where its ring begins. (up) */
+/** Opens a session. It identifies the device, its current boot, and the oldest message in its outbox. (up) */
 export interface Hello {
   readonly kind: "hello";
-  /** Protocol major version; another one is refused. */
+  /** Major version of the protocol; the gateway refuses any other. */
   readonly major: number;
   /** Protocol minor version. */
   readonly minor: number;
   /** Boot counter, one higher at each boot. */
   readonly boot: number;
-  /** Chosen anew for each hello; welcome repeats it. */
+  /** A new number for each hello, which welcome repeats. */
   readonly session: number;
   /** Microseconds since boot at the moment of this hello. */
   readonly uptimeUs: number;
@@ -62,22 +62,22 @@ export interface Hello {
     /** Unit, UCUM style. */
     readonly unit: string;
   }[];
-  /** Commands the app answers. */
+  /** Commands that the app handles. */
   readonly commands: readonly {
     /** Command name. */
     readonly name: string;
   }[];
-  /** A boot whose unacknowledged messages a power cut took. */
+  /** An earlier boot whose unacknowledged messages were lost in a power cut. */
   readonly lostBoot?: number;
   /** Highest sequence number that boot may have used. */
   readonly lostTo?: number;
-  /** Why the base leaves the app stopped, a number from ERRORS; absent while it runs. */
+  /** Why the app is stopped, as a number from ERRORS; absent while it runs. */
   readonly stopped?: number;
-  /** Number that the board's chip was made with; absent where it has none. */
+  /** Factory-set ID of the board's chip; absent if it has none. */
   readonly chipId?: bigint;
-  /** What people call it, where its id says less. Boards leave it out. */
+  /** Display name of the device. Boards omit it. */
   readonly label?: string;
-  /** Arguments that the app declares. A command that has some takes no others; absent where none has, or the hello is full. */
+  /** Arguments that the app declares. A command with declared arguments accepts no others. Absent if there are none, or if the hello has no space for them. */
   readonly arguments?: readonly {
     /** Index into commands. */
     readonly command: number;
@@ -88,43 +88,43 @@ export interface Hello {
     /** Largest value. */
     readonly high: number;
   }[];
-  /** Bit set of the arguments that are texts; low and high count their bytes. */
+  /** Bit set of the arguments that are strings; low and high limit their length in bytes. */
   readonly textArguments?: number;
 }
 
-/** Answers hello: what is durable already, and how many messages may be in flight. (down) */
+/** Responds to hello with what is already stored, and how many messages may be in flight. (down) */
 export interface Welcome {
   readonly kind: "welcome";
   /** The hello's session. */
   readonly session: number;
-  /** 0, or the error code that refuses the device. */
+  /** 0, or the error code with which the gateway refuses the device. */
   readonly code: number;
-  /** Boot of the last durable message, 0 when there is none. */
+  /** Boot of the last stored message, or 0 if there is none. */
   readonly boot: number;
-  /** Its sequence number. */
+  /** Sequence number of the last stored message. */
   readonly seq: number;
-  /** Messages in flight before a durable acknowledgement. */
+  /** Number of messages that the device may send before it must wait for an acknowledgement. */
   readonly window: number;
-  /** Gateway's wall clock, milliseconds since 1970; 0: it has none to tell. */
+  /** The gateway's wall clock in milliseconds since 1970, or 0 if it does not know the time. */
   readonly wallMs: number;
-  /** Gateway's protocol minor version; absent: 1.3 or earlier. It is sent nothing later. */
+  /** The gateway's minor protocol version; absent means 1.3 or earlier. The device sends it nothing from a later version. */
   readonly minor?: number;
-  /** What its trace ids are mixed with; see protocols/trace.ts. */
+  /** Value that is mixed into the device's trace ids; see protocols/trace.ts. */
   readonly traceSeed?: number;
-  /** Batches to sample, of 2^24; absent: none. */
+  /** How many of every 2^24 batches to trace; absent means none. */
   readonly traceShare?: number;
-  /** The gateway's hybrid logical clock: what a device does from now on is above it. */
+  /** The gateway's hybrid logical clock; the device's later timestamps must be higher. */
   readonly hlc?: bigint;
 }
 
-/** Asks the device to say hello: the gateway started, or knows no session for what it received. (down) */
+/** Asks the device to send hello, because the gateway has restarted or has no session for a message that it received. (down) */
 export interface HelloRequest {
   readonly kind: "helloRequest";
-  /** Why, an error code or 0. */
+  /** The reason, as an error code or 0. */
   readonly code: number;
 }
 
-/** A batch of readings, or what a histogram gathered; then without readings. (up) */
+/** Carries either a batch of readings or a histogram. (up) */
 export interface Telemetry {
   readonly kind: "telemetry";
   /** Boot counter of the device. */
@@ -142,19 +142,19 @@ export interface Telemetry {
     /** The reading. */
     readonly value: number;
   }[];
-  /** What the histogram is of: index into hello's metrics. */
+  /** The histogram's metric, as an index into hello's metrics. */
   readonly histogramMetric?: number;
-  /** Values recorded since the metric's last histogram; host/core/histogram-bytes.ts draws it. */
+  /** Values recorded since the metric's last histogram; host/core/histogram-bytes.ts documents the layout. */
   readonly histogram?: Uint8Array;
-  /** Of a sampled batch: from uptimeUs until its first reading was recorded. */
+  /** For a traced batch, the time from uptimeUs until its first reading was recorded. */
   readonly callbackUs?: number;
-  /** Of a sampled batch: from uptimeUs until it was closed. */
+  /** For a traced batch, the time from uptimeUs until it was closed. */
   readonly batchUs?: number;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
 }
 
-/** Something that happened, in the app's words. (up) */
+/** A named event that the app reports. (up) */
 export interface Event {
   readonly kind: "event";
   /** Boot counter of the device. */
@@ -167,9 +167,9 @@ export interface Event {
   readonly name: string;
   /** Index into SEVERITIES. */
   readonly severity: number;
-  /** What goes with it. */
+  /** Data that accompanies the event. */
   readonly value?: Value;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
 }
 
@@ -186,7 +186,7 @@ export interface Log {
   readonly level: number;
   /** The line. */
   readonly text: string;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
 }
 
@@ -203,17 +203,17 @@ export interface Error {
   readonly code: number;
   /** Index into SEVERITIES. */
   readonly severity: number;
-  /** Part of the firmware. */
+  /** Part of the firmware in which the error occurred. */
   readonly component: string;
-  /** What it was doing. */
+  /** The operation that failed. */
   readonly operation?: string;
-  /** A number that helps, such as an address. */
+  /** An additional number, such as an address. */
   readonly detail?: number;
-  /** How often since boot. */
+  /** Number of occurrences since boot. */
   readonly count: number;
   /** W3C trace id. */
   readonly trace?: Uint8Array;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
   /** The crash log: errors of the boot before this one, newest first. */
   readonly before?: readonly {
@@ -221,16 +221,16 @@ export interface Error {
     readonly code: number;
     /** Part of the firmware; empty when it is not known any more. */
     readonly component: string;
-    /** How often in that boot. */
+    /** Number of occurrences in that boot. */
     readonly count: number;
     /** Microseconds since that boot; 0 when the time is not known any more. */
     readonly uptimeUs: number;
-    /** A number that helps, 0 for none. */
+    /** An additional number, or 0 for none. */
     readonly detail: number;
   }[];
 }
 
-/** Messages that the full ring dropped, or one that the gateway does not know, under their last number. (up) */
+/** Stands in for messages that were dropped from a full outbox, or for one that the gateway would not understand. It has the sequence number of the last of them. (up) */
 export interface Drop {
   readonly kind: "drop";
   /** Boot counter of the device. */
@@ -241,13 +241,13 @@ export interface Drop {
   readonly uptimeUs: number;
   /** First dropped sequence number; `seq` is the last. */
   readonly from: number;
-  /** Readings that were in them. */
+  /** Number of readings in the dropped messages. */
   readonly readings: number;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
 }
 
-/** State of the pins that the app uses. Not sequenced: the newest counts. (up) */
+/** State of the pins that the app uses. It has no sequence number, and the newest replaces the others. (up) */
 export interface PinStatus {
   readonly kind: "pinStatus";
   /** Boot counter of the device. */
@@ -265,28 +265,28 @@ export interface PinStatus {
   }[];
 }
 
-/** Down: the whole desired state. Up: the whole reported state. Not sequenced: the newest version counts. (both) */
+/** Carries the whole desired state to the device, or the whole reported state to the gateway. It has no sequence number, and the newest version wins. (both) */
 export interface Shadow {
   readonly kind: "shadow";
   /** 0 desired, 1 reported. */
   readonly role: number;
-  /** Desired: its version. Reported: the desired version that was applied. */
+  /** For desired state, its version. For reported state, the desired version that the device has applied. */
   readonly version: number;
   /** Names and values. */
   readonly entries: readonly {
     /** Name. */
     readonly key: string;
-    /** Boolean, number or text. */
+    /** A boolean, a number or a string. */
     readonly value: Value;
   }[];
-  /** Of who sends it, as in command and commandResult; a shadow that fills a message has none. */
+  /** The sender's timestamp, as in command and commandResult; omitted if the shadow fills the whole message. */
   readonly hlc?: bigint;
 }
 
-/** Asks the app to do something once; repeated with the same id until answered or timed out. (down) */
+/** Asks the app to do something once. The gateway repeats it with the same id until it is answered or times out. (down) */
 export interface Command {
   readonly kind: "command";
-  /** The gateway's number for it; a device answers a repeated id from memory. */
+  /** The gateway's id for the command; a device answers a repeated id without running the command again. */
   readonly id: number;
   /** Command name. */
   readonly name: string;
@@ -294,16 +294,16 @@ export interface Command {
   readonly args: readonly {
     /** Name. */
     readonly key: string;
-    /** Boolean, number or text. */
+    /** A boolean, a number or a string. */
     readonly value: Value;
   }[];
-  /** Boot that may begin it; without it, any may at any time. */
+  /** The only boot in which the command may start; if absent, it may start at any time. */
   readonly boot?: number;
-  /** Uptime of that boot after which it is not begun any more. */
+  /** Uptime in that boot after which the command must not start. */
   readonly untilUs?: number;
-  /** Sent before: uptime of that boot at the first time. Who has forgotten answers since then does not begin it. */
+  /** For a repeated command, the uptime when it was first sent. A device that has discarded answers since then does not start it. */
   readonly sinceUs?: number;
-  /** The gateway's hybrid logical clock: what a device does from now on is above it. */
+  /** The gateway's hybrid logical clock; the device's later timestamps must be higher. */
   readonly hlc?: bigint;
 }
 
@@ -314,22 +314,22 @@ export interface CommandResult {
   readonly id: number;
   /** 0, or a number from ERRORS. */
   readonly code: number;
-  /** What the handler returned; with COMMAND_EXPIRED the device's uptime in microseconds. */
+  /** The handler's return value, or with COMMAND_EXPIRED the device's uptime in microseconds. */
   readonly result?: Value;
-  /** The device's hybrid logical clock when it made this; absent until it was told the time. */
+  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
   readonly hlc?: bigint;
 }
 
-/** Everything of this boot up to seq is on disk; the device may forget it. (down) */
+/** Acknowledges that all messages of this boot up to seq are on disk, so the device may discard them. (down) */
 export interface DurableAck {
   readonly kind: "durableAck";
   /** Boot counter. */
   readonly boot: number;
   /** Cumulative sequence number. */
   readonly seq: number;
-  /** True: a message is missing, send again from seq + 1. */
+  /** True if a message is missing, so the device must resend from seq + 1. */
   readonly resend?: boolean;
-  /** As welcome's, now and then: a device's crystal strays. */
+  /** The gateway's wall clock, as in welcome. It is sent occasionally, because a device's clock drifts. */
   readonly wallMs?: number;
 }
 
@@ -344,91 +344,91 @@ export interface LinkReceipt {
   readonly credits: number;
 }
 
-/** The log takes nothing, such as on a full disk: the device keeps what it has, and greets when the time is over. (down) */
+/** Tells the device that the gateway cannot store messages, for example on a full disk. The device keeps its messages, and sends hello after the pause. (down) */
 export interface Hold {
   readonly kind: "hold";
-  /** How long to send nothing. */
+  /** Length of the pause. */
   readonly ms: number;
 }
 
-/** How much of the board is used, as far as it can tell: a minute after boot, then every five while it is awake. Not sequenced. (up) */
+/** Reports the board's resource use a minute after boot, and then every five minutes while it is awake. It has no sequence number. (up) */
 export interface Resources {
   readonly kind: "resources";
-  /** The fullest that the outbox was since the last report. */
+  /** Highest outbox usage since the last report. */
   readonly outboxPermille: number;
   /** The stack's high-water mark since boot. */
   readonly stackUsedBytes?: number;
   /** The stack's size. */
   readonly stackBytes?: number;
-  /** Time not spent waiting, since the last report. */
+  /** CPU busy time since the last report. */
   readonly processorPermille?: number;
   /** Records written to the journal since boot. */
   readonly flashWrites?: number;
-  /** The chip's own sensor, not calibrated. */
+  /** Chip temperature, from its uncalibrated internal sensor. */
   readonly temperatureDecikelvin?: number;
-  /** At the board's supply input. */
+  /** Voltage at the board's supply input. */
   readonly supplyMv?: number;
 }
 
 /** A step of an update. Each may be repeated, and is answered by updateStatus. (down) */
 export interface Update {
   readonly kind: "update";
-  /** The gateway's number for it, not 0. */
+  /** The gateway's id for the request, never 0. */
   readonly request: number;
-  /** 0 ask, 1 offer a manifest, 2 a chunk of its image, 3 revert. */
+  /** 0 queries the status, 1 offers a manifest, 2 sends a chunk of its image, 3 rolls back. */
   readonly action: number;
-  /** The release that the chunk is of, or that is to be left. */
+  /** The release that the chunk belongs to, or that is to be rolled back. */
   readonly sequence: number;
-  /** Of the chunk in its image. */
+  /** Offset of the chunk in its image. */
   readonly offset?: number;
   /** Manifest or chunk. */
   readonly bytes?: Uint8Array;
-  /** True: the app's hold does not count. */
+  /** True to update even if the app postpones updates. */
   readonly force?: boolean;
 }
 
-/** What a board that takes updates runs and is getting: as an answer, after welcome, and at each change of state. Not sequenced. (up) */
+/** Reports which release a board runs and which it is receiving. It is sent as a response, after welcome, and at each change of state, and has no sequence number. (up) */
 export interface UpdateStatus {
   readonly kind: "updateStatus";
   /** The request that it answers, or 0. */
   readonly request: number;
-  /** 0 idle, 1 receiving, 2 checking, 3 ready, 4 restarting (the rest says nothing then), 5 on trial. */
+  /** 0 idle, 1 receiving, 2 checking, 3 ready, 4 restarting (the other fields are then meaningless), 5 on trial. */
   readonly state: number;
-  /** 0, or why the last offer or revert does not go on. */
+  /** 0, or the error code that stopped the last offer or rollback. */
   readonly code: number;
-  /** Sequence of the release on its way, or 0. */
+  /** Sequence number of the release that is being received, or 0. */
   readonly target: number;
-  /** Of the chunk that it wants next. */
+  /** Offset of the next chunk that the board needs. */
   readonly offset: number;
-  /** Sequence of the release that runs; 0: as flashed. */
+  /** Sequence number of the running release, or 0 for the firmware that was flashed. */
   readonly running: number;
-  /** CRC-32 of that one's manifest. */
+  /** CRC-32 of the running release's manifest. */
   readonly manifestCrc: number;
-  /** Sequence of the release that it can go back to. */
+  /** Sequence number of the release that the board can roll back to. */
   readonly previous?: number;
-  /** Sequence of the release that it left last. */
+  /** Sequence number of the release that the board last rolled back. */
   readonly failed: number;
-  /** Why; 0 when it has left none since the last offer. */
+  /** Reason for that rollback, or 0 if there has been none since the last offer. */
   readonly failedCode: number;
-  /** Beginning of the key that it trusts. */
+  /** First bytes of the signing key that the board trusts. */
   readonly keyId: Uint8Array;
 }
 
 /** One of the three messages of Noise_XX_25519_ChaChaPoly_SHA512, where a site demands enrolment. The gateway begins; the prologue is the hello. (both) */
 export interface Handshake {
   readonly kind: "handshake";
-  /** The board's has its one-time code as payload. */
+  /** The handshake message; the board's carries its one-time code as payload. */
   readonly bytes: Uint8Array;
-  /** From the gateway: of the hello that it answers. */
+  /** In a message from the gateway, the session of the hello that it answers. */
   readonly session?: number;
 }
 
-/** Another message, of at most 1,247 bytes, under the keys of the last handshake. (both) */
+/** Wraps another message of at most 1,247 bytes, encrypted with the keys of the last handshake. (both) */
 export interface Sealed {
   readonly kind: "sealed";
-  /** Encrypted, and its tag. */
+  /** The encrypted message and its authentication tag. */
   readonly bytes: Uint8Array;
-  /** The nonce: from 0, and taken only when it has risen. */
+  /** The nonce, which starts at 0; a message is accepted only if its nonce is higher than the last. */
   readonly counter: number;
 }
 

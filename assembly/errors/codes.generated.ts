@@ -8,423 +8,423 @@ export const FRAME_SHORT: i32 = 100;
 export const FRAME_COBS: i32 = 101;
 /** A frame's CRC-32 does not match; the line corrupted bytes. */
 export const FRAME_CRC: i32 = 102;
-/** A frame is longer than the protocol allows; the sender speaks something else. */
+/** A frame is longer than the protocol allows; the sender probably uses a different protocol. */
 export const FRAME_OVERSIZE: i32 = 103;
 /** A frame has an unknown version or type; update the older side. */
 export const FRAME_TYPE: i32 = 104;
-/** A message ends inside an item. */
+/** A message is truncated in the middle of a CBOR item. */
 export const CBOR_TRUNCATED: i32 = 110;
 /** A number or length is not in its shortest form; the sender's codec is not deterministic. */
 export const CBOR_NONCANONICAL: i32 = 111;
-/** A field has another type than the schema says. */
+/** A field has a different type than the schema requires. */
 export const CBOR_TYPE: i32 = 112;
-/** A number, text or list is beyond the field's bound. */
+/** A number, string or list exceeds the field's limit. */
 export const CBOR_RANGE: i32 = 113;
-/** A map's keys are not in ascending order, or one stands twice. */
+/** A map's keys are not in ascending order, or a key appears twice. */
 export const CBOR_KEY_ORDER: i32 = 114;
-/** A text is not valid UTF-8. */
+/** A string is not valid UTF-8. */
 export const CBOR_UTF8: i32 = 115;
 /** A message nests deeper than the protocol allows. */
 export const CBOR_DEPTH: i32 = 116;
-/** Bytes follow the end of a message. */
+/** There are extra bytes after the end of a message. */
 export const CBOR_TRAILING: i32 = 117;
-/** A message has more items than the reader has room for. */
+/** A message has more items than the decoder can hold. */
 export const CBOR_TOKENS: i32 = 118;
 /** A message is longer than MESSAGE_BYTES_MAX. */
 export const MESSAGE_OVERSIZE: i32 = 120;
-/** A message has a kind this side does not know; update the older side. */
+/** A message is of a kind that the receiver does not know; update whichever side is older. */
 export const MESSAGE_KIND: i32 = 121;
 /** A message lacks a field that its kind requires. */
 export const MESSAGE_FIELD: i32 = 122;
 /** The output buffer is too small for the message. */
 export const MESSAGE_SPACE: i32 = 123;
-/** The device speaks another major version of the protocol; update the older side. */
+/** The device uses a different major version of the protocol; update the device or the gateway, whichever is older. */
 export const PROTOCOL_VERSION: i32 = 130;
-/** The app used something that its manifest does not declare. */
+/** The app used a capability that is not listed in its app.json. */
 export const CAPABILITY_DENIED: i32 = 200;
-/** The app passed memory outside its arena. */
+/** The app passed the system a pointer outside the app's own memory. */
 export const ARENA_RANGE: i32 = 201;
-/** A fixed pool (timers, metrics, commands, shadow keys) is full. */
+/** The app has reached the fixed limit of timers, metrics, commands or shadow keys. */
 export const POOL_FULL: i32 = 202;
 /** An argument is outside its range. */
 export const ARGUMENT: i32 = 203;
 /** This call is allowed only inside setup(). */
 export const SETUP_ONLY: i32 = 204;
-/** The ring of unacknowledged messages was full; its oldest were dropped. */
+/** The device's outbox of unacknowledged messages was full, so the oldest messages were dropped. */
 export const RING_OVERFLOW: i32 = 205;
-/** The app trapped; it was restarted. */
+/** The app had a runtime error (a trap) and was restarted. */
 export const APP_TRAP: i32 = 206;
 /** The device has no command of that name. */
 export const COMMAND_UNKNOWN: i32 = 207;
 /** The device's command handler reported a failure. */
 export const COMMAND_FAILED: i32 = 208;
-/** The board has no such pin, or not in that mode. */
+/** The board has no such pin, or the pin does not support that mode. */
 export const PIN_INVALID: i32 = 209;
 /** A reading did not fit the batch; send the batch first. */
 export const BATCH_FULL: i32 = 210;
-/** The device lost power; readings not acknowledged before are gone. */
+/** The device lost power, so readings that were not yet acknowledged are lost. */
 export const POWER_CUT: i32 = 211;
-/** The link is down; messages wait in the ring. */
+/** The link to the gateway is down; messages wait in the device's outbox. */
 export const LINK_DOWN: i32 = 212;
 /** The flash journal could not be read or written. */
 export const JOURNAL_FAILED: i32 = 213;
-/** The base failed and restarted the board; the detail holds kind and address. Please report it. */
+/** Tardigrade's own firmware crashed and restarted the board; the detail gives the kind of fault and its address. Please report this bug. */
 export const BOARD_PANIC: i32 = 215;
 /** A sensor reading is outside its plausible range. */
 export const SENSOR_RANGE: i32 = 214;
-/** The app failed again and again and is left stopped; the command restart-app, an update or a power cycle starts it. */
+/** The app failed repeatedly and was stopped. To start it again, send the command restart-app, install an update or power-cycle the board. */
 export const APP_ISOLATED: i32 = 216;
-/** The board restarted with its RAM kept; the record tells why, and what went wrong before. */
+/** The board restarted without losing its RAM. The error record gives the reason and the errors that came before. */
 export const RESTARTED: i32 = 217;
-/** Part of the crash log was damaged over a restart and left out; the detail holds how many entries. */
+/** Part of the crash log was damaged during a restart and was skipped; the detail gives the number of entries. */
 export const CRASH_LOG_DAMAGED: i32 = 218;
-/** An output was on for as long as it may be, and was switched off; the detail holds its pin. Look why the app kept it on. */
+/** An output reached its maximum on-time and was switched off; the detail gives the pin. Check why the app kept it on. */
 export const OUTPUT_TRIPPED: i32 = 219;
-/** A command came after its time, or was for the boot before; the device has not begun it. */
+/** A command arrived after its deadline or after the device had restarted, so the device did not run it. */
 export const COMMAND_EXPIRED: i32 = 220;
-/** This board lacks the bus or peripheral; take another board. */
+/** This board does not have the bus or peripheral; use a different board. */
 export const NOT_SUPPORTED: i32 = 221;
-/** A part does not answer. Check its wires, supply and address. */
+/** A connected part, such as a sensor, does not respond. Check its wiring, power supply and address. */
 export const PART_MISSING: i32 = 222;
-/** A part refused a byte or a request; see its data sheet. */
+/** A connected part rejected a byte or a request; see its data sheet. */
 export const PART_REFUSED: i32 = 223;
-/** The part that answers is of another type than its driver's. */
+/** The connected part is not of the type that the driver expects. */
 export const PART_WRONG: i32 = 224;
-/** A part's answer fails its checksum, or is no measurement. Check cable, pull-up and supply. */
+/** A connected part returned a bad checksum or an invalid measurement. Check the cable, pull-up resistor and power supply. */
 export const PART_DATA: i32 = 225;
-/** The last request to a part is still under way; ask less often. */
+/** The previous request to a connected part has not finished; send requests less often. */
 export const PART_BUSY: i32 = 226;
-/** A line of a bus stays low: a short circuit, or a part without supply. */
+/** A bus line is stuck low. Check for a short circuit or a part without power. */
 export const BUS_STUCK: i32 = 227;
-/** A part held the clock for longer than the bus's time-out. */
+/** A connected part held the bus clock for longer than the timeout. */
 export const BUS_TIMEOUT: i32 = 228;
-/** Edges or bytes came garbled, or faster than the app took them. Check the baud rate; shorten callbacks. */
+/** Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud rate, and shorten the callbacks. */
 export const INPUT_LOST: i32 = 229;
-/** The device takes no updates; flash it once with --trust. */
+/** The device does not accept updates; flash it once with --trust. */
 export const UPDATE_UNSUPPORTED: i32 = 240;
-/** The manifest is cut or malformed; make the release again. */
+/** The release's manifest is truncated or malformed; build the release again. */
 export const UPDATE_MANIFEST: i32 = 241;
-/** The release is changed, or not signed by the trusted key. */
+/** The release was modified, or is not signed by the key that the board trusts. */
 export const UPDATE_SIGNATURE: i32 = 242;
-/** The board has had a release as new; use a higher sequence. */
+/** The board has already had a release with this sequence number or a higher one; build the release with a higher --sequence. */
 export const UPDATE_REPLAY: i32 = 243;
 /** The release is not for this kind of board. */
 export const UPDATE_BOARD: i32 = 244;
-/** The release needs another loader or base. */
+/** The release needs a different loader or base firmware than the board has. */
 export const UPDATE_ABI: i32 = 245;
-/** The image does not fit the board's slot. */
+/** The firmware image is too large for the board's update slot. */
 export const UPDATE_SIZE: i32 = 246;
-/** What the board stored is not what was signed; check its flash. */
+/** The image that the board stored differs from the signed one; its flash may be faulty. */
 export const UPDATE_DIGEST: i32 = 247;
-/** The app holds updates off; wait, or force it. */
+/** The app is postponing updates; wait, or force the update. */
 export const UPDATE_HELD: i32 = 248;
-/** Another update or its restart is under way. */
+/** Another update is in progress, or the board is restarting after one. */
 export const UPDATE_BUSY: i32 = 249;
-/** The board has no image to go back to; release the old app anew. */
+/** The board has no earlier image to roll back to; make a new release of the old app. */
 export const UPDATE_NO_WAY_BACK: i32 = 250;
-/** The new image hung or kept restarting on trial. */
+/** The new firmware hung or kept restarting during its trial period. */
 export const UPDATE_CRASHED: i32 = 251;
 /** The new app did not become healthy in time. */
 export const UPDATE_UNHEALTHY: i32 = 252;
-/** The new image reached no gateway in time. */
+/** The new firmware did not reach a gateway in time. */
 export const UPDATE_NO_GATEWAY: i32 = 253;
 /** The image was damaged in the board's flash. */
 export const UPDATE_DAMAGED: i32 = 254;
-/** A gateway took the release back. */
+/** A gateway rolled the release back. */
 export const UPDATE_TAKEN_BACK: i32 = 255;
-/** A message came before its device's hello; hello was asked for. */
+/** A message arrived before the device's hello handshake, so the gateway requested a new handshake. */
 export const SESSION_UNKNOWN: i32 = 300;
-/** A message came before one that precedes it; a resend was asked for. */
+/** A message arrived out of order, so the gateway asked the device to resend the missing ones. */
 export const SEQUENCE_GAP: i32 = 301;
-/** A drop record covers messages that are already stored. */
+/** A device reported messages as dropped that the gateway has already stored. */
 export const DROP_OVERLAP: i32 = 302;
-/** A message belongs to a boot that is over. */
+/** A message is from an earlier boot of the device, which has since restarted. */
 export const BOOT_STALE: i32 = 303;
 /** A device id must match [a-z0-9][a-z0-9-]{0,30} and not be `bridge`. */
 export const DEVICE_ID_INVALID: i32 = 304;
-/** No device of that id has said hello to this gateway. */
+/** No device with that id has connected to this gateway. */
 export const DEVICE_UNKNOWN: i32 = 305;
-/** Another gateway of the site serves this device; ask the one that the error names. */
+/** Another gateway of the site owns this device; send the request to the gateway that the error names. */
 export const DEVICE_ELSEWHERE: i32 = 320;
-/** The device restarted, or has forgotten, before its answer came. It may have carried out the command, so it is not sent again: look, then ask anew. */
+/** The device restarted or lost track of the command before it responded. It may have run the command, so the gateway does not resend it. Check the device before you send the command again. */
 export const COMMAND_OUTCOME_UNKNOWN: i32 = 321;
-/** The idempotency key stands for another command to this device; take a new key for each command. */
+/** The idempotency key was already used for a different command to this device; use a new key for each command. */
 export const IDEMPOTENCY_KEY_REUSED: i32 = 322;
-/** Another board speaks under the device's name. Was that not meant, look which board hangs where. */
+/** A different board now uses this device id. If you did not replace the board, check which board is connected to which port. */
 export const BOARD_REPLACED: i32 = 323;
-/** A known board hangs at another serial port than the configuration says. It keeps its name and history; correct the ports when you can. */
+/** A known board is connected to a different serial port than the configuration says. It keeps its id and history; correct the ports in the configuration. */
 export const BOARD_MOVED: i32 = 324;
-/** Two boards say that their chips have the same number, so the gateway knows them by their serial ports alone; name those by /dev/serial/by-path. */
+/** Two boards report the same chip ID, so the gateway can tell them apart only by serial port. Use /dev/serial/by-path names for those ports. */
 export const CHIP_ID_TWICE: i32 = 325;
-/** A client wrote to a topic that belongs to another device. */
+/** A client published to a topic that belongs to another device. */
 export const TOPIC_FOREIGN: i32 = 306;
 /** A topic does not follow tardi/<site>/<device>/<channel>. */
 export const TOPIC_INVALID: i32 = 307;
-/** A bounded queue is full; the sender will repeat. */
+/** A queue is full; the sender should try again later. */
 export const QUEUE_FULL: i32 = 308;
-/** The device did not answer in time. It does not begin the command any more, but may have carried it out: repeat it with the same idempotency key, and it acts once. */
+/** The device did not respond in time. It will not start the command now, but may already have run it. Retry with the same idempotency key, so that it runs at most once. */
 export const COMMAND_TIMEOUT: i32 = 309;
 /** The device answered a command with an error. */
 export const COMMAND_REJECTED: i32 = 310;
-/** A shadow value must be a boolean, a finite number or a short text. */
+/** A shadow value must be a boolean, a finite number or a short string. */
 export const SHADOW_INVALID: i32 = 311;
-/** The shadow changed meanwhile; read it and try again. */
+/** The shadow has changed since you read it; read it again and retry. */
 export const SHADOW_VERSION: i32 = 312;
 /** A request does not match its schema. */
 export const REQUEST_INVALID: i32 = 313;
-/** No such request. */
+/** The gateway does not know this type of request. */
 export const REQUEST_UNKNOWN: i32 = 314;
-/** A device lost power with readings unacknowledged; the range is recorded. */
+/** A device lost power and may have lost unacknowledged readings; the possible gap is recorded. */
 export const POSSIBLE_GAP: i32 = 315;
-/** The gateway holds as many devices as its limit allows. */
+/** The gateway has reached its maximum number of devices; remove some, or raise limits.devices. */
 export const DEVICE_LIMIT: i32 = 316;
-/** The downstream broker is not taking messages; they wait in the log. */
+/** The upstream broker is not accepting messages; they wait in the log until it does. */
 export const FORWARD_BLOCKED: i32 = 317;
-/** A payload is longer than its channel allows. */
+/** A payload is larger than the limit for its topic. */
 export const PAYLOAD_OVERSIZE: i32 = 318;
-/** A device's histogram does not add up; it is kept in the log and counted nowhere. Update the device. */
+/** A device sent an inconsistent histogram, which is kept in the log but left out of statistics. Update the device's firmware. */
 export const HISTOGRAM_INVALID: i32 = 319;
-/** A device's payload on a topic of its family is neither text, JSON nor CBOR. */
+/** A third-party device sent a payload that is not text, JSON or CBOR. */
 export const PAYLOAD_UNREADABLE: i32 = 326;
 /** The gateway received readings that it could not store. The alert names the device, the count and the cause. */
 export const READINGS_DISCARDED: i32 = 360;
-/** The OTLP receiver does not take what is sent; it is dropped. */
+/** The OpenTelemetry (OTLP) receiver does not accept the data, so the data is dropped. */
 export const OTLP_FAILED: i32 = 327;
-/** The segment log is damaged below the synced offset; restore a backup. */
+/** A part of the log that was already safely on disk is damaged; restore a backup. */
 export const LOG_CORRUPT: i32 = 400;
-/** An unsynced tail was cut at the last start; nothing acknowledged was in it. */
+/** An incomplete write was removed from the end of the log at start-up; no acknowledged data was lost. */
 export const LOG_TORN_TAIL: i32 = 401;
-/** Another process holds this data folder; stop it or choose another folder. */
+/** Another process is using this data folder; stop it or choose another folder. */
 export const LOG_LOCKED: i32 = 402;
-/** The disk is full; acknowledgements stop until there is room. Free space. */
+/** The disk is full, so no messages are acknowledged. Free some disk space. */
 export const DISK_FULL: i32 = 403;
-/** A sync failed; what was written may be lost. The process ends. */
+/** Flushing data to disk failed, so recent writes may be lost. The process exits; check the disk. */
 export const DISK_SYNC: i32 = 404;
-/** A read or write of the disk failed. */
+/** Reading from or writing to the disk failed. */
 export const DISK_IO: i32 = 405;
-/** The data folder was written by another format version; upgrade or restore. */
+/** The data folder has a format that this version cannot read; upgrade Tardigrade or restore a backup. */
 export const FORMAT_VERSION: i32 = 406;
 /** The state store is unreadable; it is rebuilt from the log. */
 export const STATE_CORRUPT: i32 = 407;
-/** A record is larger than a segment allows. */
+/** A record is too large for a log segment. */
 export const RECORD_OVERSIZE: i32 = 408;
 /** The backup file is damaged or not a backup. */
 export const BACKUP_INVALID: i32 = 409;
-/** Part of the log is damaged and skipped; all the rest is kept. Check the disk. */
+/** A damaged part of the log was skipped; the rest is intact. Check the disk. */
 export const LOG_DAMAGED: i32 = 410;
-/** No other gateway of the site keeps copies: what devices say is on one disk. Look after the other boxes. */
+/** No other node is replicating this node's data, so new readings are on one disk only. Check the other nodes. */
 export const ONE_COPY: i32 = 411;
 /** Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check their clocks and disks. */
 export const HISTORY_DIFFERS: i32 = 420;
-/** The changes from that revision on are no longer kept; read the keys, and watch from the revision of that read. */
+/** The store no longer keeps changes back to that revision; read the keys again, and watch from the revision of that read. */
 export const KV_COMPACTED: i32 = 440;
-/** A watcher did not take its events in time and was ended; watch again from the revision that it says. */
+/** A watch was closed because it read its events too slowly; watch again from the revision that the error gives. */
 export const KV_WATCH_SLOW: i32 = 441;
-/** There are as many watchers as one machine allows; close one, or watch at another gateway. */
+/** This node has reached its maximum number of watchers; close one, or watch on another node. */
 export const KV_WATCHERS_FULL: i32 = 442;
-/** A snapshot of the key-value machine is cut, damaged or of another machine; nothing was changed. Fetch it again. */
+/** A snapshot of the key-value store is truncated, damaged or incompatible, so it was not loaded. Fetch it again. */
 export const KV_SNAPSHOT: i32 = 443;
-/** The key-value store keeps the cluster's own entries under keys that begin with $; choose another key. */
+/** Keys that begin with $ are reserved for the key-value store itself; choose another key. */
 export const KV_RESERVED: i32 = 444;
-/** The key-value store did not do what a command asked: its lease is over, or one of the store's bounds is reached. */
+/** The key-value store rejected a command, because its lease has expired or a limit of the store was reached. */
 export const KV_REFUSED: i32 = 445;
-/** The store no longer knows the session, so it cannot tell whether the command was applied; read what is there. */
+/** The client's session has expired, so the store cannot tell whether the command was applied; read the key to find out. */
 export const KV_SESSION_EXPIRED: i32 = 446;
 /** The configuration does not match its schema. */
 export const CONFIG_INVALID: i32 = 500;
 /** Another process listens on this port; stop it or choose another port. */
 export const PORT_IN_USE: i32 = 501;
-/** Listening beyond loopback needs authentication to be configured. */
+/** To listen on an address other than localhost, first set up authentication. */
 export const AUTH_REQUIRED: i32 = 502;
-/** The MQTT broker cannot be reached; it is tried again. */
+/** The MQTT broker is unreachable; the connection will be retried. */
 export const BROKER_UNREACHABLE: i32 = 503;
 /** The request carries no valid token. */
 export const UNAUTHORIZED: i32 = 504;
-/** No such thing. */
+/** The requested item does not exist. */
 export const NOT_FOUND: i32 = 505;
 /** A file cannot be read. */
 export const FILE_UNREADABLE: i32 = 506;
 /** An optional package is needed for this; install it. */
 export const DEPENDENCY_MISSING: i32 = 507;
-/** A bug of ours; please report it with the log. */
+/** This is a bug in Tardigrade; please report it with the log. */
 export const INTERNAL: i32 = 508;
-/** The reliability core trapped; it was instantiated again. */
+/** Tardigrade's WebAssembly core crashed and was restarted. */
 export const CORE_TRAP: i32 = 509;
-/** No gateway answers at this address; start one or name another. */
+/** No gateway responds at this address; start one, or give another address. */
 export const GATEWAY_UNREACHABLE: i32 = 510;
-/** The role of whoever asks does not allow this. */
+/** The role of this user or token does not allow the action. */
 export const FORBIDDEN: i32 = 511;
 /** The file of users, tokens and devices is damaged; restore it from a backup or remove it. */
 export const ACCESS_INVALID: i32 = 512;
-/** The other side told an error that this version does not know; update this side. Its name and number are kept. */
+/** The other side reported an error that this version does not know; update this side. The error's name and number are preserved. */
 export const ERROR_UNKNOWN: i32 = 513;
-/** The other side of a connection cannot be reached; it is tried again. */
+/** The other side of a connection is unreachable; the connection will be retried. */
 export const CONNECTION_FAILED: i32 = 520;
-/** Firmware did on an emulated board what real silicon would not have let pass; the message names address and pc. */
+/** Firmware on an emulated board did something that would fail on a real chip; the message gives the address and program counter. */
 export const BOARD_STRICT: i32 = 530;
 /** The board's flash begins with no valid second-stage boot loader; flash an image. */
 export const BOARD_NO_BOOT: i32 = 531;
-/** A UF2 file is torn, for another board, or no UF2; the flash is untouched. */
+/** A UF2 file is incomplete, for a different board, or not in UF2 format; nothing was flashed. */
 export const UF2_INVALID: i32 = 532;
-/** A serial port cannot be opened; check cable, path, rights and whether another program holds it. */
+/** A serial port cannot be opened; check the cable, path and permissions, and whether another program is using it. */
 export const SERIAL_OPEN: i32 = 540;
-/** A serial port went away; it is opened again when it is back. */
+/** A serial port disappeared; it will be reopened when it returns. */
 export const SERIAL_LOST: i32 = 541;
-/** No whole frame came over a serial port for too long; it is closed and opened again. */
+/** No complete frame arrived on a serial port for too long, so the port is reopened. */
 export const SERIAL_SILENT: i32 = 542;
 /** The machine's serial ports cannot be listed. */
 export const SERIAL_LIST: i32 = 543;
-/** A plugin is no component of the plugin world, or is too large; the message says what is wrong. */
+/** A plugin is too large, or is not a WebAssembly component with the plugin interface; the message gives details. */
 export const PLUGIN_INVALID: i32 = 550;
-/** A plugin trapped on a message; that message was left out. */
+/** A plugin crashed on a message, so that message was skipped. */
 export const PLUGIN_TRAP: i32 = 551;
-/** A plugin took too long for a message; it was ended and started anew, that message was left out. */
+/** A plugin took too long for a message, so it was restarted and that message was skipped. */
 export const PLUGIN_TIMEOUT: i32 = 552;
-/** A plugin wanted more memory than its limit; that message was left out. */
+/** A plugin exceeded its memory limit, so that message was skipped. */
 export const PLUGIN_MEMORY: i32 = 553;
-/** A plugin answered what is no reading, report or publish; that message was left out. */
+/** A plugin returned something other than a valid reading, report or MQTT message, so that message was skipped. */
 export const PLUGIN_OUTPUT: i32 = 554;
-/** What is at a serial port does not speak Firmata; flash StandardFirmata, or mend the baud rate. */
+/** The device on a serial port does not respond to Firmata; flash StandardFirmata, or correct the baud rate. */
 export const FIRMATA_HANDSHAKE: i32 = 545;
-/** A component cannot be at that pin of the board; the others go on. Mend its pin in the configuration. */
+/** A Firmata component is configured on a pin that does not support it; the other components still work. Correct the pin in the configuration. */
 export const FIRMATA_COMPONENT: i32 = 546;
-/** A Firmata board sent what cannot be read; that was left out. */
+/** A Firmata board sent unreadable data, which was skipped. */
 export const FIRMATA_DATA: i32 = 547;
-/** A plugin could not read a message; its reason is told. */
+/** A plugin could not decode a message; the error gives the plugin's reason. */
 export const PLUGIN_REFUSED: i32 = 555;
-/** A plugin failed again and again and is left out; it is tried again later, and after a restart of the gateway. */
+/** A plugin failed repeatedly and is disabled; it will be tried again later, or when the gateway restarts. */
 export const PLUGIN_ISOLATED: i32 = 556;
-/** The drive of the board's boot loader is missing, is another board's, or cannot be written. */
+/** The boot loader's USB drive is missing, belongs to a different board, or is not writable. */
 export const FLASH_DRIVE: i32 = 544;
-/** An image does not fit the board, or the board's boot loader did not take it. */
+/** A firmware image does not fit the board, or the boot loader rejected it. */
 export const FLASH_FAILED: i32 = 548;
-/** A rollout was paused or reverted by itself; `tardi rollout` says why. */
+/** A rollout was paused or rolled back automatically; `tardi rollout` shows why. */
 export const ROLLOUT_STOPPED: i32 = 549;
-/** The board has no key; flash it with --enrol, or name it in enrolment.except. */
+/** The board has no enrolment key; flash it with --enrol, or list it in enrolment.except. */
 export const ENROLMENT_NEEDED: i32 = 576;
-/** The board waits for `tardi enrol accept`. */
+/** The board is waiting to be accepted with `tardi enrol accept`. */
 export const ENROLMENT_WAITING: i32 = 577;
 /** The board is revoked, or enrolled under another name; see `tardi enrol`. */
 export const ENROLMENT_REFUSED: i32 = 578;
-/** The board does not answer under this site's key; restore enrolment.token, or flash it again. */
+/** The board is enrolled with a different site key; restore the original enrolment.token, or flash the board again. */
 export const ENROLLED_ELSEWHERE: i32 = 579;
-/** A message under an enrolled board's name was not sealed by it, and is dropped. */
+/** A message claimed to come from an enrolled board but failed authentication, so it was dropped. */
 export const MESSAGE_FORGED: i32 = 589;
-/** A scheduled backup was not written; check its folder and the room there. */
+/** A scheduled backup failed; check that the backup folder exists and has free space. */
 export const BACKUP_FAILED: i32 = 559;
-/** A server's certificate, its key or the authority beside them cannot be used; the message says which file and what to do. */
+/** A server certificate, its key or its CA file cannot be used; the message says which file and what to do. */
 export const CERTIFICATE_INVALID: i32 = 560;
-/** A server's certificate ends soon; renew it, the gateway takes up the new files by itself. */
+/** A server certificate expires soon. Renew it; the gateway reloads the files automatically. */
 export const CERTIFICATE_EXPIRING: i32 = 561;
-/** A server's certificate has ended and clients turn away; renew it, the gateway takes up the new files by itself. */
+/** A server certificate has expired, so clients refuse to connect. Renew it; the gateway reloads the files automatically. */
 export const CERTIFICATE_EXPIRED: i32 = 562;
-/** The audit has reached its size, and nobody has exported its older part; it is kept. Export it, or raise audit.maxMb. */
+/** The audit log has reached its size limit, but old entries are kept because they have not been exported. Export them, or raise audit.maxMb. */
 export const AUDIT_FULL: i32 = 563;
-/** The gateway did not run well with a change of its settings and went back to the version before; the message has the cause. Correct it, or confirm the old ones with `tardi config rollback`. */
+/** The gateway rolled back a change of settings because it did not run properly with it; the message gives the cause. Correct the change, or confirm the old settings with `tardi config rollback`. */
 export const CONFIG_TAKEN_BACK: i32 = 564;
-/** The compiler refused the app; its messages say where. */
+/** The app does not compile; the compiler's messages show where. */
 export const BUILD_FAILED: i32 = 600;
-/** A function uses a variable of the function around it; make that variable a top-level `let`. */
+/** A function uses a variable of an enclosing function, which firmware does not support; make that variable a top-level `let`. */
 export const BUILD_CLOSURE: i32 = 601;
-/** A callback reaches the allocator; create objects in setup() and reuse them. */
+/** A callback allocates memory; create objects in setup() and reuse them. */
 export const BUILD_ALLOCATION: i32 = 602;
-/** An import cannot be found on a device. */
+/** The app imports a module that is not available in firmware. */
 export const BUILD_IMPORT: i32 = 603;
 /** A type does not exist in AssemblyScript. */
 export const BUILD_TYPE: i32 = 604;
-/** The app calls something that its manifest does not declare. */
+/** The app uses a capability that is not listed in its app.json. */
 export const BUILD_CAPABILITY: i32 = 605;
-/** No such board. */
+/** The board type is unknown. */
 export const BUILD_BOARD: i32 = 606;
-/** The app does not fit the board. */
+/** The app is too large for the board. */
 export const BUILD_SIZE: i32 = 607;
-/** The app's manifest is missing or wrong. */
+/** The app's app.json is missing or invalid. */
 export const BUILD_MANIFEST: i32 = 608;
-/** That is no Ed25519 key; `tardi key new` makes one. */
+/** The file is not an Ed25519 key; create one with `tardi key new`. */
 export const KEY_INVALID: i32 = 610;
-/** That is no release; `tardi release` makes one. */
+/** The file is not a release; create one with `tardi release`. */
 export const RELEASE_INVALID: i32 = 611;
-/** The release compiles to another image here; make it with this version. */
+/** This version of Tardigrade compiles the release to a different image than the signed one; build the release again with this version. */
 export const RELEASE_DIFFERS: i32 = 612;
 /** The circuit breaker is open; the call was not made. */
 export const BREAKER_OPEN: i32 = 700;
 /** Every attempt failed. */
 export const RETRIES_EXHAUSTED: i32 = 701;
-/** The rate limit is used up; retry after the time given. */
+/** The rate limit was exceeded; retry after the given time. */
 export const RATE_LIMITED: i32 = 702;
 /** The call did not finish in time. */
 export const TIMED_OUT: i32 = 703;
-/** A remote clock is further ahead than the drift bound; its stamp was refused. */
+/** A timestamp was rejected because the sender's clock is further ahead than the allowed drift. */
 export const CLOCK_DRIFT: i32 = 704;
-/** As many calls as allowed are under way and the queue is full; try again later. */
+/** The maximum number of calls is running and the queue is full; try again later. */
 export const BULKHEAD_FULL: i32 = 705;
-/** The call gave up its place in the queue to a more important one; try again later. */
+/** The call was dropped from the queue to make space for one of higher priority; try again later. */
 export const LOAD_SHED: i32 = 706;
-/** Retries have used up their share of the calls; the last failure stands. */
+/** The retry budget is used up, so the failed call was not retried. */
 export const RETRY_BUDGET: i32 = 707;
-/** Most calls of late were refused by the other side, so this one was not made. */
+/** The call was not made, because the service rejected most recent calls. */
 export const THROTTLED: i32 = 708;
-/** The policy was closed; make a new one. */
+/** The policy has been closed; create a new one. */
 export const POLICY_CLOSED: i32 = 709;
 /** The call failed and no fallback had a value. */
 export const NO_FALLBACK: i32 = 710;
-/** The call was answered, by what counts as a failure. */
+/** The call returned a result that counts as a failure. */
 export const ANSWER_FAILED: i32 = 711;
-/** A bounded structure in shared memory is full; wait for room, or make it larger. */
+/** A structure in shared memory is full; wait for free space, or make it larger. */
 export const SHARED_FULL: i32 = 800;
-/** A structure in shared memory has nothing to give now. */
+/** A structure in shared memory is empty. */
 export const SHARED_EMPTY: i32 = 801;
-/** Another thread is in the middle of an operation; try again, and if it lasts, look whether that thread still runs. */
+/** Another thread is in the middle of an operation; try again, and if this persists, check that the thread is still running. */
 export const SHARED_STALLED: i32 = 802;
-/** The other side closed the structure; nothing more comes or is taken. */
+/** The other thread closed the shared structure, so nothing more can be sent or received. */
 export const SHARED_CLOSED: i32 = 803;
-/** The thread on the other side ended without closing; what it had not published is lost. */
+/** The other thread exited without closing the shared structure; data that it had not yet published is lost. */
 export const SHARED_PEER_GONE: i32 = 804;
 /** The map has no such key. */
 export const SHARED_KEY_ABSENT: i32 = 805;
-/** No leader is known; try again after an election time. */
+/** The cluster has no known leader; try again after the next election. */
 export const RAFT_NO_LEADER: i32 = 900;
-/** This node does not lead; ask the leader that its status names. */
+/** This node is not the leader; send the request to the leader that its status names. */
 export const RAFT_NOT_LEADER: i32 = 901;
 /** The leader is new and has committed nothing in its term yet; try again in a moment. */
 export const RAFT_NOT_READY: i32 = 902;
-/** The log has no room until a snapshot lets it be compacted; try again, and see whether a majority still syncs. */
+/** The Raft log is full until it is compacted; try again, and check that a majority of nodes can still write to disk. */
 export const RAFT_LOG_FULL: i32 = 903;
-/** Leadership is being handed over; ask the new leader in a moment. */
+/** Leadership is being transferred; try the new leader in a moment. */
 export const RAFT_TRANSFERRING: i32 = 904;
-/** Another change of the members is on its way; wait until it is committed. */
+/** Another membership change is in progress; wait until it is committed. */
 export const RAFT_CHANGE_PENDING: i32 = 905;
-/** The node that took the command cannot tell whether it was applied; repeat it, in a session under the same sequence. */
+/** The node cannot tell whether the command was applied; retry it in the same session with the same sequence number. */
 export const RAFT_OUTCOME_UNKNOWN: i32 = 907;
-/** The state is older than what the log was compacted to; remove this node, and add it again under a new id with an empty folder. */
+/** The node's state is too old to be rebuilt from its compacted log; remove the node, and add it again with a new id and an empty folder. */
 export const RAFT_STATE_LOST: i32 = 908;
-/** This node has stopped taking part; look at its log, and start it again. */
+/** This node has stopped taking part in the cluster; check its log and restart it. */
 export const RAFT_STOPPED: i32 = 909;
-/** Bytes are no message of this cluster's; look what else sends to this port. */
+/** The node received data that is not a message of this cluster; check what else connects to this port. */
 export const RAFT_MESSAGE: i32 = 906;
 /** The node at this address belongs to another cluster; correct the address or the cluster's id. */
 export const CLUSTER_FOREIGN: i32 = 910;
-/** The node at this address has another id than the configuration says; correct one of the two. */
+/** The node at this address has a different id than the configuration says; correct the address or the id. */
 export const NODE_FOREIGN: i32 = 911;
-/** A node speaks another version of the protocol between nodes; update the older side. */
+/** Another node uses a different version of the cluster protocol; update the older node. */
 export const PEER_VERSION: i32 = 912;
-/** A connection between nodes did not begin with a hello and its answer; the other side speaks something else. */
+/** A connection between nodes did not start with a valid handshake; the other side probably uses a different protocol. */
 export const PEER_HELLO: i32 = 913;
-/** As many nodes are connected as this one takes; connect again later. */
+/** This node has reached its limit of connections from other nodes; connect again later. */
 export const PEER_LIMIT: i32 = 914;
-/** Nodes that do not prove who they are listen on loopback only; give 127.0.0.1 or ::1, or join the boxes by `tardi cluster invite`. */
+/** Nodes without authentication can listen only on localhost; use 127.0.0.1 or ::1, or join the nodes with `tardi cluster invite`. */
 export const PEER_LOOPBACK: i32 = 915;
-/** The node has lost the disk with its votes and its log; remove it from the cluster, and add it again under a new id with an empty folder. */
+/** The node has lost its stored Raft votes and log; remove it from the cluster, and add it again with a new id and an empty folder. */
 export const NODE_REPLACED: i32 = 916;
-/** The invitation was used, is over a day old, or is of another site: run `tardi cluster invite` again on a box that is there. */
+/** The invitation is already used, more than a day old, or for another site; run `tardi cluster invite` again on a running node. */
 export const INVITATION_INVALID: i32 = 917;
-/** The file that makes this gateway a box of its site is damaged: restore it from a backup, or remove its folder and join anew. */
+/** This node's site membership is damaged or no longer valid; restore it from a backup, or remove its folder and join the site again. */
 export const MEMBER_INVALID: i32 = 918;
-/** A gateway with this id lives already, or its lease has not ended yet; give each an id of its own. */
+/** A gateway with this id is already running, or its lease has not expired yet; give each gateway a unique id. */
 export const MEMBER_TAKEN: i32 = 920;
-/** A lock ended while it was held, and another may have it; stop, and acquire it again. */
+/** A lock expired while it was held, and another client may now hold it; stop the work and acquire the lock again. */
 export const LOCK_LOST: i32 = 921;
-/** Too few members answered a replicated read or write, which may still take effect; try again. */
+/** Too few members responded to a replicated read or write, which may still take effect; try again. */
 export const QUORUM_MISSED: i32 = 930;
 
 export const SEVERITY_INFO: u32 = 0;

@@ -22,7 +22,8 @@ export function requireSafeListen(host: string, authenticates: boolean): void {
   if (isLoopback(host) || authenticates) return;
   throw new TardigradeError(
     "AUTH_REQUIRED",
-    `The HTTP API would listen on ${host}, beyond this machine, without authentication: add a user with tardi user add, set http.token, or set http.host to 127.0.0.1.`,
+    `The HTTP API would listen on ${host}, where other machines can reach it, without authentication: ` +
+      "add a user with tardi user add, set http.token, or set http.host to 127.0.0.1.",
     { context: { component: "api", host } },
   );
 }
@@ -32,7 +33,7 @@ export function checkHost(header: string | undefined): void {
   if (header !== undefined && LOCAL_HOST.test(header)) return;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    "The Host header must be localhost, 127.0.0.1 or [::1]: this gateway serves its own machine only.",
+    "The Host header must be localhost, 127.0.0.1 or [::1], because this gateway accepts only requests from its own machine.",
   );
 }
 

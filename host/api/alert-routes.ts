@@ -17,11 +17,11 @@ const Value = Type.Object({
   metric: Type.String(),
   value: Type.Number(),
   unit: Type.String(),
-  timeMs: TimeMs("Measured"),
+  timeMs: TimeMs("When it was measured"),
 });
 const Step = Type.Object({
   step: oneOf(ALERT_STEPS),
-  timeMs: TimeMs("When"),
+  timeMs: TimeMs("When it happened"),
   by: Text,
   comment: Text,
   to: Texts,
@@ -29,9 +29,9 @@ const Step = Type.Object({
 const Alert = Type.Object(
   {
     ...{ id: Type.String(), code: Type.String(), severity: Severity, message: Type.String() },
-    raisedMs: TimeMs("Raised"),
-    clearedMs: Type.Optional(TimeMs("Cleared")),
-    sinceMs: Type.Optional(TimeMs("When the fault began")),
+    raisedMs: TimeMs("When the alert was raised"),
+    clearedMs: Type.Optional(TimeMs("When the alert ended")),
+    sinceMs: Type.Optional(TimeMs("When the problem began")),
     state: Type.Optional(oneOf(ALERT_STATES)),
     ...{ summary: Text, cause: Text, suspect: Text, advice: Text, place: Text, silence: Text },
     ...{ devices: Texts, deviceCount: Type.Optional(Count), gateways: Texts, effects: Texts },
@@ -43,7 +43,11 @@ const Alert = Type.Object(
 const Silence = Type.Object(
   {
     ...{ id: Type.String(), kind: SilenceKind, match: SilenceMatch, by: Type.String(), comment: Text },
-    ...{ createdMs: TimeMs("Asked for"), fromMs: TimeMs("Begins"), untilMs: TimeMs("Ends") },
+    ...{
+      createdMs: TimeMs("When the silence was created"),
+      fromMs: TimeMs("When the silence starts"),
+      untilMs: TimeMs("When the silence ends"),
+    },
   },
   { title: "Silence" },
 );
@@ -58,13 +62,17 @@ export function addAlertRoutes(
   app.get(
     "/api/alerts",
     route(
-      doc("getAlerts", "Alerts of the site, the open ones first", list("alerts", Alert, { title: "Alerts" })),
+      doc(
+        "getAlerts",
+        "Lists the site's alerts, open ones first",
+        list("alerts", Alert, { title: "Alerts" }),
+      ),
     ),
     () => ({ alerts: service.alerts() }),
   );
   app.post<{ Body: Static<typeof Acknowledgement> }>(
     "/api/alerts/acknowledge",
-    route(doc("acknowledgeAlert", "Somebody looks after it: it is not escalated", Alert), {
+    route(doc("acknowledgeAlert", "Acknowledges an alert, so that it is not escalated", Alert), {
       body: Acknowledgement,
     }),
     (request) => service.acknowledge(request.body.id, { ...request.body, by: identity.nameOf(request) }),
@@ -74,7 +82,7 @@ export function addAlertRoutes(
     route(
       doc(
         "listSilences",
-        "Silences and maintenance windows",
+        "Lists silences and maintenance windows",
         list("silences", Silence, { title: "Silences" }),
       ),
     ),
@@ -82,7 +90,7 @@ export function addAlertRoutes(
   );
   app.post<{ Body: Static<typeof NewSilence> }>(
     "/api/silences",
-    route(doc("addSilence", "Keeps alerts from being sent for a time", Silence), { body: NewSilence }),
+    route(doc("addSilence", "Suppresses alert notifications for a time", Silence), { body: NewSilence }),
     (request) => service.silence({ kind: "silence", ...request.body, by: identity.nameOf(request) }),
   );
   app.delete<{ Params: { readonly id: string } }>(

@@ -12,7 +12,11 @@ import { timeMsOf } from "./time.ts";
 const Change = Type.Object(
   {
     desired: Type.Object({}, { additionalProperties: ShadowValue }),
-    id: Type.Optional(Type.String({ description: "Asked again under it within a day, it is done once" })),
+    id: Type.Optional(
+      Type.String({
+        description: "Idempotency key: a request repeated with the same id within a day is applied only once",
+      }),
+    ),
   },
   closed,
 );
@@ -27,15 +31,20 @@ const Report = Type.Object(
 );
 const At = Type.Object(
   {
-    at: Type.Optional(Type.String({ maxLength: 40, description: "ISO 8601, or ms since 1970; now without" })),
+    at: Type.Optional(
+      Type.String({
+        maxLength: 40,
+        description: "Time to look up, as ISO 8601 or ms since 1970 (default: now)",
+      }),
+    ),
   },
   closed,
 );
-const Part = Type.Optional(Type.Object({ sinceMs: TimeMs("Changed"), value: Type.Unknown() }));
+const Part = Type.Optional(Type.Object({ sinceMs: TimeMs("When it last changed"), value: Type.Unknown() }));
 const Past = Type.Object(
   {
     device: Type.String(),
-    timeMs: TimeMs("Asked for"),
+    timeMs: TimeMs("The time that was looked up"),
     ...Object.fromEntries(PAST_PARTS.map((part) => [part, Part])),
   },
   { title: "DevicePast" },
@@ -49,7 +58,11 @@ export function addApplyRoutes(
     "/api/tags/:tag/apply",
     {
       schema: {
-        ...doc("applyToGroup", "Changes settings of all devices of a tag, or of none", Report),
+        ...doc(
+          "applyToGroup",
+          "Changes settings on all devices with a tag, and rolls all back if one fails",
+          Report,
+        ),
         params: TagParams,
         querystring: NoQuery,
         body: Change,
@@ -65,7 +78,11 @@ export function addApplyRoutes(
     "/api/devices/:id/past",
     {
       schema: {
-        ...doc("getDevicePast", "Firmware, settings and notes as they were at a time", Past),
+        ...doc(
+          "getDevicePast",
+          "Returns the firmware, settings and notes that a device had at a given time",
+          Past,
+        ),
         params: DeviceParams,
         querystring: At,
       },

@@ -13,23 +13,23 @@ const part = (description: string) => Type.Optional(Type.String({ maxLength: 120
 const time = (description: string) => Type.Optional(Type.String({ pattern: TIME_PATTERN, description }));
 
 const filters = {
-  from: time("ISO 8601 or ms; from the beginning by default"),
-  to: time("ISO 8601 or ms; now by default"),
-  who: part("Part of a name or an address"),
-  device: part("Part of the device or name that it was done to"),
-  text: part("Part of the action, the command or its arguments"),
+  from: time("Start time, as ISO 8601 or ms since 1970 (default: the first entry)"),
+  to: time("End time, as ISO 8601 or ms since 1970 (default: now)"),
+  who: part("Only entries whose user name or address contains this text"),
+  device: part("Only entries whose target (a device or a name) contains this text"),
+  text: part("Only entries whose action, command or arguments contain this text"),
   via: Type.Optional(
     Type.Unsafe<AuditEntry["via"]>({
       type: "string",
       enum: ["http", "mqtt", "cli"],
-      description: "How it was asked for",
+      description: "Only actions that came through this interface",
     }),
   ),
   failed: Type.Optional(
     Type.Unsafe<"true" | "false">({
       type: "string",
       enum: ["true", "false"],
-      description: "Only what did not end well",
+      description: "Only actions that were refused or failed",
     }),
   ),
 };
@@ -40,7 +40,7 @@ const Query = Type.Object(
       minimum: 1,
       maximum: LIMIT_MAX,
       default: AUDIT_KEPT,
-      description: "Newest entries kept",
+      description: "Maximum number of entries; the newest are returned",
     }),
   },
   { additionalProperties: false },
@@ -52,14 +52,16 @@ const Entries = Type.Object({
     Type.Object({
       timeMs: Type.Number({ description: "ms since 1970" }),
       who: Type.String(),
-      from: Type.Optional(Type.String({ description: "Address" })),
+      from: Type.Optional(Type.String({ description: "Address from which the request came" })),
       via: Type.String({ description: "http, mqtt or cli" }),
       action: Type.String(),
       target: Type.String(),
-      args: Type.Optional(Type.Unknown({ description: "What was asked for" })),
-      outcome: Type.String({ description: "ok, a status of HTTP or an error's code" }),
-      code: Type.Optional(Type.String({ description: "Of the error that it ended with" })),
-      more: Type.Optional(Type.Integer({ description: "Refusals like it that are not listed" })),
+      args: Type.Optional(Type.Unknown({ description: "Arguments of the action" })),
+      outcome: Type.String({ description: "ok, an HTTP status or an error code" }),
+      code: Type.Optional(Type.String({ description: "Error code, if the action failed" })),
+      more: Type.Optional(
+        Type.Integer({ description: "Number of similar refusals that are not listed separately" }),
+      ),
     }),
   ),
 });
@@ -71,7 +73,10 @@ export function addAuditRoutes(
   const config = { role: "admin" } as const;
   app.get<{ Querystring: Static<typeof Query> }>(
     "/api/audit",
-    { config, schema: { ...doc("getAudit", "Who did what, newest first", Entries), querystring: Query } },
+    {
+      config,
+      schema: { ...doc("getAudit", "Lists audit log entries, newest first", Entries), querystring: Query },
+    },
     async ({ query }) => ({ entries: await auditArchive.find({ ...searchOf(query), limit: query.limit }) }),
   );
   app.get<{ Querystring: Static<typeof ExportQuery> }>(
@@ -80,10 +85,10 @@ export function addAuditRoutes(
       config,
       schema: {
         operationId: "exportAudit",
-        summary: "The same as a table, all of it",
+        summary: "Exports all matching audit log entries as CSV",
         querystring: ExportQuery,
         response: {
-          200: { description: "Table", content: { "text/csv": { schema: { type: "string" } } } },
+          200: { description: "The entries as CSV", content: { "text/csv": { schema: { type: "string" } } } },
           ...failures,
         },
       },

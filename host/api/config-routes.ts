@@ -15,7 +15,10 @@ export function addConfigRoutes(
   const config = { role: "admin" } as const;
   const service = (): ConfigService => {
     if (options.config !== undefined) return options.config;
-    throw new TardigradeError("NOT_FOUND", "This gateway is part of a program, which configures it.");
+    throw new TardigradeError(
+      "NOT_FOUND",
+      "This gateway is embedded in another program, so its settings cannot be read or changed through the API.",
+    );
   };
   const whoOf = (request: FastifyRequest): string => {
     const principal = options.identity.of(request);
@@ -27,7 +30,7 @@ export function addConfigRoutes(
     {
       config,
       schema: {
-        ...doc("getConfig", "What the gateway runs with, all or by key", Settings),
+        ...doc("getConfig", "Returns the gateway's current settings, all or by key", Settings),
         querystring: Query,
       },
     },
@@ -38,7 +41,7 @@ export function addConfigRoutes(
     {
       config,
       schema: {
-        ...doc("setConfig", "Changes it, as a new version", Edited),
+        ...doc("setConfig", "Changes settings and records them as a new version", Edited),
         querystring: NoQuery,
         body: Edit,
       },
@@ -47,7 +50,13 @@ export function addConfigRoutes(
   );
   app.get(
     "/api/config/versions",
-    { config, schema: { ...doc("listConfigVersions", "Who changed what", Versions), querystring: NoQuery } },
+    {
+      config,
+      schema: {
+        ...doc("listConfigVersions", "Lists the versions of the settings, with who changed what", Versions),
+        querystring: NoQuery,
+      },
+    },
     () => options.config?.versions() ?? { version: 0, versions: [] },
   );
   app.post<{ Body: Static<typeof Back> }>(
@@ -55,7 +64,11 @@ export function addConfigRoutes(
     {
       config,
       schema: {
-        ...doc("rollBackConfig", "Brings an earlier version back, as a new one", Edited),
+        ...doc(
+          "rollBackConfig",
+          "Rolls the settings back to an earlier version, recorded as a new version",
+          Edited,
+        ),
         querystring: NoQuery,
         body: Back,
       },

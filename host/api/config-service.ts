@@ -5,26 +5,30 @@ const KEYS_MAX = 100;
 export const closed = { additionalProperties: false } as const;
 const oneOf = <const T extends string>(values: readonly T[], description: string) =>
   Type.Unsafe<T>({ type: "string", enum: [...values], description });
-export const Key = Type.String({ minLength: 1, maxLength: 200, description: "Such as mqtt.port" });
+export const Key = Type.String({
+  minLength: 1,
+  maxLength: 200,
+  description: "Key of the setting, such as mqtt.port",
+});
 
 const Setting = Type.Object(
   {
     key: Key,
-    value: Type.Unknown({ description: "Secrets are masked" }),
-    from: oneOf(["default", "environment", "file", "site", "set"], "Who decided it"),
+    value: Type.Unknown({ description: "Value of the setting, with secrets masked" }),
+    from: oneOf(["default", "environment", "file", "site", "set"], "Where the value comes from"),
   },
   { title: "Setting" },
 );
 export const Settings = Type.Object({
-  version: Type.Integer({ description: "In force; 0 is tardigrade.yaml alone" }),
+  version: Type.Integer({ description: "The active version; 0 means tardigrade.yaml without changes" }),
   settings: Type.Array(Setting),
 });
 
 const Change = Type.Object(
   {
     key: Key,
-    before: Type.Optional(Type.Unknown({ description: "Absent where nothing was" })),
-    after: Type.Optional(Type.Unknown({ description: "Absent where nothing is" })),
+    before: Type.Optional(Type.Unknown({ description: "Previous value, absent if there was none" })),
+    after: Type.Optional(Type.Unknown({ description: "New value, absent if it was removed" })),
   },
   { title: "SettingChange" },
 );
@@ -33,15 +37,15 @@ const Version = Type.Object(
     number: Type.Integer(),
     timeMs: Type.Number({ description: "When it was made, ms since 1970" }),
     who: Type.String(),
-    via: oneOf(["cli", "http"], "How it was asked for"),
+    via: oneOf(["cli", "http"], "Interface through which the change was made"),
     state: oneOf(
       ["waiting", "trial", "confirmed", "taken back", "replaced"],
-      "It counts once it is confirmed",
+      "State of the version; a version is kept only once it is confirmed",
     ),
     changes: Type.Array(Change),
-    backTo: Type.Optional(Type.Integer({ description: "Version whose settings it brought back" })),
+    backTo: Type.Optional(Type.Integer({ description: "For a rollback, the version that it restored" })),
     siteVersion: Type.Optional(
-      Type.Integer({ description: "Of the settings of all boxes, where it has some" }),
+      Type.Integer({ description: "Version of the site-wide settings, if this version includes any" }),
     ),
     reason: Type.Optional(
       Type.Object({ code: Type.Optional(Type.String()), message: Type.String() }, { title: "SettingReason" }),
@@ -50,8 +54,8 @@ const Version = Type.Object(
   { title: "SettingsVersion" },
 );
 export const Versions = Type.Object({
-  version: Type.Integer({ description: "In force" }),
-  versions: Type.Array(Version, { description: "Newest first" }),
+  version: Type.Integer({ description: "The active version" }),
+  versions: Type.Array(Version, { description: "Versions of the settings, newest first" }),
 });
 
 export const Edit = Type.Object(
@@ -60,26 +64,36 @@ export const Edit = Type.Object(
       Type.Unsafe<Record<string, unknown>>({
         type: "object",
         maxProperties: KEYS_MAX,
-        description: "Values by key, such as mqtt.port; null takes out what the file has",
+        description:
+          "New values by key, such as mqtt.port; null removes a value that the configuration file sets",
       }),
     ),
-    unset: Type.Optional(Type.Array(Key, { maxItems: KEYS_MAX, description: "Keys that the file decides" })),
+    unset: Type.Optional(
+      Type.Array(Key, {
+        maxItems: KEYS_MAX,
+        description: "Keys to reset to their values in the configuration file",
+      }),
+    ),
   },
   closed,
 );
 export const Back = Type.Object(
   {
     version: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "The one before without" }),
+      Type.Integer({
+        minimum: 0,
+        maximum: Number.MAX_SAFE_INTEGER,
+        description: "Version to roll back to (default: the previous one)",
+      }),
     ),
   },
   closed,
 );
 export const Edited = Type.Object({
-  version: Type.Integer({ description: "The new one, or that in force" }),
+  version: Type.Integer({ description: "The new version, or the active one if nothing changed" }),
   applied: oneOf(
     ["already", "live", "restart"],
-    "Whether the gateway starts again with it; the versions tell how that went",
+    "How the change is applied, such as by a restart; the list of versions shows the outcome",
   ),
 });
 

@@ -13,7 +13,7 @@ const Board = Type.Object(
     device: Type.String(),
     key: Type.String(),
     standing: oneOf(STANDINGS),
-    sinceMs: TimeMs("In that standing"),
+    sinceMs: TimeMs("When the board got this enrolment status"),
     by: Type.Optional(Type.String()),
   },
   { title: "Enrolled" },
@@ -28,7 +28,7 @@ export function addEnrolmentRoutes(
     "/api/enrolment",
     {
       schema: {
-        ...doc("getEnrolment", "Boards that wait, are accepted or revoked", List),
+        ...doc("getEnrolment", "Lists waiting, accepted and revoked boards", List),
         querystring: NoQuery,
       },
     },

@@ -86,7 +86,7 @@ export function toClientError(thrown: unknown): TardigradeError {
   if (isTardigradeError(thrown)) return thrown.code === "INTERNAL" ? hidden(thrown) : thrown;
   const { code, statusCode } = (thrown ?? {}) as { code?: unknown; statusCode?: unknown };
   if (code === "FST_ERR_CTP_BODY_TOO_LARGE") {
-    return new TardigradeError("PAYLOAD_OVERSIZE", "The body is longer than this route takes.", {
+    return new TardigradeError("PAYLOAD_OVERSIZE", "The request body is too large for this route.", {
       cause: thrown,
     });
   }

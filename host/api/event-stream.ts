@@ -59,7 +59,7 @@ export function eventStreams(options: EventStreamOptions): EventStreams {
       if (open.size >= CLIENTS_MAX) {
         throw new TardigradeError(
           "QUEUE_FULL",
-          `${CLIENTS_MAX} clients follow the events already; try later.`,
+          `The event stream has reached its limit of ${CLIENTS_MAX} clients; try again later.`,
         );
       }
       const stream = new EventStream({ ...options, isAllowed }, response, (reason) => {
@@ -126,8 +126,8 @@ class EventStream {
       if (this.#ended) unsubscribe();
       else this.#unsubscribe = unsubscribe;
     } catch (error) {
-      this.#options.logger.error("the event stream could not begin", { error });
-      this.end("error", "INTERNAL", "The stream could not begin.");
+      this.#options.logger.error("the event stream could not be started", { error });
+      this.end("error", "INTERNAL", "The event stream could not be started.");
     }
   }
 
@@ -175,14 +175,10 @@ class EventStream {
   }
 
   #tooSlow(): void {
-    this.#options.logger.warn("a client of the event stream reads too slowly and was closed", {
+    this.#options.logger.warn("an event stream client read too slowly and was disconnected", {
       code: "QUEUE_FULL",
     });
-    this.end(
-      "slow",
-      "QUEUE_FULL",
-      "This client reads slower than events happen; connect again with Last-Event-ID.",
-    );
+    this.end("slow", "QUEUE_FULL", "This client reads events too slowly; reconnect with Last-Event-ID.");
   }
 
   #armHeartbeat(): void {

@@ -21,7 +21,7 @@ export function addGroupRoutes(
       schema: {
         ...doc(
           "sendGroupCommand",
-          "Sends a command to all devices of a tag; a line for each as it answers",
+          "Sends a command to all devices with a tag, and streams one line per device as it responds",
           schemas.GroupReport,
         ),
         params: requests.TagParams,
@@ -43,7 +43,7 @@ export function addGroupRoutes(
       schema: {
         ...doc(
           "patchGroupShadow",
-          "Changes desired state of all devices of a tag; a line for each when that is durable",
+          "Changes the desired settings of all devices with a tag, and streams one line per device once its change is on disk",
           schemas.GroupReport,
         ),
         params: requests.TagParams,

@@ -14,14 +14,14 @@ export function addHealthRoutes(
   const plain = (...described: Parameters<typeof doc>) => ({ ...doc(...described), querystring: NoQuery });
   app.get(
     "/api/health/history",
-    { schema: plain("getHealthHistory", "Changes of health, the newest first", HealthHistory) },
+    { schema: plain("getHealthHistory", "Lists changes in health status, newest first", HealthHistory) },
     () => service.healthHistory(),
   );
   app.get<{ Params: DeviceParams }>(
     "/api/devices/:id/health",
     {
       schema: {
-        ...plain("getDeviceHealth", "A device's checks and their history", DeviceHealth),
+        ...plain("getDeviceHealth", "Returns a device's health checks and their history", DeviceHealth),
         params: DeviceParams,
       },
     },
@@ -29,14 +29,24 @@ export function addHealthRoutes(
   );
   app.get(
     "/api/recovery",
-    { schema: plain("getRecovery", "What the gateway repaired by itself, and what it may", Recovery) },
+    {
+      schema: plain(
+        "getRecovery",
+        "Lists the automatic recovery actions that were taken, and which kinds are enabled",
+        Recovery,
+      ),
+    },
     () => service.recovery(),
   );
   app.patch<{ Body: Static<typeof RecoveryPatch> }>(
     "/api/recovery",
     {
       schema: {
-        ...plain("switchRecovery", "Switches restarts on or off; answers when that is durable", Recovery),
+        ...plain(
+          "switchRecovery",
+          "Turns automatic restarts on or off, and responds once the change is on disk",
+          Recovery,
+        ),
         body: RecoveryPatch,
       },
     },

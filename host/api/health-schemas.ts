@@ -16,34 +16,34 @@ const probes = {
 };
 
 const MachineResources = Type.Object({
-  diskFreeBytes: figure("Where the data folder is"),
+  diskFreeBytes: figure("Free space on the disk that holds the data folder"),
   diskBytes: Type.Optional(Count),
-  memoryFreeBytes: figure("The machine's, or the container's where that has less"),
+  memoryFreeBytes: figure("Available memory of the machine, or of the container if that is less"),
   memoryBytes: Type.Optional(Count),
-  residentBytes: figure("This process"),
-  processShare: figure("What this process takes of one core, 0 to 1"),
-  machineShare: figure("What is taken of all cores, or of the container's quota, 0 to 1"),
-  eventLoopDelayMs: figure("99th percentile of the last seconds"),
+  residentBytes: figure("Resident memory of the gateway process"),
+  processShare: figure("CPU use of the gateway process as a fraction of one core, 0 to 1"),
+  machineShare: figure("CPU use as a fraction of all cores or of the container's quota, 0 to 1"),
+  eventLoopDelayMs: figure("Event loop delay, as the 99th percentile of the last few seconds"),
   openFiles: Type.Optional(Count),
   openFilesMax: Type.Optional(Count),
 });
 
 export const DeviceResources = Type.Object({
-  timeMs: TimeMs("When the board told them"),
-  stackUsedBytes: figure("The most since its boot"),
+  timeMs: TimeMs("When the board reported these values"),
+  stackUsedBytes: figure("Highest stack use since the board booted"),
   stackBytes: Type.Optional(Count),
-  outboxShare: figure("The fullest since the report before, 0 to 1"),
-  processorShare: figure("Since the report before, 0 to 1"),
-  flashWrites: figure("Since its boot"),
-  temperatureC: figure("The chip's own"),
-  supplyV: figure("At the board's supply input"),
+  outboxShare: figure("Highest outbox usage since the previous report, 0 to 1"),
+  processorShare: figure("CPU load since the previous report, 0 to 1"),
+  flashWrites: figure("Flash writes since the board booted"),
+  temperatureC: figure("Temperature of the chip"),
+  supplyV: figure("Voltage at the board's supply input"),
 });
 
 export const Health = Type.Object(
   {
     ...probes,
     summary: Type.Optional(
-      Type.String({ description: 'For people: "ok" only while no alert is open either' }),
+      Type.String({ description: 'Overall status for display; it is "ok" only if no alert is open either' }),
     ),
     openAlerts: Type.Optional(Count),
     resources: Type.Optional(MachineResources),
@@ -80,13 +80,13 @@ export const Recovery = Type.Object(
   {
     actions: Type.Array(
       Type.Object({
-        timeMs: TimeMs("The first time"),
+        timeMs: TimeMs("When the action was first taken"),
         kind,
         target: Type.String(),
         outcome: oneOf(RECOVERY_OUTCOMES),
         message: Type.String(),
         count: Count,
-        lastMs: TimeMs("The last time"),
+        lastMs: TimeMs("When the action was last taken"),
         by,
       }),
     ),

@@ -150,14 +150,14 @@ export class Identity {
     const nobody = !this.#options.access.hasSomebody("http") && this.#admin === undefined;
     const open = this.#options.isBeyond
       ? ""
-      : ", or let everybody on that machine in with `tardi access open`";
+      : ", or turn off authentication on that machine with `tardi access open`";
     return new TardigradeError(
       "UNAUTHORIZED",
       nobody
         ? `Nobody can log in here: add a user on the gateway's machine with \`tardi user add\`${open}.`
         : given
           ? "The token or log-in is not valid, has expired or was revoked."
-          : "This route needs a token: send it as `Authorization: Bearer TOKEN`, or log in on the page.",
+          : "This route needs a token: send it as `Authorization: Bearer TOKEN`, or log in to the dashboard.",
     );
   }
 }

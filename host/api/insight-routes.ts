@@ -16,7 +16,7 @@ const Topology = Type.Object({
   parts: Type.Array(Type.Object({ id: Text, state: oneOf(PART_STATES), needs: Texts })),
   changes: Type.Array(
     Type.Object({
-      timeMs: TimeMs("When"),
+      timeMs: TimeMs("When it happened"),
       kind: oneOf(CHANGE_KINDS),
       what: Text,
       setting: Type.Optional(Type.Object({ key: Text, value: Figure })),
@@ -31,7 +31,7 @@ const Outlook = Type.Object({
   ...{ limit: Maybe, inMs: Maybe, earliestMs: Maybe, latestMs: Maybe },
   chart: Type.Optional(
     Type.Object({
-      nowMs: TimeMs("Where the past ends"),
+      nowMs: TimeMs("Time at which the measured values end and the forecast begins"),
       stepMs: Figure,
       past: Figures,
       values: Figures,
@@ -59,7 +59,7 @@ const Tuning = Type.Object({
   },
   trials: Type.Array(
     Type.Object({
-      timeMs: TimeMs("When it ended"),
+      timeMs: TimeMs("When the trial ended"),
       knob: Text,
       from: Setting,
       to: Setting,
@@ -69,11 +69,15 @@ const Tuning = Type.Object({
   ),
 });
 
-const CausesQuery = Type.Object({ alert: Type.String({ maxLength: 300, description: "Its id" }) }, closed);
-const limit = (verb: string) => Type.Optional(Type.Number({ description: `Tells when it ${verb} to this` }));
+const CausesQuery = Type.Object(
+  { alert: Type.String({ maxLength: 300, description: "Id of the alert" }) },
+  closed,
+);
+const limit = (verb: string) =>
+  Type.Optional(Type.Number({ description: `Predicts when the metric ${verb} to this value` }));
 const ForecastQuery = Type.Object(
   {
-    metric: Type.String({ maxLength: 100, description: "Its name" }),
+    metric: Type.String({ maxLength: 100, description: "Name of the metric" }),
     above: limit("rises"),
     below: limit("falls"),
   },
@@ -86,26 +90,40 @@ export function addInsightRoutes(
 ): void {
   const plain = (path: string, schema: ReturnType<typeof doc>, answer: () => unknown): void =>
     void app.get(path, { schema: { ...schema, querystring: NoQuery } }, answer);
-  plain("/api/topology", doc("getTopology", "What depends on what, and what has changed", Topology), () =>
-    service.topology(),
+  plain(
+    "/api/topology",
+    doc("getTopology", "Returns the dependencies between parts of the site, and recent changes", Topology),
+    () => service.topology(),
   );
   plain(
     "/api/outlook",
-    doc("getOutlook", "When disk, batteries and flash run out", listOf("outlook", Outlook)),
+    doc(
+      "getOutlook",
+      "Predicts when disk space, batteries and flash will run out",
+      listOf("outlook", Outlook),
+    ),
     async () => ({
       outlook: await service.outlook(),
     }),
   );
   plain(
     "/api/oddities",
-    doc("listOddities", "Devices that are unlike their group", listOf("groups", OddGroup)),
+    doc(
+      "listOddities",
+      "Lists devices whose readings are outliers within their group",
+      listOf("groups", OddGroup),
+    ),
     async () => ({
       groups: await service.oddities(),
     }),
   );
   plain(
     "/api/tunings",
-    doc("listTunings", "What is tuned, and each trial", listOf("tunings", Tuning)),
+    doc(
+      "listTunings",
+      "Lists automatically tuned device settings and their trials",
+      listOf("tunings", Tuning),
+    ),
     () => ({
       tunings: service.tunings(),
     }),
@@ -114,7 +132,11 @@ export function addInsightRoutes(
     "/api/causes",
     {
       schema: {
-        ...doc("listCauses", "An alert's causes, the likeliest first", listOf("causes", Cause)),
+        ...doc(
+          "listCauses",
+          "Lists the likely causes of an alert, most likely first",
+          listOf("causes", Cause),
+        ),
         querystring: CausesQuery,
       },
     },
@@ -124,7 +146,7 @@ export function addInsightRoutes(
     "/api/devices/:id/forecast",
     {
       schema: {
-        ...doc("getForecast", "Where a metric goes, and when it is at a limit", Outlook),
+        ...doc("getForecast", "Forecasts a metric, and predicts when it will reach a limit", Outlook),
         params: DeviceParams,
         querystring: ForecastQuery,
       },

@@ -31,8 +31,17 @@ export function openApiOptions({ service, identity, publicUrl }: DescribedApi): 
       servers: [{ url: publicUrl?.replace(/\/+$/, "") ?? ".", description: "This gateway" }],
       components: {
         securitySchemes: {
-          token: { type: "http", scheme: "bearer", description: "http.token, or one of `tardi token add`" },
-          session: { type: "apiKey", in: "cookie", name: COOKIE, description: "The page's, from logIn" },
+          token: {
+            type: "http",
+            scheme: "bearer",
+            description: "The setting http.token, or a token from `tardi token add`",
+          },
+          session: {
+            type: "apiKey",
+            in: "cookie",
+            name: COOKIE,
+            description: "The dashboard's session cookie, which logIn sets",
+          },
         },
       },
       security: identity.isRequired ? [{ token: [] }, { session: [] }] : [{}],

@@ -21,8 +21,13 @@ export function requireSameOrigin(request: FastifyRequest, publicUrl: string | u
     if (URL.canParse(origin) && [headers.host, host].includes(new URL(origin).host)) return;
   }
   const hint =
-    site === undefined ? ` If ${String(origin).slice(0, 200)} is its address, set http.publicUrl to it.` : "";
-  throw new TardigradeError("FORBIDDEN", `This page's log-in serves this gateway's own page only.${hint}`);
+    site === undefined
+      ? ` If ${String(origin).slice(0, 200)} is the dashboard's address, set http.publicUrl to it.`
+      : "";
+  throw new TardigradeError(
+    "FORBIDDEN",
+    `A dashboard log-in is valid only for requests from this gateway's own dashboard.${hint}`,
+  );
 }
 
 /** Attributes of the page's cookie: Secure where the user has HTTPS, and the gateway's own path. */

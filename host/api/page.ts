@@ -48,8 +48,8 @@ export function addPage(app: FastifyInstance, files: ReadonlyMap<string, PageFil
   const send = (name: string, cache: string) => {
     const file = files.get(name);
     if (file === undefined) {
-      const missing = files.size === 0 ? " The page was not built: run `npm run build`." : "";
-      throw new TardigradeError("NOT_FOUND", `There is no such file of the page.${missing}`);
+      const missing = files.size === 0 ? " The dashboard has not been built: run `npm run build`." : "";
+      throw new TardigradeError("NOT_FOUND", `The dashboard has no such file.${missing}`);
     }
     return { ...file, headers: { ...HEADERS, "content-type": file.type, "cache-control": cache } };
   };

@@ -27,7 +27,9 @@ const namedValues = <T extends TSchema>(value: T, countMax: number) =>
 export const DeviceParams = Type.Object({ id: DeviceId }, closed);
 
 export const TagParams = Type.Object(
-  { tag: Type.String({ minLength: 1, maxLength: TAG_CHARS_MAX, description: "Tag of devices" }) },
+  {
+    tag: Type.String({ minLength: 1, maxLength: TAG_CHARS_MAX, description: "Tag that selects the devices" }),
+  },
   closed,
 );
 
@@ -39,16 +41,17 @@ export const DevicesQuery = Type.Object(
       minimum: 1,
       maximum: DEVICES_PAGE_MAX,
       default: DEVICES_PAGE_MAX,
-      description: "Devices of a page",
+      description: "Maximum number of devices per page",
     }),
     after: Type.Optional(
       Type.String({
         pattern: "^[a-z0-9-]{1,31}$",
-        description: "Devices whose id comes after this one; `next` of the page before.",
+        description:
+          "Only devices whose id sorts after this one; pass the `next` value of the previous page.",
       }),
     ),
     tag: Type.Optional(
-      Type.String({ minLength: 1, maxLength: TAG_CHARS_MAX, description: "Those that have it" }),
+      Type.String({ minLength: 1, maxLength: TAG_CHARS_MAX, description: "Only devices with this tag" }),
     ),
   },
   closed,
@@ -62,20 +65,28 @@ export const TelemetryQuery = Type.Object(
       description: "Metric name",
     }),
     from: Type.Optional(
-      Type.String({ pattern: TIME_PATTERN, description: "ISO 8601 or ms; an hour before `to` by default" }),
+      Type.String({
+        pattern: TIME_PATTERN,
+        description: "Start time, as ISO 8601 or ms since 1970 (default: an hour before `to`)",
+      }),
     ),
-    to: Type.Optional(Type.String({ pattern: TIME_PATTERN, description: "ISO 8601 or ms; now by default" })),
+    to: Type.Optional(
+      Type.String({
+        pattern: TIME_PATTERN,
+        description: "End time, as ISO 8601 or ms since 1970 (default: now)",
+      }),
+    ),
     resolution: Type.Unsafe<"raw" | "minute" | "hour">({
       type: "string",
       enum: ["raw", "minute", "hour"],
       default: "raw",
-      description: "Single readings, or roll-ups",
+      description: "Whether to return single readings, or aggregates per minute or hour",
     }),
     limit: Type.Integer({
       minimum: 1,
       maximum: HISTORY_POINTS_MAX,
       default: 1000,
-      description: "Newest points kept",
+      description: "Maximum number of points; the newest are returned",
     }),
   },
   closed,
@@ -85,14 +96,14 @@ export const ShadowHeaders = Type.Object({
   "if-match": Type.Optional(
     Type.String({
       pattern: '^(\\*|[0-9]{1,10}|"[0-9]{1,10}")$',
-      description: "Version of desired that the change was made for",
+      description: "Apply the change only if the desired settings still have this version",
     }),
   ),
 });
 
 export const ShadowPatch = Type.Object(
   { desired: namedValues(Type.Union([ShadowValue, Type.Null()]), LIMITS.SHADOW_ENTRIES_MAX) },
-  { ...closed, description: "Entries of desired to set; null removes one." },
+  { ...closed, description: "Desired settings to change; null removes a setting." },
 );
 
 export const CommandBody = Type.Object(
@@ -108,7 +119,7 @@ export const CommandHeaders = Type.Object({
   "idempotency-key": Type.Optional(
     Type.String({
       pattern: "^[ -~]{1,128}$",
-      description: "A repeated request with the same key gets one command, and its answer",
+      description: "Requests with the same key run the command only once, and get the same response",
     }),
   ),
 });
@@ -117,7 +128,10 @@ const OFFSET_PATTERN = "^[0-9]{1,15}$";
 export const EventsQuery = Type.Object(
   {
     from: Type.Optional(
-      Type.String({ pattern: OFFSET_PATTERN, description: "Log offset to begin at; without it, now" }),
+      Type.String({
+        pattern: OFFSET_PATTERN,
+        description: "Log offset to start at (default: only new events)",
+      }),
     ),
   },
   closed,
@@ -126,7 +140,7 @@ export const EventsHeaders = Type.Object({
   "last-event-id": Type.Optional(
     Type.String({
       pattern: `^(|${OFFSET_PATTERN.slice(1, -1)})$`,
-      description: "Goes on after this event; wins over `from`",
+      description: "Resume after this event; overrides `from`",
     }),
   ),
 });

@@ -23,14 +23,18 @@ const Release = Type.Object(
   {
     ...{ id: Text, name: Text, version: Text, sequence: Count, key: Text, nextKey: Text },
     ...{ boards: Type.Array(Text), capabilities: Type.Array(Text), isFinal: Type.Boolean() },
-    devices: optional("That run it"),
+    devices: optional("Devices that run this release"),
   },
   { title: "Release" },
 );
 const Rollout = Type.Object(
   {
-    ...{ id: Count, firmware: Text, target: Text, by: Text, startedMs: TimeMs("Started") },
-    ...{ state: oneOf(ROLLOUT_STATES), sinceMs: TimeMs("In that state"), reason: Type.Optional(Text) },
+    ...{ id: Count, firmware: Text, target: Text, by: Text, startedMs: TimeMs("When the rollout started") },
+    ...{
+      state: oneOf(ROLLOUT_STATES),
+      sinceMs: TimeMs("When this state was entered"),
+      reason: Type.Optional(Text),
+    },
     ...{ watchMs: Count, wave: Count, problems: Type.Array(Type.Object({ device: Text, problem: Text })) },
     comparison: Type.Optional(Type.Object({ before: Text, changes: Type.Array(Text) })),
     waves: Type.Array(
@@ -49,7 +53,10 @@ const Inspection = Type.Object(
     callbacks: Type.Array(
       Type.Object({
         ...{ name: Text, touches: Type.Array(Text) },
-        ...{ stackBytes: optional("At most, on a Pico"), cycles: optional("At most, on a Pico") },
+        ...{
+          stackBytes: optional("Worst-case stack use on a Pico"),
+          cycles: optional("Worst-case CPU cycles on a Pico"),
+        },
       }),
     ),
     flows: Type.Array(Type.Object({ from: Type.Array(Text), to: Text })),
@@ -71,24 +78,29 @@ export function addRolloutRoutes(
   });
   app.get(
     "/api/firmware",
-    route(doc("getFirmware", "Releases and rollouts, the newest first", Firmware)),
+    route(doc("getFirmware", "Lists releases and rollouts, newest first", Firmware)),
     () => service.firmware(),
   );
   app.get<{ Params: Static<typeof WhichRelease> }>(
     "/api/releases/:id/inspection",
-    route(doc("inspectRelease", "What a release may touch", Inspection), { params: WhichRelease }),
+    route(doc("inspectRelease", "Shows which pins, buses and resources a release can use", Inspection), {
+      params: WhichRelease,
+    }),
     (request) => service.inspectRelease(request.params.id.toLowerCase()),
   );
   app.post<{ Body: RolloutRequest }>(
     "/api/rollouts",
-    route(doc("startRollout", "Brings a release onto a device or group, in waves", Rollout), {
+    route(doc("startRollout", "Installs a release on a device, or in waves on a group", Rollout), {
       body: NewRollout,
     }),
     (request) => service.startRollout(request.body, identity.nameOf(request)),
   );
   app.patch<{ Params: Static<typeof Which>; Body: Static<typeof Steer> }>(
     "/api/rollouts/:id",
-    route(doc("steerRollout", "Pauses, resumes or reverts it", Rollout), { params: Which, body: Steer }),
+    route(doc("steerRollout", "Pauses, resumes or rolls back a rollout", Rollout), {
+      params: Which,
+      body: Steer,
+    }),
     (request) =>
       service.steerRollout(Number(request.params.id), request.body.action, identity.nameOf(request)),
   );
@@ -97,13 +109,16 @@ export function addRolloutRoutes(
     scope.addContentTypeParser(WASM, { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     const described = doc(
       "addRelease",
-      `Checks and keeps the file of \`tardi release\`, sent as ${WASM}`,
+      `Verifies and stores a file from \`tardi release\`, sent as ${WASM}`,
       Release,
     );
-    const file = { consumes: [WASM], body: Type.Unknown({ description: "The file" }) };
+    const file = { consumes: [WASM], body: Type.Unknown({ description: "The release file" }) };
     scope.post("/api/releases", { ...route(described, file), bodyLimit: RELEASE_BYTES_MAX }, ({ body }) => {
       if (body instanceof Uint8Array) return service.addRelease(body);
-      throw new TardigradeError("REQUEST_INVALID", `Send the file itself, with Content-Type: ${WASM}.`);
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `Send the release file as the request body, with Content-Type: ${WASM}.`,
+      );
     });
   });
 }

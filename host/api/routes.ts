@@ -41,7 +41,10 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
   app.get<{ Querystring: requests.DevicesQuery }>(
     "/api/devices",
     {
-      schema: { ...doc("listDevices", "Devices by id", schemas.Devices), querystring: requests.DevicesQuery },
+      schema: {
+        ...doc("listDevices", "Lists devices, sorted by id", schemas.Devices),
+        querystring: requests.DevicesQuery,
+      },
     },
     ({ query }) => pageOf(service.devices(), query),
   );
@@ -49,7 +52,7 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
     "/api/devices/:id",
     {
       schema: {
-        ...doc("getDevice", "One device", schemas.Device),
+        ...doc("getDevice", "Returns one device", schemas.Device),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
       },
@@ -62,7 +65,7 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
       schema: {
         ...doc(
           "renameDevice",
-          "Gives the device another label, tags or place; answers when that is durable",
+          "Changes a device's label, tags or place, and responds once the change is on disk",
           schemas.Device,
         ),
         params: requests.DeviceParams,
@@ -76,7 +79,11 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
     "/api/devices/:id",
     {
       schema: {
-        ...doc("removeDevice", "Takes a device from every list, until it speaks again", schemas.Nothing),
+        ...doc(
+          "removeDevice",
+          "Removes a device from all lists until it sends another message",
+          schemas.Nothing,
+        ),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
       },
@@ -90,7 +97,7 @@ function addDeviceRoutes(app: FastifyInstance, { service, clock }: RouteOptions)
     "/api/devices/:id/telemetry",
     {
       schema: {
-        ...doc("getTelemetry", "Readings or roll-ups of a metric, oldest first", schemas.Telemetry),
+        ...doc("getTelemetry", "Returns readings or aggregates of a metric, oldest first", schemas.Telemetry),
         params: requests.DeviceParams,
         querystring: requests.TelemetryQuery,
       },
@@ -112,7 +119,11 @@ function addHistogramRoutes(app: FastifyInstance, { service }: RouteOptions): vo
     "/api/devices/:id/histograms",
     {
       schema: {
-        ...doc("getHistograms", "What a device measured itself, as quantiles", schemas.DeviceHistograms),
+        ...doc(
+          "getHistograms",
+          "Returns the histograms that a device reported, as quantiles",
+          schemas.DeviceHistograms,
+        ),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
       },
@@ -126,7 +137,11 @@ function addHistogramRoutes(app: FastifyInstance, { service }: RouteOptions): vo
     "/api/histograms",
     {
       schema: {
-        ...doc("listHistograms", "The same over all devices, by firmware and metric", schemas.Histograms),
+        ...doc(
+          "listHistograms",
+          "Returns histograms merged over all devices, by firmware and metric",
+          schemas.Histograms,
+        ),
         querystring: requests.NoQuery,
       },
     },
@@ -139,7 +154,11 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
     "/api/devices/:id/shadow",
     {
       schema: {
-        ...doc("getShadow", "Desired and reported state; ETag is the version", schemas.Shadow),
+        ...doc(
+          "getShadow",
+          "Returns a device's desired and reported settings; the ETag is their version",
+          schemas.Shadow,
+        ),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
       },
@@ -155,7 +174,11 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
     "/api/devices/:id/shadow",
     {
       schema: {
-        ...doc("patchShadow", "Changes desired state; answers when that is durable", schemas.Shadow),
+        ...doc(
+          "patchShadow",
+          "Changes a device's desired settings, and responds once the change is on disk",
+          schemas.Shadow,
+        ),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
         headers: requests.ShadowHeaders,
@@ -175,7 +198,7 @@ function addShadowAndCommandRoutes(app: FastifyInstance, { service }: RouteOptio
     "/api/devices/:id/commands",
     {
       schema: {
-        ...doc("sendCommand", "Sends a command; answers when the device has", schemas.Command),
+        ...doc("sendCommand", "Sends a command to a device and waits for its response", schemas.Command),
         params: requests.DeviceParams,
         querystring: requests.NoQuery,
         headers: requests.CommandHeaders,
@@ -192,12 +215,24 @@ function addStateRoutes(app: FastifyInstance, { service, siteBoxes, clock }: Rou
   const boxes = siteBoxes === undefined ? alone : seldom(siteBoxes, { clock, everyMs: BOXES_EVERY_MS });
   const get = (path: string, operationId: string, summary: string, shape: TSchema, answer: () => unknown) =>
     app.get(path, { schema: { ...doc(operationId, summary, shape), querystring: requests.NoQuery } }, answer);
-  get("/api/errors", "getErrors", "Errors by code and component", schemas.Errors, () => ({
+  get("/api/errors", "getErrors", "Lists error counts by code and component", schemas.Errors, () => ({
     errors: service.errors().map((error) => ({ ...error, help: helpOf(error.code) })),
   }));
-  get("/api/info", "getInfo", "The gateway, its log and its totals", schemas.Info, () => service.info());
-  get("/api/site/boxes", "listBoxes", "Boxes of the site; none for one alone", schemas.SiteBoxes, boxes);
-  get("/api/health", "getHealth", "Checks one by one", Health, () => service.health());
+  get(
+    "/api/info",
+    "getInfo",
+    "Returns information about the gateway, its log and its totals",
+    schemas.Info,
+    () => service.info(),
+  );
+  get(
+    "/api/site/boxes",
+    "listBoxes",
+    "Lists the nodes of the site; the list is empty for a single gateway",
+    schemas.SiteBoxes,
+    boxes,
+  );
+  get("/api/health", "getHealth", "Returns the result of each health check", Health, () => service.health());
 }
 
 function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions): void {
@@ -206,7 +241,7 @@ function addEventRoute(app: FastifyInstance, { streams, identity }: RouteOptions
     {
       schema: {
         operationId: "followEvents",
-        summary: "What happens, as server-sent events; an event's id is its log offset",
+        summary: "Streams live events as server-sent events; an event's id is its log offset",
         querystring: requests.EventsQuery,
         headers: requests.EventsHeaders,
         response: {
@@ -238,8 +273,11 @@ function helpOf(code: string): string {
 }
 
 export const failures = {
-  "4xx": describedAs("Refused: `code` says why, and `recovery` what to do", schemas.Failure),
-  "5xx": describedAs("The gateway or the device could not; `recovery` says what to do", schemas.Failure),
+  "4xx": describedAs(
+    "The request was refused: `code` says why, and `recovery` says what to do",
+    schemas.Failure,
+  ),
+  "5xx": describedAs("The gateway or the device failed; `recovery` says what to do", schemas.Failure),
 };
 
 /** What OpenAPI says of a route that answers JSON. */
@@ -256,7 +294,7 @@ export function describedAs(description: string, shape: TSchema) {
 function known(service: GatewayService, id: string): DeviceSummary {
   const device = service.device(id);
   if (device === undefined) {
-    throw new TardigradeError("DEVICE_UNKNOWN", `No device ${id} has said hello to this gateway.`, {
+    throw new TardigradeError("DEVICE_UNKNOWN", `No device ${id} has connected to this gateway.`, {
       context: { device: id },
     });
   }

@@ -14,7 +14,7 @@ import {
 } from "../gateway/requests/schema-parts.ts";
 import { DeviceResources } from "./health-schemas.ts";
 
-export const Nothing = Type.Object({}, { ...closed, description: "It is done." });
+export const Nothing = Type.Object({}, { ...closed, description: "The request succeeded." });
 
 const Metric = Type.Object({
   name: Type.String(),
@@ -24,10 +24,12 @@ const Metric = Type.Object({
 });
 
 const Firmware = Type.Object({
-  sequence: Type.Integer({ description: "Of the release that it runs; 0: as it was flashed" }),
+  sequence: Type.Integer({
+    description: "Sequence number of the running release, or 0 for the firmware that was flashed",
+  }),
   isOnTrial: Type.Boolean(),
-  keyId: Type.String({ description: "The first 16 digits of the key that it trusts" }),
-  previous: Type.Optional(Type.Integer({ description: "The release that it can go back to" })),
+  keyId: Type.String({ description: "The first 16 digits of the signing key that the device trusts" }),
+  previous: Type.Optional(Type.Integer({ description: "The release that the device can roll back to" })),
   reverted: Type.Optional(Type.Object({ sequence: Type.Integer(), code: Type.String() })),
 });
 
@@ -38,17 +40,22 @@ export const Device = Type.Object(
     resources: Type.Optional(DeviceResources),
     firmware: Type.Optional(Firmware),
     servedBy: Type.Optional(
-      Type.String({ description: "The gateway that serves it, where it is another; the rest is of before" }),
+      Type.String({
+        description:
+          "The gateway that owns the device, if it is not this one; the other fields may then be out of date",
+      }),
     ),
     hangsAt: Type.Optional(
-      Type.String({ description: "The gateway at whose port it hangs: no other of the site can serve it" }),
+      Type.String({
+        description: "The gateway to whose port the device is connected; no other gateway can serve it",
+      }),
     ),
     board: Type.String(),
     app: Type.String(),
     version: Type.String(),
     boot: Count,
     seq: Count,
-    lastSeenMs: TimeMs("Last message"),
+    lastSeenMs: TimeMs("Time of the device's last message"),
     metrics: Type.Array(Metric),
     commands: Type.Array(Type.String()),
     arguments: Type.Optional(
@@ -58,25 +65,25 @@ export const Device = Type.Object(
           name: Type.String(),
           low: Type.Number(),
           high: Type.Number(),
-          text: Type.Optional(Type.Boolean({ description: "A text; low and high count its bytes" })),
+          text: Type.Optional(
+            Type.Boolean({ description: "The argument is a string; low and high limit its length in bytes" }),
+          ),
         }),
-        { description: "What commands take, where the app declares them" },
+        { description: "Arguments of each command, if the app declares them" },
       ),
     ),
-    stopped: Type.Optional(Type.String({ description: "Code why the app is left stopped" })),
-    label: Type.Optional(Type.String({ description: "What people call it, where its id says less" })),
-    tags: Type.Optional(Type.Array(Type.String(), { description: "Groups that people put it in" })),
-    place: Type.Optional(Type.String({ description: "Where they say that it is" })),
-    chipId: Type.Optional(
-      Type.String({ description: "Number that the board's chip was made with, in hexadecimal" }),
-    ),
+    stopped: Type.Optional(Type.String({ description: "Error code that explains why the app is stopped" })),
+    label: Type.Optional(Type.String({ description: "Display name of the device" })),
+    tags: Type.Optional(Type.Array(Type.String(), { description: "Tags that users gave the device" })),
+    place: Type.Optional(Type.String({ description: "Where the device is installed, as entered by a user" })),
+    chipId: Type.Optional(Type.String({ description: "Factory-set ID of the board's chip, in hexadecimal" })),
     pins: Type.Array(
       Type.Object({
         pin: Count,
         mode: Type.Integer({ description: "0 off, 1 input, 2 output, 3 PWM, 4 analog" }),
         value: Type.Number(),
       }),
-      { description: "As the device last told them" },
+      { description: "Pin states that the device last reported" },
     ),
     counts: Type.Object({
       readings: Count,
@@ -102,14 +109,12 @@ export const Telemetry = Type.Object(
     device: Type.String(),
     metric: Type.String(),
     resolution: oneOf(["raw", "minute", "hour"]),
-    fromMs: TimeMs("Begin"),
-    toMs: TimeMs("End"),
-    olderMs: Type.Optional(
-      TimeMs("There when `limit` left out older points of the range: pass it as `to` for those"),
-    ),
+    fromMs: TimeMs("Start of the range"),
+    toMs: TimeMs("End of the range"),
+    olderMs: Type.Optional(TimeMs("Present if `limit` cut off older points; pass it as `to` to get them")),
     points: Type.Array(
       Type.Object({
-        timeMs: TimeMs("Time"),
+        timeMs: TimeMs("Time of the point"),
         value: Type.Number(),
         count: Type.Optional(Count),
         min: Type.Optional(Type.Number()),
@@ -123,10 +128,10 @@ export const Telemetry = Type.Object(
 const histogramFields = {
   metric: Type.String(),
   unit: Type.String(),
-  app: Type.String({ description: "The firmware that measured" }),
+  app: Type.String({ description: "The firmware that reported the histogram" }),
   version: Type.String(),
-  sinceMs: TimeMs("First report"),
-  lastMs: TimeMs("Last report"),
+  sinceMs: TimeMs("Time of the first report"),
+  lastMs: TimeMs("Time of the last report"),
   count: Count,
   mean: Type.Number(),
   min: Type.Number(),
@@ -134,7 +139,7 @@ const histogramFields = {
   p90: Type.Number(),
   p99: Type.Number(),
   max: Type.Number(),
-  perSecond: Type.Number({ description: "Values a second, by the last report" }),
+  perSecond: Type.Number({ description: "Values per second, according to the last report" }),
 };
 export const DeviceHistograms = Type.Object(
   {
@@ -154,7 +159,10 @@ const ShadowConflict = Type.Object({
   key: Type.String(),
   writes: Type.Array(
     Type.Object({ gateway: Type.Optional(Type.String()), value: Type.Optional(ShadowValue) }),
-    { description: "The first is desired; one without a value is a removal" },
+    {
+      description:
+        "The conflicting writes. The first is the current desired value, and one without a value is a removal",
+    },
   ),
 });
 export const Shadow = Type.Object(
@@ -166,11 +174,12 @@ export const Shadow = Type.Object(
     version: Count,
     reportedVersion: Count,
     readOnly: Type.Optional(
-      Type.Array(Type.String(), { description: "Reported entries that nobody can change" }),
+      Type.Array(Type.String(), { description: "Reported values that cannot be changed" }),
     ),
     conflicts: Type.Optional(
       Type.Array(ShadowConflict, {
-        description: "Keys that were changed on both sides of a cut, until they are written again",
+        description:
+          "Keys that were changed on both sides of a network partition; each is listed until it is written again",
       }),
     ),
   },
@@ -185,8 +194,8 @@ export const Command = Type.Object(
     state: oneOf(["sent", "acked", "failed", "timeout"]),
     code: Type.Optional(Type.String()),
     result: Type.Optional(ShadowValue),
-    sentMs: TimeMs("Sent"),
-    endedMs: Type.Optional(TimeMs("Ended")),
+    sentMs: TimeMs("When the command was sent"),
+    endedMs: Type.Optional(TimeMs("When the command ended")),
   },
   { title: "Command" },
 );
@@ -194,15 +203,15 @@ export const Command = Type.Object(
 export const GroupReport = Type.Object(
   {
     tag: Type.String(),
-    devices: Type.Integer({ minimum: 1, description: "That have the tag" }),
+    devices: Type.Integer({ minimum: 1, description: "Devices that have the tag" }),
     outcomes: Type.Array(
       Type.Object({
         device: Type.String(),
-        outcome: Type.String({ description: "`ok`, or the code of what went wrong" }),
-        message: Type.Optional(Type.String({ description: "What went wrong, for people" })),
+        outcome: Type.String({ description: "`ok`, or an error code" }),
+        message: Type.Optional(Type.String({ description: "Human-readable error message" })),
         result: Type.Optional(ShadowValue),
       }),
-      { description: "One for each device, in the order in which they came" },
+      { description: "One outcome per device, in order of arrival" },
     ),
   },
   { title: "GroupReport" },
@@ -217,15 +226,15 @@ export const Errors = list(
     recovery: Type.Unsafe<string>({
       type: "string",
       enum: [...RECOVERIES],
-      description: "What to do, by code and severity",
+      description: "Recommended recovery action for this code and severity",
     }),
     count: Count,
     perMinute: Type.Number(),
-    lastMs: TimeMs("Last"),
+    lastMs: TimeMs("When the error last occurred"),
     help: Type.String({ description: "What the code means and what to do" }),
     last: Type.Array(
       Type.Object({
-        timeMs: TimeMs("When"),
+        timeMs: TimeMs("When it happened"),
         message: Type.String(),
         device: Type.Optional(Type.String()),
         context: Type.Record(Type.String(), ShadowValue),
@@ -239,9 +248,12 @@ const Copies = Type.Array(
   Type.Object({
     gateway: Type.String(),
     isHeard: Type.Boolean(),
-    behindBytes: Type.Integer({ minimum: 0, description: "Of this gateway's log that it lacks" }),
+    behindBytes: Type.Integer({
+      minimum: 0,
+      description: "Bytes of this node's log that the other node does not have yet",
+    }),
     lacksHistory: Type.Optional(
-      Type.Boolean({ description: "It still fetches what is older than the logs" }),
+      Type.Boolean({ description: "The node is still fetching history that is older than the logs" }),
     ),
     differs: Type.Optional(
       Type.Boolean({
@@ -254,14 +266,14 @@ const Copies = Type.Array(
       }),
     ),
   }),
-  { description: "The others that copy this one's log, where they do" },
+  { description: "The other nodes that replicate this node's log, if replication is on" },
 );
 
 export const Info = Type.Object(
   {
     site: Type.String(),
     version: Type.String(),
-    startedMs: TimeMs("Start"),
+    startedMs: TimeMs("When the gateway started"),
     log: Type.Object({ startOffset: Count, syncedOffset: Count, segments: Count, tornBytes: Count }),
     forwarder: Type.Optional(
       Type.Object({
@@ -275,13 +287,16 @@ export const Info = Type.Object(
     shared: Type.Optional(
       Type.Object(
         {
-          gateway: Type.String({ description: "This one" }),
+          gateway: Type.String({ description: "Name of this gateway" }),
           gateways: Type.Array(Type.String()),
-          isSettled: Type.Boolean({ description: "False during a handover" }),
-          serves: Type.Integer({ minimum: 0, description: "Devices, now" }),
+          isSettled: Type.Boolean({ description: "False while devices are moving between gateways" }),
+          serves: Type.Integer({
+            minimum: 0,
+            description: "Number of devices that the gateway currently owns",
+          }),
           copies: Type.Optional(Copies),
         },
-        { description: "Where several gateways share the site's devices" },
+        { description: "Present if several gateways share the site's devices" },
       ),
     ),
     totals: Type.Object({
@@ -304,36 +319,42 @@ const BoxStatus = Type.Object({
     {
       id: Count,
       role: Type.String(),
-      leader: Type.Integer({ description: "Node that leads; 0: none is known" }),
+      leader: Type.Integer({ description: "Id of the leader, or 0 if none is known" }),
     },
-    { description: "Its node of the replicated store" },
+    { description: "This machine's member of the replicated store" },
   ),
   gateway: Type.Optional(
     Type.Object(
       {
-        serves: Type.Integer({ minimum: 0, description: "Devices" }),
+        serves: Type.Integer({ minimum: 0, description: "Number of devices that it owns" }),
         forwards: Type.Boolean(),
         copies: Copies,
-        oneCopySinceMs: Type.Optional(TimeMs("What it takes is on its own disk alone since then")),
+        oneCopySinceMs: Type.Optional(
+          TimeMs("Time since which new readings have been stored on this node's disk only"),
+        ),
       },
-      { description: "Absent while that starts" },
+      { description: "Absent while the node's gateway is starting" },
     ),
   ),
 });
 export const SiteBoxes = Type.Object(
   {
     site: Type.String(),
-    leader: Type.Union([Type.String(), Type.Null()], { description: "Null without a majority" }),
+    leader: Type.Union([Type.String(), Type.Null()], {
+      description: "The leader, or null if there is no majority",
+    }),
     boxes: Type.Array(
       Type.Object({
         gateway: Type.String(),
         node: Count,
         address: Type.String(),
-        fingerprint: Type.String({ description: "Of its certificate" }),
-        isWitness: Type.Optional(Type.Boolean({ description: "It votes, and has no gateway" })),
+        fingerprint: Type.String({ description: "Fingerprint of the node's certificate" }),
+        isWitness: Type.Optional(
+          Type.Boolean({ description: "True for a witness, which votes but runs no gateway" }),
+        ),
         status: Type.Optional(BoxStatus),
       }),
-      { description: "Without `status`: it does not answer" },
+      { description: "The site's nodes; a node without `status` did not respond" },
     ),
   },
   { title: "SiteBoxes" },
@@ -342,7 +363,7 @@ export const SiteBoxes = Type.Object(
 export const Session = Type.Object({
   name: Type.String(),
   role: oneOf(ROLES),
-  authentication: Type.Boolean({ description: "False where nobody has to log in" }),
+  authentication: Type.Boolean({ description: "False if authentication is off" }),
 });
 
 export type Devices = Static<typeof Devices>;
@@ -351,17 +372,20 @@ export type Session = Static<typeof Session>;
 export const Failure = Type.Object(
   {
     error: Type.Object({
-      code: Type.String({ description: "Such as DEVICE_UNKNOWN; later versions have more of them" }),
-      number: Type.Integer({ description: "Of the code" }),
+      code: Type.String({ description: "Error code, such as DEVICE_UNKNOWN; later versions may add codes" }),
+      number: Type.Integer({ description: "Numeric form of the error code" }),
       severity: Severity,
       category: oneOf(CATEGORIES),
       recovery: oneOf(RECOVERIES),
-      message: Type.String({ description: "What happened and what to do, for people" }),
+      message: Type.String({ description: "Human-readable description of what happened and what to do" }),
       context: Type.Record(Type.String(), Type.Union([Type.String(), Type.Number(), Type.Boolean()])),
       cause: Type.Optional(
         Type.Object(
           { code: Type.Optional(Type.String()), message: Type.String() },
-          { description: "The error below it: of the same shape, or a foreign one with a name" },
+          {
+            description:
+              "The underlying error, either in the same format or as an external error with a name",
+          },
         ),
       ),
     }),

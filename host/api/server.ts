@@ -125,7 +125,7 @@ export async function startApi(options: ApiOptions): Promise<Api> {
   if (options.tls !== undefined) takeRenewalsOf(app, options.tls);
   const address = app.server.address();
   const port = typeof address === "object" && address !== null ? address.port : options.port;
-  options.logger.info("HTTP API listens", { host, port });
+  options.logger.info("HTTP API is listening", { host, port });
   let closing: Promise<void> | undefined;
   return {
     port,
@@ -205,7 +205,7 @@ function addErrors(app: FastifyInstance, logger: Logger): void {
   app.setErrorHandler((thrown, request, reply) => {
     const error = toClientError(thrown);
     if (error.code === "INTERNAL") {
-      logger.error("a request failed by a bug", {
+      logger.error("a request failed with an internal error", {
         route: routeOf(request),
         from: request.ip,
         error: error.cause,
@@ -234,7 +234,8 @@ function addHeaders(app: FastifyInstance, identity: Identity, { logger, clock }:
     if (isLogged || request.headers["x-forwarded-for"] === undefined) return;
     isLogged = true;
     logger.warn(
-      "a proxy passes requests on, and nobody has to log in: whoever reaches it is admin. Add a user with `tardi user add`, and set http.publicUrl",
+      "requests arrive through a proxy while authentication is off, so anyone who reaches the proxy is " +
+        "an admin. Add a user with `tardi user add`, and set http.publicUrl",
     );
   });
 }
@@ -265,30 +266,45 @@ const State = Type.Object({ state: Type.String() });
 function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions): void {
   const probe = (operationId: string, summary: string) => {
     const { response, ...described } = doc(operationId, summary, State);
-    return { ...described, response: { ...response, 503: describedAs("Not now", State) } };
+    return {
+      ...described,
+      response: { ...response, 503: describedAs("The check does not pass at the moment", State) },
+    };
   };
-  app.get("/startupz", { schema: probe("started", "200 once the start is over") }, (_request, reply) => {
-    const { started = true } = service.health();
-    reply.code(started ? 200 : 503);
-    return { state: started ? "started" : "starting" };
-  });
-  app.get("/healthz", { schema: probe("live", "200 while the process works") }, (_request, reply) => {
-    const { live } = service.health();
-    reply.code(live ? 200 : 503);
-    return { state: live ? "live" : "failed" };
-  });
-  app.get("/readyz", { schema: probe("ready", "200 while traffic is taken") }, (_request, reply) => {
-    const { ready } = service.health();
-    reply.code(ready ? 200 : 503);
-    return { state: ready ? "ready" : "not ready" };
-  });
+  app.get(
+    "/startupz",
+    { schema: probe("started", "Returns 200 once the gateway has finished starting") },
+    (_request, reply) => {
+      const { started = true } = service.health();
+      reply.code(started ? 200 : 503);
+      return { state: started ? "started" : "starting" };
+    },
+  );
+  app.get(
+    "/healthz",
+    { schema: probe("live", "Returns 200 while the process is alive") },
+    (_request, reply) => {
+      const { live } = service.health();
+      reply.code(live ? 200 : 503);
+      return { state: live ? "live" : "failed" };
+    },
+  );
+  app.get(
+    "/readyz",
+    { schema: probe("ready", "Returns 200 while the gateway accepts traffic") },
+    (_request, reply) => {
+      const { ready } = service.health();
+      reply.code(ready ? 200 : 503);
+      return { state: ready ? "ready" : "not ready" };
+    },
+  );
   const text = { description: "Metrics", content: { "text/plain": { schema: { type: "string" } } } };
   app.get(
     "/metrics",
     {
       schema: {
         operationId: "metrics",
-        summary: "Prometheus text format",
+        summary: "Returns metrics in Prometheus text format",
         response: { 200: text, "4xx": failures["4xx"] },
       },
     },
@@ -299,7 +315,12 @@ function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions)
   );
   app.get(
     "/openapi.json",
-    { schema: { ...doc("openapi", "This description", Type.Object({})), querystring: NoQuery } },
+    {
+      schema: {
+        ...doc("openapi", "Returns this OpenAPI description", Type.Object({})),
+        querystring: NoQuery,
+      },
+    },
     () => app.swagger(),
   );
 }
@@ -312,7 +333,7 @@ function listenError(error: unknown, address: { readonly host: string; readonly 
     case "EADDRINUSE":
       return new TardigradeError(
         "PORT_IN_USE",
-        `Port ${port} on ${host} is taken by another process; stop it or set http.port to another.`,
+        `Port ${port} on ${host} is in use by another process; stop it or change http.port.`,
         options,
       );
     case "EACCES":
@@ -326,7 +347,7 @@ function listenError(error: unknown, address: { readonly host: string; readonly 
     case "EAI_AGAIN":
       return new TardigradeError(
         "CONFIG_INVALID",
-        `${host} is no address of this machine; set http.host to one.`,
+        `${host} is not an address of this machine; correct http.host.`,
         options,
       );
     default:

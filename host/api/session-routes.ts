@@ -44,14 +44,14 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
   };
   app.get(
     "/api/session",
-    { schema: { ...doc("getSession", "Who asks", Session), querystring: NoQuery } },
+    { schema: { ...doc("getSession", "Returns who is logged in", Session), querystring: NoQuery } },
     (request) => viewOf(identity.of(request) as Principal),
   );
   app.post<{ Body: LoginBody }>(
     "/api/session",
     {
       config: { role: "none" },
-      schema: { ...doc("logIn", "Sets the page's cookie", Session), body: Login },
+      schema: { ...doc("logIn", "Logs in and sets the dashboard's session cookie", Session), body: Login },
     },
     async (request, reply) => {
       const principal = await identify(request.body, request.ip);
@@ -69,7 +69,7 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
   );
   app.delete(
     "/api/session",
-    { config: { role: "none" }, schema: doc("logOut", "Ends the page's log-in", Type.Object({})) },
+    { config: { role: "none" }, schema: doc("logOut", "Logs out of the dashboard", Type.Object({})) },
     (request: FastifyRequest, reply: FastifyReply) => {
       for (const secret of cookiesOf(request.headers.cookie)) sessions.end(secret);
       reply.header("set-cookie", setCookie("", { ...cookieScope(request, publicUrl), maxAgeS: 0 }));
@@ -80,5 +80,5 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
 
 /** The same whether the name or the password is wrong. */
 function wrongLogin(): TardigradeError {
-  return new TardigradeError("UNAUTHORIZED", "Name, password or token are not right, or have expired.");
+  return new TardigradeError("UNAUTHORIZED", "The user name, password or token is wrong or has expired.");
 }

@@ -16,7 +16,7 @@ const Times = { startMs: TimeMs("When it began"), durationMs: Type.Number() };
 const Summary = {
   id: Type.String(),
   device: Type.String(),
-  kind: Type.String({ description: "The message's" }),
+  kind: Type.String({ description: "Kind of the message" }),
   boot: Count,
   seq: Count,
   reason: oneOf(KEEP_REASONS),
@@ -34,7 +34,9 @@ const Traces = Type.Object({
       medianMs: Type.Number(),
       p99Ms: Type.Number(),
       meanMs: Type.Number(),
-      busyShare: Type.Optional(Type.Number({ description: "Of the time, in which it had work" })),
+      busyShare: Type.Optional(
+        Type.Number({ description: "Fraction of the time in which the hop was busy" }),
+      ),
     }),
   ),
   traces: Type.Array(Type.Object(Summary)),
@@ -57,9 +59,9 @@ const Trace = Type.Object({
 });
 
 export function addTraceRoutes(app: FastifyInstance, { service }: { readonly service: TraceService }): void {
-  const all = doc("listTraces", "Latency by hop at this box, and the traces that it keeps", Traces);
+  const all = doc("listTraces", "Returns this node's latency per hop, and its stored traces", Traces);
   app.get("/api/traces", { schema: { ...all, querystring: NoQuery } }, () => service.traces());
-  const one = doc("getTrace", "A message's spans, and its critical path", Trace);
+  const one = doc("getTrace", "Returns a message's spans and its critical path", Trace);
   app.get<{ Params: Static<typeof Params> }>(
     "/api/traces/:id",
     { schema: { ...one, params: Params, querystring: NoQuery } },

@@ -67,6 +67,6 @@ export class ByteReader {
 /** [MQTT-1.5.4-1], [MQTT-1.5.4-2]: well-formed UTF-8 without U+0000. */
 export function textOf(bytes: Buffer): string {
   if (!isUtf8(bytes) || bytes.includes(0))
-    throw new ProtocolError(REASON.malformed, "a text is no UTF-8, or has a zero in it");
+    throw new ProtocolError(REASON.malformed, "a string is not valid UTF-8, or contains a null character");
   return bytes.toString("utf8");
 }

@@ -153,7 +153,7 @@ export class Client implements Link {
         return writePingresp(this.#options.outbox);
       default:
         // [MQTT-3.1.0-2]: a second CONNECT too.
-        throw new ProtocolError(REASON.protocolError, `a packet of type ${type} has no business here`);
+        throw new ProtocolError(REASON.protocolError, `a packet of type ${type} is not allowed here`);
     }
   }
 
@@ -331,7 +331,10 @@ export class Client implements Link {
   #acknowledged(messageId: number, by: "puback" | "pubcomp" | "refusal"): void {
     const { session, clock } = this.#options;
     if (!session.acknowledge(messageId, by))
-      throw new ProtocolError(REASON.protocolError, `a ${by} came for a message of another kind`);
+      throw new ProtocolError(
+        REASON.protocolError,
+        `a ${by} arrived for a message with a different QoS or state`,
+      );
     session.pump(clock.monotonicMs());
     if (this.#replays.length > 0) this.#replay();
   }
@@ -357,7 +360,7 @@ export class Client implements Link {
     }
     // [MQTT-3.8.3-4].
     if (shared.group !== undefined && request.noLocal)
-      throw new ProtocolError(REASON.protocolError, "a shared subscription wants no echo");
+      throw new ProtocolError(REASON.protocolError, "a shared subscription must not set No Local");
     const refusal = rules.subscribe(who, shared.filter);
     if (refusal !== undefined) {
       onRefused(refusal, shared.filter);
@@ -438,8 +441,7 @@ export class Client implements Link {
       return packet;
     }
     const known = this.#aliasesIn.get(alias);
-    if (known === undefined)
-      throw new ProtocolError(REASON.protocolError, "a topic alias stands for nothing");
+    if (known === undefined) throw new ProtocolError(REASON.protocolError, "a topic alias is not defined");
     return { ...packet, topic: known };
   }
 
@@ -462,5 +464,5 @@ function checkFlags(first: number, version: Version): void {
   const wanted = type === TYPE.pubrel || type === TYPE.subscribe || type === TYPE.unsubscribe ? 2 : 0;
   // MQTT 3.1 marks what it sends again (section 2.1 there).
   const flags = first & (version === 3 ? 0x7 : 0xf);
-  if (flags !== wanted) throw new ProtocolError(REASON.malformed, "flags of a packet are reserved ones");
+  if (flags !== wanted) throw new ProtocolError(REASON.malformed, "a packet has invalid reserved flags");
 }

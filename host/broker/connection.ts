@@ -226,7 +226,7 @@ export class Connection {
     }
     // [MQTT-3.1.0-1].
     if (type !== TYPE.connect || (first & 0xf) !== 0)
-      throw new ProtocolError(REASON.protocolError, "the first packet is no CONNECT");
+      throw new ProtocolError(REASON.protocolError, "the first packet is not CONNECT");
     const reader = new ByteReader();
     reader.reset(bytes, at, end);
     const connect = readConnect(reader);
@@ -333,7 +333,7 @@ export class Connection {
       if (session.expiryS === 0 && sessionExpiryS > 0)
         throw new ProtocolError(
           REASON.protocolError,
-          "a session that ends with its connection was prolonged",
+          "DISCONNECT set a session expiry although CONNECT had none",
         );
       session.expiryS = Math.min(sessionExpiryS, SESSION_EXPIRY_S_MAX);
     }

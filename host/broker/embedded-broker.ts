@@ -130,7 +130,7 @@ export async function openEmbeddedBroker<P>(options: EmbeddedBrokerOptions<P>): 
     await router.store.close();
     throw error;
   }
-  logger.info("embedded broker listens", { host, port: server.port });
+  logger.info("embedded broker is listening", { host, port: server.port });
   return server;
 }
 

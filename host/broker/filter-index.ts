@@ -143,6 +143,6 @@ export function parseFilter(text: string): SharedFilter {
     (level, at) => level === "+" || (level === "#" && at === levels.length - 1) || !hasWildcards(level),
   );
   if (!isGroup || !isFilter || filter === "" || levels.length > LEVELS_MAX)
-    throw new ProtocolError(REASON.filterInvalid, "a topic filter is none");
+    throw new ProtocolError(REASON.filterInvalid, "a topic filter is invalid");
   return { group, filter };
 }

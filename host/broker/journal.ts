@@ -99,7 +99,7 @@ export class Journal {
         this.#written.push({ ticket, offset: log.append(bytes) });
         return;
       } catch (error) {
-        logger.warn("the broker's log takes nothing now", { error: String(error) });
+        logger.warn("the broker cannot write to its journal", { error: String(error) });
       }
     }
     this.#refused.push({ ticket, bytes });
@@ -127,7 +127,8 @@ export class Journal {
     this.#isCompacting = true;
     this.#compact()
       .catch((error: unknown) => {
-        if (!this.#isClosed) logger.warn("the broker's log was not shortened", { error: String(error) });
+        if (!this.#isClosed)
+          logger.warn("the broker's journal could not be compacted", { error: String(error) });
       })
       .finally(() => {
         this.#isCompacting = false;

@@ -103,7 +103,7 @@ export function readConnect(reader: ByteReader): Connect {
   if (version === 4 && (flags & 0xc0) === 0x40)
     throw new ProtocolError(REASON.malformed, "a password came without a user name");
   const password = (flags & 0x40) === 0 ? undefined : reader.binary().toString("utf8");
-  if (reader.left > 0) throw new ProtocolError(REASON.malformed, "CONNECT is longer than what it holds");
+  if (reader.left > 0) throw new ProtocolError(REASON.malformed, "CONNECT has extra bytes at its end");
   return {
     ...{ version, isBridge: level > BRIDGE_BIT, clientId, isClean: (flags & 2) !== 0, keepAliveS },
     ...{ username, password, will, properties },
@@ -112,7 +112,7 @@ export function readConnect(reader: ByteReader): Connect {
 
 /** [MQTT-3.1.2-11], [MQTT-3.1.2-13]: without a will its flags are 0. */
 function withoutWill(flags: number): undefined {
-  if ((flags & 0x38) !== 0) throw new ProtocolError(REASON.malformed, "flags of a will came without one");
+  if ((flags & 0x38) !== 0) throw new ProtocolError(REASON.malformed, "CONNECT has will flags but no will");
 }
 
 function readWill(reader: ByteReader, flags: number, version: Version): Will {
@@ -167,7 +167,7 @@ export function readSubscribe(reader: ByteReader, version: Version): Subscribe {
     const options = reader.u8();
     // [MQTT-3.8.3-5], [MQTT-3-8.3-4] of 3.1.1: reserved bits.
     if ((options & (version === 5 ? 0xc0 : 0xfc)) !== 0 || options >> 4 === 3)
-      throw new ProtocolError(REASON.malformed, "options of a subscription are reserved ones");
+      throw new ProtocolError(REASON.malformed, "a subscription uses reserved options");
     requests.push({
       ...{ filter, qos: qosOf(options & 3), noLocal: (options & 4) !== 0 },
       retainAsPublished: (options & 8) !== 0,
@@ -224,7 +224,7 @@ export function topicOf(bytes: Buffer): string {
 
 /** [MQTT-3.3.1-4]. */
 function qosOf(bits: number): Qos {
-  if (bits === 3) throw new ProtocolError(REASON.malformed, "there is no QoS 3");
+  if (bits === 3) throw new ProtocolError(REASON.malformed, "QoS 3 is not valid");
   return bits as Qos;
 }
 

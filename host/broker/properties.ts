@@ -115,9 +115,9 @@ export function readProperties(reader: ByteReader, allowed: ReadonlySet<number>)
     const id = reader.varint();
     const form = FORMS[id];
     if (form === undefined || !allowed.has(id))
-      throw new ProtocolError(REASON.malformed, `property ${id} has no business here`);
+      throw new ProtocolError(REASON.malformed, `property ${id} is not allowed in this packet`);
     if (seen.has(id) && id !== userProperty)
-      throw new ProtocolError(REASON.protocolError, `property ${id} stands twice`);
+      throw new ProtocolError(REASON.protocolError, `property ${id} appears twice`);
     seen.add(id);
     if (form === "pair") {
       reader.text();

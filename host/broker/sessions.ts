@@ -188,7 +188,7 @@ export class Sessions {
     const [oldest] = this.#away;
     if (oldest === undefined) return;
     this.#options.logger.warn(
-      "too many sessions wait for their clients; the one that waits longest is forgotten",
+      "there are too many sessions of disconnected clients, so the oldest one is discarded",
       {
         client: oldest.clientId,
       },

@@ -48,7 +48,7 @@ async function change(options: AccessOptions, action: string, target: string, ed
   const record = (outcome?: string): Promise<void> =>
     // It is done, or refused: the password must be seen, and the reason.
     auditCommand(data, action, target, outcome).catch((error: unknown) =>
-      note(`This is not in the audit: ${(error as Error).message}`),
+      note(`This action could not be written to the audit log: ${(error as Error).message}`),
     );
   try {
     const { access, noted } = await changeText(path, async (text) => {
@@ -69,7 +69,10 @@ async function change(options: AccessOptions, action: string, target: string, ed
 function roleNamed(name: string): Role {
   const role = ROLES.find((known) => known === name);
   if (role !== undefined) return role;
-  throw new TardigradeError("REQUEST_INVALID", `"${name.slice(0, 20)}" is no role: use ${ROLES.join(", ")}.`);
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    `"${name.slice(0, 20)}" is not a role: use ${ROLES.join(", ")}.`,
+  );
 }
 
 export async function userAdd(
@@ -82,8 +85,8 @@ export async function userAdd(
   const user = { name, role, ...password, createdMs: systemClock().wallMs() };
   await change(options, "user add", `${name} ${role}`, (access) => withUser(access, user));
   if (options.json) return printJson({ name, role, ...(made === undefined ? {} : { password: made }) });
-  print(`User ${name} is ${role}.`);
-  if (made !== undefined) print(`Password, shown this once: ${made}`);
+  print(`User ${name} has the role ${role}.`);
+  if (made !== undefined) print(`Password (shown only once): ${made}`);
 }
 
 /** Whatever the old one opened ends: the page's log-ins, event streams, MQTT connections. */
@@ -93,8 +96,10 @@ export async function userPassword(typed: string, options: AccessOptions & Passw
   await change(options, "user password", name, (access) => withPassword(access, name, password));
   if (options.json) printJson({ name, ...(made === undefined ? {} : { password: made }) });
   else {
-    print(`User ${name} has a new password; who is logged in with the old one is out within three seconds.`);
-    if (made !== undefined) print(`Password, shown this once: ${made}`);
+    print(
+      `User ${name} has a new password. Anyone who is logged in with the old one is logged out within three seconds.`,
+    );
+    if (made !== undefined) print(`Password (shown only once): ${made}`);
   }
   await confirmInSite(options, "the old password");
 }
@@ -104,7 +109,10 @@ export async function userRole(typed: string, roleName: string, options: AccessO
   const role = roleNamed(roleName);
   await change(options, "user role", `${name} ${role}`, (access) => withRole(access, name, role));
   if (options.json) printJson({ name, role });
-  else print(`User ${name} is ${role}, with the same password; who is logged in logs in again.`);
+  else
+    print(
+      `User ${name} now has the role ${role}. The password is unchanged, but the user must log in again.`,
+    );
   await confirmInSite(options, "the old role");
 }
 
@@ -134,8 +142,10 @@ export async function tokenAdd(
   await change(options, "token add", `${id} ${name} ${role}`, (access) => withToken(access, token));
   const text = `tardi_${id}_${secret}`;
   if (options.json) return printJson({ id, name, role, token: text, ...expires });
-  print(`Token ${id} (${name}) is ${role}${options.days === undefined ? "" : ` for ${options.days} days`}.`);
-  print(`Shown this once: ${text}`);
+  print(
+    `Token ${id} (${name}) has the role ${role}${options.days === undefined ? "" : ` for ${options.days} days`}.`,
+  );
+  print(`Token (shown only once): ${text}`);
 }
 
 export async function deviceAdd(
@@ -165,7 +175,7 @@ function deviceSecret() {
 function showSecret(id: string, password: string, { json }: AccessOptions): void {
   if (json) return printJson({ id, username: id, password });
   print(`Device ${id} logs in to MQTT with user name ${id}.`);
-  print(`Password, shown this once: ${password}`);
+  print(`Password (shown only once): ${password}`);
 }
 
 /** Whether HTTP and MQTT ask who comes, and who could log in. */
@@ -176,10 +186,10 @@ export function accessShow(options: AccessOptions): void {
   const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
   const known = { users: users.length, tokens: tokens.length, devices: devices.length };
   if (options.json) return printJson({ http: asks("http"), mqtt: asks("mqtt"), ...known });
-  const state = (way: WayIn): string => (asks(way) ? "everybody logs in" : "open to this machine");
+  const state = (way: WayIn): string => (asks(way) ? "log-in required" : "no log-in on this machine");
   print(
     table(
-      ["way in", "state", "who could log in"],
+      ["interface", "state", "credentials"],
       [
         ["HTTP", state("http"), `${users.length} users, ${tokens.length} tokens`],
         ["MQTT", state("mqtt"), `${users.length} users, ${devices.length} devices`],
@@ -195,13 +205,17 @@ export async function accessOpen(options: AccessOptions): Promise<void> {
   if (users.length + tokens.length + devices.length > 0) {
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `Nothing was changed: ${users.length} users, ${tokens.length} tokens and ${devices.length} devices log in here; revoke them first.`,
+      `Authentication stays on, because ${users.length} users, ${tokens.length} tokens and ` +
+        `${devices.length} devices can still log in; revoke them first.`,
     );
   }
   await noteAuthentication(options.data, { http: "off", mqtt: "off" });
   await auditCommand(options.data, "access open", "");
   if (options.json) return printJson({ http: false, mqtt: false });
-  print("Everybody on this machine is admin from now on, unless the gateway is reached from beyond it.");
+  print(
+    "Authentication is off: everyone on this machine is now an admin. A gateway that other machines " +
+      "can reach still requires a log-in.",
+  );
 }
 
 export async function revoke(
@@ -211,7 +225,8 @@ export async function revoke(
 ): Promise<void> {
   const known = what === "user" ? (loginName(name) ?? "") : name;
   await change(options, `${what} revoke`, known, (access) => without(access, what, known));
-  if (!options.json) print(`The ${what} ${known} is revoked; what it opened ends within three seconds.`);
+  if (!options.json)
+    print(`The ${what} ${known} is revoked. Its open connections are closed within three seconds.`);
   const unconfirmed = await confirmInSite(options, `the ${what}`);
   if (options.json) printJson({ revoked: known, ...(unconfirmed && { unconfirmed }) });
 }

@@ -110,7 +110,7 @@ export function openAccessControl(options: {
     }),
     noteRequired: (way) =>
       void noteAuthentication(data, { [way]: "required" }).catch((error: unknown) =>
-        logger.error("it could not be noted that people have to log in", { way, error }),
+        logger.error("could not save that authentication is on", { way, error }),
       ),
     secrets,
     nowMs: () => clock.wallMs(),

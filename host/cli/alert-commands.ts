@@ -35,7 +35,10 @@ export async function acknowledgeCommand(id: string, options: Options): Promise<
     bridge.request("alert/acknowledge", { id, comment: options.comment }),
   )) as AlertView;
   if (options.json) return printJson(alert);
-  print(`Acknowledged: ${oneLine(alert.summary ?? alert.message)}. It is not escalated, and ends by itself.`);
+  print(
+    `Acknowledged: ${oneLine(alert.summary ?? alert.message)}. The alert will not be escalated, and ` +
+      "ends when the problem is gone.",
+  );
 }
 
 export async function silenceCommand(
@@ -48,12 +51,13 @@ export async function silenceCommand(
   if (kind === "silence" && Object.values(match).every((one) => one === undefined))
     throw new TardigradeError(
       "ARGUMENT",
-      "Name an alert, or --device, --tag, --place, --gateway or --code. The whole site: tardi alerts maintenance",
+      "Name an alert, or select alerts with --device, --tag, --place, --gateway or --code. To silence " +
+        "the whole site, use `tardi alerts maintenance`.",
     );
   const request = { kind, match, comment, fromMs: options.from, forMs: options.for * 1000 };
   const silence = (await withBridge(options, (bridge) => bridge.request("silence/add", request))) as Silence;
   if (options.json) return printJson(silence);
-  print(`${lineOf(silence)}\nEnd it sooner: tardi alerts unsilence ${silence.id}`);
+  print(`${lineOf(silence)}\nTo end it early: tardi alerts unsilence ${silence.id}`);
 }
 
 export async function unsilenceCommand(id: string, options: Options): Promise<void> {
@@ -67,7 +71,8 @@ export async function testCommand(options: Options): Promise<number> {
     bridge.request("receivers/test", {}, { timeoutMs: TEST_MS }),
   )) as ReceiverTest[];
   if (options.json) printJson(tests);
-  else if (tests.length === 0) print("Nobody is told of alerts: add alerts.receivers to the settings.");
+  else if (tests.length === 0)
+    print("No alert receiver is configured. Add one under alerts.receivers in the settings.");
   else
     for (const { receiver, ok, reason = "" } of tests)
       print(`${receiver}: ${ok ? green("sent") : red(oneLine(reason))}`);

@@ -27,7 +27,7 @@ export async function applyCommand(
 ): Promise<number> {
   const [tag, desired] = [tagOf(group), parsePairs(pairs, true) as ApplyRequest["desired"]];
   const bridge = await BridgeClient.open(options, true);
-  const line = options.json ? undefined : progress(`Asking tag:${tag}`);
+  const line = options.json ? undefined : progress(`Sending to tag:${tag}`);
   try {
     // A wrong site is told at once, and not as an outcome that is not known.
     await bridge.request("info");
@@ -64,7 +64,8 @@ export async function askUntilDecided(
     }
   throw new TardigradeError(
     "COMMAND_OUTCOME_UNKNOWN",
-    `The site does not answer. All devices get it or none; to learn which, run this again with --id ${request.id}`,
+    "The site does not respond. The change is applied to all devices or to none; to find out which, " +
+      `run this again with --id ${request.id}`,
   );
 }
 
@@ -77,7 +78,7 @@ export async function deviceAtCommand(device: string, timeMs: number, options: F
   const rows = PAST_PARTS.flatMap((name) =>
     past[name] ? [[name, localTime(past[name].sinceMs), oneLine(textOf(past[name].value))]] : [],
   );
-  if (rows.length === 0) return print(`Nothing is kept of ${device} from before ${localTime(timeMs)}.`);
+  if (rows.length === 0) return print(`There is no record of ${device} before ${localTime(timeMs)}.`);
   print(`${device} at ${localTime(timeMs)}\n${table(["", "since", "was"], rows)}`);
 }
 

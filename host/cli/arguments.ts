@@ -17,7 +17,8 @@ export function brokerUrl(text: string): string {
   return text.includes("://") ? text : `mqtt://${text}`;
 }
 
-export const SEED_HELP = "look there instead of by mDNS: HOST[:PORT] or an SRV name; commas between several";
+export const SEED_HELP =
+  "search at these addresses instead of by mDNS: HOST[:PORT] or SRV names, separated by commas";
 
 export function commaList(text: string, before: readonly string[] = []): readonly string[] {
   return [...before, ...text.split(",")];

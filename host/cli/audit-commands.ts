@@ -31,7 +31,10 @@ export async function auditSearch(
 ): Promise<void> {
   const { who, device, via, failed = false, limit } = options;
   if (via !== undefined && !WAYS.includes(via))
-    throw new TardigradeError("REQUEST_INVALID", `--via ${via} is no way in; use ${WAYS.join(", ")}.`);
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `--via ${via} is not a known interface; use ${WAYS.join(", ")}.`,
+    );
   const entries = await searchAudit(auditFolder(options.data), {
     ...rangeOf(options),
     ...(who === undefined ? {} : { who }),
@@ -42,9 +45,9 @@ export async function auditSearch(
     limit,
   });
   if (options.json) return printJson({ entries });
-  if (entries.length === 0) return print("Nothing of that kind was written down.");
+  if (entries.length === 0) return print("No audit entry matches.");
   print(table(["when", "who", "from", "what", "to", "with", "ended"], entries.map(rowOf)));
-  if (entries.length === limit) print(`The newest ${limit}; --limit shows more.`);
+  if (entries.length === limit) print(`Showing the newest ${limit} entries; raise --limit to see more.`);
 }
 
 export async function auditExport(file: string, options: Range): Promise<void> {
@@ -63,7 +66,7 @@ export async function auditExport(file: string, options: Range): Promise<void> {
     });
   });
   await auditCommand(options.data, "audit export", `${count} entries`);
-  print(`${count} entries are in ${file}.`);
+  print(`Wrote ${count} entries to ${file}.`);
 }
 
 /** Exit code: 1 when something is wrong. */
@@ -71,10 +74,11 @@ export function auditCheck(options: { readonly data: string; readonly json?: boo
   const { entries, unchained, problems, digests } = checkAudit(auditFolder(options.data));
   if (options.json) printJson({ entries, unchained, problems, digests });
   else {
-    const former = unchained === 0 ? "" : `, and ${unchained} of version 0.1.0, which had no digests`;
+    const former =
+      unchained === 0 ? "" : `, and ${unchained} entries from version 0.1.0, which cannot be verified`;
     print(`${problems.length === 0 ? green("whole") : red("changed")}: ${entries} entries${former}`);
     for (const problem of problems) print(`  ${shown(problem)}`);
-    for (const [writer, digest] of Object.entries(digests)) print(`newest of ${writer}: ${digest}`);
+    for (const [writer, digest] of Object.entries(digests)) print(`latest digest of ${writer}: ${digest}`);
   }
   return problems.length === 0 ? 0 : 1;
 }
@@ -84,7 +88,7 @@ function auditFolder(data: string): string {
   if (existsSync(data)) return resolve(data);
   throw new TardigradeError(
     "FILE_UNREADABLE",
-    `There is no folder ${data}; name the gateway's with --data or --config.`,
+    `There is no folder ${data}; give the gateway's data folder with --data or --config.`,
   );
 }
 

@@ -41,7 +41,7 @@ export async function backupCommand(data: string, file: string, json: boolean): 
   if (!existsSync(join(data, LOG_FOLDER))) {
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${data} holds no gateway's data; name it with --data or --config.`,
+      `${data} is not a gateway's data folder; give the right one with --data or --config.`,
     );
   }
   const line = json ? undefined : progress(`Backing up ${data}`);
@@ -108,7 +108,8 @@ export async function countEntries(
   } catch (cause) {
     throw new TardigradeError(
       "BACKUP_INVALID",
-      `${file} is damaged, or is no tar archive (${(cause as Error).message}). If it was repacked in another format, unpack it and name the folder.`,
+      `${file} is damaged, or is not a tar archive (${(cause as Error).message}). If it was repacked in ` +
+        "another format, unpack it and name the folder.",
       { cause },
     );
   }
@@ -119,7 +120,7 @@ export async function countEntries(
 export function notABackup(path: string): TardigradeError {
   return new TardigradeError(
     "BACKUP_INVALID",
-    `${path} is no backup of a gateway: it holds no ${LOG_FOLDER}/.`,
+    `${path} is not a gateway backup, because it has no folder ${LOG_FOLDER}/.`,
   );
 }
 

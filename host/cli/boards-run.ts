@@ -162,7 +162,8 @@ async function seriesOf(file: string, columns: readonly Channel[]): Promise<read
     const { numbers, missing } = columnOf(csv, column);
     if (missing.length > 0)
       note(
-        `${file}: "${column}" has no number in ${missing.length} of ${missing.length + numbers.length} rows, first in line ${missing[0]}; the boards go on with the next one.`,
+        `${file}: column "${column}" has no number in ${missing.length} of ` +
+          `${missing.length + numbers.length} rows, first in line ${missing[0]}; the boards skip those rows.`,
       );
     return numbers;
   });
@@ -172,7 +173,7 @@ async function readImage(folder: string) {
   if (!existsSync(join(folder, "system.wasm")))
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${folder} holds no image. Write one: tardi build app.ts --out ${folder}`,
+      `${folder} holds no firmware image. Build one with: tardi build app.ts --out ${folder}`,
     );
   const system = await WebAssembly.compile(await readBytes(join(folder, "system.wasm")));
   // An image of 0.1.0 has the plain form only.

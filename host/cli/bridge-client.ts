@@ -76,7 +76,7 @@ export class BridgeClient {
       const bridge = new BridgeClient(client, options.site);
       await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 }).catch((error) => {
         client.end(true);
-        throw isForbidden(error) ? missingRole(client, "Asking the gateway", "viewer") : error;
+        throw isForbidden(error) ? missingRole(client, "Waiting for the gateway", "viewer") : error;
       });
       return bridge;
     } catch (cause) {
@@ -88,7 +88,8 @@ export class BridgeClient {
       }
       throw new TardigradeError(
         "BROKER_UNREACHABLE",
-        `No MQTT broker answers at ${detail}. ${advice} \`tardi gateway run\` starts a gateway with one; --url names another.`,
+        `No MQTT broker answers at ${detail}. ${advice} Start a gateway with \`tardi gateway run\`, or give ` +
+          "another broker with --url.",
         { cause },
       );
     }
@@ -114,7 +115,8 @@ export class BridgeClient {
           reject(
             new TardigradeError(
               "GATEWAY_UNREACHABLE",
-              `No gateway of site "${this.site}" answered "${verb}" within ${timeoutMs / 1000} s. Is the site's name right (--site), and may this user ask for it?`,
+              `No gateway of site "${this.site}" answered the request "${verb}" within ${timeoutMs / 1000} s. ` +
+                "Check the site name (--site), and that this user may make the request.",
             ),
           );
         });

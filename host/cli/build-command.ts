@@ -32,7 +32,7 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   if (options.out !== undefined && statSync(options.out, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new TardigradeError(
       "ARGUMENT",
-      `${options.out} is a file, and an image is several. Name a folder: --out image`,
+      `${options.out} is a file, but --out needs a folder, such as --out image`,
     );
   if (options.raft) return buildRaftCommand(path, definition, options);
   const key = await trustedKey(options);
@@ -103,7 +103,10 @@ async function buildRaftCommand(
   { json, out, stats }: BuildOptions,
 ): Promise<void> {
   if (definition.kind !== "native" || definition.port !== "rp2040")
-    throw new TardigradeError("BUILD_BOARD", `${definition.title} has no links to peers; pico has.`);
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `${definition.title} cannot connect to peer boards, which --raft needs; use --board pico.`,
+    );
   const { buildRaft } = await import("../../boards/toolchain/native/raft-image.ts");
   const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
   const image = await buildRaft(definition, path);
@@ -124,7 +127,7 @@ async function buildRaftCommand(
       ...(stats ? { sizes } : {}),
     });
   print(`flash: ${flashBytes} bytes`);
-  print(`RAM:   ${ramBytes} bytes, of which the module's memory ${memoryBytes}`);
+  print(`RAM:   ${ramBytes} bytes, of which ${memoryBytes} are the module's memory`);
   if (stats) printStats("image", image);
   if (out !== undefined) print(`written to ${out}`);
 }

@@ -108,9 +108,10 @@ export async function statusCommand(options: ClusterOptions): Promise<number> {
       ),
     );
     const unseen = (leads?.members ?? []).filter(({ id }) => !known.some((status) => status.id === id));
-    for (const { id, role } of unseen) print(dim(`${role} ${id} was not asked or did not answer`));
+    for (const { id, role } of unseen)
+      print(dim(`${role} ${id} is not among the endpoints, or did not answer`));
     if (leads === undefined)
-      print(red("No leader: see whether a majority of the nodes runs and reaches the others."));
+      print(red("No leader: check that a majority of the nodes are running and can reach each other."));
     if (known.length === 0) print(dim("Nodes that run PBFT answer only with --key client.key."));
   }
   return leads === undefined ? 1 : 0;
@@ -126,7 +127,7 @@ export async function addCommand(
 ): Promise<void> {
   const { role, peer, client: clientAddress } = options;
   await withClient(options, async (client) => {
-    const line = progress(`Node ${id} joins`);
+    const line = progress(`Adding node ${id}`);
     await client.addNode(id, role === "voter" ? "learner" : role, { peer, client: clientAddress });
     if (role === "voter") {
       await caughtUp(clientAddress, client, (detail) => line.update(detail));
@@ -162,14 +163,17 @@ export async function removeCommand(
     return;
   const id = Number(node);
   if (!Number.isInteger(id) || id < 1)
-    throw new TardigradeError("ARGUMENT", `"${node}" is no node's id, and no box of this gateway's site.`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `"${node}" is neither a node id nor the name of a node in this gateway's site.`,
+    );
   await withClient(options, (client) => client.removeNode(id));
-  print(`Node ${id} is no member any more; stop it, and do not start it again with its data.`);
+  print(`Node ${id} is no longer a member. Stop it, and do not restart it with its old data.`);
 }
 
 export async function transferCommand(id: number, options: ClusterOptions): Promise<void> {
   await withClient(options, (client) => client.transferLeadership(id));
-  print(`Leadership goes to node ${id} as soon as it has the whole log.`);
+  print(`Node ${id} becomes the leader as soon as it has the complete log.`);
 }
 
 export async function snapshotCommand(file: string, options: ClusterOptions): Promise<void> {

@@ -25,43 +25,55 @@ export function addCluster(program: Command): void {
   const commands = () => import("./cluster-commands.ts");
   const cluster = program
     .command("cluster")
-    .description("manage the nodes of a site, or a stand-alone key-value store");
+    .description("add, remove and inspect the nodes of a site, or run a stand-alone key-value store");
   const reach = (command: Command) =>
     command
       .option(
         "--endpoint <address>",
-        "where a node serves clients; repeat for more",
+        "client address of a store node; repeat the option for several nodes",
         (text: string, before?: string[]) => [...(before ?? []), text],
       )
-      .option("--key <file>", "client.key of a cluster that runs PBFT")
-      .option("--json", "JSON on standard output");
+      .option("--key <file>", "the file client.key, if the store uses PBFT consensus")
+      .option("--json", "print the result as JSON");
   const id = integer(1, 0xffff_ffff);
   cluster
     .command("run")
-    .description("run one node until it is told to stop")
-    .requiredOption("--id <n>", "this node", id)
+    .description("run one node of a stand-alone key-value store until it is stopped")
+    .requiredOption("--id <n>", "id of this node", id)
     .option(
       "--node <id=nodes/clients>",
-      "a node and its addresses; repeat for all, this one too",
+      "id, peer address and client address of a node; repeat the option for every node, including this one",
       clusterNode,
     )
-    .option("--data <folder>", "data folder; ./tardigrade-cluster/ID without")
-    .option("--cluster <name>", "name that all its nodes share", "home")
+    .option("--data <folder>", "data folder (default: ./tardigrade-cluster/ID)")
+    .option("--cluster <name>", "cluster name, which must be the same on all nodes", "home")
     .addOption(
-      new Option("--consensus <protocol>", "the same on all nodes").choices(PROTOCOL_NAMES).default("raft"),
+      new Option("--consensus <protocol>", "consensus protocol, which must be the same on all nodes")
+        .choices(PROTOCOL_NAMES)
+        .default("raft"),
     )
-    .option("--key <file>", "this node's key, for PBFT (tardi cluster keys)")
-    .option("--join", "wait to be added to a cluster that runs (tardi cluster add)")
+    .option("--key <file>", "this node's key file for PBFT, from `tardi cluster keys`")
+    .option("--join", "wait until `tardi cluster add` adds this node to a running cluster")
     .option(
       "--election-ms <n>",
-      "time without a leader after which a node stands for election",
+      "milliseconds without a leader before a node starts an election",
       integer(10, 60_000),
       1000,
     )
-    .option("--heartbeat-ms <n>", "at most a third of it", integer(1, 20_000), 100)
-    .option("--entries <n>", "log entries held in memory, a power of two", integer(16, 4_194_304), 65_536)
-    .option("--log-level <level>", "debug, info, warn, error, silent", "info")
-    .option("--announce", 'say {"type":"ready"} on standard output when it serves')
+    .option(
+      "--heartbeat-ms <n>",
+      "milliseconds between the leader's heartbeats, at most a third of --election-ms",
+      integer(1, 20_000),
+      100,
+    )
+    .option(
+      "--entries <n>",
+      "number of log entries to keep in memory, a power of two",
+      integer(16, 4_194_304),
+      65_536,
+    )
+    .option("--log-level <level>", "lowest level to log: debug, info, warn, error or silent", "info")
+    .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
       const { clusterRunCommand } = await import("./cluster-run.ts");
       process.exitCode = await clusterRunCommand({
@@ -73,24 +85,29 @@ export function addCluster(program: Command): void {
     });
   cluster
     .command("keys <folder>")
-    .description("make the keys of a cluster that runs PBFT: one for each node, and one for clients")
-    .option("--nodes <n>", "4, of which one may be hostile, or 7, of which two", integer(1, 100), 4)
+    .description("generate the keys for a PBFT cluster: one for each node, and one for clients")
+    .option(
+      "--nodes <n>",
+      "number of nodes: 4 tolerate one malicious node, and 7 tolerate two",
+      integer(1, 100),
+      4,
+    )
     .action(async (folder, options) => (await import("./cluster-pbft.ts")).keysCommand(folder, options));
   const box = (command: Command) =>
     command
-      .option("--config <file>", "tardigrade.yaml")
-      .option("--data <folder>", "data folder; the configuration's without")
-      .option("--name <name>", "of this gateway in the site; the machine's without")
-      .option("--host <name>", "name or address by which the other boxes reach this one")
-      .option("--port <n>", "on which the boxes reach each other; 7300 without", integer(1, 65_535));
+      .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+      .option("--data <folder>", "data folder (default: the one in the configuration)")
+      .option("--name <name>", "name of this node in the site (default: the host name)")
+      .option("--host <name>", "host name or address at which the other nodes reach this one")
+      .option("--port <n>", "port for connections between nodes (default: 7300)", integer(1, 65_535));
   box(cluster.command("invite"))
-    .description("print the line by which another box joins this gateway's site")
-    .option("--json", "JSON on standard output")
+    .description("print the command that another machine runs to join this gateway's site")
+    .option("--json", "print the result as JSON")
     .action(async (options) => (await import("./site/invite-command.ts")).inviteCommand(options));
   box(cluster.command("join <invitation>"))
-    .description("join a site, and run the gateway until it is told to stop")
-    .option("--no-run", "only join")
-    .option("--announce", 'say {"type":"ready"} on standard output when it serves')
+    .description("join a site with an invitation, then run the gateway until it is stopped")
+    .option("--no-run", "join the site, but do not start the gateway")
+    .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (invitation, options) => {
       if (options.run) becomeSmall();
       const { joinCommand } = await import("./site/join-command.ts");
@@ -98,9 +115,9 @@ export function addCluster(program: Command): void {
     });
   box(cluster.command("witness [invitation]"))
     .description(
-      "join a site of two boxes as its third vote, without a gateway, and run; later without the line",
+      "run a witness, which gives a two-node site a third vote but stores no readings; only the first start needs the invitation",
     )
-    .option("--announce", 'say {"type":"ready"} on standard output when it votes')
+    .option("--announce", 'print {"type":"ready"} on standard output once the witness can vote')
     .action(async (invitation, options) => {
       becomeSmall();
       const { witnessCommand } = await import("./site/witness-command.ts");
@@ -108,44 +125,58 @@ export function addCluster(program: Command): void {
     });
   cluster
     .command("alone")
-    .description("let the box that is left of two go on without the other, which is gone for good")
-    .option("--config <file>", "tardigrade.yaml")
-    .option("--data <folder>", "data folder; the configuration's without")
+    .description(
+      "let the surviving node of a two-node site continue as a single gateway, after the other is permanently lost",
+    )
+    .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
     .action(async (options) => (await import("./site/alone-command.ts")).aloneCommand(options));
   cluster
     .command("find")
-    .description("list the boxes on this network, with their brokers and fingerprints")
+    .description(
+      "list the nodes on the local network, with their broker addresses and certificate fingerprints",
+    )
     .option("--seed <names>", SEED_HELP, commaList)
-    .option("--json", "JSON on standard output")
+    .option("--json", "print the result as JSON")
     .action(async (options) => {
       process.exitCode = await (await import("./site/find-boxes.ts")).findCommand(options);
     });
-  reach(cluster.command("status").description("who leads, and how far each node is")).action(
-    async (options) => {
-      process.exitCode = await (await commands()).statusCommand(options);
-    },
-  );
-  reach(cluster.command("add <id>").description("add a node that was started with --join"))
-    .requiredOption("--peer <address>", "its address for nodes")
-    .requiredOption("--client <address>", "its address for clients")
-    .addOption(new Option("--role <role>").choices(["voter", "learner"]).default("voter"))
+  reach(
+    cluster
+      .command("status")
+      .description("show which node is the leader, and how far each node has replicated"),
+  ).action(async (options) => {
+    process.exitCode = await (await commands()).statusCommand(options);
+  });
+  reach(cluster.command("add <id>").description("add a store node that was started with --join"))
+    .requiredOption("--peer <address>", "address at which other nodes reach the new node")
+    .requiredOption("--client <address>", "address at which clients reach the new node")
+    .addOption(
+      new Option("--role <role>", "a voter takes part in elections; a learner only receives the data")
+        .choices(["voter", "learner"])
+        .default("voter"),
+    )
     .action(async (node, options) => (await commands()).addCommand(id(node), options));
   reach(
-    cluster.command("remove <id>").description("remove a node by its id, or a node of a site by its name"),
+    cluster
+      .command("remove <id>")
+      .description("remove a node of a site by its name, or a node of a stand-alone store by its id"),
   )
-    .option("--now", "refuse its key at once, without letting it hand over its readings")
+    .option("--now", "reject the node's key immediately, without letting it hand over its readings")
     .action(async (node, options) => (await commands()).removeCommand(node, options));
-  reach(cluster.command("transfer <id>").description("hand leadership to a node")).action(
+  reach(cluster.command("transfer <id>").description("make another node the leader")).action(
     async (node, options) => (await commands()).transferCommand(id(node), options),
   );
-  reach(cluster.command("snapshot <file>").description("write the store's state into a new file")).action(
-    async (file, options) => (await commands()).snapshotCommand(file, options),
-  );
   reach(
-    cluster.command("owners [device...]").description("the gateways that share devices, and whose each is"),
+    cluster.command("snapshot <file>").description("save the contents of the key-value store to a new file"),
+  ).action(async (file, options) => (await commands()).snapshotCommand(file, options));
+  reach(
+    cluster
+      .command("owners [device...]")
+      .description("list the gateways that share a site's devices, and show which gateway owns each device"),
   )
-    .option("--site <name>", "site of the gateways; without it that of the configuration here")
-    .option("--prefix <text>", "of programs of your own: before their keys in the store")
+    .option("--site <name>", "site name (default: the one in the configuration)")
+    .option("--prefix <text>", "key prefix in the store, to inspect device ownership in your own programs")
     .action(async (devices, options) => {
       const { ownersCommand } = await import("./owners-command.ts");
       const { placeOf } = await import("./config-file.ts");
@@ -154,12 +185,14 @@ export function addCluster(program: Command): void {
         prefix: options.prefix ?? `sites/${options.site ?? placeOf({}).site}`,
       });
     });
-  reach(cluster.command("get <key>").description("read a key; exit code 1 when there is none")).action(
-    async (key, options) => {
-      process.exitCode = await (await commands()).getCommand(key, options);
-    },
-  );
-  reach(cluster.command("put <key> <value>").description("write a key")).action(async (key, value, options) =>
-    (await commands()).putCommand(key, value, options),
+  reach(
+    cluster
+      .command("get <key>")
+      .description("read a key from the key-value store; exits with code 1 if the key does not exist"),
+  ).action(async (key, options) => {
+    process.exitCode = await (await commands()).getCommand(key, options);
+  });
+  reach(cluster.command("put <key> <value>").description("write a key to the key-value store")).action(
+    async (key, value, options) => (await commands()).putCommand(key, value, options),
   );
 }

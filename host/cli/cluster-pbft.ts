@@ -17,15 +17,15 @@ export function keysCommand(folder: string, { nodes }: { readonly nodes: number 
   const files = [...createClusterKeys(nodes)].map(([name, text]) => [join(folder, name), text] as const);
   const there = files.find(([path]) => existsSync(path));
   if (there !== undefined)
-    throw refusal(`${there[0]} is there already, and a cluster may depend on it. Name another folder.`);
+    throw refusal(`${there[0]} already exists, and a cluster may depend on it. Name another folder.`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [path, text] of files) writeFileSync(path, text, { mode: 0o600, flag: "wx" });
-  print(`Keys for ${nodes} nodes and their clients are in ${folder}. Move each node's key to its box alone:
-
-  tardi cluster run --consensus pbft --id 1 --key ${join(folder, "node-1.key")}
-  tardi cluster put greeting hello --key ${join(folder, "client.key")}
-
-Whoever has client.key may write anything: keep it off the nodes' boxes.`);
+  print(
+    `Keys for ${nodes} nodes and their clients are in ${folder}. Move each node's key to that node's ` +
+      `machine only:\n\n  tardi cluster run --consensus pbft --id 1 --key ${join(folder, "node-1.key")}\n  ` +
+      `tardi cluster put greeting hello --key ${join(folder, "client.key")}\n\nAnyone with client.key can ` +
+      "write anything, so do not keep it on the nodes' machines.",
+  );
 }
 
 /** Throws ARGUMENT, FILE_UNREADABLE. */
@@ -44,10 +44,10 @@ export function pbftParts(options: {
     );
   const { signer, network } = readClusterKey(key);
   if (signer.replicas !== nodes.size || [...nodes.keys()].some((node) => node > signer.replicas))
-    throw refusal(`The keys are for the nodes 1 to ${signer.replicas}; name just those with --node.`);
+    throw refusal(`The keys are for nodes 1 to ${signer.replicas}; list exactly those nodes with --node.`);
   if (signer.id !== id) {
     const whose = signer.id === CLIENT ? "the clients" : `node ${signer.id}`;
-    throw refusal(`${key} is the key of ${whose}; node ${id} takes node-${id}.key.`);
+    throw refusal(`${key} is the key of ${whose}; node ${id} needs node-${id}.key.`);
   }
   return { replica: pbftReplica({ signer }), network: network("nodes"), clientNetwork: network("clients") };
 }
@@ -55,6 +55,7 @@ export function pbftParts(options: {
 function mustBeEnough(nodes: number): void {
   if (REPLICA_COUNTS.includes(nodes)) return;
   throw refusal(
-    `PBFT needs 4 nodes to bear a hostile one, or 7 to bear two; not ${nodes}. Where nodes only fail, Raft does with 3.`,
+    `PBFT needs 4 nodes to tolerate one malicious node, or 7 to tolerate two, not ${nodes}. If you ` +
+      "only need to tolerate crashes, use Raft with 3.",
   );
 }

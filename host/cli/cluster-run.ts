@@ -132,7 +132,8 @@ function mustBeOf(consensus: ProtocolName, data: string): void {
   if (other === undefined) return;
   throw new TardigradeError(
     "ARGUMENT",
-    `${data} belongs to a cluster that runs ${other}, not ${consensus}. Start it with --consensus ${other}, or begin a new cluster in empty folders.`,
+    `${data} belongs to a cluster that runs ${other}, not ${consensus}. Start it with --consensus ` +
+      `${other}, or create a new cluster in empty folders.`,
   );
 }
 
@@ -152,11 +153,11 @@ export async function clusterRunCommand(
     throw error;
   });
   const own = nodes.get(id) as NodeAddresses;
-  line?.done(`nodes at ${own.peer}, clients at ${own.client}`);
+  line?.done(`peer address ${own.peer}, client address ${own.client}`);
   if (announce) process.stdout.write(`${JSON.stringify({ type: "ready", id })}\n`);
   const how = await Promise.race([running.failed, signalled()]);
   if (how instanceof Error) {
-    note(`Node ${id} ends: ${how.message}`);
+    note(`Node ${id} is stopping: ${how.message}`);
     endWithin(FAILED_MS, 1);
     await running.close().catch(() => undefined);
     return 1;

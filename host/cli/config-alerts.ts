@@ -14,7 +14,9 @@ const number = (description: string, bounds: object = {}) =>
   Type.Optional(Type.Number({ ...FAR, ...bounds, description }));
 const severity = (description: string, value: Severity) => oneOf(SEVERITIES, { description, default: value });
 const variable = (what: string) =>
-  Type.Optional(text(`Environment variable with the ${what}`, { pattern: ENVIRONMENT_NAME }));
+  Type.Optional(
+    text(`Name of an environment variable that holds the ${what}`, { pattern: ENVIRONMENT_NAME }),
+  );
 
 const WHICH = {
   device: Type.Optional(text("Only this device", NAME)),
@@ -25,46 +27,57 @@ const WHICH = {
 const Threshold = Type.Object(
   {
     code: Type.Optional(
-      oneOf(Object.keys(ERRORS) as ErrorCode[], { description: "Error code it counts; any when absent" }),
+      oneOf(Object.keys(ERRORS) as ErrorCode[], { description: "Error code to count (default: all codes)" }),
     ),
     severity: Type.Optional(
-      oneOf(SEVERITIES as readonly Severity[], { description: "Severity it counts; any when absent" }),
+      oneOf(SEVERITIES as readonly Severity[], {
+        description: "Severity to count (default: all severities)",
+      }),
     ),
-    perMinute: whole("Raised at so many in a minute", { minimum: 1, maximum: 1_000_000 }),
+    perMinute: whole("Number of errors per minute that raises the alert", { minimum: 1, maximum: 1_000_000 }),
   },
   closed,
 );
 
 const Rule = Type.Object(
   {
-    name: text("Shown in its alerts", NAME),
-    metric: text("Whose readings it judges"),
+    name: text("Name of the rule, shown in its alerts", NAME),
+    metric: text("Metric that the rule checks"),
     ...WHICH,
-    above: number("Alert above this value"),
-    below: number("Alert below it"),
-    risesPerMinute: number("Alert when it rises faster", { minimum: 0 }),
-    fallsPerMinute: number("Alert when it falls faster", { minimum: 0 }),
+    above: number("Alert when the reading is above this value"),
+    below: number("Alert when the reading is below this value"),
+    risesPerMinute: number("Alert when the reading rises by more than this per minute", { minimum: 0 }),
+    fallsPerMinute: number("Alert when the reading falls by more than this per minute", { minimum: 0 }),
     staleSeconds: Type.Optional(
-      whole("Alert when the last reading is older", { minimum: 1, maximum: WEEK_SECONDS }),
+      whole("Alert when the last reading is older than this many seconds", {
+        minimum: 1,
+        maximum: WEEK_SECONDS,
+      }),
     ),
-    forSeconds: whole("A bound must be passed for so long", {
+    forSeconds: whole("Seconds for which a limit must be exceeded before the alert is raised", {
       minimum: 0,
       maximum: WEEK_SECONDS,
       default: 60,
     }),
-    objective: number("Percent of the time that the bounds are to hold; alerts by burn rate instead", {
-      minimum: 95,
-      maximum: 99.999,
-    }),
-    severity: severity("Severity of its alerts", "error"),
-    advice: Type.Optional(text("What whoever is woken should do")),
+    objective: number(
+      "Percentage of the time for which the reading should be within its limits. If set, the rule alerts " +
+        "on the burn rate instead of on each violation",
+      {
+        minimum: 95,
+        maximum: 99.999,
+      },
+    ),
+    severity: severity("Severity of the rule's alerts", "error"),
+    advice: Type.Optional(text("Instructions for the person who receives the alert")),
   },
   closed,
 );
 
 const Ignored = Type.Object(
   {
-    code: Type.Optional(oneOf(Object.keys({ ...ERRORS, ...KINDS }), { description: "Only this code" })),
+    code: Type.Optional(
+      oneOf(Object.keys({ ...ERRORS, ...KINDS }), { description: "Only alerts with this code" }),
+    ),
     ...WHICH,
   },
   closed,
@@ -72,37 +85,41 @@ const Ignored = Type.Object(
 
 const Receiver = Type.Object(
   {
-    name: text("Shown in the history of alerts", NAME),
-    type: oneOf(RECEIVER_TYPES, { description: "How it is told" }),
+    name: text("Name of the receiver, shown in the alert history", NAME),
+    type: oneOf(RECEIVER_TYPES, { description: "How notifications are delivered" }),
     url: Type.Optional(
       text(
-        "https://example.com/hook, https://ntfy.sh/TOPIC, http://alertmanager:9093, smtp://host:587 or smtps://host",
+        "Where to send notifications, such as https://example.com/hook, https://ntfy.sh/TOPIC, " +
+          "http://alertmanager:9093, smtp://host:587 or smtps://host",
       ),
     ),
-    from: Type.Optional(text("Sender of e-mail, such as gateway@example.com", ADDRESS)),
+    from: Type.Optional(text("Sender address of the e-mail, such as gateway@example.com", ADDRESS)),
     to: Type.Optional(
       Type.Array(text("An address such as me@example.com", ADDRESS), {
         minItems: 1,
         maxItems: 32,
-        description: "Who gets the e-mail",
+        description: "Recipients of the e-mail",
       }),
     ),
     topic: Type.Optional(
-      text("At the devices' broker; tardi/SITE/bridge/notifications without", {
+      text("MQTT topic on the devices' broker (default: tardi/SITE/bridge/notifications)", {
         pattern: "^(?!tardi/)(?!\\$)[^#+\\s]{1,128}$",
       }),
     ),
-    username: Type.Optional(text("Shown to the server")),
-    password: Type.Optional(text("Its password; better passwordEnv")),
+    username: Type.Optional(text("User name for logging in to the server")),
+    password: Type.Optional(text("Password for the server; prefer passwordEnv")),
     passwordEnv: variable("password"),
-    token: Type.Optional(text("Bearer token; better tokenEnv", { pattern: "^[!-~]+$" })),
+    token: Type.Optional(text("Bearer token; prefer tokenEnv", { pattern: "^[!-~]+$" })),
     tokenEnv: variable("token"),
-    severity: severity("The least that it gets", "warning"),
-    afterMinutes: whole("Escalation: it gets what nobody has acknowledged for so long", {
-      minimum: 0,
-      maximum: 10_080,
-      default: 0,
-    }),
+    severity: severity("Lowest severity that this receiver is notified of", "warning"),
+    afterMinutes: whole(
+      "For escalation: notify this receiver only of alerts that nobody has acknowledged for this many minutes",
+      {
+        minimum: 0,
+        maximum: 10_080,
+        default: 0,
+      },
+    ),
     ...WHICH,
   },
   closed,
@@ -110,15 +127,23 @@ const Receiver = Type.Object(
 
 export const Alerts = section(
   {
-    receivers: Type.Array(Receiver, { maxItems: 16, default: [], description: "Who is told" }),
-    rules: Type.Array(Rule, { maxItems: 200, default: [], description: "Bounds for readings" }),
-    ignore: Type.Array(Ignored, { maxItems: 200, default: [], description: "What is never an alert" }),
-    silentSeconds: whole("No shorter silence of a device is an alert", {
+    receivers: Type.Array(Receiver, {
+      maxItems: 16,
+      default: [],
+      description: "Where alert notifications are sent",
+    }),
+    rules: Type.Array(Rule, {
+      maxItems: 200,
+      default: [],
+      description: "Rules that raise an alert when a reading is outside its limits",
+    }),
+    ignore: Type.Array(Ignored, { maxItems: 200, default: [], description: "Alerts that are never raised" }),
+    silentSeconds: whole("Minimum number of seconds that a device must be silent before an alert is raised", {
       minimum: 1,
       maximum: WEEK_SECONDS,
       default: DEFAULT_SETTINGS.silentSeconds,
     }),
-    waitSeconds: whole("An alert is sent when it has lasted so long", {
+    waitSeconds: whole("Seconds that an alert must last before a notification is sent", {
       minimum: 0,
       maximum: 3600,
       default: DEFAULT_SETTINGS.waitSeconds,
@@ -126,10 +151,11 @@ export const Alerts = section(
     thresholds: Type.Array(Threshold, {
       maxItems: 100,
       default: [],
-      description: "Rates of errors; the first that matches counts, and the built-in ones come after these",
+      description:
+        "Error rates that raise an alert. The first matching entry applies, and the built-in entries come after yours",
     }),
   },
-  "What is an alert, and who is told",
+  "Alert rules and receivers",
 );
 
 export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, message: string) => void): void {
@@ -141,7 +167,9 @@ export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, mes
     const names = entries.map((entry) => ("name" in entry ? entry.name : entry));
     for (const [index, entry] of entries.entries()) {
       const problem =
-        names.indexOf(names[index]) < index ? "has the name of another; give each its own" : problemOf(entry);
+        names.indexOf(names[index]) < index
+          ? "has the same name as another entry; names must be unique"
+          : problemOf(entry);
       if (problem !== undefined)
         add(["alerts", list, index], `${dotted(["alerts", list, index])} ${problem}`);
     }
@@ -167,9 +195,10 @@ function ruleProblem({
   const bound = above ?? below ?? risesPerMinute ?? fallsPerMinute;
   if ((bound ?? staleSeconds) === undefined)
     return "needs above, below, risesPerMinute, fallsPerMinute or staleSeconds";
-  if (bound === undefined && objective !== undefined) return "has an objective, and no bound that is to hold";
+  if (bound === undefined && objective !== undefined)
+    return "has an objective, but no limit for it to apply to";
   if (above !== undefined && below !== undefined && above < below)
-    return `would always alert: every value is above ${above} or below ${below}; exchange them`;
+    return `would always alert: every value is above ${above} or below ${below}; swap the two limits`;
   return undefined;
 }
 
@@ -182,7 +211,7 @@ function receiverProblem(receiver: Static<typeof Receiver>): string | undefined 
         ? ["topic", "token"]
         : ["topic", "from", "to"];
   const stray = foreign.find((key) => key in receiver);
-  if (stray !== undefined) return `is of type ${type}, which has no ${stray}`;
+  if (stray !== undefined) return `is of type ${type}, which does not take ${stray}`;
   if ((username === undefined) !== ((password ?? passwordEnv) === undefined))
     return "needs username and password, or neither";
   if (type === "mqtt") return undefined;

@@ -7,13 +7,16 @@ export const VirtualAddress = Type.Object(
       minItems: 1,
       maxItems: 32,
       description:
-        "Program and arguments, run without a shell for 5 s at most, with one more: gain, renew (every 2 s while held) or lose (also at each start); see docs/examples/virtual-address",
+        "Program and arguments that move the address. It runs without a shell for at most 5 s, with one " +
+        "extra argument: gain, renew (every 2 s while the address is held) or lose (also at each start). " +
+        "See docs/examples/virtual-address",
     }),
   },
   {
     additionalProperties: false,
     description:
-      "An address for plain devices, held by one elected box of those that have this key, or by a gateway that is alone; set in this file only",
+      "A floating IP address for third-party devices. It is held by one elected node among those with " +
+      "this setting, or by a single gateway. It can be set only in the configuration file",
   },
 );
 
@@ -22,7 +25,8 @@ export const Discovery = Type.Object(
     mdns: Type.Boolean({
       default: true,
       description:
-        "Announce this box as _tardigrade._tcp and ask for the others, over IPv4; never where its address is loopback",
+        "Announce this node as _tardigrade._tcp and search for other nodes by mDNS over IPv4. It is never " +
+        "used if the node has a loopback address",
     }),
     seeds: Type.Array(
       Type.String({ maxLength: 260, pattern: "^(?:[\\w.-]+|\\[[0-9A-Fa-f:]+\\])(?::[0-9]{1,5})?$" }),
@@ -30,13 +34,15 @@ export const Discovery = Type.Object(
         maxItems: 16,
         default: [],
         description:
-          "Where else to look: HOST[:PORT], with every address of a name, or an SRV name such as _tardigrade._tcp.example.com",
+          "Other places to search for nodes: HOST[:PORT] (all addresses of the host are tried), or an SRV " +
+          "name such as _tardigrade._tcp.example.com",
       },
     ),
   },
   {
     additionalProperties: false,
     description:
-      "How a box finds those that have moved; what it finds must show a member's key. By mDNS alone without",
+      "How a node finds other nodes whose address has changed (default: mDNS only). A node that is found " +
+      "must prove that it is a member",
   },
 );

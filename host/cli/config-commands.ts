@@ -92,7 +92,8 @@ export async function configHistory(options: ConfigOptions): Promise<void> {
   const current = inForce(versions).number;
   const newest = versions.versions.toReversed();
   if (options.json) return printJson(newest.map(shownVersion));
-  if (newest.length === 0) return note("Nothing was set yet: the file and the defaults count.");
+  if (newest.length === 0)
+    return note("No setting has been changed yet, so the configuration file and the defaults apply.");
   const rows = newest.map((one) => [one.number, timeOf(one), one.who, stateOf(one, current), told(one)]);
   print(table(["version", "when", "who", "state", "what changed"], rows));
 }
@@ -102,7 +103,7 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
   const site = await siteHistory(open(options));
   const newest = site.versions.toReversed();
   if (options.json) return printJson(newest.map(({ overrides: _, ...shown }) => shown));
-  if (newest.length === 0) return note("Nothing was set for the site yet.");
+  if (newest.length === 0) return note("No site-wide setting has been changed yet.");
   const current = siteInForce(site);
   const rows = newest.map((one) => {
     const boxes = Object.entries(one.boxes).map(([box, { state }]) => `${box} ${state}`);
@@ -127,19 +128,20 @@ async function tellSite(
   const { version, missing } = await changeSite(file, change, author(), options.json === true);
   if (version === undefined) {
     if (options.json) return printJson({ applied: "already" });
-    return print("Nothing to change: the site has it so already.");
+    return print("Nothing to change: the site already has these settings.");
   }
   const { number, refused, boxes, changes } = version;
   await auditCommand(file.data, `${action} --site`, told(version), refused && "CONFIG_TAKEN_BACK");
   if (refused !== undefined)
     throw new TardigradeError(
       "CONFIG_TAKEN_BACK",
-      `Version ${number} of the site's settings was taken back on all boxes, since ${refused.box} did not run well with it: ${refused.message}`,
+      `Version ${number} of the site's settings was rolled back on all nodes, because ${refused.box} did ` +
+        `not run properly with it: ${refused.message}`,
       { context: { version: number, box: refused.box } },
     );
   if (options.json) return printJson({ version: number, boxes, missing, changes });
-  const rest = missing.length === 0 ? "" : `; ${missing.join(", ")} will take it up when there again`;
-  print(`Version ${number} of the site's settings is in force${rest}.`);
+  const rest = missing.length === 0 ? "" : `; ${missing.join(", ")} will apply it after reconnecting`;
+  print(`Version ${number} of the site's settings is active${rest}.`);
 }
 
 function stateOf({ number, state }: Version, current: number): string {
@@ -148,7 +150,7 @@ function stateOf({ number, state }: Version, current: number): string {
 
 function told({ backTo, changes, reason }: Pick<Version, "backTo" | "changes" | "reason">): string {
   const back = backTo === undefined ? [] : [`back to version ${backTo}`];
-  const why = reason === undefined ? [] : [`taken back: ${reason.message.split("\n", 1)[0]}`];
+  const why = reason === undefined ? [] : [`rolled back: ${reason.message.split("\n", 1)[0]}`];
   return [...back, ...changes.map(changeWords), ...why].join("; ");
 }
 
@@ -183,23 +185,23 @@ async function tell(
   if (version === undefined) {
     if (options.json)
       return printJson({ version: inForce(readVersions(file.data)).number, applied: "already" });
-    return print("Nothing to change: it is so already.");
+    return print("Nothing to change: the settings already have these values.");
   }
   const { number } = version;
   await auditCommand(file.data, action, told(version)).catch((error: unknown) =>
-    note(`This is not in the audit: ${(error as Error).message}`),
+    note(`The change was made, but could not be written to the audit log: ${(error as Error).message}`),
   );
   const { state, reason } = await decided(file, version, options);
   if (state === "taken back")
-    throw new TardigradeError("CONFIG_TAKEN_BACK", `Version ${number} was taken back: ${reason?.message}`, {
+    throw new TardigradeError("CONFIG_TAKEN_BACK", `Version ${number} was rolled back: ${reason?.message}`, {
       context: { version: number, inForce: inForce(readVersions(file.data)).number },
     });
   const applied = state !== "confirmed" ? "at the next start" : isLive ? "live" : "restart";
   if (options.json) return printJson({ version: number, state, applied, changes: version.changes });
   const how = {
-    live: "in force; the gateway took it up while it runs",
-    restart: "in force; the gateway started again with it",
-    "at the next start": "saved; no gateway has taken it up, so it counts when one starts",
+    live: "active; the gateway applied it without a restart",
+    restart: "active; the gateway restarted to apply it",
+    "at the next start": "saved; no running gateway has applied it, so it takes effect at the next start",
   };
   print(`Version ${number} is ${how[applied]}.`);
 }
@@ -218,7 +220,8 @@ async function decided(file: ConfigFile, version: Version, { json }: ConfigOptio
       line?.done(found.state === "trial" ? "undecided" : found.state);
       return found;
     }
-    if (found.state === "trial" && !json) line ??= progress(`The gateway tries version ${version.number}`);
+    if (found.state === "trial" && !json)
+      line ??= progress(`The gateway is trying version ${version.number}`);
     await wait(LOOK_MS);
   }
 }

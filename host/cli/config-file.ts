@@ -85,7 +85,7 @@ export function dataOf(options: ConfigPlace): string {
 function read(path: string | undefined): { readonly text: string; readonly source: string } {
   const here = CONFIG_FILES.filter((name) => existsSync(name));
   if (path === undefined && here.length > 1) {
-    const message = `There are ${here.join(" and ")} here: remove one, or name yours with --config.`;
+    const message = `This folder has both ${here.join(" and ")}: remove one, or choose one with --config.`;
     throw new TardigradeError("CONFIG_INVALID", message);
   }
   const source = path ?? here[0];

@@ -8,30 +8,36 @@ export function addConfig(program: Command): void {
   const commands = () => import("./config-commands.ts");
   const config = program
     .command("config")
-    .description("what a gateway runs with: show it, change it while it runs, and go back");
+    .description("show, change and roll back the settings of a running gateway");
   const shared = (command: Command) =>
-    place(command).option("--site", "those that all boxes of the site have");
+    place(command).option("--site", "use the settings that all nodes of the site share");
   const place = (command: Command) =>
     command
-      .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-      .option("--data <folder>", "data folder, instead of the configuration's")
-      .option("--json", "JSON on standard output");
+      .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+      .option("--data <folder>", "data folder (default: the one in the configuration)")
+      .option("--json", "print the result as JSON");
   place(config.command("get [key]"))
-    .description("every value and where it comes from, or one: config get mqtt.port")
-    .option("--at <time>", "as it was set then, over the file of today: 3d, tuesday", (text) =>
-      pastMoment(text),
+    .description("show one setting, or all settings and where each value comes from")
+    .option(
+      "--at <time>",
+      "show the settings of an earlier time, such as 3d or tuesday, applied on top of today's configuration file",
+      (text) => pastMoment(text),
     )
     .action(async (key, options) => (await commands()).configGet(key, options));
   shared(config.command("set <key> <value> [more...]"))
     .description(
-      "change one or more: config set mqtt.port 1884 log.level debug; `null` takes out what the file has, `-` reads the value from standard input",
+      "change one or more settings; the value `null` removes what the configuration file sets, and `-` " +
+        "reads the value from standard input",
     )
     .action(async (key, value, more, options) =>
       (await commands()).configSet([key, value, ...more], options),
     );
   fleet(config.command("apply <group> <values...>"))
-    .description("change a setting on all devices of a tag, or on none: config apply greenhouses fanOnC=27")
-    .option("--id <text>", "called again with the same id, it acts once")
+    .description("change a device setting on all devices with a tag, and roll all of them back if one fails")
+    .option(
+      "--id <text>",
+      "idempotency key: repeating the command with the same id applies the change only once",
+    )
     .action(async (group, values, options) => {
       process.exitCode = await (await import("./apply-commands.ts")).applyCommand(
         group,
@@ -40,13 +46,15 @@ export function addConfig(program: Command): void {
       );
     });
   shared(config.command("unset <keys...>"))
-    .description("let the file decide again")
+    .description("undo `config set` for these keys, so that the configuration file applies again")
     .action(async (keys, options) => (await commands()).configUnset(keys, options));
   shared(config.command("history"))
-    .description("the last hundred versions: when, who, what changed, and how it went")
+    .description("list the last 100 versions of the settings, with time, author, changes and outcome")
     .action(async (options) => (await commands()).configHistory(options));
   shared(config.command("rollback [version]"))
-    .description("back to the version before, or to that one; 0 is the file alone")
+    .description(
+      "roll the settings back to the previous version or to the given one; version 0 is the configuration file alone",
+    )
     .action(async (version, options) =>
       (await commands()).configRollback(
         version === undefined ? undefined : integer(0, Number.MAX_SAFE_INTEGER)(version),

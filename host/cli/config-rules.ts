@@ -30,10 +30,10 @@ export function ruleProblems(
     if (new Set(choices?.map((choice) => typeof choice)).size > 1)
       add(
         ["tuning", at],
-        `tuning of ${setting}: choices are all numbers, all texts in quotes, or true and false`,
+        `tuning of ${setting}: choices must be all numbers, all quoted strings, or true and false`,
       );
     else if (new Set(choices).size < (choices?.length ?? 0))
-      add(["tuning", at], `tuning of ${setting} has a choice twice; put texts such as "1.10" in quotes`);
+      add(["tuning", at], `tuning of ${setting} has a choice twice; put strings such as "1.10" in quotes`);
     if (tuning?.slice(0, at).some((other) => other.device === device && other.setting === setting))
       add(["tuning", at], `tuning has ${setting} of ${device} twice; keep one`);
   }
@@ -41,17 +41,20 @@ export function ruleProblems(
     add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
   }
   if (mqtt.mode === "embedded" && mqtt.url !== undefined) {
-    add(["mqtt", "url"], "mqtt.url is for mqtt.mode external; the embedded broker takes host and port");
+    add(
+      ["mqtt", "url"],
+      "mqtt.url is for mqtt.mode external; the embedded broker uses mqtt.host and mqtt.port",
+    );
   }
   if (cluster !== undefined && mqtt.mode !== "external") {
     add(
       ["cluster"],
-      "cluster needs mqtt.mode external: gateways can share only devices that all of them reach, at one broker",
+      "cluster needs mqtt.mode external, because gateways can share devices only through a broker that all of them use",
     );
   }
   const schemes = new Set(cluster?.endpoints.map((endpoint) => /^https?:/.exec(endpoint)?.[0]));
   if (schemes.size > 1)
-    add(["cluster", "endpoints"], "cluster.endpoints are all HOST:PORT, all http:// or all https://");
+    add(["cluster", "endpoints"], "cluster.endpoints must be all HOST:PORT, all http:// or all https://");
   if (cluster?.tls !== undefined && !schemes.has("https:"))
     add(["cluster", "tls"], "cluster.tls is for etcd at https:// endpoints");
   if ((cluster?.tls?.cert === undefined) !== (cluster?.tls?.key === undefined))
@@ -89,7 +92,8 @@ export function ruleProblems(
   if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
     add(
       ["mqtt", "host"],
-      `mqtt.host ${shown(mqtt.host)} is beyond this machine: add devices with \`tardi device add\`, or set mqtt.username and mqtt.password`,
+      `mqtt.host ${shown(mqtt.host)} is reachable from other machines, so it needs authentication: add ` +
+        "devices with `tardi device add`, or set mqtt.username and mqtt.password",
       "AUTH_REQUIRED",
     );
   }
@@ -107,14 +111,16 @@ export function ruleProblems(
   if (beyond !== undefined && tokens.length === 0 && !known.people) {
     add(
       ["http", beyond.key],
-      `http.${beyond.key} ${shown(beyond.value ?? "")} is beyond this machine: add users with \`tardi user add\`, or set http.token, http.tokenFile or http.tokenEnv`,
+      `http.${beyond.key} ${shown(beyond.value ?? "")} is reachable from other machines, so it needs ` +
+        "authentication: add users with `tardi user add`, or set http.token, http.tokenFile or " +
+        "http.tokenEnv",
       "AUTH_REQUIRED",
     );
   }
   const bothListen = mqtt.mode === "embedded" && mqtt.port === http.port && mqtt.port !== 0;
-  if (bothListen) add(["http", "port"], `http.port ${http.port} is mqtt.port too; choose another`);
+  if (bothListen) add(["http", "port"], `http.port ${http.port} is the same as mqtt.port; choose another`);
   if (store.retentionMb < 2 * store.segmentMb) {
-    add(["store", "retentionMb"], "store.retentionMb must hold two segments of store.segmentMb at least");
+    add(["store", "retentionMb"], "store.retentionMb must be at least twice store.segmentMb");
   }
   if (enrolment !== undefined && (enrolment.token ?? "").length < SITE_TOKEN_CHARS_MIN)
     add(
@@ -129,7 +135,7 @@ export function ruleProblems(
   if (gossip !== undefined && gossip.advertise === undefined && ["0.0.0.0", "::"].includes(gossip.host))
     add(
       ["gossip", "host"],
-      `others cannot send to ${gossip.host}: give this box's address, or gossip.advertise`,
+      `other nodes cannot send to ${gossip.host}: set gossip.host to this node's address, or set gossip.advertise`,
     );
   const forwardPassword = forward?.password ?? forward?.passwordEnv;
   if (forward !== undefined && (forward.username === undefined) !== (forwardPassword === undefined)) {
@@ -145,13 +151,16 @@ export function ruleProblems(
       if (other === undefined) continue;
       add(
         [...path, key],
-        `${dotted([...path, key])} ${shown(link[key])} is that of ${dotted(other.path)} too`,
+        `${dotted([...path, key])} ${shown(link[key])} is already used by ${dotted(other.path)}`,
       );
     }
   }
   for (const [index, device] of wifi?.devices.entries() ?? [])
     if (wifi?.devices.indexOf(device) !== index || links.some(({ link }) => link.device === device))
-      add(["wifi", "devices", index], `${shown(device)} has a link already; name each device once`);
+      add(
+        ["wifi", "devices", index],
+        `${shown(device)} is already configured on another link; name each device once`,
+      );
   for (const [index, { components }] of firmata.entries()) {
     for (const { at, message } of componentProblems(components)) {
       const path = ["firmata", index, "components", at];

@@ -23,18 +23,20 @@ export const MQTT_URL = "^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$";
 
 export const Tls = Type.Object(
   {
-    cert: text("File with the server's certificate and its issuers in any order, PEM"),
-    key: text("File with its private key, PEM"),
-    passphrase: Type.Optional(text("Of the key; better passphraseFile or passphraseEnv")),
+    cert: text("PEM file with the server certificate and its chain, in any order"),
+    key: text("PEM file with the certificate's private key"),
+    passphrase: Type.Optional(text("Passphrase of the private key; prefer passphraseFile or passphraseEnv")),
     passphraseFile: Type.Optional(text("File whose first line is the key's passphrase")),
     passphraseEnv: Type.Optional(
-      text("Environment variable with the key's passphrase", { pattern: ENVIRONMENT_NAME }),
+      text("Name of an environment variable that holds the key's passphrase", { pattern: ENVIRONMENT_NAME }),
     ),
-    ca: Type.Optional(text("File with the authority whose certificates name users and devices, PEM")),
+    ca: Type.Optional(
+      text("PEM file with the certificate authority that signs the client certificates of users and devices"),
+    ),
     clientCertificates: oneOf(["optional", "required"], {
       default: "optional",
-      description: "Whether a client must show one; needs ca",
+      description: "Whether clients must present a certificate; needs ca",
     }),
   },
-  { ...closed, description: "TLS 1.2 or later" },
+  { ...closed, description: "Encrypt connections with TLS 1.2 or later" },
 );

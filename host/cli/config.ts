@@ -96,7 +96,8 @@ export function loadLayers(
   if (Object.keys(overrides).some((key) => pathOfKey(key)[0] === "virtualAddress"))
     throw new TardigradeError(
       "CONFIG_INVALID",
-      "virtualAddress names a program to run, so it is set only in each box's own tardigrade.yaml: edit that, and restart the gateway.",
+      "virtualAddress names a program to run, so it can be set only in each node's own tardigrade.yaml. " +
+        "Edit that file, and restart the gateway.",
     );
   const lines = new LineCounter();
   if (text.length > CONFIG_CHARS_MAX) {
@@ -227,14 +228,14 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
       return `${name} must be ${kind} from ${schema.minimum} to ${schema.maximum}${not}`;
     }
     case "object":
-      return `${name} must hold keys (${Object.keys(schema.properties ?? {}).join(", ")})${not}`;
+      return `${name} must be a section with keys (${Object.keys(schema.properties ?? {}).join(", ")})${not}`;
     case "array": {
       const range = schema.minItems === undefined ? "at most" : `${schema.minItems} to`;
       const has = Array.isArray(found) ? `, not ${found.length}` : not;
       return `${name} must be a list of ${range} ${schema.maxItems} entries${has}`;
     }
     default: {
-      if (typeof found !== "string") return `${name} must be a text${not}; put it in quotes`;
+      if (typeof found !== "string") return `${name} must be a string${not}; put it in quotes`;
       if ((schema.minLength ?? 0) > found.length) {
         return `${name} must have at least ${schema.minLength} characters`;
       }
@@ -275,7 +276,9 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
     return tls === undefined || passphrase === undefined ? {} : { tls: { ...tls, passphrase } };
   };
   if (token !== undefined && !/^\S+$/.test(token)) {
-    problems.push(problem(places.value(["http", "tokenEnv"]), "http.tokenEnv: a token has no spaces in it"));
+    problems.push(
+      problem(places.value(["http", "tokenEnv"]), "http.tokenEnv: the token must not contain spaces"),
+    );
   }
   if (token !== undefined && token.length < TOKEN_CHARS_MIN) {
     problems.push(

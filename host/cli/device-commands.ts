@@ -23,7 +23,9 @@ export async function deviceRemoveCommand(device: string, options: FleetOptions)
   checkDeviceId(device);
   await withBridge(options, (bridge) => bridge.request("device/remove", { device }));
   if (options.json) return printJson({ removed: device });
-  print(`${device} is removed. Its history stays until its time is over, and it comes back when it speaks.`);
+  print(
+    `${device} is removed. Its history is kept until it expires, and the device reappears if it sends another message.`,
+  );
 }
 
 /** Puts the devices in the group, or takes them out. None is changed where one is unknown. */

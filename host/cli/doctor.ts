@@ -56,7 +56,7 @@ export async function doctorCommand(config: Config, source: string, json: boolea
       "lmdb",
       "the state store on disk",
       "warning",
-      "npm install lmdb, or set `store.state: memory` (state is then rebuilt from the log at each start).",
+      "Run `npm install lmdb`, or set `store.state: memory` (the state is then rebuilt from the log at each start).",
     ),
     ...(await checkSerial(config.serial)),
     await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript"),
@@ -110,12 +110,12 @@ async function checkBroker(
   };
   const problem = await tryBroker(login);
   return problem === undefined
-    ? finding(check, "ok", `${withoutSecrets(url)} lets ${username ?? "the gateway"} in`)
+    ? finding(check, "ok", `${withoutSecrets(url)} accepts the log-in of ${username ?? "the gateway"}`)
     : finding(check, "failed", problem.detail, problem.advice);
 }
 
 const BROKER_THERE =
-  " A broker that runs here already (mosquitto) can be the gateway's: mqtt.mode external, with its mqtt.url.";
+  " To use a broker that already runs here, such as mosquitto, set mqtt.mode to external and set mqtt.url.";
 
 function checkPort(check: string, host: string, port: number, more = ""): Promise<Finding> {
   return new Promise((resolve) => {
@@ -126,7 +126,7 @@ function checkPort(check: string, host: string, port: number, more = ""): Promis
         finding(
           check,
           "failed",
-          `${host}:${port} ${taken ? "is taken" : error.message}`,
+          `${host}:${port} ${taken ? "is in use" : error.message}`,
           taken
             ? `Stop the other process (it may be this gateway), or set another port.${more}`
             : "Choose an address of this machine.",
@@ -164,13 +164,13 @@ async function checkData(data: string): Promise<readonly Finding[]> {
         "free space",
         freeMb < FREE_MB_MIN ? "warning" : "ok",
         `${freeMb} MB`,
-        freeMb < FREE_MB_MIN ? "Free space, or lower store.retentionMb." : "",
+        freeMb < FREE_MB_MIN ? "Free some disk space, or lower store.retentionMb." : "",
       ),
       finding(
         "disk sync",
         slow ? "warning" : "ok",
-        `${median.toFixed(1)} ms a sync`,
-        slow ? "Acknowledgements wait for this; a faster disk helps." : "",
+        `${median.toFixed(1)} ms per sync`,
+        slow ? "Every acknowledgement waits for a disk sync, so a faster disk lowers latency." : "",
       ),
     ];
   } catch (error) {
@@ -179,7 +179,7 @@ async function checkData(data: string): Promise<readonly Finding[]> {
         "data folder",
         "failed",
         (error as Error).message,
-        "Choose a folder that this user may write, with `data:`.",
+        "Set `data:` to a folder that this user can write to.",
       ),
     ];
   } finally {
@@ -201,7 +201,12 @@ async function checkSerial(links: Config["serial"]): Promise<readonly Finding[]>
       );
       if (code === undefined) return finding(check, "ok", `${port} can be opened`);
       if (code === "ENOENT")
-        return finding(check, "warning", `${port} is not there`, "Plug it in; `tardi ports` lists what is.");
+        return finding(
+          check,
+          "warning",
+          `${port} does not exist`,
+          "Plug the board in. `tardi ports` lists the connected boards.",
+        );
       return finding(
         check,
         "failed",

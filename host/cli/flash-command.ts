@@ -52,7 +52,8 @@ export async function flashCommand(
   const building = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);
   const app = await buildApp({ path, board: options.board });
   const build = await nativeBuild(definition, app, key);
-  if (build === undefined) throw new TardigradeError("INTERNAL", `${definition.name} gave no images.`);
+  if (build === undefined)
+    throw new TardigradeError("INTERNAL", `The build for ${definition.name} produced no images.`);
   const { uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
   const uf2 = uf2Of(definition, options.enrol ? enrolling(definition, build, options.enrol) : build);
   building?.done(`base ${build.base.flashBytes}, app ${build.app.flashBytes} bytes of flash`);
@@ -76,7 +77,9 @@ export async function flashCommand(
   }
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
   print(
-    `${app.manifest.name} ${app.manifest.version} is on the board, which starts it by itself. Its link is its USB port, or UART0 at 115200 baud; \`tardi ports\` lists what is plugged in.`,
+    `${app.manifest.name} ${app.manifest.version} is flashed and starts automatically. The board ` +
+      "communicates over its USB port, or over UART0 at 115200 baud; `tardi ports` lists the connected " +
+      "boards.",
   );
   return { ...build, port: target.port };
 }
@@ -90,7 +93,7 @@ export async function onlyFlasherOf(drive: string): Promise<AsyncDisposable> {
     if (codeOf(cause) !== "LOG_LOCKED") throw cause;
     throw new TardigradeError(
       "LOG_LOCKED",
-      `Another tardi flash is writing to ${drive}; wait until it has ended.`,
+      `Another tardi flash is writing to ${drive}; wait until it has finished.`,
     );
   });
   return { [Symbol.asyncDispose]: lock.release };
@@ -100,12 +103,13 @@ function flashable(definition: BoardDefinition): Required<NativeDefinition> {
   if (definition.kind === "native" && definition.uf2 !== undefined)
     return { ...definition, uf2: definition.uf2 };
   const what = {
-    virtual: "it runs in Node; `tardi build --out FOLDER` and `tardi boards run --image FOLDER` start one",
-    hosted: "it is a program of this machine",
+    virtual:
+      "it runs in Node.js; start one with `tardi build --out FOLDER` and `tardi boards run --image FOLDER`",
+    hosted: "it runs as a program on this machine",
     native: "QEMU runs the flash.bin of `tardi build --out FOLDER` (docs/internals/porting.md)",
   }[definition.kind];
   throw new TardigradeError(
     "BUILD_BOARD",
-    `A ${definition.name} board is not flashed: ${what}. Boards with flash: pico.`,
+    `A ${definition.name} board cannot be flashed: ${what}. To flash real hardware, use --board pico.`,
   );
 }

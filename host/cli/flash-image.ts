@@ -58,12 +58,14 @@ export function isImage(file: string, board: string): boolean {
 export async function flashImageCommand(named: string, options: FlashImageOptions): Promise<void> {
   const flasher = FLASHERS.find(({ boards }) => boards.test(options.board));
   if (flasher === undefined)
-    throw flashFailed(`There is no flasher for "${options.board}". Boards: uno, nano, esp32, pico, pico2.`);
+    throw flashFailed(
+      `Flashing is not supported for the board "${options.board}". Supported boards: uno, nano, esp32, pico, pico2.`,
+    );
   const file = /^(standard)?firmata$/i.test(named) ? standardFirmataPath() : named;
   if (extname(file).toLowerCase() !== flasher.extension)
-    throw flashFailed(`--board ${options.board} takes a ${flasher.extension} file, and ${named} is none.`);
+    throw flashFailed(`--board ${options.board} needs a ${flasher.extension} file, which ${named} is not.`);
   if ((await stat(file)).size > IMAGE_BYTES_MAX)
-    throw flashFailed(`${named} has more than 64 MB: it is no firmware.`);
+    throw flashFailed(`${named} is larger than 64 MB, so it cannot be a firmware image.`);
   const name = basename(file);
   const line = options.json ? undefined : progress(`Flashing ${name}`);
   const shown: FlashProgress = (step, share) => line?.update(`${step} ${Math.floor(100 * share)} %`);

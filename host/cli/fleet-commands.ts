@@ -32,7 +32,7 @@ export async function devicesCommand(options: FleetOptions): Promise<void> {
   if (options.json) return printJson(devices);
   if (devices.length === 0) {
     return print(
-      `No device has said hello at site ${options.site}. Point one at ${options.url}, or try \`tardi start\`.`,
+      `No device has connected to site ${options.site} yet. Connect one to ${options.url}, or try the demo with \`tardi start\`.`,
     );
   }
   const nowMs = systemClock().wallMs();
@@ -91,7 +91,7 @@ export function parsePairs(pairs: readonly string[], nullable: boolean): Record<
     const at = pair.indexOf("=");
     if (at < 1) {
       const example = nullable ? "fanOnC=27.5" : "seconds=5";
-      const blanks = pairs.includes("=") ? " Leave out the blanks around =." : "";
+      const blanks = pairs.includes("=") ? " Leave out the spaces around =." : "";
       throw new TardigradeError(
         "REQUEST_INVALID",
         `"${pair}" is not name=value, for example ${example}.${blanks}`,
@@ -162,7 +162,7 @@ export function printShadow(shadow: ShadowView, options: Pick<FleetOptions, "jso
   print(`${shadow.device}  desired version ${shadow.version}, reported ${shadow.reportedVersion}`);
   print(
     rows.length === 0
-      ? "Nothing is desired or reported yet."
+      ? "The device has no desired or reported settings yet."
       : table(["key", "desired", "reported", ""], rows),
   );
   for (const { key, writes } of shadow.conflicts ?? []) {
@@ -170,7 +170,7 @@ export function printShadow(shadow: ShadowView, options: Pick<FleetOptions, "jso
       ({ gateway, value = "removed" }) => `${value}${gateway ? ` at ${gateway}` : ""}`,
     );
     print(
-      `${red("conflict")}  ${key}: ${first} counts, not ${others.join(" or ")}. Set it again to resolve that.`,
+      `${red("conflict")}  ${key}: ${first} is in effect, not ${others.join(" or ")}. Set the value again to resolve the conflict.`,
     );
   }
 }

@@ -126,7 +126,8 @@ async function serve(
   hangups.reload = () => undefined;
   if (how === "changed" || how === "settings") {
     note(
-      `The gateway begins anew, ${how === "settings" ? "with other settings" : wasAlone ? "as the first box of its site" : "alone"}.`,
+      "The gateway is restarting " +
+        `${how === "settings" ? "with new settings" : wasAlone ? "as the first node of its site" : "alone"}.`,
     );
     await closeOrLeave(running, options);
     return "again";
@@ -141,7 +142,7 @@ async function serve(
     await closeOrLeave(running, options);
     return "again";
   }
-  note(`The gateway ends: ${how.message}`);
+  note(`The gateway is stopping: ${how.message}`);
   endWithin(FAILED_MS, 1);
   await running.close().catch(() => undefined);
   return 1;
@@ -150,7 +151,9 @@ async function serve(
 /** What does not close in time goes with the process, which then begins again in its place. */
 async function closeOrLeave(running: GatewayProcess, options: GatewayRunOptions): Promise<void> {
   const late = setTimeout(becomeAnew, STOP_MS, options);
-  await running.close().catch((error: Error) => note(`The gateway did not end in order: ${error.message}`));
+  await running
+    .close()
+    .catch((error: Error) => note(`The gateway did not shut down cleanly: ${error.message}`));
   clearTimeout(late);
 }
 
@@ -286,13 +289,15 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     if (state.setAside !== undefined)
       gateway.errorMonitor.raise("state-set-aside", {
         code: "STATE_CORRUPT",
-        message: `The state was damaged and is built anew from the log; what is older than the log stands in ${state.setAside}. \`tardi repair\` brings back what can be read of it.`,
+        message:
+          "The state database was damaged and is being rebuilt from the log. Data that is older than the log " +
+          `was moved to ${state.setAside}; \`tardi repair\` can recover what is readable.`,
       });
     if (broker.isDamaged === true)
       gateway.errorMonitor.raise("broker-damaged", {
         code: "LOG_DAMAGED",
         message:
-          "What the broker kept is damaged: retained messages or sessions are missing. The rest is in use. Check the disk.",
+          "The broker's saved data is damaged, so some retained messages or sessions are missing. The rest is in use. Check the disk.",
       });
     await openObservers(config, {
       gateway,
@@ -344,7 +349,8 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       failed: failed.promise,
       reload: () => {
         logger.info(
-          "reloading certificates and the token; tardigrade.yaml needs a restart, or `tardi config set`",
+          "reloading the certificates and the token file; to change other settings, use `tardi config set`, " +
+            "or edit tardigrade.yaml and restart",
         );
         certificates.look();
         token.reload();

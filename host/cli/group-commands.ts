@@ -43,7 +43,7 @@ interface Asked {
 /** A line that counts, then those that failed; the exit code says whether any did. */
 async function ask({ group, verb, request, timeoutMs, deed }: Asked, options: FleetOptions): Promise<void> {
   const tag = tagOf(group);
-  const line = options.json ? undefined : progress(`Asking tag:${tag}`);
+  const line = options.json ? undefined : progress(`Sending to tag:${tag}`);
   const onProgress = (data: unknown): void => {
     const { devices, done, failed } = data as GroupProgress;
     line?.update(`${done} of ${devices}${failed === 0 ? "" : `, ${failed} failed`}`);

@@ -63,7 +63,7 @@ export async function recoveryCommand(
     by === undefined ? message : `${message} (${by})`,
   ]);
   print(
-    `\n${rows.length === 0 ? "Nothing had to be repaired." : table(["when", "what", "outcome", "times", ""], rows)}`,
+    `\n${rows.length === 0 ? "No automatic recovery has been needed." : table(["when", "what", "outcome", "times", ""], rows)}`,
   );
 }
 

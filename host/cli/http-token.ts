@@ -17,7 +17,8 @@ export interface HttpToken {
 export function openHttpToken({ http }: Config, logger: Logger): HttpToken {
   const { token = http.tokenFile && firstLineOf(http.tokenFile), tokenFile } = http;
   if (token === undefined) return { options: {}, reload: () => undefined };
-  if (token === "") logger.warn("the token file is empty: nobody gets in with http.token", { tokenFile });
+  if (token === "")
+    logger.warn("the token file is empty, so nobody can log in with http.token", { tokenFile });
   let current = token;
   const listeners = new Set<(renewed: string) => void>();
   return {
@@ -30,7 +31,7 @@ export function openHttpToken({ http }: Config, logger: Logger): HttpToken {
         current = renewed;
         for (const listener of listeners) listener(renewed);
       } catch (error) {
-        logger.error("the former token stays in force", { error });
+        logger.error("the token could not be reloaded, so the previous one stays in use", { error });
       }
     },
   };

@@ -83,7 +83,7 @@ export class LiveTable {
 
   render(rowsMax: number): string {
     if (this.#devices.size === 0) {
-      return `No device has spoken on tardi/${this.#site}/ yet. Devices appear when they say hello to a gateway of this site.`;
+      return `No device has sent a message on tardi/${this.#site}/ yet. Devices appear here once they connect to a gateway of this site.`;
     }
     const nowMs = this.#clock.wallMs();
     const ids = [...this.#devices.keys()].sort();

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { addAccess, addAudit } from "./access-options.ts";
 import { addAlerts } from "./alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./check/check-options.ts";
@@ -16,6 +17,7 @@ import { addEnrol, enrolOption } from "./enrol/enrol-options.ts";
 import { addExport } from "./export/export-options.ts";
 import { addFleet } from "./fleet-options.ts";
 import { addGossip } from "./gossip/gossip-options.ts";
+import { layOutHelp } from "./help-layout.ts";
 import { addInspect } from "./inspect/options.ts";
 import { printError } from "./output.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
@@ -60,7 +62,8 @@ function weatherCsv(): string {
   } catch (cause) {
     throw new TardigradeError(
       "DEPENDENCY_MISSING",
-      "The sample series are not installed with the package. Give your own: --csv FILE --column NAME:LOW:HIGH, or npm install @observablehq/sample-datasets.",
+      "The sample data is not installed. Give your own with --csv FILE --column NAME:LOW:HIGH, or run " +
+        "npm install @observablehq/sample-datasets.",
       { cause },
     );
   }
@@ -73,25 +76,28 @@ function version(): string {
 function addStart(program: Command): void {
   program
     .command("start")
-    .description("run a gateway and virtual boards that replay real series; count everything at the end")
-    .option("--for <seconds>", "end after so long; without it Ctrl-C ends", seconds)
-    .option("--report <file>", "write the report as JSON")
+    .description(
+      "run a demo with a gateway and simulated boards that replay recorded data, and check at the end that no reading was lost",
+    )
+    .option("--for <seconds>", "stop after this many seconds (default: run until Ctrl-C)", seconds)
+    .option("--report <file>", "write the final report to this file as JSON")
     .option("--port <n>", "MQTT port", integer(1, 65535), MQTT_PORT)
     .option("--http-port <n>", "HTTP port", integer(1, 65535), HTTP_PORT)
-    .option("--virtual <n>", "virtual boards", integer(1, 5000), 10)
-    .option("--pico <n>", "emulated Picos", integer(0, 16), 1)
-    .option("--no-uno", "without the emulated Arduino Uno")
-    .option("--no-weather", "without the weather station")
+    .option("--virtual <n>", "number of virtual boards", integer(1, 5000), 10)
+    .option("--pico <n>", "number of emulated Picos", integer(0, 16), 1)
+    .option("--no-uno", "do not start the emulated Arduino Uno")
+    .option("--no-weather", "do not start the simulated weather station")
     .option(
       "--gateways <n>",
-      "gateways that share the devices and copy each other's logs; of those that are killed every second loses its disk",
+      "number of gateways, which share the devices and replicate each other's logs; with --kill-gateway, " +
+        "every second kill also erases that gateway's disk",
       integer(1, 5),
       1,
     )
     .addOption(
       new Option(
         "--coordination <what>",
-        "what says which gateway serves which device: our replicated store, or etcd, which must be installed",
+        "where the gateways record who owns each device: the built-in replicated store, or etcd (which must be installed)",
       )
         .choices(["store", "etcd"])
         .default("store"),
@@ -99,40 +105,46 @@ function addStart(program: Command): void {
     .addOption(
       new Option(
         "--own-brokers",
-        "a broker in each of 3 or more gateways, killed with it, in the place of one for all",
+        "give each gateway its own embedded broker instead of one shared broker; needs 3 or more gateways",
       ).conflicts("coordination"),
     )
-    .option("--kill-gateway <seconds>", "kill -9 a gateway on that beat and start it again", seconds)
+    .option(
+      "--kill-gateway <seconds>",
+      "kill a gateway with SIGKILL at this interval, and restart it",
+      seconds,
+    )
     .option(
       "--apply <runs>",
-      "run `config apply` on the virtual boards so often, check each, and end",
+      "run `config apply` on the virtual boards this many times, check each result, and exit",
       integer(1, 1000),
     )
     .addOption(
       new Option(
         "--rollout",
-        "update 200 boards and two Picos in waves, then try a faulty version; of three gateways the leading one is killed in each wave",
+        "update 200 virtual boards and two Picos in waves, then try a faulty version; the leader of three " +
+          "gateways is killed in each wave",
       )
         .implies({ virtual: 200, pico: 2, gateways: 3, uno: false, weather: false })
         .conflicts(["apply", "killGateway", "app"]),
     )
-    .option("--app <file>", "firmware", "firmware/apps/greenhouse/app.ts")
-    .option("--csv <file>", "series to replay, with a header line")
+    .option("--app <file>", "source file of the app that the boards run", "firmware/apps/greenhouse/app.ts")
+    .option("--csv <file>", "CSV file of sensor values to replay, with a header line")
     .option(
       "--column <name:low:high>",
-      "column for the next ADC channel and its scale; repeat for more",
+      "CSV column to feed to the next ADC channel, with its values at zero and at full scale; repeat the option for more channels",
       column,
     )
-    .option("--site <name>", "site", "home")
-    .option("--data <folder>", "keep the data here instead of in a temporary folder")
-    .option("--json", "the report as JSON on standard output")
+    .option("--site <name>", "site name", "home")
+    .option("--data <folder>", "keep the data in this folder instead of a temporary one")
+    .option("--json", "print the report as JSON")
     .option(
       "--drill",
-      "instead: inject faults into a simulated site and show each one's alert; then a week, or --for, without",
+      "run an alert drill instead: inject faults into a simulated site and show each alert, then " +
+        "simulate a week (or --for) without faults",
     )
     .option(
       "--seed <n>",
-      "with --drill: draw the faults, some with causes elsewhere",
+      "with --drill: choose random faults from this seed, including faults with indirect causes",
       integer(0, 0xffff_ffff),
     )
     .action(async (options) => {
@@ -145,7 +157,7 @@ function addStart(program: Command): void {
       if (!existsSync(csv))
         throw new TardigradeError(
           "FILE_UNREADABLE",
-          `There is no file ${csv}. --csv names a table with a header line.`,
+          `There is no file ${csv}. --csv needs a CSV file with a header line.`,
         );
       const app = options.app.startsWith("firmware/") ? join(packageRoot(), options.app) : options.app;
       process.exitCode = await startCommand({
@@ -161,57 +173,84 @@ function addBuild(program: Command): void {
   program
     .command("build <app>")
     .description("compile an app.ts for a board")
-    .addOption(new Option("--board <name>", "board").default("virtual"))
-    .option("--out <folder>", "write the image")
+    .addOption(new Option("--board <name>", "type of board").default("virtual"))
+    .option("--out <folder>", "write the firmware image to this folder")
     .addOption(trustOption().conflicts("raft"))
-    .option("--stats", "what takes flash and RAM, function by function")
-    .option("--json", "sizes and capabilities as JSON")
-    .option("--raft", "for a board that agrees with two others, and has no gateway")
+    .option("--stats", "show the flash and RAM that each function uses")
+    .option("--json", "print sizes and capabilities as JSON")
+    .option("--raft", "build for a board that runs Raft consensus with two other boards and has no gateway")
     .action(async (app, options) => (await import("./build-command.ts")).buildCommand(app, options));
   program
     .command("flash <app>")
     .description(
-      "put on a board: an app.ts, one of ours by name (blink, check), firmata, or a .uf2, .hex or .bin",
+      "flash a board with an app.ts, a bundled app (blink, check), firmata, or a .uf2, .hex or .bin image",
     )
-    .requiredOption("--board <name>", "pico; for images also pico2, uno, nano, esp32")
+    .requiredOption(
+      "--board <name>",
+      "type of board: pico, or for prebuilt images also pico2, uno, nano or esp32",
+    )
     .addOption(trustOption())
     .addOption(enrolOption())
-    .option("--drive <path>", "drive of its boot loader; found by itself without")
-    .option("--port <path>", "serial port of an Uno or ESP32, or of one among several Picos")
-    .option("--baud <n>", "instead of the boot loader's usual rates", integer(1200, 4_000_000))
-    .option("--address <n>", "where an ESP32's image goes, such as 0x10000", integer(0, 2 ** 27))
-    .option("--json", "JSON on standard output")
+    .option("--drive <path>", "path of the board's boot loader drive (default: detected automatically)")
+    .option("--port <path>", "serial port of an Uno or ESP32, or of a Pico if several are connected")
+    .option(
+      "--baud <n>",
+      "baud rate to use instead of the boot loader's usual rates",
+      integer(1200, 4_000_000),
+    )
+    .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
+    .option("--json", "print the result as JSON")
     .action(async (app, options, command: Command) => {
       const { isImage, flashImageCommand } = await import("./flash-image.ts");
       if (options.enrol && options.trust === undefined)
-        command.error("error: --enrol needs the base that takes updates: add --trust KEY");
+        command.error("error: --enrol needs firmware that accepts signed updates: add --trust KEY");
       if (options.trust !== undefined && isImage(app, options.board))
-        command.error("error: --trust is for an app.ts on a pico; a ready image is flashed as it is");
+        command.error(
+          "error: --trust works only for an app.ts on a pico; a prebuilt image is flashed unchanged",
+        );
       if (isImage(app, options.board)) await flashImageCommand(app, options);
       else await (await import("./flash-command.ts")).flashCommand(app, options);
     });
-  const boards = program.command("boards").description("run virtual boards, check a real one");
+  const boards = program.command("boards").description("run virtual boards, or test a real board");
   addCheck(boards, version);
   boards
     .command("run")
-    .description("run virtual boards against a broker; JSON lines, or in a terminal keys for their parts")
-    .requiredOption("--image <folder>", "what `tardi build --out` wrote")
-    .option("--url <url>", "MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
-    .option("--site <name>", "site", "home")
-    .option("--count <n>", "boards", integer(1, 5000), 1)
-    .option("--prefix <name>", "device ids are PREFIX-01, PREFIX-02, …", "board")
-    .option("--csv <file>", "series to replay")
-    .option("--column <name:low:high>", "column for the next ADC channel and its scale", column)
-    .option("--row-ms <n>", "milliseconds a row", integer(1, 86_400_000), 1000)
-    .option(
-      "--pico-image <file>",
-      "flash image of emulated Picos, `tardi build --board pico --out` writes it",
+    .description(
+      "run virtual boards that connect to a broker; prints JSON lines, or in a terminal lets you operate " +
+        "their simulated parts with keys",
     )
-    .option("--pico-port <n>", "an emulated Pico, with its UART on that TCP port; repeat for more", ports)
-    .option("--weather-image <folder>", "one board more, weather-01, whose BME280 gets changing weather")
-    .option("--uno-hex <file>", "sketch of an emulated Arduino Uno, Intel HEX")
-    .option("--uno-port <n>", "its serial port as a TCP port", integer(1, 65535))
-    .option("--username <name>", "for the broker; the password comes from TARDIGRADE_MQTT_PASSWORD")
+    .requiredOption("--image <folder>", "folder that `tardi build --out` wrote")
+    .option("--url <url>", "URL of the MQTT broker", brokerUrl, `mqtt://127.0.0.1:${MQTT_PORT}`)
+    .option("--site <name>", "site name", "home")
+    .option("--count <n>", "number of boards", integer(1, 5000), 1)
+    .option(
+      "--prefix <name>",
+      "prefix of the device ids, which become PREFIX-01, PREFIX-02 and so on",
+      "board",
+    )
+    .option("--csv <file>", "CSV file of sensor values to replay")
+    .option(
+      "--column <name:low:high>",
+      "CSV column to feed to the next ADC channel, with its values at zero and at full scale",
+      column,
+    )
+    .option("--row-ms <n>", "milliseconds between two rows of the CSV file", integer(1, 86_400_000), 1000)
+    .option("--pico-image <file>", "flash image for emulated Picos, from `tardi build --board pico --out`")
+    .option(
+      "--pico-port <n>",
+      "start an emulated Pico with its UART on this TCP port; repeat the option for more Picos",
+      ports,
+    )
+    .option(
+      "--weather-image <folder>",
+      "also run this image as the board weather-01, with a simulated BME280 weather sensor",
+    )
+    .option("--uno-hex <file>", "run this sketch (Intel HEX) on an emulated Arduino Uno")
+    .option("--uno-port <n>", "TCP port on which to expose the emulated Uno's serial port", integer(1, 65535))
+    .option(
+      "--username <name>",
+      "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
+    )
     .action(async (options) => {
       const { runBoards } = await import("./boards-run.ts");
       await runBoards(withPassword({ ...options, columns: options.column ?? [] }));
@@ -221,26 +260,26 @@ function addBuild(program: Command): void {
 function addPorts(program: Command): void {
   program
     .command("ports")
-    .description("serial ports of this machine, and what is plugged in")
-    .option("--json", "JSON on standard output")
+    .description("list this machine's serial ports and the boards connected to them")
+    .option("--json", "print the result as JSON")
     .action(async (options) => (await import("./ports-command.ts")).portsCommand(options));
 }
 
 function addGateway(program: Command): void {
   const config = (command: Command) =>
-    command.option("--config <file>", "tardigrade.yaml (the one here when there is one)");
-  config(program.command("gateway").description("the gateway").command("run"))
-    .description("run a gateway until it is told to stop")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--announce", 'say {"type":"ready"} on standard output when it serves')
+    command.option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)");
+  config(program.command("gateway").description("run a gateway").command("run"))
+    .description("run a gateway until it is stopped")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
       becomeSmall();
       process.exitCode = await (await import("./gateway-run.ts")).gatewayCommand(options);
     });
   config(program.command("doctor"))
-    .description("check this machine, the configuration, and the brokers that it names")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .description("check this machine, the configuration and the configured brokers for problems")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (options) => {
       const { configOf } = await import("./config-file.ts");
       const { doctorCommand } = await import("./doctor.ts");
@@ -248,158 +287,59 @@ function addGateway(program: Command): void {
       process.exitCode = await doctorCommand(loaded, source, options.json === true);
     });
   config(program.command("repair"))
-    .description("show what is damaged in a stopped gateway's data, and mend what can be")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--salvage", "bring back the history that can be read of a state that was set aside")
-    .option("--fresh", "set log and state aside and start without them; users and keys stay")
-    .option("--json", "JSON on standard output")
+    .description("check a stopped gateway's data for damage, and repair what can be repaired")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--salvage", "recover the readable history from a damaged state database that was moved aside")
+    .option("--fresh", "move the log and the state aside and start empty; users and keys are kept")
+    .option("--json", "print the result as JSON")
     .action(async (options) => {
       const data = (await import("./config-file.ts")).dataOf(options);
       process.exitCode = await (await import("./repair.ts")).repairCommand(data, options);
     });
   config(program.command("backup <file>"))
-    .description("write a gateway's data into one file; of a running one by way of a copy beside that file")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .description(
+      "back up a gateway's data to one file; if the gateway is running, a temporary copy is made next to that file",
+    )
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("./config-file.ts")).dataOf(options);
       await (await import("./backup.ts")).backupCommand(data, file, options.json === true);
     });
   config(program.command("restore <file>"))
-    .description("restore a backup, or a folder into which it was unpacked, into an empty data folder")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .description("restore a backup file, or an unpacked backup, into an empty data folder")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("./config-file.ts")).dataOf(options);
       await (await import("./restore.ts")).restoreCommand(file, data, options.json === true);
     });
 }
 
-/** With the data folder, in which whatever the command writes is its owner's alone. */
-async function located<T extends { readonly data?: string; readonly config?: string }>(options: T) {
-  (await import("./private-files.ts")).writePrivately();
-  return { ...options, data: (await import("./config-file.ts")).dataOf(options) };
-}
-
-function addAccess(program: Command): void {
-  const commands = () => import("./access-commands.ts");
-  const folder = (command: Command) =>
-    command
-      .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-      .option("--data <folder>", "data folder, instead of the configuration's")
-      .option("--json", "JSON on standard output");
-  const all = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
-  const user = program.command("user").description("people who may use a gateway");
-  folder(user.command("add <name>").description("add one; without --password-stdin a password is made"))
-    .requiredOption("--role <role>", "viewer reads, operator also commands, admin also sees the audit")
-    .option("--password-stdin", "take the password from the first line of standard input")
-    .action(async (name, options) => (await commands()).userAdd(name, await located(options)));
-  folder(
-    user.command("password <name>").description("a new password; who is logged in with the old one is out"),
-  )
-    .option("--password-stdin", "take it from the first line of standard input; one is made without")
-    .action(async (name, options) => (await commands()).userPassword(name, await located(options)));
-  folder(user.command("role <name> <role>").description("make somebody viewer, operator or admin")).action(
-    async (name, role, options) => (await commands()).userRole(name, role, await located(options)),
-  );
-  const token = program.command("token").description("tokens of programs: scripts, Prometheus, CI");
-  folder(token.command("add <name>").description("make one; it is shown once"))
-    .requiredOption("--role <role>", "viewer, operator or admin")
-    .option("--days <days>", "valid for so long; for ever without", integer(1, 36_500))
-    .action(async (name, options) => (await commands()).tokenAdd(name, await located(options)));
-  const device = program.commands.find((command) => command.name() === "device") as Command;
-  folder(device.command("add <id>").description("make a password for a device; it is shown once"))
-    .option(
-      "--topic <filter>",
-      "of a device that speaks no Tardigrade, such as tele/plug/#; once or more",
-      all,
-    )
-    .action(async (id, options) => (await commands()).deviceAdd(id, await located(options)));
-  folder(device.command("acl <file>").description("write mosquitto's acl_file"))
-    .option("--passwords <file>", "and its password_file")
-    .option("--gateway <name>", "user name of the gateway at mosquitto", "tardigrade")
-    .action(async (acl, options) => {
-      const place = (await import("./config-file.ts")).placeOf(options);
-      (await import("./mosquitto-files.ts")).mosquittoFiles({ ...options, ...place, acl });
-    });
-  folder(
-    device.command("rekey <id>").description("a new password for a device; the old one ends at once"),
-  ).action(async (id, options) => (await commands()).deviceRekey(id, await located(options)));
-  const access = program.command("access").description("whether a gateway asks who comes");
-  folder(access.command("show").description("who has to log in, and how many could")).action(
-    async (options) => (await commands()).accessShow(await located(options)),
-  );
-  folder(
-    access
-      .command("open")
-      .description("let everybody on this machine in, once no user, token or device is left"),
-  ).action(async (options) => (await commands()).accessOpen(await located(options)));
-  for (const [what, command] of Object.entries({ user, token, device }) as ["user", Command][]) {
-    folder(command.command("list").description(`every ${what}`)).action(async (options) =>
-      (await commands()).list(what, await located(options)),
-    );
-    folder(command.command(`revoke <${what === ("token" as string) ? "id" : "name"}>`))
-      .description(`take a ${what}'s access away, at once`)
-      .action(async (name, options) => (await commands()).revoke(what, name, await located(options)));
-  }
-}
-
-function addAudit(program: Command): void {
-  const commands = () => import("./audit-commands.ts");
-  const folder = (command: Command) =>
-    command
-      .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-      .option("--data <folder>", "data folder, instead of the configuration's");
-  const audit = program
-    .command("audit")
-    .description("who did what on a gateway, from where, and how it ended");
-  folder(audit.command("search [text]", { isDefault: true }))
-    .description("newest first; text is part of an action, a command or its arguments")
-    .option("--who <name>", "part of a name or an address")
-    .option("--device <id>", "part of the device or name it was done to")
-    .option("--on <day>", "that day, such as 2026-03-03")
-    .option("--from <time>", "from that day or time on")
-    .option("--to <time>", "up to that time, or the end of that day")
-    .option("--via <way>", "http, mqtt or cli")
-    .option("--failed", "only what was refused or did not end well")
-    .option("--limit <entries>", "so many at most", integer(1, 1_000_000), 100)
-    .option("--json", "JSON on standard output")
-    .action(async (text, options) => (await commands()).auditSearch(text, await located(options)));
-  folder(audit.command("export <file>"))
-    .description("write all of it as a table (CSV); what was exported may make room")
-    .option("--from <time>", "from that day or time on")
-    .option("--to <time>", "up to that time, or the end of that day")
-    .action(async (file, options) => (await commands()).auditExport(file, await located(options)));
-  folder(audit.command("check"))
-    .description("whether an entry was changed or taken out")
-    .option("--json", "JSON on standard output")
-    .action(async (options) => {
-      process.exitCode = (await commands()).auditCheck(await located(options));
-    });
-}
-
 function addPlugin(program: Command): void {
-  const plugin = program.command("plugin").description("decoders of plain MQTT devices, as WebAssembly");
+  const plugin = program
+    .command("plugin")
+    .description("build and test WebAssembly plugins that decode messages of third-party devices");
   plugin
     .command("build <source>")
-    .description("AssemblyScript (.ts) or JavaScript (.js) to a component")
-    .option("--out <file>", "where to write it; beside the source without")
-    .option("--json", "JSON on standard output")
+    .description("compile AssemblyScript (.ts) or JavaScript (.js) into a plugin (a WebAssembly component)")
+    .option("--out <file>", "output file (default: next to the source file)")
+    .option("--json", "print the result as JSON")
     .action(async (source, options) =>
       (await import("./plugin-commands.ts")).pluginBuildCommand(source, options),
     );
   plugin
     .command("run <file>")
-    .description("show what a component makes of a message, within a gateway's bounds")
-    .requiredOption("--topic <topic>", "topic of the message")
-    .option("--payload <text>", "its payload as text")
-    .option("--hex <digits>", "its payload as hexadecimal digits")
-    .option("--set <state=value>", "show what is published to set a state of the device")
-    .option("--device <name>", "that device; the one in the message without")
-    .option("--family <name>", "first part of the id", "plugin")
-    .option("--time <ms>", "longest time of a call", integer(1, 10_000), 50)
-    .option("--memory <mb>", "memory it may have", integer(1, 256), 16)
-    .option("--json", "JSON on standard output")
+    .description("show how a plugin decodes one message, with the same limits as in a gateway")
+    .requiredOption("--topic <topic>", "MQTT topic of the message")
+    .option("--payload <text>", "payload of the message, as text")
+    .option("--hex <digits>", "payload of the message, as hexadecimal digits")
+    .option("--set <state=value>", "show what the plugin publishes to set this state on the device")
+    .option("--device <name>", "device for --set (default: the device that sent the message)")
+    .option("--family <name>", "prefix of the device ids", "plugin")
+    .option("--time <ms>", "time limit for one call of the plugin, in milliseconds", integer(1, 10_000), 50)
+    .option("--memory <mb>", "memory limit of the plugin, in megabytes", integer(1, 256), 16)
+    .option("--json", "print the result as JSON")
     .action(async (file, options) => (await import("./plugin-commands.ts")).pluginRunCommand(file, options));
 }
 
@@ -408,7 +348,9 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   const program = new Command("tardi");
   configure(program);
   program
-    .description("Tardigrade: firmware in TypeScript, a gateway that loses nothing, boards simulated.")
+    .description(
+      "Tardigrade builds and simulates microcontroller firmware, and runs gateways that store device readings reliably.",
+    )
     .version(version())
     .showSuggestionAfterError();
   addStart(program);
@@ -433,6 +375,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addGossip(program);
   addProxy(program);
   addWorld(program);
+  layOutHelp(program);
   hintUsage(program);
   return program;
 }

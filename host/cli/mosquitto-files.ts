@@ -23,7 +23,7 @@ export function mosquittoFiles(options: {
   if (json) return printJson({ acl, passwords });
   print(`Written: ${[acl, passwords].filter((path) => path !== undefined).join(", ")}.`);
   print(
-    `In mosquitto.conf: allow_anonymous false, acl_file, password_file; then add the gateway's own password with`,
+    "In mosquitto.conf, set allow_anonymous false, acl_file and password_file. Then add the gateway's password with",
   );
   print(`mosquitto_passwd for the user ${gateway}, and reload mosquitto (SIGHUP) after each change.`);
 }

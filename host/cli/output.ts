@@ -140,12 +140,12 @@ function systemWords(error: unknown): string | undefined {
   if (isTardigradeError(error) || path === undefined) return undefined;
   const words: Readonly<Record<string, string>> = {
     ENOENT: `There is no ${path}.`,
-    EACCES: `This user may not use ${path}. Change its owner or mode, or name another.`,
-    EPERM: `This user may not use ${path}. Change its owner or mode, or name another.`,
-    EISDIR: `${path} is a folder, and a file is wanted.`,
-    ENOTDIR: `${path} goes through a file, and a folder is wanted.`,
+    EACCES: `This user has no permission for ${path}. Change its owner or mode, or use another path.`,
+    EPERM: `This user has no permission for ${path}. Change its owner or mode, or use another path.`,
+    EISDIR: `${path} is a folder, but a file is needed.`,
+    ENOTDIR: `Part of the path ${path} is a file, but a folder is needed.`,
     ENOSPC: `The disk of ${path} is full.`,
-    EROFS: `The disk of ${path} can only be read.`,
+    EROFS: `The disk of ${path} is read-only.`,
   };
   return words[code ?? ""];
 }

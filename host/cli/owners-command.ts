@@ -35,7 +35,9 @@ export async function ownersCommand(devices: readonly string[], options: OwnersO
     return roster.members.length > 0 ? 0 : 1;
   }
   if (roster.members.length === 0 && live.length === 0) {
-    print(`No gateway shares devices under "${options.prefix}/": name the site with --site.`);
+    print(
+      `No gateways are registered under "${options.prefix}/" in the store: give the site's name with --site.`,
+    );
     return 1;
   }
   const all = roster.members.reduce((sum, { weight }) => sum + weight, 0);
@@ -63,7 +65,11 @@ export async function ownersCommand(devices: readonly string[], options: OwnersO
     );
   }
   if (!isSettled)
-    print(dim("A handover is under way: what moves is served by nobody until all have adopted the roster."));
+    print(
+      dim(
+        "A handover is under way: devices that change owner have none until all gateways have adopted the new member list.",
+      ),
+    );
   return roster.members.length > 0 ? 0 : 1;
 }
 

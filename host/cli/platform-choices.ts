@@ -12,36 +12,37 @@ interface Choice {
 /** None weakens what an acknowledgement means, or shortens what is kept on lasting storage. */
 export const CHOICES: readonly Choice[] = [
   {
-    where: "at most 512 MB of memory, or none stated",
+    where: "at most 512 MB of memory, or an unknown amount",
     holds: ({ memoryMb }) => memoryMb <= 512,
     settings: { "limits.pendingMb": 4 },
-    why: "while the disk stalls, messages wait on the devices",
+    why: "while the disk is slow, messages wait on the devices instead of in memory",
   },
   {
     where: "less than one core",
     holds: ({ cores }) => cores < 1,
     settings: { "tracing.ratio": 0.01 },
-    why: "where tracing is on, fewer messages are sampled; slow and failed ones are still kept",
+    why: "if tracing is on, fewer messages are sampled; slow and failed ones are still kept",
   },
   {
     where: "data on an SD card",
     holds: ({ storage }) => storage === "SD card",
     settings: { "store.syncPauseMs": 100, "store.stateSeconds": 30 },
-    why: "fewer, larger writes wear it less; an acknowledgement comes up to 0.1 s later",
+    why: "fewer, larger writes wear the card less; acknowledgements come up to 0.1 s later",
   },
   {
-    where: "a function or WebAssembly host without a share",
+    where: "a serverless function or WebAssembly host without a network share",
     holds: ({ kind, storage }) =>
       storage === "temporary storage" && (kind === "serverless function" || kind === "WebAssembly host"),
     settings: { "store.state": "memory", "store.segmentMb": 2, "store.retentionMb": 64 },
-    why: "its files are few and short-lived, and often count as memory",
+    why: "storage there is small and short-lived, and often counts as memory",
   },
 ];
 
 export const STORAGE_WARNINGS: Partial<Record<Platform["storage"], string>> = {
   "temporary storage":
-    "What is acknowledged may go with the container or the power: put `data` on a volume or disk.",
-  "network share": "Locks and mapped files are not safe on a share: put `data` on a local disk.",
+    "Acknowledged data can be lost when the container stops or the power fails: put `data` on a volume or disk.",
+  "network share":
+    "File locks and memory-mapped files are not safe on a network share: put `data` on a local disk.",
 };
 
 export function choicesFor(platform: Platform): Choice["settings"] {

@@ -57,7 +57,7 @@ export async function pluginRunCommand(file: string, options: PluginRunOptions):
     let publish: Publish | undefined;
     if (wanted !== undefined) {
       const name = device ?? decoded?.name;
-      if (name === undefined) throw wrong("Of which device? The message names none; say --device NAME.");
+      if (name === undefined) throw wrong("The message names no device; give one with --device NAME.");
       publish = publishOf(await runner.call({ kind: "encode", device: name, ...wanted }), ["#"]);
     }
     if (json) return printJson({ decoded: decoded ?? null, ...(wanted && { publish: shown(publish) }) });
@@ -69,7 +69,8 @@ export async function pluginRunCommand(file: string, options: PluginRunOptions):
 }
 
 function payloadOf({ payload, hex }: PluginRunOptions): Uint8Array {
-  if ((payload === undefined) === (hex === undefined)) throw wrong("Say --payload TEXT or --hex DIGITS.");
+  if ((payload === undefined) === (hex === undefined))
+    throw wrong("Give the payload with --payload TEXT or --hex DIGITS.");
   if (payload !== undefined) return new TextEncoder().encode(payload);
   const digits = (hex ?? "").replaceAll(/[\s:]/g, "");
   if (!/^(?:[0-9a-f]{2})*$/i.test(digits)) throw wrong("--hex takes pairs of hexadecimal digits.");
@@ -92,7 +93,7 @@ function settingOf(text: string): { readonly state: string; readonly value: Valu
 }
 
 function printDecoded(decoded: Decoded | undefined): void {
-  if (decoded === undefined) return print("none of its messages");
+  if (decoded === undefined) return print("the plugin does not handle this message");
   const { device, version, presence, readings, states } = decoded;
   print([device, version, presence].filter((it) => it !== undefined).join("  "));
   const rows = [

@@ -27,7 +27,7 @@ export async function openPlugins(
 ): Promise<OpenedPlugins> {
   const twice = plugins.find(({ family }, at) => plugins.findIndex((it) => it.family === family) !== at);
   if (twice !== undefined) {
-    const message = `Two of plain.plugins are of family "${twice.family}"; each needs its own.`;
+    const message = `Two entries of plain.plugins have the family "${twice.family}"; each needs its own.`;
     throw new TardigradeError("CONFIG_INVALID", message);
   }
   const runners: PluginRunner[] = [];
@@ -69,7 +69,7 @@ export async function openPluginFile(
     return await openPlugin({ ...options, component, world });
   } catch (error) {
     if (!isTardigradeError(error) || error.code === "DEPENDENCY_MISSING") throw error;
-    const message = `${file} is no plugin for this gateway. ${error.message} \`tardi plugin run ${file}\` tries it.`;
+    const message = `${file} is not a valid plugin. ${error.message} Test it with \`tardi plugin run ${file}\`.`;
     throw new TardigradeError(error.code, message, { cause: error, context: error.context });
   }
 }
@@ -78,7 +78,7 @@ async function componentBytes(file: string): Promise<Uint8Array> {
   try {
     const { size } = await stat(file);
     if (size > COMPONENT_BYTES_MAX) {
-      const message = `${file} has ${size} bytes; a plugin has ${COMPONENT_BYTES_MAX} at most.`;
+      const message = `${file} has ${size} bytes, but a plugin can have at most ${COMPONENT_BYTES_MAX}.`;
       throw new TardigradeError("PLUGIN_INVALID", message);
     }
     return new Uint8Array(await readFile(file));

@@ -15,13 +15,13 @@ export async function portsCommand(options: { readonly json?: boolean }): Promis
 /** Boards that wait in their boot loader to be flashed. */
 export function drivesText(drives: readonly Uf2Drive[]): string {
   const rows = drives.map(({ path, boardId, model }) => [path, boardId, model || "–"]);
-  return table(["drive of a boot loader", "board", "model"], rows);
+  return table(["boot loader drive", "board", "model"], rows);
 }
 
 /** The stable path is the one to configure: ttyACM0 is whatever was plugged in first. */
 export function serialText(ports: readonly SerialPortInfo[]): string {
   if (ports.length === 0) {
-    return "No serial port. Plug a board in with a cable that carries data; a container must be given the device.";
+    return "No serial port was found. Connect a board with a data cable, not a charging cable. In a container, pass the device through.";
   }
   const rows = ports.map((port) => [
     port.path,

@@ -41,7 +41,7 @@ export async function repairCommand(
   if (!existsSync(join(data, "log")) && !existsSync(join(data, "state")))
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${folder} holds no gateway's data; name it with --data or --config.`,
+      `${folder} is not a gateway's data folder; give the right one with --data or --config.`,
     );
   // A running gateway has both.
   const locks = [await nodeDisk(data).lock("lock"), await nodeDisk(data).lock("log/lock")];
@@ -84,7 +84,7 @@ async function logPart(data: string): Promise<Part> {
     remedy:
       damage.length === 0
         ? ""
-        : "check the disk; the gateway runs with all the rest, and retention takes the segment in time",
+        : "check the disk; the gateway runs with the rest of the log, and retention deletes the damaged segment in time",
   };
 }
 
@@ -94,7 +94,9 @@ async function statePart(data: string): Promise<Part> {
     part: "state",
     isWhole,
     found: isWhole ? "readable from end to end" : "cannot be read from end to end",
-    remedy: isWhole ? "" : "start the gateway: it sets it aside and builds it anew from the log",
+    remedy: isWhole
+      ? ""
+      : "start the gateway, which moves the damaged state aside and rebuilds it from the log",
   };
 }
 
@@ -103,9 +105,9 @@ function asidePart(data: string): Part[] {
   const segments = readdirSync(join(data, "log")).filter((name) => name.endsWith(".set-aside"));
   const of = (found: string, remedy: string) => ({ part: "set aside", isWhole: false, found, remedy });
   return [
-    ...states.map((name) => of(name, "--salvage brings back the history that can be read of it")),
+    ...states.map((name) => of(name, "run with --salvage to recover its readable history")),
     ...segments.map((name) =>
-      of(`log/${name}`, "it belongs to another log; delete it when nobody misses it"),
+      of(`log/${name}`, "it belongs to a different log; delete it if you do not need it"),
     ),
   ];
 }
@@ -133,7 +135,9 @@ async function startAfresh(data: string): Promise<void> {
   mkdirSync(to);
   for (const name of DATA) if (existsSync(join(data, name))) renameSync(join(data, name), join(to, name));
   mkdirSync(join(data, "log"));
-  print(`What was there stands in ${to}; the gateway starts afresh. Users, keys and the audit stay.`);
+  print(
+    `The old log and state were moved to ${to}, and the gateway will start empty. Users, keys and the audit log are kept.`,
+  );
 }
 
 async function salvage(data: string): Promise<void> {
@@ -146,7 +150,7 @@ async function salvage(data: string): Promise<void> {
       const line = progress(`Reading ${name}`);
       const added = await salvageFrom(join(data, name), store);
       renameSync(join(data, name), join(data, name.replace("set-aside", "salvaged")));
-      line.done(`${added} readings and roll-ups of history brought back`);
+      line.done(`${added} readings and aggregates recovered`);
     }
   } finally {
     await close();

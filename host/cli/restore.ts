@@ -57,7 +57,8 @@ export async function restoreCommand(backup: string, data: string, json: boolean
   line?.done();
   if (json) printJson({ data: resolve(data) });
   else print(`${data} is restored. Start the gateway on it with \`tardi gateway run\`.`);
-  if (hasNewerCredentials) note("Users, tokens and device passwords are the newest ones beside the backup.");
+  if (hasNewerCredentials)
+    note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
   else warnOfCredentials(data);
 }
 
@@ -140,9 +141,10 @@ function warnOfCredentials(data: string): void {
   const { users = [], tokens = [], devices = [] } = readAccess(data) ?? {};
   if (users.length + tokens.length + devices.length === 0) return;
   note(
-    `The backup has the credentials of its time: ${users.length} users, ${tokens.length} tokens and ${devices.length} devices. ` +
-      "If you have revoked one since, revoke it again before you start the gateway. " +
-      "A folder that joins a site takes the site's credentials instead.",
+    `The backup contains the credentials from when it was made: ${users.length} users, ` +
+      `${tokens.length} tokens and ${devices.length} devices. If you have revoked one since, revoke it ` +
+      "again before you start the gateway. A folder that joins a site gets the site's credentials " +
+      "instead.",
   );
 }
 
@@ -160,7 +162,10 @@ export function roomProblem(of: {
 }): string {
   if (of.freeBytes > of.bytes) return "";
   const mb = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MB`;
-  return `The backup takes ${mb(of.bytes)} unpacked, and the disk of ${of.data} has ${mb(of.freeBytes)} free. Free some, or restore to another disk with --data.`;
+  return (
+    `The backup needs ${mb(of.bytes)} when unpacked, but the disk of ${of.data} has only ` +
+    `${mb(of.freeBytes)} free. Free some space, or restore to another disk with --data.`
+  );
 }
 
 /**

@@ -113,7 +113,8 @@ export class ServerCertificate {
     } catch (error) {
       if (!(error instanceof PemError)) throw error;
       this.#unfit = { sinceMs: this.#unfit?.sinceMs ?? clock.monotonicMs(), error };
-      if (isNews) logger.warn(`renewed certificate not taken up yet: ${error.message}`, { server });
+      if (isNews)
+        logger.warn(`the renewed certificate could not be loaded yet: ${error.message}`, { server });
     }
   }
 
@@ -124,7 +125,7 @@ export class ServerCertificate {
       ...(host === undefined ? {} : { host }),
     });
     const until = dateOf(found.leaf.validToDate.getTime());
-    logger.info("certificate in force", { server, name: nameOf(found.leaf), until });
+    logger.info("certificate loaded", { server, name: nameOf(found.leaf), until });
     for (const { message, advice } of found.warnings) logger.warn(`${message}. ${advice}`, { server });
     return found;
   }
@@ -158,7 +159,9 @@ export class ServerCertificate {
     const { code, message, advice } = unfit.error;
     return {
       code,
-      message: `${this.#options.server}: the renewed certificate is not taken up, the former one stays in force. ${message}. ${advice}`,
+      message:
+        `${this.#options.server}: the renewed certificate could not be loaded, so the previous one stays ` +
+        `in use. ${message}. ${advice}`,
     };
   }
 }

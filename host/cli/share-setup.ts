@@ -74,10 +74,13 @@ export function shareOf(
     });
     feed.listen(prefix, () => ownership.look());
     ownership.on("settled", ({ members, epoch }) =>
-      logger.info("devices are shared", { gateways: members.map(({ id }) => id).join(", "), epoch }),
+      logger.info("device ownership is settled among the gateways", {
+        gateways: members.map(({ id }) => id).join(", "),
+        epoch,
+      }),
     );
     ownership.on("released", ({ devices: gone }) =>
-      logger.info("devices went to others", { devices: gone.length }),
+      logger.info("devices moved to other gateways", { devices: gone.length }),
     );
     ownership.on("lost", () =>
       logger.warn(
@@ -93,8 +96,11 @@ export function shareOf(
       if (error.message === told) return;
       told = error.message;
       const isExpected = isTardigradeError(error) && error.code === "MEMBER_TAKEN";
-      if (isExpected) logger.info("devices are not served here yet", { reason: error.message });
-      else logger.warn("the cluster does not do what sharing devices needs", { error: error.message });
+      if (isExpected) logger.info("this gateway does not own any devices yet", { reason: error.message });
+      else
+        logger.warn("coordinating device ownership through the replicated store failed", {
+          error: error.message,
+        });
     });
     return {
       serves: (device) => ownership.owns(device),

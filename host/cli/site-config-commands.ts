@@ -42,7 +42,7 @@ async function withSite<T>(file: ConfigFile, work: (site: Site) => Promise<T>): 
   if (membership === undefined && config.cluster === undefined)
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "This gateway is alone: leave --site out, or make a site with `tardi cluster invite`.",
+      "This gateway is not part of a site with several nodes: leave out --site, or create such a site with `tardi cluster invite`.",
     );
   const kv =
     membership === undefined

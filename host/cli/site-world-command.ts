@@ -115,6 +115,9 @@ function faultsOf(given: SiteWorldCommandOptions["faults"]): readonly SiteFault[
   return given.map((kind) => {
     const known = SITE_FAULTS.find((fault) => fault === kind);
     if (known !== undefined) return known;
-    throw new TardigradeError("ARGUMENT", `A site has no fault "${kind}": ${SITE_FAULTS.join(", ")}.`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `There is no site fault "${kind}". The faults are: ${SITE_FAULTS.join(", ")}.`,
+    );
   });
 }

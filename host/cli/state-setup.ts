@@ -46,7 +46,7 @@ export function guardReading(path: string): () => void {
   const before = table();
   return () => {
     if (table() !== before)
-      throw new TardigradeError("DISK_IO", "The gateway started anew meanwhile; run this again.");
+      throw new TardigradeError("DISK_IO", "The gateway restarted in the meantime; run this again.");
   };
 }
 
@@ -81,7 +81,7 @@ export async function openState(
     let isWritten = true;
     await store.close().catch((error: unknown) => {
       isWritten = false;
-      logger.warn("the newest state was not written; the next start applies the log again", {
+      logger.warn("the latest state could not be saved; the next start rebuilds it from the log", {
         error: String(error),
       });
     });
@@ -90,7 +90,10 @@ export async function openState(
     try {
       writeFileSync(join(path, CLOSED), JSON.stringify(figuresOf(path)));
     } catch (error) {
-      logger.warn("the next start reads the whole state first", { error: String(error) });
+      logger.warn(
+        "the clean shutdown could not be recorded, so the next start checks the whole state first",
+        { error: String(error) },
+      );
     }
   };
   return { store, setAside, close };
@@ -144,7 +147,7 @@ export async function isStateWhole(path: string): Promise<boolean> {
 function moveAway(path: string, logger: Logger): string {
   const to = `${path}.set-aside-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
   renameSync(path, to);
-  logger.error("the state is damaged; it was set aside and is built anew from the log", {
+  logger.error("the state database is damaged; it was moved aside and is being rebuilt from the log", {
     code: "STATE_CORRUPT",
     setAside: to,
   });

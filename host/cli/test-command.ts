@@ -49,7 +49,7 @@ function scenariosAt(path: string): readonly string[] {
   if (/\.[jt]s$/.test(path))
     throw new TardigradeError(
       "ARGUMENT",
-      `${path} is no scenario: name a YAML file. An app goes behind --app, and Vitest runs tests in TypeScript.`,
+      `${path} is not a scenario: name a YAML file. Give an app with --app, and run TypeScript tests with Vitest.`,
     );
   if (!statSync(path).isDirectory()) return [path];
   const exclude = (name: string) => basename(name) === "node_modules";

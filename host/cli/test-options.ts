@@ -5,12 +5,25 @@ import { duration } from "./arguments.ts";
 export function addTest(program: Command): void {
   program
     .command("test [scenarios...]")
-    .description("run scenario files, or each *.test.yaml below a folder; exit code 1 when one fails")
-    .option("--app <file>", "for scenarios that name none; the app.ts beside each without")
-    .addOption(new Option("--board <name>", "virtual, or an emulated Pico").choices(["virtual", "pico"]))
-    .option("--timeout <time>", "virtual time that a wait-serial may take: 30s, 10m", duration, 30)
+    .description("run test scenario files, or every *.test.yaml in a folder; exits with code 1 if one fails")
+    .option(
+      "--app <file>",
+      "app for scenarios that do not name one (default: the app.ts next to each scenario)",
+    )
+    .addOption(
+      new Option("--board <name>", "board to test on: a virtual board or an emulated Pico").choices([
+        "virtual",
+        "pico",
+      ]),
+    )
+    .option(
+      "--timeout <time>",
+      "time limit for a wait-serial step, in simulated time, such as 30s or 10m",
+      duration,
+      30,
+    )
     .option("--junit <file>", "write the results as JUnit XML")
-    .option("--json", "JSON on standard output")
+    .option("--json", "print the result as JSON")
     .action(async (paths, options) => {
       process.exitCode = await (await import("./test-command.ts")).testCommand(paths, options);
     });

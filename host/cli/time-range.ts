@@ -34,7 +34,7 @@ export function timeOf(typed: string): { readonly beginMs: number; readonly endM
   if (!isDay || Number.isNaN(atMs))
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `"${typed.slice(0, 40)}" is no day or time; write it like 2026-03-03 or "2026-03-03 14:30".`,
+      `"${typed.slice(0, 40)}" is not a date or time; write it like 2026-03-03 or "2026-03-03 14:30".`,
     );
   if (time !== undefined) return { beginMs: atMs, endMs: atMs };
   return { beginMs: atMs, endMs: new Date(Number(year), Number(month) - 1, Number(day) + 1).getTime() };

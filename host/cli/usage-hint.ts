@@ -12,7 +12,7 @@ export function hintUsage(command: Command): void {
 
 function hintOf(command: Command): string {
   const names = pathOf(command);
-  const more = `${names} --help tells more.`;
+  const more = `Run ${names} --help for details.`;
   if (command.commands.length > 0) {
     const known = command.commands.map((child) => child.name()).join(", ");
     return `${names} has the commands ${known}. ${more}`;
@@ -25,7 +25,7 @@ function hintOf(command: Command): string {
     return argument.required ? `<${name}>` : `[${name}]`;
   });
   return [
-    `Write: ${[names, ...words, ...needed.map(({ flags }) => flags)].join(" ")}`,
+    `Usage: ${[names, ...words, ...needed.map(({ flags }) => flags)].join(" ")}`,
     ...needed.map(({ flags, description }) => `  ${flags}: ${description}`),
     others.length === 0 ? "" : `Options: ${others.join(", ")}`,
     more,

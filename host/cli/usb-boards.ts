@@ -65,7 +65,8 @@ export async function flashTarget(
       if (found !== undefined) return found;
       throw new TardigradeError(
         "SERIAL_OPEN",
-        "The board was written, but shows no USB port. Has it an app (`tardi flash`)? Try it without a hub; `tardi ports` lists what is plugged in.",
+        "The board was flashed, but no USB port appeared. Check that it has an app (`tardi flash`), and " +
+          "try it without a hub; `tardi ports` lists the connected boards.",
       );
     });
   if (running === undefined) {
@@ -90,7 +91,8 @@ export async function flashTarget(
         refusal ??
         new TardigradeError(
           "FLASH_DRIVE",
-          `${running} was sent to its boot loader, but no ${boardId} drive came. If the system does not mount drives by itself, mount it and give its folder with --drive.`,
+          `${running} was restarted into its boot loader, but no ${boardId} drive appeared. If the system ` +
+            "does not mount drives automatically, mount it and give its folder with --drive.",
         )
       );
     });

@@ -2,7 +2,7 @@
 
 /** With less of its work done, a world was mostly down. */
 const SHARE_MIN = 0.25;
-const RARER = "Make faults rarer, as by --fault-every 10m.";
+const RARER = "Make faults rarer, for example with --fault-every 10m.";
 const count = (value: number): string => value.toLocaleString("en-US");
 
 export function faultDoubts(run: { readonly isArmed: boolean; readonly faults: number }): readonly string[] {
@@ -16,7 +16,9 @@ export function readingDoubts({
   undisturbed,
 }: Record<"stored" | "undisturbed", number>): readonly string[] {
   if (stored + undisturbed === 0)
-    return ["The app records no reading in this time. Lengthen --for, or name its sensors in a wiring.yaml."];
+    return [
+      "The app recorded no reading in this time. Lengthen --for, or list its sensors in a wiring.yaml.",
+    ];
   if (stored >= undisturbed * SHARE_MIN) return [];
   return [`${count(stored)} readings were stored, of about ${count(undisturbed)} without faults. ${RARER}`];
 }

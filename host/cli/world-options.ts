@@ -20,51 +20,84 @@ export function faultRates(text: string, before: FaultRates = {}): FaultRates {
 export function addWorld(program: Command): void {
   program
     .command("world")
-    .description("simulated worlds: a cluster and its clients, or gateways and their boards, in virtual time")
+    .description(
+      "simulate a cluster or a site under injected faults, deterministically and in simulated time",
+    )
     .command("run")
-    .description("run a world from a seed; exit code 1 when what it promises is violated")
-    .option("--seed <n>", "the same seed is the same world", integer(0, 0xffff_ffff), 1)
-    .option("--seeds <n>", "so many worlds, from that seed on", integer(1, 1_000_000), 1)
-    .option("--jobs <n>", "worlds at a time; as many as there are processors without", integer(1, 256))
-    .option("--for <time>", "virtual time with faults: 30s, 10m, 1h", duration, 60)
+    .description("run a simulation from a seed; exits with code 1 if a guarantee is violated")
+    .option(
+      "--seed <n>",
+      "random seed; the same seed repeats the same simulation",
+      integer(0, 0xffff_ffff),
+      1,
+    )
+    .option(
+      "--seeds <n>",
+      "number of simulations to run, with consecutive seeds starting at --seed",
+      integer(1, 1_000_000),
+      1,
+    )
+    .option(
+      "--jobs <n>",
+      "number of simulations to run in parallel (default: one per CPU core)",
+      integer(1, 256),
+    )
+    .option(
+      "--for <time>",
+      "simulated time during which faults are injected, such as 30s, 10m or 1h",
+      duration,
+      60,
+    )
     .option(
       "--nodes <n>",
-      "nodes of the cluster; by default three or five, as the seed has it",
+      "number of cluster nodes (default: three or five, chosen by the seed)",
       integer(1, 9),
     )
-    .addOption(new Option("--consensus <protocol>", "of the cluster; raft without").choices(PROTOCOL_NAMES))
+    .addOption(
+      new Option("--consensus <protocol>", "consensus protocol of the cluster (default: raft)").choices(
+        PROTOCOL_NAMES,
+      ),
+    )
     .addOption(
       new Option(
         "--byzantine <kind>",
-        "with pbft: what its hostile nodes do; the seed draws without",
+        "with pbft: how the malicious nodes behave (default: chosen by the seed)",
       ).choices(["lying", "equivocating", "silent", "none"]),
     )
-    .option("--clients <n>", "clients of the cluster", integer(0, 100), 10)
+    .option("--clients <n>", "number of clients of the cluster", integer(0, 100), 10)
     .addOption(
-      new Option("--gateways <n>", "a site instead: gateways, each alone with its boards")
+      new Option(
+        "--gateways <n>",
+        "simulate a site with this many gateways instead of a cluster; they are independent unless you give --copies",
+      )
         .argParser(integer(1, 20))
         .conflicts(["nodes", "clients", "consensus", "byzantine"]),
     )
-    .option("--copies", "the site's gateways share the boards, and copy each other's logs")
-    .option("--own-brokers", "with --copies: each gateway has a broker of its own, linked with the others")
-    .option("--meters <n>", "with --own-brokers: third-party MQTT devices of the site", integer(0, 1_000), 0)
-    .option("--boards <n>", "boards of the site, dealt out among its gateways", integer(1, 1_000), 20)
-    .option("--serial <n>", "so many of the boards hang at serial ports", integer(0, 1_000), 0)
-    .option("--picos <n>", "so many others are emulated Picos", integer(0, 20), 0)
+    .option("--copies", "let the gateways share the boards and replicate each other's logs")
+    .option("--own-brokers", "with --copies: give each gateway its own broker, linked with the others")
+    .option("--meters <n>", "with --own-brokers: number of third-party MQTT devices", integer(0, 1_000), 0)
+    .option(
+      "--boards <n>",
+      "number of boards, which are distributed among the gateways",
+      integer(1, 1_000),
+      20,
+    )
+    .option("--serial <n>", "how many of the boards are connected to serial ports", integer(0, 1_000), 0)
+    .option("--picos <n>", "how many of the other boards are emulated Picos", integer(0, 20), 0)
     .addOption(
-      new Option("--app <file>", "what those boards run").default(
+      new Option("--app <file>", "source file of the app that the simulated boards run").default(
         join(packageRoot(), "firmware/apps/greenhouse/app.ts"),
         "the greenhouse",
       ),
     )
-    .option("--faults <kinds>", "all, none, or kinds separated by commas", "all")
+    .option("--faults <kinds>", "faults to inject: all, none, or a list separated by commas", "all")
     .option(
       "--fault-every <times>",
-      "mean time between two faults of each kind, or of one: 1h,kill=10m; by default they are seconds apart",
+      "mean time between faults, for all kinds or for one kind, such as 1h,kill=10m (default: a few seconds)",
       faultRates,
     )
     .option("--trace", "print every fault and election")
-    .option("--json", "JSON on standard output")
+    .option("--json", "print the result as JSON")
     .action(async (options) => {
       const faults = ["all", "none"].includes(options.faults) ? options.faults : options.faults.split(",");
       if (options.gateways !== undefined) {

@@ -64,7 +64,7 @@ export async function playWorlds<Job extends WorldJob>(
   const { seeds, json, trace } = options;
   const commit = codeVersion();
   const line =
-    json || trace ? undefined : progress(`Simulating ${seeds === 1 ? "a world" : `${seeds} worlds`}`);
+    json || trace ? undefined : progress(`Running ${seeds === 1 ? "a simulation" : `${seeds} simulations`}`);
   const clock = systemClock();
   const beganMs = clock.monotonicMs();
   const width = trace ? 1 : Math.min(options.jobs ?? availableParallelism(), seeds);
@@ -81,7 +81,7 @@ export async function playWorlds<Job extends WorldJob>(
   const violated = ran.find(({ report }) => (report as Played).violation !== undefined);
   if (violated !== undefined) {
     const report = violated.report as ReportOf<Job> & Played;
-    line?.done(red(`seed ${report.seed} violates`));
+    line?.done(red(`seed ${report.seed} violates a guarantee`));
     if (json) printJson({ commit, ...report });
     else showViolation(violated.events, report, `at ${commit}`, `${timesOf(options)} ${world.again(report)}`);
     return 1;
@@ -100,9 +100,10 @@ export async function playWorlds<Job extends WorldJob>(
   const virtual = `${Math.round(virtualMs / SECOND_MS)} s in ${seconds.toFixed(1)} s`;
   for (const [name, value] of [["virtual time", virtual] as const, ...world.rows(sum)])
     print(`${name.padEnd(26)}${String(value).padStart(12)}`);
-  if (reports.length === 1) print(dim(`digest ${reports[0]?.digest}: the same seed and code give it again`));
-  print(green("Nothing was violated."));
-  if (warnings.length > 0) print(yellow(["But this run tested next to nothing:", ...warnings].join("\n  ")));
+  if (reports.length === 1)
+    print(dim(`digest ${reports[0]?.digest}: the same seed and code always give this digest`));
+  print(green("No guarantee was violated."));
+  if (warnings.length > 0) print(yellow(["But this run tested almost nothing:", ...warnings].join("\n  ")));
   return 0;
 }
 
@@ -144,6 +145,6 @@ function showViolation(
   for (const event of events) print(dim(event));
   const seconds = ((violation?.atMs ?? 0) / SECOND_MS).toFixed(3);
   print(red(bold(`Seed ${seed}, ${seconds} s: ${violation?.what}`)));
-  print(`To see it again, ${where}:`);
+  print(`To reproduce it, ${where}:`);
   print(`  tardi world run --seed ${seed} ${again} --trace`);
 }

@@ -44,7 +44,7 @@ export function inThreads<Job extends WorldJob>(job: Job, width: number): WorldR
     const worker = new Worker(codeFile("world-thread", import.meta.url), { workerData: job });
     const failed = Promise.withResolvers<never>();
     worker.on("error", failed.reject);
-    worker.on("exit", () => failed.reject(new Error("A thread of the worlds has ended.")));
+    worker.on("exit", () => failed.reject(new Error("A simulation thread exited unexpectedly.")));
     // Nobody need be waiting for it.
     failed.promise.catch(() => undefined);
     return { worker, failed: failed.promise };

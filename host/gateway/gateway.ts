@@ -40,7 +40,7 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
   const options = { ...given, clock: siteClock ?? given.clock };
   const { site } = options;
   if (!isSite(site)) {
-    const message = `"${site.slice(0, 40)}" is no site name: use 1 to 31 of a-z, 0-9 and -, not first a -.`;
+    const message = `"${site.slice(0, 40)}" is not a valid site name: use 1 to 31 characters of a-z, 0-9 and -, and do not begin with -.`;
     throw new TardigradeError("CONFIG_INVALID", message);
   }
   checkBindings(options.serial?.links ?? []);

@@ -145,7 +145,8 @@ export interface InsightService {
 
 export function nameOfPart(id: string): string {
   const [kind, name] = [id.slice(0, id.indexOf(":")), id.slice(id.indexOf(":") + 1)];
-  return kind === "box" || kind === "place" ? `${kind} ${name}` : name;
+  if (kind === "box") return `node ${name}`;
+  return kind === "place" ? `${kind} ${name}` : name;
 }
 
 export function changeText({ parts, count, what }: Change): string {

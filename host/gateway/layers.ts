@@ -138,7 +138,10 @@ export function layersOf(
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
     floors: new StampFloors(row, options.random),
     onStep: (stepMs) => {
-      logger.warn("the wall clock was set; readings of this run move with it", { stepMs });
+      logger.warn(
+        "the system clock was changed; the timestamps of readings since this start are adjusted to match",
+        { stepMs },
+      );
       ingest.clockSet(stepMs);
     },
   });

@@ -27,7 +27,8 @@ export async function openStorage(
       disk,
       clock,
       clockFrom: options.stampClock ?? ((floor) => wallStampClock(clock, floor)),
-      onError: (error) => logger.error("the bound of the stamps was not kept", { error: String(error) }),
+      onError: (error) =>
+        logger.error("the logical clock's upper limit could not be saved", { error: String(error) }),
     });
     return { log, stamps };
   } catch (error) {

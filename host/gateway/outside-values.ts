@@ -9,14 +9,14 @@ export type Patch = Readonly<Record<string, Value | null>>;
 /** What is wrong with a name or value that comes from outside; also for the arguments of a command. */
 export function problemOf(key: string, value: unknown): string | undefined {
   const bytes = (text: string): number => new TextEncoder().encode(text).length;
-  if (key === "" || key === "__proto__") return "is no name for a value";
+  if (key === "" || key === "__proto__") return "is not a valid name for a value";
   if (!key.isWellFormed() || bytes(key) > LIMITS.NAME_BYTES_MAX)
     return `must have at most ${LIMITS.NAME_BYTES_MAX} bytes of UTF-8`;
   if (value === null || typeof value === "boolean") return undefined;
   if (typeof value === "number") return Number.isFinite(value) ? undefined : "must be a finite number";
-  if (typeof value !== "string") return "must be a boolean, a number, a text or null";
+  if (typeof value !== "string") return "must be a boolean, a number, a string or null";
   if (value.isWellFormed() && bytes(value) <= LIMITS.TEXT_VALUE_BYTES_MAX) return undefined;
-  return `must be a text of at most ${LIMITS.TEXT_VALUE_BYTES_MAX} bytes of UTF-8`;
+  return `must be a string of at most ${LIMITS.TEXT_VALUE_BYTES_MAX} bytes of UTF-8`;
 }
 
 /** A JSON object from outside. Throws REQUEST_INVALID. */

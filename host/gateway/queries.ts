@@ -131,7 +131,7 @@ export class Queries {
         name: "state",
         ok: !projection.failed,
         detail: projection.failed
-          ? "it failed; restart the gateway"
+          ? "writing to disk failed; restart the gateway"
           : `${projection.backlogCount} records behind`,
       },
       {
@@ -152,7 +152,11 @@ export class Queries {
     }
     if (links.count > 0) {
       const { count, upCount } = links;
-      checks.push({ name: "serial", ok: upCount === count, detail: `${upCount} of ${count} devices heard` });
+      checks.push({
+        name: "serial",
+        ok: upCount === count,
+        detail: `${upCount} of ${count} devices responding`,
+      });
     }
     const failed = projection.failed || monitor.isRaised("failed");
     const state = stateOf(!failed, checks);
@@ -231,6 +235,6 @@ export class Queries {
 function shortText(what: string, text: string): string {
   const bytes = new TextEncoder().encode(text).length;
   if (text.isWellFormed() && bytes <= LIMITS.LABEL_BYTES_MAX) return text.trim();
-  const message = `A ${what} has at most ${LIMITS.LABEL_BYTES_MAX} bytes of UTF-8, this one ${bytes}.`;
+  const message = `A ${what} can have at most ${LIMITS.LABEL_BYTES_MAX} bytes of UTF-8, but this one has ${bytes}.`;
   throw new TardigradeError("REQUEST_INVALID", message);
 }

@@ -120,7 +120,7 @@ export function comparisonTitle({ firmware, comparison }: RolloutView): string |
   if (comparison === undefined) return undefined;
   const { before, changes } = comparison;
   return changes.length === 0
-    ? `${firmware} touches the same as ${before}.`
+    ? `${firmware} uses the same pins and resources as ${before}.`
     : `Compared with ${before}, ${firmware}`;
 }
 

@@ -23,7 +23,7 @@ export function tagOf(text: string): string {
   if (PATTERN.test(tag)) return tag;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    `"${text.slice(0, 40)}" is no tag: use 1 to 31 of a-z, 0-9 and -, not first a -.`,
+    `"${text.slice(0, 40)}" is not a valid tag: use 1 to 31 characters of a-z, 0-9 and -, and do not begin with -.`,
   );
 }
 
@@ -41,5 +41,8 @@ export function changedTags(
 function tagsOf(texts: readonly string[]): readonly string[] {
   const tags = [...new Set(texts.map(tagOf))].sort();
   if (tags.length <= TAGS_MAX) return tags;
-  throw new TardigradeError("REQUEST_INVALID", `A device has at most ${TAGS_MAX} tags, not ${tags.length}.`);
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    `A device can have at most ${TAGS_MAX} tags, not ${tags.length}.`,
+  );
 }

@@ -1,18 +1,21 @@
 /** The spans of a message's trace, and what the API shows of traces. See docs/reference/traces.md. */
 
 export const HOPS = {
-  callback: { what: "from when the callback was due until it recorded", resource: "the board's processor" },
-  batch: { what: "until the app sent the batch", resource: "the app's sendBatch()" },
-  link: { what: "in the board's outbox, and on the way", resource: "the connection, or an outage of it" },
-  store: { what: "until the disk had it", resource: "the disk" },
-  replicate: { what: "until a second box had it", resource: "the other boxes" },
-  copy: {
-    what: "from the box that heard it to this disk",
-    resource: "the network between boxes, or the disk",
+  callback: {
+    what: "from when the callback was due until it recorded the reading",
+    resource: "the board's CPU",
   },
-  apply: { what: "until state and history had it", resource: "the gateway's processor" },
-  queue: { what: "until the forwarder took it", resource: "the forwarder's backlog" },
-  forward: { what: "until the other broker had it", resource: "the other broker" },
+  batch: { what: "until the app sent the batch", resource: "the app's sendBatch()" },
+  link: { what: "in the board's outbox and in transit", resource: "the connection, or an outage of it" },
+  store: { what: "until the message was on disk", resource: "the disk" },
+  replicate: { what: "until a second node had the message", resource: "the other nodes" },
+  copy: {
+    what: "from the node that received the message to this node's disk",
+    resource: "the network between nodes, or the disk",
+  },
+  apply: { what: "until state and history were updated", resource: "the gateway's CPU" },
+  queue: { what: "until the forwarder picked the message up", resource: "the forwarder's backlog" },
+  forward: { what: "until the upstream broker acknowledged the message", resource: "the upstream broker" },
 } as const;
 export type Hop = keyof typeof HOPS;
 export const HOP_NAMES = Object.keys(HOPS) as Hop[];

@@ -45,7 +45,8 @@ export function unreadable(path: string, cause: unknown): TardigradeError {
   return code === "EACCES"
     ? new TardigradeError(
         "FILE_UNREADABLE",
-        `${path} is another account's: use sudo, or the account that the gateway runs as; \`chown -R\` gives that one its folder.`,
+        `${path} belongs to another account: use sudo, or the account that the gateway runs as. To give ` +
+          "that account its folder, use `chown -R`.",
       )
     : new TardigradeError("FILE_UNREADABLE", `${path} cannot be read: ${message}`, { cause });
 }
@@ -135,7 +136,7 @@ export function watchedFile<T>(options: {
     try {
       value = parse(readText(path));
     } catch (error) {
-      logger.error(`${path} is damaged; what it said before stays in force`, { error });
+      logger.error(`${path} is damaged; its previous contents stay in use`, { error });
     }
     return value;
   };

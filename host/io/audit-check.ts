@@ -39,7 +39,8 @@ export function checkAudit(folder: string): AuditCheck {
       const where = `${name}, line ${at + 1}`;
       const link = linkOf(line);
       if (link === undefined) {
-        if (!isEntry(line)) report(`${where}: cannot be read; a power cut while it was written, or a change`);
+        if (!isEntry(line))
+          report(`${where}: cannot be read; it was changed, or the power failed while it was written`);
         else if (last.size > 0) report(`${where}: was not written by Tardigrade`);
         else unchained += 1;
         continue;
@@ -71,7 +72,10 @@ function checkEnd(
   const head = parseHead(readText(headPath(folder, writer)));
   const end = found.last.get(writer);
   if (head === undefined) {
-    if (end !== undefined) found.report(`audit-${writer}.head: is missing, so that a cut end would not show`);
+    if (end !== undefined)
+      found.report(
+        `audit-${writer}.head: is missing, so entries that were removed from the end cannot be detected`,
+      );
     return;
   }
   const begin = found.first.get(writer) ?? head.n + 1;

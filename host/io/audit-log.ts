@@ -101,7 +101,11 @@ export class AuditLog {
       this.#rotate();
       this.#isStuck = false;
     } catch (error) {
-      if (!this.#isStuck) logger.error("the audit goes on in its old file", { path: this.#path, error });
+      if (!this.#isStuck)
+        logger.error("the audit log could not start a new file, and continues in the old one", {
+          path: this.#path,
+          error,
+        });
       this.#isStuck = true;
     }
     try {
@@ -110,7 +114,7 @@ export class AuditLog {
       this.#append(entry);
     } catch (error) {
       // A full disk must not stop the gateway; it is said once.
-      if (this.#lost === 0) logger.error("the audit cannot be written", { path: this.#path, error });
+      if (this.#lost === 0) logger.error("the audit log cannot be written", { path: this.#path, error });
       this.#lost += 1;
       return;
     }
@@ -260,7 +264,7 @@ function appendWhole(file: number, text: string): void {
   if (written === Buffer.byteLength(text)) return;
   // Unless somebody wrote behind it.
   if (fstatSync(file).size === size + written) ftruncateSync(file, size);
-  throw new TardigradeError("DISK_FULL", "There is no room for it.");
+  throw new TardigradeError("DISK_FULL", "The disk has no space for the audit entry.");
 }
 
 function newestClosed(folder: string): string | undefined {

@@ -52,7 +52,7 @@ export function readIdentification(files: CertificateFiles, circumstances: Circu
     if (error instanceof PemError) throw error;
     throw new PemError(
       `${files.cert} with ${files.key} is refused by OpenSSL: ${reasonOf(error)}`,
-      "Ask the authority for a certificate of today's strength.",
+      "Request a certificate with a stronger key or signature from your certificate authority.",
     );
   }
 }
@@ -65,8 +65,8 @@ function identify(files: CertificateFiles, { nowMs, host }: Circumstances): Iden
   if (leaf === undefined) {
     const [first] = certificates.toSorted((a, b) => Number(a.ca) - Number(b.ca));
     throw new PemError(
-      `${files.key} is the key of another certificate than ${nameOf(first as X509Certificate)} in ${files.cert}`,
-      "Give the key that this certificate was asked for with, or the certificate that belongs to the key.",
+      `${files.key} is not the private key of the certificate ${nameOf(first as X509Certificate)} in ${files.cert}`,
+      "Use the key with which this certificate was requested, or the certificate that belongs to this key.",
     );
   }
   const authorities = files.ca === undefined ? [] : certificatesIn(files.ca);
@@ -96,15 +96,15 @@ export function validityOf(leaf: X509Certificate, nowMs: number): Validity | und
   if (nowMs < fromMs) {
     return {
       code: "CERTIFICATE_INVALID",
-      message: `The certificate ${name} is not valid before ${dateOf(fromMs)}; clients turn away`,
-      advice: "Set this machine's clock, or wait.",
+      message: `The certificate ${name} is not valid before ${dateOf(fromMs)}, so clients refuse to connect`,
+      advice: "Correct this machine's clock, or wait until then.",
     };
   }
   if (nowMs >= toMs) {
     return {
       code: "CERTIFICATE_EXPIRED",
-      message: `The certificate ${name} ended on ${dateOf(toMs)}; clients turn away`,
-      advice: "Renew it; the gateway takes up the new files by itself.",
+      message: `The certificate ${name} expired on ${dateOf(toMs)}, so clients refuse to connect`,
+      advice: "Renew it; the gateway reloads the files automatically.",
     };
   }
   const lifeMs = toMs - fromMs;
@@ -112,8 +112,8 @@ export function validityOf(leaf: X509Certificate, nowMs: number): Validity | und
   if (toMs - nowMs > expiringMs) return undefined;
   return {
     code: "CERTIFICATE_EXPIRING",
-    message: `The certificate ${name} ends on ${dateOf(toMs)}`,
-    advice: "Renew it; the gateway takes up the new files by itself.",
+    message: `The certificate ${name} expires on ${dateOf(toMs)}`,
+    advice: "Renew it; the gateway reloads the files automatically.",
   };
 }
 
@@ -183,8 +183,10 @@ function chainWarnings(
   return [
     ...warnings,
     {
-      message: `${file} lacks the issuer of ${nameOf(top)}, ${issuer}; who does not know that one turns away, as browsers may`,
-      advice: "Append the issuer's certificate to the file, or install it where the clients are.",
+      message:
+        `${file} lacks the issuer of ${nameOf(top)}, ${issuer}; clients that do not know this issuer, such ` +
+        "as browsers, may refuse to connect",
+      advice: "Append the issuer's certificate to the file, or install it on the clients.",
     },
   ];
 }
@@ -197,8 +199,8 @@ function endedWarnings(
   return certificates
     .filter(({ validToDate }) => validToDate.getTime() <= nowMs)
     .map((it) => ({
-      message: `${file}: the authority ${nameOf(it)} ended on ${dateOf(it.validToDate.getTime())}`,
-      advice: "Take the authority's present certificate.",
+      message: `${file}: the CA certificate ${nameOf(it)} expired on ${dateOf(it.validToDate.getTime())}`,
+      advice: "Use the authority's current certificate.",
     }));
 }
 
@@ -210,8 +212,8 @@ function authorityWarnings(
   if (authorities.some(({ ca }) => ca)) return endedWarnings(file, authorities, nowMs);
   return [
     {
-      message: `${file} has no authority in it, but the certificate ${nameOf(authorities[0] as X509Certificate)}`,
-      advice: "Give the certificate of the authority that signs those of users and devices.",
+      message: `${file} contains no CA certificate, only the certificate ${nameOf(authorities[0] as X509Certificate)}`,
+      advice: "Use the certificate of the authority that signs the certificates of your users and devices.",
     },
   ];
 }
@@ -221,8 +223,8 @@ function hostWarnings(file: string, leaf: X509Certificate, host: string): readon
   if (isNamed !== undefined) return [];
   return [
     {
-      message: `${file} is not for ${host}, but for ${leaf.subjectAltName ?? "no name at all"}; browsers turn away`,
-      advice: `Ask for one with ${host} among its names, unless a proxy shows its own.`,
+      message: `${file} is not valid for ${host}, only for ${leaf.subjectAltName ?? "no name at all"}, so browsers refuse to connect`,
+      advice: `Request a certificate that includes the name ${host}, unless a proxy presents its own certificate.`,
     },
   ];
 }

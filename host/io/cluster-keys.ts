@@ -53,10 +53,10 @@ export function readClusterKey(path: string): ClusterKey {
   } catch (error) {
     // A parser's message would quote the key.
     const { code, syscall } = error as NodeJS.ErrnoException;
-    const what = syscall === undefined ? "is no key of a cluster" : `cannot be read (${code})`;
+    const what = syscall === undefined ? "is not a cluster key" : `cannot be read (${code})`;
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${path} ${what}. Give one of the files that \`tardi cluster keys\` has made.`,
+      `${path} ${what}. Use one of the files that \`tardi cluster keys\` created.`,
     );
   }
 }
@@ -65,7 +65,7 @@ function keyOf({ id, key, certificates }: KeyFile): ClusterKey {
   const parsed = certificates.map((text) => new X509Certificate(text));
   const own = createPrivateKey(key);
   if (!REPLICA_COUNTS.includes(parsed.length - 1) || parsed[id]?.checkPrivateKey(own) !== true)
-    throw new RangeError("the key is not that of its certificate");
+    throw new RangeError("the key does not match its certificate");
   const identity = identityOf({ cert: certificates[id] as string, key });
   const fingerprints = parsed.map(({ raw }) => fingerprintOf(raw));
   const publicKeys = parsed.map(({ publicKey }) => publicKey);

@@ -36,7 +36,10 @@ export function nodeDisk(folder: string): Disk {
   const resolve = (path: string): string => {
     const clean = normalize(path);
     if (clean === ".." || clean.startsWith(`..${sep}`) || clean.startsWith(sep)) {
-      throw new TardigradeError("DISK_IO", `The path ${path} leaves the data folder; use a path below it.`);
+      throw new TardigradeError(
+        "DISK_IO",
+        `The path ${path} is outside the data folder; use a path inside it.`,
+      );
     }
     return join(root, clean);
   };
@@ -216,7 +219,7 @@ function diskError(operation: string, path: string, cause: unknown): TardigradeE
     case "EDQUOT":
       return new TardigradeError(
         "DISK_FULL",
-        `No room left to ${operation} ${path}; free space on its disk.`,
+        `Could not ${operation} ${path}, because the disk is full; free some space.`,
         { cause, context },
       );
     case "ENOENT":

@@ -107,11 +107,11 @@ export class EtcdHttp {
       } finally {
         this.#streams.delete(answer);
       }
-      throw new Error("the answer ended");
+      throw new Error("the response ended");
     } catch (error) {
       if (error instanceof TardigradeError || error instanceof EtcdRefusal) throw error;
       if (this.#at === at) this.#leave(at);
-      throw new TardigradeError("LINK_DOWN", `A member of etcd ended the connection: ${wordsOf(error)}.`);
+      throw new TardigradeError("LINK_DOWN", `A member of etcd closed the connection: ${wordsOf(error)}.`);
     }
   }
 
@@ -134,7 +134,7 @@ export class EtcdHttp {
     const answer = await this.#post(path, body, how);
     // It may stall after its head, too.
     const stop = this.#options.clock.alarm(Math.max(1, how.limitMs), () =>
-      answer.destroy(new Error("the answer has no end")),
+      answer.destroy(new Error("the response is incomplete")),
     );
     const text = await textOf(answer).finally(stop);
     if (answer.statusCode !== 200) throw refusalIn(text, answer.statusCode);
@@ -176,7 +176,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
   let bytes = 0;
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error("The answer is too long.");
+    if (bytes > ANSWER_BYTES_MAX) throw new Error("The response is too large.");
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");
@@ -201,7 +201,7 @@ function hasDoneNothing(error: unknown): boolean {
 function timedOut(cause: unknown): TardigradeError {
   return new TardigradeError(
     "TIMED_OUT",
-    `etcd did not answer (${wordsOf(cause)}); look whether a majority of its members runs.`,
+    `etcd did not answer (${wordsOf(cause)}); check that a majority of its members are running.`,
     { context: { component: "etcd" }, cause },
   );
 }

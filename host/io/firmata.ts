@@ -60,7 +60,7 @@ export async function loadFirmata(): Promise<{ readonly five: Five; readonly Fir
   } catch (cause) {
     throw new TardigradeError(
       "DEPENDENCY_MISSING",
-      "Firmata boards need two packages; run `npm install johnny-five firmata-io`, or take `firmata` out of the configuration.",
+      "Firmata boards need two packages; run `npm install johnny-five firmata-io`, or remove `firmata` from the configuration.",
       { cause, context: { component: "firmata", operation: "load" } },
     );
   }
@@ -117,7 +117,7 @@ function listen(stream: ByteStream, transport: Transport, io: Firmata, handlers:
         io.buffer.length = 0;
         handlers.onProblem(
           "FIRMATA_DATA",
-          `A message had more than ${SYSEX_BYTES_MAX} bytes; it was left out.`,
+          `A Firmata message had more than ${SYSEX_BYTES_MAX} bytes and was skipped.`,
         );
       }
     } catch (error) {
@@ -207,7 +207,7 @@ function problemOf({ kind, pin, analog }: FirmataPart, io: Firmata): string | un
   const modes = pin === undefined ? undefined : io.pins[pin]?.supportedModes;
   const mode = MODE_OF[kind];
   if (modes?.includes(io.MODES[mode] as number) === true) return undefined;
-  return `pin ${pin} of the board cannot be ${mode.toLowerCase()}`;
+  return `pin ${pin} of the board does not support the mode ${mode.toLowerCase()}`;
 }
 
 function make(five: Five, board: Board, io: Firmata, part: FirmataPart, handlers: Handlers): Made {
@@ -246,7 +246,7 @@ function make(five: Five, board: Board, io: Firmata, part: FirmataPart, handlers
         else
           throw new TardigradeError(
             "ARGUMENT",
-            `${name} is at pin ${pin}, which has no PWM: say true or false.`,
+            `${name} is at pin ${pin}, which has no PWM: use true or false.`,
           );
       };
       return { state: false, set };

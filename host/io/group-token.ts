@@ -10,7 +10,8 @@ export function groupKey(token: unknown, purpose: string): Buffer {
   if (typeof token !== "string" || token.length < GROUP_TOKEN_CHARS_MIN)
     throw new TardigradeError(
       "ARGUMENT",
-      `token is ${GROUP_TOKEN_CHARS_MIN} random characters or more, the same on all members: openssl rand -hex 16`,
+      `token must have at least ${GROUP_TOKEN_CHARS_MIN} random characters, and be the same on all ` +
+        "members. Generate one with: openssl rand -hex 16",
     );
   return createHmac("sha256", token).update(`tardigrade ${purpose}`).digest();
 }

@@ -59,7 +59,7 @@ export function jsonClient({ token }: HttpOptions): (url: string, body: unknown)
   };
   return async (url, body) => {
     if (!/^https?:\/\//.test(url))
-      throw new TardigradeError("ARGUMENT", `"${url}" is no http:// or https:// URL.`);
+      throw new TardigradeError("ARGUMENT", `"${url}" is not an http:// or https:// URL.`);
     const all = gathering.get(url) ?? [];
     const asked = { ...Promise.withResolvers<unknown>(), json: JSON.stringify(body) };
     if (all.push(asked) === 1) setImmediate(send, url, all);
@@ -91,12 +91,13 @@ export function jsonListener(
       response.end(JSON.stringify(body));
     };
     const serve = async (): Promise<void> => {
-      if (!isAllowed(request)) return end([401, "Give both sides the same token."]);
+      if (!isAllowed(request))
+        return end([401, "The token is missing or wrong. Use the same token on both sides."]);
       // Express and its like may have read it already.
       const text = request.readableEnded ? JSON.stringify(Object(request).body) : await read(request);
       if (request.headers["content-type"] !== LINES) return end(await answerTo(text));
       const lines = text.split("\n", LINES_MAX + 1);
-      if (lines.length > LINES_MAX) return end([413, `One POST has at most ${LINES_MAX} requests.`]);
+      if (lines.length > LINES_MAX) return end([413, `One POST can contain at most ${LINES_MAX} requests.`]);
       begin(200, LINES);
       await Promise.all(
         lines.map(async (line, place) =>
@@ -128,7 +129,8 @@ async function read(message: IncomingMessage, onLine?: (line: string) => void): 
   let text = "";
   for await (const more of message.setEncoding("utf8")) {
     text += more;
-    if (text.length > BODY_CHARS_MAX) throw new Error(`A body has at most ${BODY_CHARS_MAX} characters.`);
+    if (text.length > BODY_CHARS_MAX)
+      throw new Error(`A request body can have at most ${BODY_CHARS_MAX} characters.`);
     if (onLine === undefined) continue;
     const lines = text.split("\n");
     text = lines.pop() ?? "";

@@ -19,7 +19,7 @@ export function keyedNetwork(key: Uint8Array, onForeign: () => void): Network {
         ...{ ...TLS, ...address, ca: [], checkServerIdentity: () => undefined },
         pskCallback: () => ({ psk: key, identity: "member" }),
       });
-      socket.setTimeout(HANDSHAKE_MS, () => socket.destroy(new Error("no handshake in time")));
+      socket.setTimeout(HANDSHAKE_MS, () => socket.destroy(new Error("the handshake timed out")));
       await once(socket, "secureConnect").catch((cause: Error) => {
         socket.destroy();
         throw connectionError(address, cause);
@@ -27,7 +27,7 @@ export function keyedNetwork(key: Uint8Array, onForeign: () => void): Network {
       socket.setTimeout(0);
       if (socket.isSessionReused()) return probedStreamOf(socket);
       socket.destroy();
-      throw connectionError(address, new Error("it did not use the key"));
+      throw connectionError(address, new Error("the other side did not authenticate with the key"));
     },
     listen: async (address, onConnection) => {
       const sockets = new Set<Socket>();

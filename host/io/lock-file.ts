@@ -121,9 +121,13 @@ async function tryLink(draft: string, path: string): Promise<boolean> {
     return true;
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "EEXIST") return false;
-    throw new TardigradeError("DISK_IO", `Could not make the lock ${path}; check the folder's permissions.`, {
-      cause,
-    });
+    throw new TardigradeError(
+      "DISK_IO",
+      `Could not create the lock file ${path}; check the folder's permissions.`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -177,12 +181,16 @@ function locked(path: string, pid: number | undefined): TardigradeError {
 function unwritable(path: string, cause: unknown): TardigradeError {
   const context = { component: "disk", operation: "lock", path };
   if ((cause as NodeJS.ErrnoException).code === "ENOSPC")
-    return new TardigradeError("DISK_FULL", `The disk is full: there is no room for ${path}.`, {
+    return new TardigradeError("DISK_FULL", `The disk is full, so ${path} cannot be created.`, {
       cause,
       context,
     });
-  return new TardigradeError("DISK_IO", `Could not make the lock ${path}; check the folder's permissions.`, {
-    cause,
-    context,
-  });
+  return new TardigradeError(
+    "DISK_IO",
+    `Could not create the lock file ${path}; check the folder's permissions.`,
+    {
+      cause,
+      context,
+    },
+  );
 }

@@ -63,7 +63,7 @@ export function memberNetwork(known: Known, protocol: MemberProtocol): Network {
   return {
     isProven: true,
     connect: (address) => dial(address, { ...known, protocol }),
-    listen: () => Promise.reject(new Error("A command listens to nobody.")),
+    listen: () => Promise.reject(new Error("A command-line client cannot accept connections.")),
   };
 }
 
@@ -94,7 +94,7 @@ export function dial(
         refuse(
           new TardigradeError(
             "NODE_FOREIGN",
-            `What answers at ${address.host}:${address.port} is not the box that was meant.`,
+            `The server at ${address.host}:${address.port} is not the expected node.`,
             { context: { component: "member-port", ...address } },
           ),
         );
@@ -258,7 +258,10 @@ export class MemberPort {
   #refuse(fingerprint: string, host: string): void {
     if (this.#strangers.has(fingerprint) || this.#strangers.size === STRANGERS_MAX) return;
     this.#strangers.add(fingerprint);
-    this.#logger?.warn("a box that is no member of the site was refused", { fingerprint, host });
+    this.#logger?.warn("refused a connection from a node that is not a member of the site", {
+      fingerprint,
+      host,
+    });
   }
 }
 

@@ -289,7 +289,7 @@ export class OutgoingFlows {
     flow.ends += 1;
     if (flow.ends >= ENDS_SUSPECT) this.#endedIt = true;
     const isSaid = reason !== undefined && isAboutPacket(reason);
-    const why = isSaid ? reasonText(reason) : "the connection ends at it";
+    const why = isSaid ? reasonText(reason) : "the broker closes the connection when it gets this message";
     if (isSaid || flow.ends > 1) this.#reason = why;
     if (!isSaid && flow.ends < ENDS_MAX) return;
     const size = isSaid && !isSize(reason) ? {} : this.#perhapsSize(flow);
@@ -385,7 +385,7 @@ export class OutgoingFlows {
     const { topicBytes, payload, messageId } = flow;
     const bytes = publishBytes(topicBytes.length, payload.length, peer.version);
     if (bytes > peer.packetBytesMax) {
-      const why = `${reasonText(REASON.packetTooLarge)}: ${bytes} bytes, ${peer.packetBytesMax} are taken`;
+      const why = `${reasonText(REASON.packetTooLarge)}: ${bytes} bytes, but the limit is ${peer.packetBytesMax}`;
       this.#reason = why;
       const payloadBytesMax = Math.max(1, payload.length - (bytes - peer.packetBytesMax));
       this.#refuse(flow, { why, size: { payloadBytesMax, isKnown: true } });

@@ -185,14 +185,15 @@ class ForwardLink implements ExactlyOnceLink {
       return;
     }
     if (peer === undefined) {
-      this.#reason = "it takes QoS 0 alone, which promises nothing";
+      this.#reason = "it supports only QoS 0, which does not guarantee delivery";
       connection.end();
       return;
     }
     const { logger } = this.#options;
-    if (peer.qos === 1) logger.warn("the receiving broker takes QoS 1 at most: messages may arrive twice");
+    if (peer.qos === 1)
+      logger.warn("the upstream broker supports at most QoS 1, so messages may arrive twice");
     if (!peer.hasSession) {
-      logger.debug("the receiving broker had no session of ours");
+      logger.debug("the upstream broker had no session for this forwarder");
       if (this.#maySubscribe) connection.subscribe(`${DEFAULT_CLIENT_ID}/${this.#store.unique}`);
     }
     this.#failures = 1;
@@ -223,7 +224,7 @@ class ForwardLink implements ExactlyOnceLink {
       this.#keepsFormer = false;
       this.#lost(reason);
     } else if (!wasUp) {
-      this.#reason = error ?? "the connection ends before it is taken";
+      this.#reason = error ?? "the connection closes before the broker accepts it";
       if (ending.refused !== undefined) this.#refused(ending.refused);
       else if (isReached) this.#version.silent();
     }
@@ -259,8 +260,9 @@ class ForwardLink implements ExactlyOnceLink {
     if (this.#losses.length < most) return;
     const said = reason === undefined ? "" : ` (${reasonText(reason)})`;
     this.#reportUnsteady(
-      `The connection was ended ${this.#losses.length} times within a minute${said}. Most often another client has the same client id, ` +
-        `"${this.#held}": a gateway with the same forward.clientId, or a copy of this data folder. Give each its own, or leave forward.clientId out.`,
+      `The connection was closed ${this.#losses.length} times within a minute${said}. Usually another ` +
+        `client has the same client id, "${this.#held}": a gateway with the same forward.clientId, or a ` +
+        "copy of this data folder. Give each its own id, or remove forward.clientId.",
     );
   }
 

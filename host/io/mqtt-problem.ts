@@ -17,28 +17,28 @@ export interface LoginProblem {
 /** CONNACK codes of MQTT 3.1.1 and 5: bad name or password, not authorized. */
 const REFUSED = [4, 5, 134, 135];
 
-const HANGS_UP = "it hangs up";
+const HANGS_UP = "it closes the connection";
 const REASONS: readonly (readonly [RegExp, detail: string, advice: string])[] = [
   [/ECONNREFUSED/, "nothing listens there", "Start the broker, or correct host and port."],
   [/ENOTFOUND|EAI_AGAIN/, "there is no such host", "Correct the name, or use the address."],
   [
     /EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|timeout/i,
     "no answer",
-    "Look at the network and its firewall, and at the port.",
+    "Check the network, the firewall and the port.",
   ],
-  [/CERT_HAS_EXPIRED/, "its certificate has ended", "Renew it at the broker."],
+  [/CERT_HAS_EXPIRED/, "its certificate has expired", "Renew it at the broker."],
   [/ALTNAME/, "its certificate is for another name", "Use the name that the certificate has."],
   [
     /SELF_SIGNED|VERIFY|ISSUER/,
-    "nobody that this machine knows signed its certificate",
-    "Name the authority's file in NODE_EXTRA_CA_CERTS.",
+    "its certificate is signed by an authority that this machine does not trust",
+    "Set NODE_EXTRA_CA_CERTS to the authority's certificate file.",
   ],
   [
     /EPROTO|wrong version|SSL/i,
-    "it does not speak TLS there",
+    "it does not use TLS on that port",
     "Use mqtt:// for this port, or the broker's TLS port (8883).",
   ],
-  [/closed|ECONNRESET|EPIPE/i, HANGS_UP, "Is this an MQTT port? One with TLS wants mqtts://."],
+  [/closed|ECONNRESET|EPIPE/i, HANGS_UP, "Check that this is an MQTT port. A TLS port needs mqtts://."],
 ];
 
 export function loginProblem(error: unknown, { url: given, username }: BrokerLogin): LoginProblem {
@@ -47,15 +47,15 @@ export function loginProblem(error: unknown, { url: given, username }: BrokerLog
   if (REFUSED.includes(Number(code))) {
     const detail =
       username === undefined
-        ? `${url} wants a name and a password`
+        ? `${url} requires a user name and a password`
         : `${url} refuses "${username}" with this password`;
-    return { detail, advice: "Correct name and password.", isRefused: true };
+    return { detail, advice: "Correct the user name and password.", isRefused: true };
   }
   const row = REASONS.find(([pattern]) => pattern.test(`${code} ${message}`));
-  const [, detail = message || String(code), usualAdvice = "Look at the broker's log."] = row ?? [];
+  const [, detail = message || String(code), usualAdvice = "Check the broker's log."] = row ?? [];
   const advice =
     detail === HANGS_UP && /^(mqtts|wss):/.test(url)
-      ? "Without TLS there the URL begins with mqtt://."
+      ? "If the broker does not use TLS, the URL must begin with mqtt://."
       : usualAdvice;
   return { detail: `${url}: ${detail}`, advice, isRefused: false };
 }

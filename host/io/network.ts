@@ -113,7 +113,7 @@ export function streamOf(socket: Socket): ByteStream {
       const clear = socket.write(Buffer.from(bytes));
       if (socket.writableLength > SEND_BYTES_HARD_MAX) {
         socket.destroy(
-          new TardigradeError("QUEUE_FULL", "The other side reads too slowly; the connection was ended."),
+          new TardigradeError("QUEUE_FULL", "The other side reads too slowly, so the connection was closed."),
         );
       }
       return clear;

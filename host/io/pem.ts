@@ -41,14 +41,14 @@ export function certificatesIn(path: string): readonly X509Certificate[] {
     } catch (error) {
       throw new PemError(
         `${path}: certificate ${found.size + 1} is damaged (${reasonOf(error)})`,
-        "Copy the file again, whole.",
+        "Copy the complete file again.",
       );
     }
   }
   if (found.size > 0) return [...found.values()];
   throw new PemError(
-    `${path} has no certificate in it, but ${labelsOf(blocks)}`,
-    "Give the file that the authority answered with.",
+    `${path} contains no certificate, only ${labelsOf(blocks)}`,
+    "Use the certificate file that you received from the certificate authority.",
   );
 }
 
@@ -58,16 +58,16 @@ export function keyIn(path: string, passphrase: () => string | undefined): KeyOb
   const block = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
   if (block === undefined) {
     throw new PemError(
-      `${path} has no private key in it, but ${labelsOf(blocks)}`,
-      "Give the file with the key that the certificate was asked for with.",
+      `${path} contains no private key, only ${labelsOf(blocks)}`,
+      "Use the file with the private key with which the certificate was requested.",
     );
   }
   const isEncrypted = block.label.startsWith("ENCRYPTED") || block.text.includes("Proc-Type: 4,ENCRYPTED");
   const secret = isEncrypted ? passphrase() : undefined;
   if (isEncrypted && secret === undefined) {
     throw new PemError(
-      `${path} has a passphrase, and none is given`,
-      "Set passphraseFile, passphraseEnv or passphrase beside key.",
+      `${path} is encrypted, but no passphrase is configured`,
+      "Set passphraseFile, passphraseEnv or passphrase in the same section as key.",
     );
   }
   try {
@@ -77,7 +77,7 @@ export function keyIn(path: string, passphrase: () => string | undefined): KeyOb
     // One wrong passphrase in 256 gives a valid padding, and OpenSSL then says "unsupported" of the rest.
     if (isEncrypted && !isCipherRetired) {
       throw new PemError(
-        `${path} has another passphrase than the one given`,
+        `The passphrase for ${path} is wrong`,
         `Try it with: openssl pkey -in ${path} -noout`,
       );
     }
@@ -98,7 +98,7 @@ export function reasonOf(error: unknown): string {
 /** Throws PemError with FILE_UNREADABLE. */
 export function readBytes(path: string): Buffer {
   try {
-    if (statSync(path).size > FILE_BYTES_MAX) throw new Error("it is too large for what it should be");
+    if (statSync(path).size > FILE_BYTES_MAX) throw new Error("it is too large to be a certificate or key");
     return readFileSync(path);
   } catch (error) {
     const [why, advice] = unreadable(path, error as NodeJS.ErrnoException);
@@ -111,12 +111,12 @@ function unreadable(path: string, { code, message }: NodeJS.ErrnoException): rea
     case "ENOENT":
       return ["there is no such file", "Correct the path in the configuration."];
     case "EISDIR":
-      return ["it is a folder", "Name the file in it."];
+      return ["it is a folder", "Give the path of the file inside it."];
     case "EACCES":
     case "EPERM":
-      return [whoseRights(path), "Give the gateway's user the right to read it."];
+      return [whoseRights(path), "Give the gateway's user permission to read it."];
     default:
-      return [message, "Look at the file."];
+      return [message, "Check the file."];
   }
 }
 
@@ -142,8 +142,8 @@ function blocksOf(path: string): readonly Block[] {
   throw bytes[0] === SEQUENCE
     ? binaryError(path, bytes)
     : new PemError(
-        `${path} is not PEM: it has no -----BEGIN …----- block that ends`,
-        "Copy the file again, whole.",
+        `${path} is not PEM: it has no complete -----BEGIN …----- block`,
+        "Copy the complete file again.",
       );
 }
 
@@ -201,7 +201,10 @@ function whoseRights(path: string, linksMax = LINKS_MAX): string {
   }
   const { uid, gid, mode } = lstatSync(at);
   const rights = (mode & 0o777).toString(8).padStart(4, "0");
-  return `user ${process.geteuid?.() ?? "of this process"} may not, since ${at} belongs to user ${uid}, group ${gid}, with mode ${rights}`;
+  return (
+    `user ${process.geteuid?.() ?? "of this process"} has no permission, because ${at} belongs to user ` +
+    `${uid}, group ${gid}, with mode ${rights}`
+  );
 }
 
 function attempt<T>(call: () => T): T | undefined {

@@ -108,7 +108,7 @@ function failureOf(error: unknown): ThreadMessage {
     error instanceof WebAssembly.RuntimeError ||
     (error instanceof RangeError && /call stack/i.test(error.message));
   if (!isTrap) {
-    const message = `its answer cannot be read: ${reason}`;
+    const message = `its result cannot be read: ${reason}`;
     return { type: "failure", code: "PLUGIN_OUTPUT", message, isOver: true };
   }
   const bytes = memories.reduce((sum, { buffer }) => sum + buffer.byteLength, 0);
@@ -148,7 +148,7 @@ port.on("message", (call: PluginCall) => {
   try {
     const answer = answerOf(plugin, call);
     if (left(ANSWER_UNITS_MAX, answer) < 0) {
-      const message = `its answer is larger than ${ANSWER_UNITS_MAX} characters, bytes and items`;
+      const message = `its result is larger than ${ANSWER_UNITS_MAX} characters, bytes and items`;
       say({ type: "failure", code: "PLUGIN_OUTPUT", message, isOver: false });
     } else say({ type: "answer", answer });
   } catch (error) {

@@ -31,7 +31,7 @@ function declarationsOf(wit: string): readonly string[] {
 function problemOf(found: readonly string[], wanted: readonly string[]): string | undefined {
   const lacking = wanted.find((it) => !found.includes(it));
   if (lacking === undefined) return undefined;
-  return `it lacks \`${lacking}\` of the world tardigrade:plugin@0.1.0; build it against protocols/wit/plugin.wit`;
+  return `it lacks \`${lacking}\` of the interface tardigrade:plugin@0.1.0; build it against protocols/wit/plugin.wit`;
 }
 
 async function transpile({ component, world }: TranspileJob): Promise<Transpiled> {
@@ -57,7 +57,7 @@ async function transpile({ component, world }: TranspileJob): Promise<Transpiled
       emitTypescriptDeclarations: false,
     });
     if (imports.length > 0) {
-      const message = `it imports ${imports.join(", ")}, and a plugin gets nothing; build it without what needs them`;
+      const message = `it imports ${imports.join(", ")}, but plugins cannot import anything; build it without the features that need these imports`;
       return { ok: false, code: "PLUGIN_INVALID", message };
     }
     const modules = Object.entries(files).filter(([name]) => name.endsWith(".wasm"));
@@ -65,7 +65,7 @@ async function transpile({ component, world }: TranspileJob): Promise<Transpiled
     return { ok: true, script, modules };
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    const message = `it is no component that jco can read: ${reason.split("\n", 1)[0]}`;
+    const message = `it is not a WebAssembly component that jco can read: ${reason.split("\n", 1)[0]}`;
     return { ok: false, code: "PLUGIN_INVALID", message };
   }
 }

@@ -61,7 +61,10 @@ export async function openPlugin(options: PluginOptions): Promise<PluginRunner> 
       context: { component: `plugin ${name}` },
     });
   if (component.length > COMPONENT_BYTES_MAX) {
-    throw fail("PLUGIN_INVALID", `it has ${component.length} bytes; ${COMPONENT_BYTES_MAX} are taken.`);
+    throw fail(
+      "PLUGIN_INVALID",
+      `it has ${component.length} bytes, but the limit is ${COMPONENT_BYTES_MAX}.`,
+    );
   }
   const transpiled = await transpile(options);
   if (!transpiled.ok) throw fail(transpiled.code, `${transpiled.message}.`);
@@ -76,7 +79,7 @@ export async function openPlugin(options: PluginOptions): Promise<PluginRunner> 
       memories += limited.memories;
       modules.set(file, await WebAssembly.compile(limited.bytes));
     }
-    if (memories > 1) throw new Error(`it has ${memories} memories, of which one is allowed`);
+    if (memories > 1) throw new Error(`it has ${memories} memories, but only one is allowed`);
   } catch (cause) {
     const code = cause instanceof TardigradeError ? cause.code : "PLUGIN_INVALID";
     throw fail(code, (cause as Error).message, cause);
@@ -135,11 +138,11 @@ class Runner implements PluginRunner {
     this.#end(thread);
     throw said.type === "unfit" || said.type === "failure"
       ? fail(said.code, `${said.message}.`)
-      : fail("PLUGIN_TRAP", "it answered what nobody asked.");
+      : fail("PLUGIN_TRAP", "it sent an unexpected result.");
   }
 
   async call(call: PluginCall): Promise<unknown> {
-    if (this.#isBusy) throw this.#options.fail("QUEUE_FULL", "it takes one call at a time.");
+    if (this.#isBusy) throw this.#options.fail("QUEUE_FULL", "it can handle only one call at a time.");
     this.#isBusy = true;
     try {
       return await this.#answer(call);
@@ -157,7 +160,7 @@ class Runner implements PluginRunner {
     thread.port.postMessage(own satisfies PluginCall);
     const said = await this.#said(thread, timeMs);
     if (said.type === "answer") return said.answer;
-    if (said.type !== "failure") throw fail("PLUGIN_TRAP", "it answered what nobody asked.");
+    if (said.type !== "failure") throw fail("PLUGIN_TRAP", "it sent an unexpected result.");
     if (said.isOver && this.#thread === thread) thread.isReady = false;
     throw fail(said.code, `${said.message}.`);
   }
@@ -175,7 +178,7 @@ class Runner implements PluginRunner {
       // Where this loop was busy, the answer may be here already.
       const waiting = receiveMessageOnPort(thread.port) as { readonly message: ThreadMessage } | undefined;
       if (waiting !== undefined) return thread.next.resolve(waiting.message);
-      thread.next.reject(fail("PLUGIN_TIMEOUT", `it took longer than ${limitMs} ms and was ended.`));
+      thread.next.reject(fail("PLUGIN_TIMEOUT", `it took longer than ${limitMs} ms and was stopped.`));
       this.#end(thread);
     });
     try {
@@ -253,8 +256,8 @@ async function transpile({ component, world, clock }: PluginOptions): Promise<Tr
   const unfit = (message: string): void => done.resolve({ ok: false, code: "PLUGIN_INVALID", message });
   child.on("message", (said: Transpiled) => done.resolve(said));
   child.on("error", ({ message }) => unfit(`jco could not be run on it: ${message}`));
-  child.on("exit", () => unfit("jco ended without a word on it"));
-  child.send(job, (error) => error && unfit(`jco could not be given it: ${error.message}`));
+  child.on("exit", () => unfit("jco exited without a result"));
+  child.send(job, (error) => error && unfit(`it could not be passed to jco: ${error.message}`));
   const stop = clock.alarm(TRANSPILE_MS, () => unfit(`jco took longer than ${TRANSPILE_MS} ms`));
   try {
     return await done.promise;

@@ -85,7 +85,7 @@ export function usbPath(name: string, ports: readonly SerialPortInfo[]): string 
   throw new TardigradeError(
     "SERIAL_OPEN",
     paths.length === 0
-      ? `${name} is not plugged in; \`tardi ports\` lists the serial numbers that are.`
+      ? `${name} is not plugged in; \`tardi ports\` lists the serial numbers of connected boards.`
       : `${paths.join(" and ")} have the same serial number, ${name}; name one by its path.`,
     { context: { component: "serial", operation: "open", port: name } },
   );
@@ -99,7 +99,7 @@ export function tcpAddress(path: string): { readonly host: string; readonly port
   if (url === null || url.hostname === "" || !(port > 0)) {
     throw new TardigradeError(
       "SERIAL_OPEN",
-      `"${path}" is no address of a serial port; write tcp://host:port.`,
+      `"${path}" is not a valid serial port address; write tcp://host:port.`,
       { context: { component: "serial", port: path } },
     );
   }
@@ -115,7 +115,8 @@ export async function loadSerial(
   } catch (cause) {
     throw new TardigradeError(
       "DEPENDENCY_MISSING",
-      "The package `serialport` could not be loaded; run `npm install serialport`, or take serial ports out of the configuration.",
+      "The package `serialport` could not be loaded; run `npm install serialport`, or remove the serial " +
+        "ports from the configuration.",
       { cause, context: { component: "serial", operation: "load" } },
     );
   }
@@ -168,7 +169,7 @@ function open(library: Library, path: string, baudRate: number): Promise<SerialP
 function reasonOf(cause: Error): string {
   const text = cause.message.replace(/^Error:? /, "");
   if (/permission denied/i.test(text)) return `${text}. Add the user to the port's group (dialout or uucp).`;
-  if (/lock|busy/i.test(text)) return `${text}. Another program holds it.`;
+  if (/lock|busy/i.test(text)) return `${text}. Another program is using it.`;
   return text;
 }
 
@@ -191,7 +192,7 @@ function streamOf(port: SerialPort): ByteStream {
   };
   const lose = (cause?: Error | null): void =>
     close(
-      new TardigradeError("SERIAL_LOST", `The serial port ${port.path} went away.`, {
+      new TardigradeError("SERIAL_LOST", `The serial port ${port.path} disappeared.`, {
         ...(cause ? { cause } : {}),
         context: { component: "serial", port: port.path },
       }),
@@ -216,7 +217,7 @@ function streamOf(port: SerialPort): ByteStream {
       // The caller may reuse its bytes at once; the port keeps what it could not send yet.
       const clear = port.write(bytes.slice());
       if (port.writableLength > SERIAL_BYTES_HARD_MAX) {
-        const message = `${port.path} takes bytes more slowly than they are written; it was closed.`;
+        const message = `${port.path} was closed, because it could not send data as fast as it was written.`;
         close(new TardigradeError("QUEUE_FULL", message));
       }
       return clear;

@@ -63,7 +63,7 @@ function limitedMemories(reader: ByteReader, count: number, { memoryPagesMax }: 
     if (minimum > memoryPagesMax) {
       throw new TardigradeError(
         "PLUGIN_MEMORY",
-        `It starts with ${megabytes(minimum)} MB of memory and its limit is ${megabytes(memoryPagesMax)} MB; raise memoryMb.`,
+        `It needs ${megabytes(minimum)} MB of memory to start, but its limit is ${megabytes(memoryPagesMax)} MB; raise memoryMb.`,
       );
     }
     parts.push(bounded(minimum, Math.min(maximum ?? memoryPagesMax, memoryPagesMax)));
@@ -79,7 +79,7 @@ function limitedTables(reader: ByteReader, { tableEntriesMax }: ModuleLimits): U
     if (!REFERENCES.has(type)) throw invalid("it has a table of a type that is not supported");
     const { minimum, maximum } = limitsOf(reader, "table");
     if (minimum > tableEntriesMax)
-      throw invalid(`a table starts with ${minimum} entries of ${tableEntriesMax}`);
+      throw invalid(`a table starts with ${minimum} entries, but the limit is ${tableEntriesMax}`);
     parts.push(Uint8Array.of(type), bounded(minimum, Math.min(maximum ?? tableEntriesMax, tableEntriesMax)));
   }
   return closed(reader, parts);
@@ -87,7 +87,8 @@ function limitedTables(reader: ByteReader, { tableEntriesMax }: ModuleLimits): U
 
 function limitsOf(reader: ByteReader, what: string): { readonly minimum: number; readonly maximum?: number } {
   const flags = reader.byte();
-  if (flags > HAS_MAXIMUM) throw invalid(`its ${what} is shared, has 64-bit addresses or odd pages`);
+  if (flags > HAS_MAXIMUM)
+    throw invalid(`its ${what} is shared, has 64-bit addresses or uses a custom page size`);
   const minimum = reader.number();
   return flags === HAS_MAXIMUM ? { minimum, maximum: reader.number() } : { minimum };
 }
@@ -132,7 +133,7 @@ function megabytes(pages: number): number {
 }
 
 function invalid(reason: string): TardigradeError {
-  return new TardigradeError("PLUGIN_INVALID", `It is no plugin: ${reason}.`);
+  return new TardigradeError("PLUGIN_INVALID", `It is not a valid plugin: ${reason}.`);
 }
 
 class ByteReader {

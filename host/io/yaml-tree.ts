@@ -56,12 +56,12 @@ export function parseTree(
 function pastedProblem(text: string): Problem | undefined {
   const fence = /^\s*```/m.exec(text);
   if (fence !== null)
-    return problem(fence.index, "a line of ``` is no setting; copy what stands between the two");
+    return problem(fence.index, "``` is Markdown, not YAML; keep only the text between the two ``` lines");
   const space = /^[ ]*(?:[^#'"\n]*:)?[ ]*[\u00a0\u2007\u202f\u3000]/m.exec(text);
   if (space === null) return undefined;
   return problem(
     space.index + space[0].length - 1,
-    "this space is not a plain one; delete it and type a space",
+    "this is a special space character; delete it and type a normal space",
   );
 }
 
@@ -90,11 +90,11 @@ function advice(code: string, message: string, isSecret: boolean): string {
     case "TAB_AS_INDENT":
       return "a tab indents this line; YAML takes spaces only";
     case "DUPLICATE_KEY":
-      return "this key stands twice in its section; keep one";
+      return "this key appears twice in its section; keep one";
     case "MULTIPLE_DOCS":
-      return "a second document begins here; the file holds one";
+      return "a second YAML document begins here, but the file may contain only one";
     case "TAG_RESOLVE_FAILED":
-      return `${first}; tags have no meaning here`;
+      return `${first}; YAML tags are not supported`;
     default:
       return first;
   }

@@ -24,7 +24,7 @@ export function factsOf(alert: AlertView): readonly (readonly [string, string])[
   const answer = alert.history?.findLast(({ by }) => by !== undefined);
   const more = deviceCount > devices.length ? ` and ${deviceCount - devices.length} more` : "";
   const facts = {
-    Where: [alert.place, ...gateways.map((name) => `box ${name}`)].filter(Boolean).join(", "),
+    Where: [alert.place, ...gateways.map((name) => `node ${name}`)].filter(Boolean).join(", "),
     Since: localTime(sinceMs),
     Ended:
       clearedMs === undefined

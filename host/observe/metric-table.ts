@@ -42,7 +42,7 @@ const duration = (name: string, help: string, labels: readonly string[] = []): M
 
 export const METRICS: readonly MetricRow[] = [
   // Ingest and gateway.
-  counter("tardigrade_messages_total", "Messages of devices stored in the log."),
+  counter("tardigrade_messages_total", "Device messages stored in the log."),
   counter("tardigrade_readings_total", "Readings stored in the log."),
   counter(
     "tardigrade_duplicates_total",
@@ -50,50 +50,60 @@ export const METRICS: readonly MetricRow[] = [
   ),
   counter(
     "tardigrade_later_messages_total",
-    "Messages that this version does not understand, stored as they came.",
+    "Messages of a kind that this version does not understand, which were stored unchanged.",
     ["kind"],
   ),
-  counter("tardigrade_dropped_readings_total", "Readings that devices dropped, as their drop records state."),
+  counter("tardigrade_dropped_readings_total", "Readings that devices reported as dropped."),
   counter("tardigrade_refused_total", "Messages refused with an error code.", ["code"]),
-  counter("tardigrade_errors_total", "Errors of devices and gateway by code.", ["code"]),
-  counter("tardigrade_commands_total", "Commands by how they ended.", ["state"]),
+  counter("tardigrade_errors_total", "Errors of devices and of the gateway, by code.", ["code"]),
+  counter("tardigrade_commands_total", "Commands sent to devices, by outcome.", ["state"]),
   counter(
     "tardigrade_command_results_unexpected_total",
-    "Command results that no command waits for: late, repeated or foreign.",
+    "Command results that matched no pending command, because they were late, repeated or unknown.",
   ),
-  duration("tardigrade_hop_seconds", "Time of messages in each hop of their way, where tracing is on.", [
-    "hop",
+  duration("tardigrade_hop_seconds", "Time that messages spend in each hop, if tracing is on.", ["hop"]),
+  counter("tardigrade_traces_total", "Traces that were kept because they were sampled, slow or failed.", [
+    "reason",
   ]),
-  counter("tardigrade_traces_total", "Traces that were kept: sampled, slow or failed.", ["reason"]),
-  counter("tardigrade_otlp_failures_total", "Requests that the OTLP receiver did not take.", ["signal"]),
-  counter("tardigrade_forwarded_total", "Records the downstream broker has acknowledged."),
-  counter("tardigrade_forward_refused_total", "Packets the downstream broker refused, which are set aside."),
+  counter("tardigrade_otlp_failures_total", "Requests that the OTLP receiver did not accept.", ["signal"]),
+  counter("tardigrade_forwarded_total", "Records that the upstream broker has acknowledged."),
+  counter(
+    "tardigrade_forward_refused_total",
+    "Packets that the upstream broker rejected, which are saved separately.",
+  ),
   counter(
     "tardigrade_forward_missed_bytes_total",
-    "Bytes of the log that were past its retention before the downstream broker took them.",
+    "Bytes that retention deleted from the log before they could be forwarded.",
   ),
-  counter("tardigrade_forward_given_up_total", "Refused packets that made room for newer ones."),
+  counter(
+    "tardigrade_forward_given_up_total",
+    "Saved rejected packets that were deleted to make space for newer ones.",
+  ),
   {
     name: "tardigrade_device_values",
     kind: "summary",
-    help: "What devices measured and reported as histograms, in the metric's unit, over all devices of a firmware.",
+    help: "Histograms that devices reported, in the metric's unit, merged over all devices with the same firmware.",
     labels: ["app", "version", "metric", "unit"],
   },
-  gauge("tardigrade_alerts_active", "Alerts raised and not cleared."),
+  gauge("tardigrade_alerts_active", "Alerts that are currently open."),
   counter(
     "tardigrade_notifications_total",
-    "Attempts to tell a receiver of an alert: sent, failed, or dropped.",
+    "Attempts to notify an alert receiver, by result: sent, failed or dropped.",
     ["receiver", "outcome"],
   ),
   gauge("tardigrade_devices", "Devices known to the gateway."),
   gauge("tardigrade_devices_online", "Devices with an open session."),
-  gauge("tardigrade_apps_stopped", "Devices that leave their app stopped, since it failed again and again."),
-  gauge("tardigrade_ready", "1 while the gateway takes traffic, 0 while it does not."),
-  gauge("tardigrade_forwarder_connected", "1 while the downstream broker is connected."),
+  gauge("tardigrade_apps_stopped", "Devices whose app is stopped because it failed repeatedly."),
+  gauge("tardigrade_ready", "1 while the gateway accepts traffic, otherwise 0."),
+  gauge("tardigrade_forwarder_connected", "1 while the upstream broker is connected."),
   gauge("tardigrade_forwarder_backlog_bytes", "Bytes of the log that are not forwarded yet."),
 
-  duration("tardigrade_command_seconds", "Time from sending a command to the device's answer."),
-  gauge("tardigrade_copy_backlog_bytes", "Bytes of this gateway's log that another box lacks.", ["gateway"]),
+  duration("tardigrade_command_seconds", "Time from sending a command until the device responds."),
+  gauge(
+    "tardigrade_copy_backlog_bytes",
+    "Bytes of this node's log that are not yet replicated to another node.",
+    ["gateway"],
+  ),
 
   // Devices that this gateway serves, by tag.
   gauge(
@@ -101,46 +111,51 @@ export const METRICS: readonly MetricRow[] = [
     "Devices that this gateway serves, by tag; the group `*` is all of them.",
     ["group"],
   ),
-  gauge("tardigrade_group_devices_online", "Those of them that are online.", ["group"]),
-  counter("tardigrade_group_readings_total", "Readings of a group's devices.", ["group"]),
-  counter("tardigrade_group_errors_total", "Error records of a group's devices.", ["group"]),
-  counter("tardigrade_group_dropped_readings_total", "Readings that a group's devices dropped.", ["group"]),
-  gauge("tardigrade_group_processor_max_ratio", "Load of the busiest processor in a group.", ["group"]),
+  gauge("tardigrade_group_devices_online", "Online devices that this gateway serves, by tag.", ["group"]),
+  counter("tardigrade_group_readings_total", "Readings from devices, by tag.", ["group"]),
+  counter("tardigrade_group_errors_total", "Errors reported by devices, by tag.", ["group"]),
+  counter("tardigrade_group_dropped_readings_total", "Readings that devices dropped, by tag.", ["group"]),
+  gauge("tardigrade_group_processor_max_ratio", "Highest CPU load among the devices with a tag.", ["group"]),
   gauge(
     "tardigrade_group_outbox_max_ratio",
-    "Fill of the fullest outbox in a group; at 1 readings are dropped.",
+    "Highest outbox usage among the devices with a tag; at 1, readings are dropped.",
     ["group"],
   ),
-  gauge("tardigrade_reading", "Newest value of an online device, where `prometheus.readings` asks for it.", [
-    "device",
-    "metric",
-    "unit",
-  ]),
+  gauge(
+    "tardigrade_reading",
+    "Latest reading of an online device, for the metrics listed in `prometheus.readings`.",
+    ["device", "metric", "unit"],
+  ),
 
   // Segment log.
   counter("tardigrade_log_batches_total", "Batches committed to the segment log."),
   counter("tardigrade_log_records_total", "Records committed to the segment log."),
   counter("tardigrade_log_bytes_total", "Bytes of batches committed to the segment log."),
-  counter("tardigrade_log_torn_bytes_total", "Bytes of an unsynced tail cut at start."),
-  duration("tardigrade_log_sync_seconds", "Time of one sync of the segment log."),
-  gauge("tardigrade_log_full", "1 while the disk has no room for the log."),
-  gauge("tardigrade_log_segments", "Segments of the log."),
+  counter(
+    "tardigrade_log_torn_bytes_total",
+    "Bytes of incomplete writes that were removed from the end of the log at start-up.",
+  ),
+  duration("tardigrade_log_sync_seconds", "Duration of one sync of the segment log to disk."),
+  gauge("tardigrade_log_full", "1 while the disk is too full to write the log."),
+  gauge("tardigrade_log_segments", "Number of segment files in the log."),
   gauge("tardigrade_log_start_offset_bytes", "Offset of the oldest record kept."),
   gauge("tardigrade_log_synced_offset_bytes", "Offset below which every record is on disk."),
 
   // Between the nodes of a cluster.
   counter("tardigrade_raft_elections_won_total", "Elections that this node won."),
-  counter("tardigrade_raft_snapshots_total", "Snapshots made for, or taken over from, another node.", [
-    "direction",
-  ]),
+  counter(
+    "tardigrade_raft_snapshots_total",
+    "Raft snapshots created for another node or received from one.",
+    ["direction"],
+  ),
   counter(
     "tardigrade_raft_state_failures_total",
-    "Times that the state store could not take committed entries, and was tried again.",
+    "Times that writing committed Raft entries to the state store failed and was retried.",
     ["operation"],
   ),
   counter(
     "tardigrade_peer_dropped_total",
-    "Messages to peers not sent, because the peer is down or unknown, or its queue full.",
+    "Messages to other nodes that were dropped because the node is down or unknown, or its queue is full.",
     ["reason"],
   ),
   counter("tardigrade_peer_connections_ended_total", "Connections between nodes that ended or failed.", [
@@ -151,14 +166,14 @@ export const METRICS: readonly MetricRow[] = [
   // MQTT.
   counter(
     "tardigrade_broker_dropped_total",
-    "Publishes dropped because a client or the broker did not read.",
+    "MQTT messages dropped because a client or the broker did not read them in time.",
   ),
   counter("tardigrade_broker_client_errors_total", "MQTT connections ended by an error."),
   gauge("tardigrade_broker_clients", "MQTT clients connected to the embedded broker."),
-  gauge("tardigrade_broker_links", "Other boxes whose brokers this one reaches."),
+  gauge("tardigrade_broker_links", "Other nodes whose brokers are linked to this one."),
   counter(
     "tardigrade_broker_link_dropped_total",
-    "Publishes dropped for another box: over 10,000, 16 MB or a minute of them waited.",
+    "MQTT messages for another node that were dropped because its queue exceeded 10,000 messages, 16 MB or one minute.",
   ),
   counter(
     "tardigrade_history_repaired_total",
@@ -175,50 +190,56 @@ export const METRICS: readonly MetricRow[] = [
     "Times a serial port was opened; each after the first is a reopening.",
     ["device"],
   ),
-  counter("tardigrade_serial_failures_total", "Serial ports not opened, lost or silent, by code.", [
-    "device",
-    "code",
-  ]),
+  counter(
+    "tardigrade_serial_failures_total",
+    "Times that a serial port failed to open, disappeared or fell silent, by code.",
+    ["device", "code"],
+  ),
   counter("tardigrade_serial_frames_damaged_total", "Frames that arrived damaged over a serial line.", [
     "device",
   ]),
-  counter("tardigrade_serial_retries_total", "Frames sent again because no receipt came.", ["device"]),
+  counter(
+    "tardigrade_serial_retries_total",
+    "Serial frames that were sent again because they were not acknowledged.",
+    ["device"],
+  ),
   counter(
     "tardigrade_serial_refused_total",
-    "Messages that a full serial link did not take; they are repeated.",
+    "Messages that were postponed because a serial link's queue was full.",
     ["device"],
   ),
   counter(
     "tardigrade_proxy_readings_refused_total",
-    "Values of proxied devices that are no number of a known metric.",
+    "Values from third-party or Firmata devices that were rejected because they are not a number of a known metric.",
   ),
   counter(
     "tardigrade_proxy_readings_dropped_total",
-    "Readings of proxied devices that the full queue did not take; drop records state them.",
+    "Readings from third-party or Firmata devices that were dropped because the queue was full. The loss is recorded in the log.",
   ),
   counter(
     "tardigrade_plain_left_out_total",
-    "Payloads of plain MQTT devices left out because too many were being decoded.",
+    "Payloads from third-party devices that were skipped because too many were waiting to be decoded.",
   ),
   counter(
     "tardigrade_plain_metrics_left_out_total",
-    "Readings of plain MQTT devices beyond the metrics a device may name.",
+    "Readings from third-party devices that were skipped because the device has too many metrics.",
   ),
   counter(
     "tardigrade_plugin_failures_total",
-    "Messages and states that a plugin did not get through, by code.",
+    "Messages and state changes that a plugin failed to process, by code.",
     ["plugin", "code"],
   ),
-  counter("tardigrade_recovery_actions_total", "Restarts and takeovers, as `tardi recovery` lists them.", [
-    "kind",
-    "outcome",
-  ]),
+  counter(
+    "tardigrade_recovery_actions_total",
+    "Automatic restarts and takeovers, which `tardi recovery` lists.",
+    ["kind", "outcome"],
+  ),
   counter(
     "tardigrade_policy_results_total",
-    "What policies decided and how their calls ended; the results are those of docs/library/policies.md.",
+    "Calls through resilience policies, by result. docs/library/policies.md lists the results.",
     ["policy", "result"],
   ),
-  duration("tardigrade_plugin_call_seconds", "Time of a plugin's answer, waiting for its turn left out.", [
+  duration("tardigrade_plugin_call_seconds", "Duration of a plugin call, excluding time in the queue.", [
     "plugin",
   ]),
 
@@ -230,7 +251,7 @@ export const METRICS: readonly MetricRow[] = [
   ]),
   gauge(
     "tardigrade_latency_last_minute_seconds",
-    "What a share of all did not exceed in the last minute, to within 3 %, of each duration over all its labels.",
+    "Quantiles of each duration metric over the last minute, merged over its labels and accurate to 3 %.",
     ["of", "share"],
   ),
   duration("tardigrade_http_request_seconds", "Time to answer an HTTP request.", ["route"]),
@@ -241,26 +262,40 @@ export const METRICS: readonly MetricRow[] = [
   // Ourselves.
   counter(
     "tardigrade_metric_series_refused_total",
-    "Samples left out, or folded into `other`, because a metric had too many series.",
+    "Samples that were dropped or counted under `other` because a metric had too many series.",
   ),
-  gauge("tardigrade_build_info", "1; the labels tell which version runs, and on which Node.", [
+  gauge("tardigrade_build_info", "Always 1. The labels give the versions of Tardigrade and Node.js.", [
     "version",
     "node",
   ]),
-  gauge("tardigrade_machine_processor_ratio", "Load of the machine's cores, or of the container's quota."),
-  gauge("tardigrade_machine_memory_ratio", "Memory in use, of the machine's or the container's."),
-  gauge("tardigrade_backup_time_seconds", "Newest scheduled backup, seconds since 1970; 0 without."),
-  gauge("tardigrade_data_free_bytes", "Room that is left on the disk of the data folder."),
+  gauge(
+    "tardigrade_machine_processor_ratio",
+    "CPU load as a fraction of the machine's cores, or of the container's quota.",
+  ),
+  gauge("tardigrade_machine_memory_ratio", "Fraction of the machine's or container's memory that is in use."),
+  gauge(
+    "tardigrade_backup_time_seconds",
+    "Time of the latest scheduled backup, in seconds since 1970, or 0 if there is none.",
+  ),
+  gauge("tardigrade_data_free_bytes", "Free space on the disk that holds the data folder."),
   gauge("tardigrade_data_size_bytes", "Size of the disk of the data folder."),
-  gauge("tardigrade_certificate_expiry_time_seconds", "End of a server's certificate, seconds since 1970.", [
-    "server",
-  ]),
+  gauge(
+    "tardigrade_certificate_expiry_time_seconds",
+    "Expiry time of a server certificate, in seconds since 1970.",
+    ["server"],
+  ),
   counter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds."),
   gauge("process_resident_memory_bytes", "Resident memory size in bytes."),
   gauge("process_start_time_seconds", "Start time of the process since unix epoch in seconds."),
-  gauge("process_open_fds", "Number of open file descriptors; 0 where the system does not tell."),
-  gauge("process_max_fds", "Maximum number of open file descriptors; 0 where the system does not tell."),
-  counter("tardigrade_process_cpu_seconds_total", "Processor time of the process, user and system."),
+  gauge(
+    "process_open_fds",
+    "Number of open file descriptors, or 0 if the operating system does not report it.",
+  ),
+  gauge(
+    "process_max_fds",
+    "Maximum number of open file descriptors, or 0 if the operating system does not report it.",
+  ),
+  counter("tardigrade_process_cpu_seconds_total", "User and system CPU time of the process."),
   gauge("tardigrade_process_resident_memory_bytes", "Resident memory of the process."),
   gauge("tardigrade_process_heap_used_bytes", "Used JavaScript heap."),
   gauge(

@@ -146,14 +146,14 @@ export class LogWriter implements SegmentLog {
     if (bytes > this.#recordBytesMax) {
       throw new TardigradeError(
         "RECORD_OVERSIZE",
-        `A record of ${bytes} bytes is above the log's ${this.#recordBytesMax}; split it.`,
+        `A record of ${bytes} bytes exceeds the log's limit of ${this.#recordBytesMax}; split it.`,
       );
     }
     const takes = bytes + RECORD_HEADER_BYTES;
     if (this.#pendingBytes + takes > this.#pendingBytesMax) {
       throw new TardigradeError(
         "QUEUE_FULL",
-        "The log has too much waiting for the disk; try again when some of it is synced.",
+        "Too much data is waiting to be written to the log; try again shortly.",
       );
     }
     let batch = this.#open;
@@ -389,7 +389,7 @@ export class LogWriter implements SegmentLog {
     }
     this.#proofAlarm();
     this.#waiters.rejectAll(
-      new TardigradeError("DISK_IO", "The log was closed before the record was durable."),
+      new TardigradeError("DISK_IO", "The log was closed before the record was written to disk."),
     );
     await this.#removing;
     await this.#spare.close();
@@ -405,7 +405,9 @@ export class LogWriter implements SegmentLog {
     this.#failure = error;
     this.#waiters.rejectAll(error);
     if (isDiskFull(error)) return;
-    this.#options.logger?.error("the log ended; restart the process", { error: error.message });
+    this.#options.logger?.error("the log has stopped after a disk error; restart the process", {
+      error: error.message,
+    });
     this.#fatal.notify(error);
   }
 
@@ -429,7 +431,7 @@ export class LogWriter implements SegmentLog {
     if (state === this.#state) return;
     this.#state = state;
     this.#options.meter?.gauge("log_full", full ? 1 : 0);
-    if (full) this.#options.logger?.error("the disk is full: nothing is acknowledged until there is room");
+    if (full) this.#options.logger?.error("the disk is full: nothing is acknowledged until space is freed");
     this.#states.notify(state);
   }
 

@@ -25,7 +25,7 @@ class MemoryState implements StateStore {
 
   async transaction(work: (transaction: StateTransaction) => void): Promise<void> {
     this.#mustBeOpen();
-    if (this.#inTransaction) throw new Error("a transaction runs already");
+    if (this.#inTransaction) throw new Error("a transaction is already running");
     /** What each changed key held before. */
     const before = new Map<string, Uint8Array | undefined>();
     const remember = (key: string): void => {

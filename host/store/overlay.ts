@@ -63,7 +63,7 @@ export class Overlay implements StateReader {
 
   /** Runs `work` over both layers; its changes stay here, or none when it throws. */
   transact(work: (transaction: StateTransaction) => void): void {
-    if (this.#inTransaction) throw new Error("a transaction runs already");
+    if (this.#inTransaction) throw new Error("a transaction is already running");
     const undo: [key: string, before: Uint8Array | undefined][] = [];
     const bytes = this.#bytes;
     const change = (key: string, value: Uint8Array): void => {

@@ -46,11 +46,14 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<Segmen
     const log = new LogWriter(options, recovered, lock);
     if (recovered.tornBytes > 0) {
       options.meter?.count("log_torn_bytes", {}, recovered.tornBytes);
-      options.logger?.warn("an unsynced tail of the log was cut; nothing acknowledged was in it", {
-        code: "LOG_TORN_TAIL",
-        segment: recovered.segments.at(-1)?.name,
-        bytes: recovered.tornBytes,
-      });
+      options.logger?.warn(
+        "an incomplete write was removed from the end of the log; no acknowledged data was lost",
+        {
+          code: "LOG_TORN_TAIL",
+          segment: recovered.segments.at(-1)?.name,
+          bytes: recovered.tornBytes,
+        },
+      );
     }
     return log;
   } catch (error) {

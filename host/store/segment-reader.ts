@@ -252,8 +252,8 @@ async function readBatch(
   }
   throw new TardigradeError(
     "LOG_CORRUPT",
-    `Segment ${segment.name} cannot be read at offset ${position}: the batch there is damaged since the start. ` +
-      "Stop the gateway, check the disk, and restore the data folder from a backup.",
+    `Segment ${segment.name} cannot be read at offset ${position}: it has been damaged since the ` +
+      "gateway started. Stop the gateway, check the disk, and restore the data folder from a backup.",
     { context: { component: "log", operation: "read", segment: segment.name, offset: position } },
   );
 }

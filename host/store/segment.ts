@@ -71,9 +71,10 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array<ArrayBuff
 
 /** Reads a header; throws LOG_CORRUPT, or FORMAT_VERSION for a whole header of another format. */
 export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHeader {
-  if (bytes.length < SEGMENT_HEADER_BYTES) throw corrupt(name, 0, "its header is cut off");
+  if (bytes.length < SEGMENT_HEADER_BYTES) throw corrupt(name, 0, "its header is truncated");
   const view = viewOf(bytes);
-  if (view.getUint32(0, true) !== SEGMENT_MAGIC) throw corrupt(name, 0, "it does not begin like a segment");
+  if (view.getUint32(0, true) !== SEGMENT_MAGIC)
+    throw corrupt(name, 0, "it does not begin with a segment header");
   if (view.getUint32(28, true) !== crc32(bytes.subarray(0, 28)))
     throw corrupt(name, 0, "its header is damaged");
   const format = view.getUint32(4, true);
@@ -156,8 +157,8 @@ export function lastNonZero(bytes: Uint8Array): number {
 export function corrupt(segment: string, position: number, what: string): TardigradeError {
   return new TardigradeError(
     "LOG_CORRUPT",
-    `Segment ${segment} is damaged at offset ${position}, below what was synced: ${what}. ` +
-      "Stop the gateway, check the disk, and restore the data folder from a backup.",
+    `Segment ${segment} is damaged at offset ${position}, in data that was already safely on disk: ` +
+      `${what}. Stop the gateway, check the disk, and restore the data folder from a backup.`,
     { context: { component: "log", segment, offset: position } },
   );
 }

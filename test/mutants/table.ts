@@ -279,8 +279,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a plugin past its time is not ended",
     file: "host/io/plugin-worker.ts",
-    find: "was ended.`));\n      this.#end(thread);\n",
-    replace: "was ended.`));\n",
+    find: "was stopped.`));\n      this.#end(thread);\n",
+    replace: "was stopped.`));\n",
     test: PLUGIN_WORKER,
   },
   {

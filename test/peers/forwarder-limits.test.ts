@@ -114,7 +114,9 @@ describe("what is too large", () => {
     await until("the others are there", () => counter.counts.size === 50);
     await until("it is set aside", () => running.forwarder.outstandingCount === 0);
     expect(forwarded(running)).toBe(50);
-    expect(alerts(running)).toEqual([expect.stringMatching(/the connection ends at it/)]);
+    expect(alerts(running)).toEqual([
+      expect.stringMatching(/the broker closes the connection when it gets this message/),
+    ]);
   });
 
   test("is set aside when it has no pieces, told, and sent when the limit is gone", async () => {
@@ -125,7 +127,7 @@ describe("what is too large", () => {
     await until("all is refused", () => running.meter.counts.get("tardigrade_forward_refused_total") === 3);
     expect([forwarded(running), running.forwarder.outstandingCount]).toEqual([0, 0]);
     expect(alerts(running)).toEqual([
-      expect.stringMatching(/packet too large.*100 are taken.*raise that broker's limit/),
+      expect.stringMatching(/packet too large.*the limit is 100.*raise that broker's size limit/),
     ]);
     await restart({ persistence: "true" });
     await until("all is there", () => counter.counts.size === 3);

@@ -142,7 +142,7 @@ test("a reading's trace leads from its callback over two boxes to the other brok
 
   const tardi = (...args: string[]) => run(process.execPath, [MAIN, "trace", "--url", url, ...args]);
   const { stdout } = await tardi("--device", device);
-  expect(stdout).toMatch(/^Most time is lost in .*\n\nhop +median.*\ncallback .*\nbatch +\d+ ms/);
+  expect(stdout).toMatch(/^The slowest hop is .*\n\nhop +median.*\ncallback .*\nbatch +\d+ ms/);
   // The list also has the board's complaint, which waits for no batch.
   const [id = ""] = /^[0-9a-f]{32}(?=.* telemetry )/m.exec(stdout) ?? [];
   expect((await tardi(id.toUpperCase(), "--device", device)).stdout).toMatch(

@@ -33,7 +33,7 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
   }
   const stream = await openLink(thisComputer(), port);
   if (!options.json)
-    note(`Checking ${port}: ${options.quick ? "a quarter of a minute" : "some three minutes"}.\n`);
+    note(`Checking ${port}: ${options.quick ? "about 15 seconds" : "about three minutes"}.\n`);
   const report = await runChecks({
     stream,
     clock: systemClock(),
@@ -56,7 +56,7 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
   };
   if (options.json) printJson(json(report, versions));
   else {
-    note(`\n${bold("Paste this into an issue:")}\n`);
+    note(`\n${bold("To report the result, paste this into an issue:")}\n`);
     print(markdown(report, versions));
   }
   return report.isPassed ? 0 : 1;
@@ -70,7 +70,7 @@ function resultText({ title, state, finding }: CheckResult): string {
     `${red("✗")} ${title}`,
     `  saw ${finding.saw}`,
     `  expected ${finding.expected}`,
-    "  look here, in this order:",
+    "  likely causes, most likely first:",
     ...causes,
   ].join("\n");
 }

@@ -5,11 +5,11 @@ export function addCheck(boards: Command, version: () => string): void {
   boards
     .command("check [port]")
     .description(
-      "self-test of a board with the check app on it; without a port: the wiring, and what is plugged in",
+      "test a real board that runs the check app; if no port is given, show the required wiring and the connected boards",
     )
-    .option("--quick", "a quarter of a minute instead of three")
-    .option("--power-cycle", "also ask for the cable to be pulled, to see what flash keeps")
-    .option("--json", "the report as JSON on standard output")
+    .option("--quick", "run a short test of 15 seconds instead of the full 3 minutes")
+    .option("--power-cycle", "also ask you to unplug the board, to test that its flash keeps data")
+    .option("--json", "print the report as JSON")
     .action(async (port, options) => {
       const { checkCommand } = await import("./check-command.ts");
       process.exitCode = await checkCommand(port, { ...options, version: version() });

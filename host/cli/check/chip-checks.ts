@@ -8,9 +8,12 @@ const memory: Check = {
   run: async ({ session }) => {
     const [wrong, us] = twoFigures(await session.ask("memory"));
     const finding: Finding = {
-      saw: `${wrong} words came back changed`,
+      saw: `${wrong} words were read back with a different value`,
       expected: "none",
-      causes: ["The supply sags: another USB socket, a short cable, no load at 3V3.", "The chip is damaged."],
+      causes: [
+        "The supply voltage drops. Try another USB socket and a short cable, and remove any load from 3V3.",
+        "The chip is damaged.",
+      ],
     };
     return {
       figures: [{ name: "time", value: us / 1000, unit: "ms" }],
@@ -29,10 +32,10 @@ const flash: Check = {
     const ms = (await session.ask("flash")) / 1000;
     const finding: Finding = {
       saw: `${ms.toFixed(1)} ms`,
-      expected: `some 0.4 ms, ${FLASH_MS_MAX} at the most`,
+      expected: `about 0.4 ms, at most ${FLASH_MS_MAX}`,
       causes: [
-        "The flash chip is slow or worn out: boards by other makers have other chips. Say its name in the report.",
-        "The supply sags while flash is written: another USB socket or cable.",
+        "The flash chip is slow or worn out. Boards from other makers use different chips, so name the chip in your report.",
+        "The supply voltage drops while flash is written. Try another USB socket or cable.",
       ],
     };
     return {
@@ -44,7 +47,7 @@ const flash: Check = {
 
 const trap: Check = {
   id: "trap",
-  title: "an app that fails is started again",
+  title: "an app that fails is restarted",
   run: async ({ session }) => {
     const beganMs = session.clock.monotonicMs();
     const { code } = await session.command("fail");
@@ -81,8 +84,8 @@ const crystal: Check = {
       saw: `${Math.abs(ppm / 10_000).toFixed(3)} % too ${ppm > 0 ? "fast" : "slow"}, within ${(unsure / 10_000).toFixed(3)} %`,
       expected: `within ${PPM_MAX / 10_000} %`,
       causes: [
-        "The crystal (12 MHz, beside the chip): the wrong one, or badly soldered.",
-        "This machine's clock, when it is a virtual one: try another machine.",
+        "The 12 MHz crystal next to the chip is the wrong type or badly soldered.",
+        "This machine's clock is inaccurate, which is common in virtual machines. Try another machine.",
       ],
     };
     return {
@@ -119,7 +122,7 @@ async function nextBoot(
 
 const watchdog: Check = {
   id: "watchdog",
-  title: "the watchdog restarts a board that hangs, and flash keeps its count",
+  title: "the watchdog restarts a hung board, and the boot counter in flash survives",
   isLong: true,
   restarts: true,
   run: (context) => {
@@ -129,7 +132,7 @@ const watchdog: Check = {
       withinMs: WATCHDOG_MS,
       causes: [
         "The watchdog does not run on this board. Please report it.",
-        "Flash does not keep what is written: see the check of its time.",
+        'The flash does not retain data. See the result of "writing a page of flash".',
       ],
     });
   },
@@ -137,17 +140,19 @@ const watchdog: Check = {
 
 const powerCycle: Check = {
   id: "power-cycle",
-  title: "flash keeps its count without power",
+  title: "the boot counter in flash survives a power cut",
   isAskedFor: true,
   restarts: true,
   run: async (context) => {
-    context.ask("Pull the board's USB cable, wait for two seconds, and put it in again. The adapter stays.");
+    context.ask(
+      "Unplug the board's USB cable, wait two seconds, and plug it in again. Leave the serial adapter connected.",
+    );
     const outcome = await nextBoot(context, {
       reason: RESET_REASONS.indexOf("power-on"),
       withinMs: CYCLE_MS,
       causes: [
-        "The adapter feeds the board, so it was never without power: take off its supply pin.",
-        "Flash does not keep what is written: see the check of its time.",
+        "The serial adapter powers the board, so it never lost power. Disconnect the adapter's supply pin.",
+        'The flash does not retain data. See the result of "writing a page of flash".',
       ],
     });
     // The time is the person's.

@@ -13,9 +13,9 @@ const FILLER = "0123456789 abcdefghijklmnopqrstuvwxyz 01";
 
 const LINE_CAUSES = [
   "A loose wire between adapter and board: press in GP0 (1), GP1 (2) and above all GND (3).",
-  "Wires that are long, or lie beside a motor or a supply: 20 cm are enough.",
+  "The wires are too long, or run next to a motor or power supply. Keep them under 20 cm.",
   "The adapter or a USB hub loses bytes: try another socket, without a hub.",
-  "The adapter gives 5 V: set it to 3.3 V.",
+  "The adapter uses 5 V signals: set it to 3.3 V.",
 ];
 
 export const linkUp: Check = {
@@ -39,7 +39,7 @@ export const linkUp: Check = {
     const all = frames - before.frames + hurt;
     const finding: Finding = {
       saw: `${hurt} of ${all} frames damaged, ${missing} lines missing`,
-      expected: `none of them; fewer than 1 in ${FRAMES_A_FAULT} passes`,
+      expected: `no damaged frames, although fewer than 1 in ${FRAMES_A_FAULT} is tolerated`,
       causes: LINE_CAUSES,
     };
     return {

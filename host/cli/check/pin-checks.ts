@@ -36,8 +36,8 @@ export function judgeWire(wire: Wire, from: Probes, to: Probes): Finding | undef
       saw: `${name} stays high, also while a pin drives it low`,
       expected: "low",
       causes: [
-        `${name} touches 3V3 (36) or VBUS (40): look for a wire in the wrong row, or a bridge of solder.`,
-        "A pin is damaged: pull the wire and run the check again.",
+        `${name} touches 3V3 (36) or VBUS (40): look for a wire in the wrong row, or a solder bridge.`,
+        "A pin is damaged: remove the wire and run the check again.",
       ],
     };
   if (ends.every(({ self, high }) => !has(high.driven, self)))
@@ -45,8 +45,8 @@ export function judgeWire(wire: Wire, from: Probes, to: Probes): Finding | undef
       saw: `${name} stays low, also while a pin drives it high`,
       expected: "high",
       causes: [
-        `${name} touches GND: every fifth place of the board is one (3, 8, 13, 18, 23, 28, 33, 38).`,
-        "A pin is damaged: pull the wire and run the check again.",
+        `${name} touches GND, which is on every fifth pin of the board (3, 8, 13, 18, 23, 28, 33, 38).`,
+        "A pin is damaged: remove the wire and run the check again.",
       ],
     };
   for (const { self, other, low, high } of ends) {
@@ -57,34 +57,34 @@ export function judgeWire(wire: Wire, from: Probes, to: Probes): Finding | undef
     );
     if (elsewhere !== undefined)
       return {
-        saw: `what ${pinName(self)} drives arrives at ${pinName(elsewhere)}`,
+        saw: `the signal from ${pinName(self)} arrives at ${pinName(elsewhere)}`,
         expected: `at ${pinName(other)}`,
         causes: [
-          `Two wires are swapped: the one at ${pinName(self)} goes to ${pinName(other)}.`,
-          "A bridge of solder between two pins beside each other.",
+          `Two wires are swapped: the wire from ${pinName(self)} must go to ${pinName(other)}.`,
+          "There is a solder bridge between two neighbouring pins.",
         ],
       };
   }
   const deaf = ends.filter(({ other, high }) => !has(high.driven, other));
   if (deaf.length === 2)
     return {
-      saw: `nothing goes over ${name}, in either direction`,
+      saw: `no signal passes over ${name} in either direction`,
       expected: "each end follows the other",
       causes: [
-        `The wire between ${pinName(a)} and ${pinName(b)} is missing, loose, or one place off.`,
+        `The wire between ${pinName(a)} and ${pinName(b)} is missing, loose, or on a neighbouring pin.`,
         "A pin of the header is not soldered.",
       ],
     };
   const [first] = deaf;
   if (first !== undefined)
     return {
-      saw: `${pinName(first.other)} does not hear ${pinName(first.self)}; the other direction works`,
+      saw: `${pinName(first.other)} does not receive the signal from ${pinName(first.self)}; the other direction works`,
       expected: "both directions",
       causes: [`The output of ${pinName(first.self)} or the input of ${pinName(first.other)} is damaged.`],
     };
   if (ends.some(({ self, other, high }) => has(high.after, self) || has(high.after, other)))
     return {
-      saw: `${name} stays high after the pin let go`,
+      saw: `${name} stays high after the pin stops driving it`,
       expected: "low within 0.2 ms, by the pull-downs in the chip",
       causes: [
         `The pull-down of ${pinName(a)} or ${pinName(b)} does not work.`,
@@ -119,7 +119,7 @@ const percent = (share: number): string => `${(share * 100).toFixed(1)} %`;
 
 const analog: Check = {
   id: "analog",
-  title: "analog input GP27: its ends and its noise",
+  title: "analog input GP27: range and noise",
   needs: "wire-analog",
   run: async ({ session }) => {
     const [low, lowNoise] = await analogShare(session, 0);
@@ -128,11 +128,13 @@ const analog: Check = {
     const isWrong = low > END_SHARE_MAX || high < 1 - END_SHARE_MAX || noise > NOISE_SHARE_MAX;
     const finding: Finding = {
       saw: `${percent(low)} when driven low, ${percent(high)} when driven high, readings ${percent(noise)} apart`,
-      expected: `up to ${percent(END_SHARE_MAX)}, from ${percent(1 - END_SHARE_MAX)} on, up to ${percent(NOISE_SHARE_MAX)} apart`,
+      expected:
+        `at most ${percent(END_SHARE_MAX)} when low, at least ${percent(1 - END_SHARE_MAX)} when high, ` +
+        `readings at most ${percent(NOISE_SHARE_MAX)} apart`,
       causes: [
         "The input floats: GP27 (32) is not soldered well, or its wire is loose.",
         "ADC_VREF (35) or AGND (33) is connected to something: leave both free.",
-        "A noisy supply: another USB socket or cable.",
+        "The power supply is noisy. Try another USB socket or cable.",
       ],
     };
     return {
@@ -158,8 +160,8 @@ const pwm: Check = {
       saw: `${shares.map(percent).join(", ")} of full scale`,
       expected: `${DUTIES.map(percent).join(", ")}, each within ${percent(DUTY_SHARE_MAX)}`,
       causes: [
-        "Something else hangs on the wire, such as a capacitor or an LED.",
-        "The output GP6 is weak: damaged by a short before.",
+        "Something else is connected to the wire, such as a capacitor or an LED.",
+        "The output GP6 is weak, probably damaged by an earlier short circuit.",
       ],
     };
     return {

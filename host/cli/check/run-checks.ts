@@ -15,7 +15,7 @@ import { PIN_CHECKS } from "./pin-checks.ts";
 import { BoardSession, BoardSilent } from "./session.ts";
 
 const CHECKS: readonly Check[] = [linkUp, linkDown, ...PIN_CHECKS, ...CHIP_CHECKS];
-const HELLO: Pick<Check, "id" | "title"> = { id: "hello", title: "the board says what it is" };
+const HELLO: Pick<Check, "id" | "title"> = { id: "hello", title: "the board identifies itself" };
 /** A board without a session says hello at least so often. */
 const HELLO_MS = 15_000;
 /** After a board fell silent, its watchdog may bring it back. */
@@ -109,13 +109,13 @@ function nothingHeard(session: BoardSession): Finding {
   const expected = `a hello within ${HELLO_MS / 1000} s`;
   if (bytes === 0)
     return {
-      saw: "not one byte",
+      saw: "no data at all",
       expected,
       causes: [
         "RX and TX are swapped: the adapter's RX goes to GP0 (1), its TX to GP1 (2).",
-        "The adapter's GND is not at the board's GND (3).",
+        "The adapter's GND is not connected to the board's GND (3).",
         `The check app is not on the board: run \`${FLASH_COMMAND}\`.`,
-        "The board has no power, or this is another port: `tardi ports` lists them.",
+        "The board has no power, or this is the wrong port: `tardi ports` lists the ports.",
       ],
     };
   return {
@@ -138,8 +138,8 @@ async function silence(session: BoardSession, error: unknown, boots: number) {
       figures: [],
       isOver: true,
       finding: {
-        saw: "the port went away",
-        expected: "a port that stays",
+        saw: "the port disappeared",
+        expected: "the port stays available",
         causes: ["The adapter's cable is loose, or its hub switched it off."],
       },
     };
@@ -147,10 +147,10 @@ async function silence(session: BoardSession, error: unknown, boots: number) {
   await session.until(BACK_MS, () => session.boots.length > boots);
   const finding: Finding = {
     saw: `${error.message}, and no restart by the watchdog`,
-    expected: "an answer within some milliseconds",
+    expected: "a response within a few milliseconds",
     causes: [
-      "The board hangs: pull its cable, plug it in, and run the check again.",
-      "The supply sags under load: another USB socket or cable.",
+      "The board has hung: unplug it, plug it in again, and repeat the check.",
+      "The supply voltage drops under load. Try another USB socket or cable.",
       "The wire from the adapter's TX to GP1 (2) came loose.",
     ],
   };
@@ -159,21 +159,21 @@ async function silence(session: BoardSession, error: unknown, boots: number) {
 
 const RESTART_CAUSES: Readonly<Record<ResetReason, readonly string[]>> = {
   "power-on": [
-    "The supply breaks down: a thin or long USB cable, a hub without power of its own, a short at 3V3 (36).",
+    "The power supply fails. Check for a thin or long USB cable, an unpowered hub, or a short circuit at 3V3 (36).",
     "Something touches RUN (30) or 3V3_EN (37): leave both free.",
   ],
   software: ["The firmware restarts itself. Please report it."],
   watchdog: [
-    "The firmware hangs and is restarted by its watchdog: flash it again, then report it.",
-    "The supply sags: another USB socket or cable.",
+    "The firmware hangs and is restarted by its watchdog. Flash it again, and report it if this continues.",
+    "The supply voltage drops. Try another USB socket or cable.",
   ],
-  trap: ["The firmware fails: flash it again; if it stays so, report it."],
+  trap: ["The firmware crashes. Flash it again, and report it if this continues."],
 };
 
 function restarts(session: BoardSession, boots: number): Finding {
   const reason = RESET_REASONS[session.hello?.reason ?? 0] ?? "power-on";
   return {
-    saw: `the board restarted by itself, ${session.boots.length - Math.max(1, boots)} times in this check, by ${reason}`,
+    saw: `the board restarted unexpectedly ${session.boots.length - Math.max(1, boots)} times during this check (reason: ${reason})`,
     expected: "no restart",
     causes: RESTART_CAUSES[reason],
   };

@@ -41,7 +41,8 @@ export class BoardConsole {
     if (!(await session.until(HELLO_MS, () => this.#isClosed || session.hello !== undefined)))
       throw new TardigradeError(
         "TIMED_OUT",
-        `No hello from ${this.#board.title} within ${HELLO_MS / 1000} s. With an adapter, a Pico's pin 0 goes to its RX, pin 1 to its TX, ground to ground.`,
+        `${this.#board.title} sent no hello within ${HELLO_MS / 1000} s. If you use a serial adapter, ` +
+          "connect the Pico's GP0 to its RX, GP1 to its TX, and ground to ground.",
       );
     if (!this.#isClosed) onHello();
     await session.until(Number.POSITIVE_INFINITY, () => this.#isClosed);

@@ -21,7 +21,7 @@ export async function devCommand(named: string, options: RunOptions): Promise<vo
   if (options.board === "pico" && !options.emulated)
     throw new TardigradeError(
       "ARGUMENT",
-      "A real Pico wants BOOTSEL for each change: use `tardi run`, or add --emulated.",
+      "A real Pico needs its BOOTSEL button pressed for every change: use `tardi run`, or add --emulated.",
     );
   const path = appPath(named);
   const clock = systemClock();
@@ -45,7 +45,7 @@ export async function devCommand(named: string, options: RunOptions): Promise<vo
         monitor.run(tell).catch((error: unknown) => printError(error, false));
       }
       if (isFirst) {
-        note(`Watching ${path}. Type a command as NAME KEY=VALUE; Ctrl-C ends.`);
+        note(`Watching ${path}. Type a command as NAME KEY=VALUE, or press Ctrl-C to stop.`);
         ending.after(options.for);
         void eachTypedLine(ending, (line) => monitor?.command(line));
       }

@@ -19,7 +19,7 @@ export function initCommand(folder: string): void {
   if (taken.length > 0)
     throw new TardigradeError(
       "ARGUMENT",
-      `${resolve(folder)} has ${taken.join(", ")} already. Name a new folder: tardi init lamp`,
+      `${resolve(folder)} already contains ${taken.join(", ")}. Name a new folder, such as: tardi init lamp`,
     );
   const path = join(folder, "package.json");
   const manifest: Package = isThere("package.json")
@@ -42,7 +42,7 @@ export function initCommand(folder: string): void {
   writeFileSync(path, `${JSON.stringify(manifest, null, 2)}\n`);
   print(`Wrote ${files.map(([file]) => file).join(", ")} and package.json. Next, in ${resolve(folder)}:\n`);
   if (!isDeclared)
-    print("  npm install      # takes tardigrade from this machine; for CI, install it from Git instead");
+    print("  npm install      # installs tardigrade from this machine; for CI, install it from Git instead");
   print(`  ${manifest.scripts.test === SCRIPTS.test ? "npm test" : `npx ${SCRIPTS.test}`}\n  npx tardi dev`);
 }
 
@@ -61,6 +61,8 @@ function readPackage(path: string): Package {
   try {
     return { ...JSON.parse(text) };
   } catch (cause) {
-    throw new TardigradeError("FILE_UNREADABLE", `${path} is no JSON. Mend or remove it.`, { cause });
+    throw new TardigradeError("FILE_UNREADABLE", `${path} is not valid JSON. Correct or remove it.`, {
+      cause,
+    });
   }
 }

@@ -52,7 +52,7 @@ export async function logsCommand(device: string | undefined, options: LogsOptio
     if (isFollowing) await tail.unseen(0);
     const earlier = await new LogTail(bridge, search).unseen(options.lines);
     earlier.forEach(show);
-    if (!isFollowing) return earlier.length === 0 ? note("No entry fits.") : undefined;
+    if (!isFollowing) return earlier.length === 0 ? note("No log entry matches.") : undefined;
     const [fits, shown] = [filterOf(search), new Set(earlier.map(({ id }) => id))];
     await follow(tail, (entry) => {
       if (fits(entry) && entry.timeMs >= (search.fromMs ?? 0) && !shown.has(entry.id)) show(entry);
@@ -83,7 +83,7 @@ async function follow(tail: LogTail, show: (entry: LogEntry) => void): Promise<v
     try {
       const entries = await tail.unseen(ENTRIES_MAX);
       if (entries.length === ENTRIES_MAX)
-        note(`More came than these ${ENTRIES_MAX}; the page has the earlier ones.`);
+        note(`Only the newest ${ENTRIES_MAX} entries are shown; the dashboard has the earlier ones.`);
       entries.forEach(show);
       isAway = false;
     } catch (error) {
@@ -131,14 +131,15 @@ async function imageOf(path: string, device: DeviceSummary): Promise<AppImage> {
   if (board.kind !== "native")
     throw new TardigradeError(
       "ARGUMENT",
-      `${device.id} is a ${board.name} board, whose records name no place. \`tardi run ${path}\` shows the line.`,
+      `${device.id} is a ${board.name} board, whose errors do not include a code address. Use \`tardi run ` +
+        `${path}\` to see the source line.`,
     );
   const app = await buildApp({ path, board: board.name });
   const [runs, given] = [`${device.app} ${device.version}`, `${app.manifest.name} ${app.manifest.version}`];
   if (runs !== given)
     throw new TardigradeError(
       "ARGUMENT",
-      `${device.id} runs ${runs}, and ${path} is ${given}. Name the source that it runs.`,
+      `${device.id} runs ${runs}, but ${path} is ${given}. Give --app the source that the device runs.`,
     );
   return compileApp(board, app, device.firmware ? "updatable" : baseKindOf(app.wasm));
 }

@@ -9,28 +9,33 @@ import { trustOption } from "../release/options.ts";
 export function addDevelop(program: Command): void {
   program
     .command("init [folder]")
-    .description("begin a project here or in that folder: app, wiring, test, scenario, CI and editor set-up")
+    .description("create a firmware project with an app, wiring, tests, and CI and editor settings")
     .action(async (folder = ".") => (await import("./init-command.ts")).initCommand(folder));
   running(program.command("run [app]"))
-    .description("build app.ts, start or flash a board, and show what it says; typed lines are commands")
+    .description(
+      "build an app, run it on a board and show its output; lines that you type are sent as commands",
+    )
     .addOption(trustOption())
-    .option("--drive <path>", "drive of a real Pico's boot loader; found by itself without")
-    .option("--port <path>", "a real Pico's USB port where there are several, or its serial adapter's")
+    .option("--drive <path>", "path of a real Pico's boot loader drive (default: detected automatically)")
+    .option("--port <path>", "USB port or serial adapter of a real Pico, if several are connected")
     .action(async (app = "app.ts", options) => {
       process.exitCode = await (await import("./run-command.ts")).runCommand(app, options);
     });
   running(program.command("dev [app]"))
-    .description("run app.ts on a simulated board, and again whenever one of its files is saved")
+    .description("run an app on a simulated board, and restart it whenever you save one of its files")
     .action(async (app = "app.ts", options) => (await import("./dev-command.ts")).devCommand(app, options));
   fleet(program.command("logs [device]"))
-    .description("search and follow the log lines, events and errors of a device, or of the whole site")
-    .option("--text <words>", "those in which all the words occur, in any order and case")
-    .addOption(new Option("--level <level>", "this one or higher").choices(LEVELS))
-    .option("--from <time>", "from that day or time on, such as 2026-03-03")
-    .option("--to <time>", "up to that day or time; ends after those")
-    .option("--lines <n>", "begin with so many earlier ones", integer(0, 1000), 20)
-    .option("--no-follow", "end after those")
-    .option("--app <file>", "the very source that it was flashed with, to name the lines of its traps")
+    .description("search and follow the log lines, events and errors of a device or of the whole site")
+    .option("--text <words>", "only entries that contain all these words, in any order and case")
+    .addOption(new Option("--level <level>", "only entries of this log level or higher").choices(LEVELS))
+    .option("--from <time>", "start at this date or time, such as 2026-03-03")
+    .option("--to <time>", "stop at this date or time, and exit instead of following")
+    .option("--lines <n>", "number of earlier entries to show first", integer(0, 1000), 20)
+    .option("--no-follow", "exit after the earlier entries instead of waiting for new ones")
+    .option(
+      "--app <file>",
+      "exact source that the device was flashed with, used to show the source line of each trap",
+    )
     .action(async (device, options) =>
       (await import("./logs-command.ts")).logsCommand(device, withPassword(options)),
     );
@@ -38,11 +43,11 @@ export function addDevelop(program: Command): void {
 
 function running(command: Command): Command {
   return command
-    .addOption(new Option("--board <name>", "board").choices(["virtual", "pico"]).default("virtual"))
-    .option("--emulated", "an emulated Pico instead of a real one")
+    .addOption(new Option("--board <name>", "type of board").choices(["virtual", "pico"]).default("virtual"))
+    .option("--emulated", "use an emulated Pico instead of a real one")
     .option(
       "--for <time>",
-      "end so long after the board has started: 5s, 10m; without it Ctrl-C ends",
+      "stop this long after the board starts, such as 5s or 10m (default: run until Ctrl-C)",
       duration,
     );
 }

@@ -32,7 +32,7 @@ export async function runCommand(
   const ending = new Ending();
   const monitor = new BoardConsole(board);
   const running = monitor.run(() => {
-    note(`Running on ${board.title}. Type a command as NAME KEY=VALUE; Ctrl-C ends.`);
+    note(`Running on ${board.title}. Type a command as NAME KEY=VALUE, or press Ctrl-C to stop.`);
     ending.after(options.for);
     void eachTypedLine(ending, (line) => monitor.command(line));
   });

@@ -16,8 +16,10 @@ export async function listCommand(options: FleetOptions): Promise<void> {
     ReturnType<EnrolmentService["enrolment"]>
   >;
   if (options.json) return printJson(view);
-  if (!view.isDemanded) return print("This site takes every board; set enrolment.token to change that.");
-  if (view.boards.length === 0) return print("No board has asked yet. Flash one with --trust KEY --enrol.");
+  if (!view.isDemanded)
+    return print("Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.");
+  if (view.boards.length === 0)
+    return print("No board has requested enrolment yet. Flash one with --trust KEY --enrol.");
   const rows = view.boards
     .toSorted(
       (a, b) =>

@@ -4,30 +4,33 @@ import { withPassword } from "../arguments.ts";
 import { fleet } from "../fleet-options.ts";
 
 const DECISIONS = [
-  ["accept", "accepted", "let a waiting board in; the one that had its name is revoked"],
-  ["revoke", "revoked", "refuse a board at every box, and over every link"],
+  ["accept", "accepted", "accept a waiting board; an earlier board with the same device id is revoked"],
+  ["revoke", "revoked", "block a board on every node and over every link"],
 ] as const;
 
 export function addEnrol(program: Command): void {
   const commands = () => import("./enrol-commands.ts");
-  const enrol = program.command("enrol").alias("enroll").description("which boards belong to the site");
-  fleet(enrol.command("list", { isDefault: true }).description("waiting, accepted and revoked ones")).action(
-    async (options) => (await commands()).listCommand(withPassword(options)),
-  );
+  const enrol = program
+    .command("enrol")
+    .alias("enroll")
+    .description("accept or revoke the boards that may connect to the site");
+  fleet(
+    enrol.command("list", { isDefault: true }).description("list waiting, accepted and revoked boards"),
+  ).action(async (options) => (await commands()).listCommand(withPassword(options)));
   for (const [name, standing, description] of DECISIONS)
     fleet(enrol.command(`${name} <device> [key]`).description(description)).action(
       async (device, key, options) =>
         (await commands()).decideCommand({ device, key, standing }, withPassword(options)),
     );
-  fleet(enrol.command("code").description("make a code that lets one board in, within a week")).action(
-    async (options) => (await commands()).codeCommand(withPassword(options)),
-  );
+  fleet(
+    enrol.command("code").description("create a one-time code that enrols one board; it is valid for a week"),
+  ).action(async (options) => (await commands()).codeCommand(withPassword(options)));
 }
 
 export function enrolOption(): Option {
   return new Option(
     "--enrol [code]",
-    "with --trust: the board makes a key, and belongs to the first site that accepts it",
+    "make the board generate its own key and bind to the first site that accepts it; needs --trust",
   ).argParser((text) => {
     const code = text.replace(/[\s-]/g, "");
     if (!/^[0-9a-f]{32}$/i.test(code))

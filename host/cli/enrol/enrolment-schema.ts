@@ -9,19 +9,22 @@ export const Enrolment = Type.Object(
   {
     token: Type.Optional(
       text(
-        "32 random characters or more, the same on all boxes: the site's key. Without it, enrolled boards must be flashed again",
+        "The site's enrolment key: at least 32 random characters, the same on all nodes. If you lose it, " +
+          "enrolled boards must be flashed again",
       ),
     ),
-    tokenEnv: Type.Optional(text("Environment variable with it", { pattern: ENVIRONMENT_NAME })),
+    tokenEnv: Type.Optional(
+      text("Name of an environment variable that holds the token", { pattern: ENVIRONMENT_NAME }),
+    ),
     except: Type.Array(text("Device id", { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" }), {
       maxItems: 1000,
       default: [],
-      description: "Boards that are taken without a key",
+      description: "Boards that may connect without enrolment",
     }),
   },
   {
     ...closed,
     description:
-      "Take only boards that are accepted, over sealed links. Plain MQTT and Firmata devices stay as they are",
+      "Accept only enrolled boards, over encrypted links. Third-party and Firmata devices are not affected",
   },
 );

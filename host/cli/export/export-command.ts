@@ -30,7 +30,7 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
   if (!existsSync(join(path, DATABASE)))
     throw new TardigradeError(
       "FILE_UNREADABLE",
-      `${options.data} holds no history; name a gateway's data with --data or --config.`,
+      `${options.data} holds no history; give a gateway's data folder with --data or --config.`,
     );
   const state = await openLmdbState({ path, readOnly: true });
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
@@ -54,7 +54,7 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
   });
   line?.clear();
   if (options.json) printJson({ file, series: queries.length, rows });
-  else print(`${rows} rows of ${queries.length} series are in ${file}.`);
+  else print(`Wrote ${rows} rows of ${queries.length} series to ${file}.`);
 }
 
 function chosen(all: readonly Series[], options: ExportOptions): readonly Series[] {
@@ -67,7 +67,7 @@ function chosen(all: readonly Series[], options: ExportOptions): readonly Series
     if (unknown !== undefined)
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `There is no history of a ${part} "${unknown}". Some that have one: ${[...known].slice(0, 8).join(", ")}.`,
+        `There is no history for the ${part} "${unknown}". Some that have history: ${[...known].slice(0, 8).join(", ")}.`,
       );
     series = series.filter((one) => wanted.includes(one[part]));
   }

@@ -9,23 +9,21 @@ const THREADS_MAX = 8;
 export function addExport(program: Command): void {
   program
     .command("export <file>")
-    .description(
-      "write the history of readings as CSV or InfluxDB's line protocol; the gateway may be running",
-    )
-    .option("--device <ids>", "these only; commas between several", commaList)
-    .option("--metric <names>", "these only; commas between several", commaList)
-    .option("--from <time>", "from that day or time on, such as 2026-03-03")
-    .option("--to <time>", "up to that time, or the end of that day")
+    .description("export stored readings as CSV or InfluxDB line protocol, even while the gateway runs")
+    .option("--device <ids>", "only these devices, separated by commas", commaList)
+    .option("--metric <names>", "only these metrics, separated by commas", commaList)
+    .option("--from <time>", "start at this date or time, such as 2026-03-03")
+    .option("--to <time>", "stop at this time, or at the end of this day")
     .addOption(
-      new Option("--resolution <step>", "a row for each reading, minute or hour")
+      new Option("--resolution <step>", "write one row per reading, per minute or per hour")
         .choices(["raw", "minute", "hour"])
         .default("hour"),
     )
-    .addOption(new Option("--format <name>", "of the file").choices(["csv", "influx"]).default("csv"))
-    .option("--threads <n>", "instead of one for each core", integer(1, THREADS_MAX))
-    .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .addOption(new Option("--format <name>", "file format").choices(["csv", "influx"]).default("csv"))
+    .option("--threads <n>", "number of worker threads (default: one per CPU core)", integer(1, THREADS_MAX))
+    .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config-file.ts")).dataOf(options);
       const threads = options.threads ?? Math.min(availableParallelism(), THREADS_MAX);

@@ -17,7 +17,8 @@ export async function gossipCommand(
   if (config.gossip === undefined)
     throw new TardigradeError(
       "CONFIG_INVALID",
-      `There is no section gossip in ${source}. Give each box one, with the same token, its own host and some others as seeds.`,
+      `There is no section gossip in ${source}. Add one on each node, with the same token, the node's ` +
+        "own host, and some other nodes as seeds.",
     );
   const { token = "", port } = config.gossip;
   const host = OWN[config.gossip.host] ?? config.gossip.host;
@@ -40,7 +41,8 @@ export async function gossipCommand(
     ...(heard.length > 0 ? [table(["device", "heard by", "last told"], heard)] : []),
   ];
   if (tables.length > 0) print(tables.join("\n\n"));
-  for (const device of unknown) note(`No box of the group has heard "${device}" within a week.`);
-  if (!view.isWhole) note("News came faster than it could be fetched: some may be missing.");
+  for (const device of unknown)
+    note(`No node of the gossip group has heard from "${device}" in the last week.`);
+  if (!view.isWhole) note("Updates arrived faster than they could be fetched, so some may be missing.");
   return unknown.length === 0 ? 0 : 1;
 }

@@ -5,11 +5,11 @@ export function addGossip(program: Command): void {
   program
     .command("gossip [device...]")
     .description(
-      "which boxes of all sites live, and which heard a device last; needs `gossip` in tardigrade.yaml",
+      "list live nodes across sites, and which node last heard from a device; needs `gossip` in tardigrade.yaml",
     )
-    .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (devices, options) => {
       process.exitCode = await (await import("./gossip-command.ts")).gossipCommand(devices, options);
     });

@@ -24,10 +24,11 @@ export async function joinGroup(
   closers.unshift(() => group.close());
   const gone = new Set<string>();
   group.onMember(({ name: member, state, address }) => {
-    if (state === "dead" && !gone.has(member)) logger.warn("A box of the group is dead", { member, address });
+    if (state === "dead" && !gone.has(member))
+      logger.warn("A node of the gossip group is down", { member, address });
     if (state === "dead") gone.add(member);
     else if (state !== "suspect" && gone.delete(member) && state === "alive")
-      logger.info("A box of the group is back", { member, address });
+      logger.info("A node of the gossip group is back", { member, address });
   });
   return sightings(group, name);
 }

@@ -40,7 +40,7 @@ export async function whyCommand(id: string, options: FleetOptions): Promise<voi
     print(alert);
     for (const { cause, share, evidence, disproof } of causes)
       print(
-        `${`${Math.round(100 * share)} %`.padStart(7)}  ${cause}\n         ${evidence} ${dim(`Disproof: ${disproof}`)}`,
+        `${`${Math.round(100 * share)} %`.padStart(7)}  ${cause}\n         ${evidence} ${dim(`Ruled out if: ${disproof}`)}`,
       );
   }
 }
@@ -91,9 +91,9 @@ export async function oddCommand(options: FleetOptions): Promise<void> {
   if (options.json) return printJson(groups);
   if (groups.length === 0) print("No device has readings.");
   for (const { group, devices, metrics, learnt, odd } of groups) {
-    const how = dim(`Learnt from ${learnt} points of ${metrics.join(", ")}.`);
+    const how = dim(`Trained on ${learnt} points of ${metrics.join(", ")}.`);
     print(
-      `${group}: ${learnt === 0 ? "too few readings yet." : `${odd.length || "none"} of ${devices}. ${how}`}`,
+      `${group}: ${learnt === 0 ? "too few readings yet." : `Outliers: ${odd.length || "none"} of ${devices}. ${how}`}`,
     );
     for (const { device, why } of odd) print(`  ${device}: ${why}`);
   }
@@ -106,7 +106,7 @@ export async function tuningCommand(options: FleetOptions): Promise<void> {
   if (options.json) return printJson(tunings);
   if (tunings.length === 0)
     print(
-      "Nothing is tuned. Name a device's setting, its bounds and a metric under `tuning` in tardigrade.yaml.",
+      "No setting is being tuned. To tune one, list it with its range and a metric under `tuning` in tardigrade.yaml.",
     );
   for (const tuning of tunings) {
     print(`${tuning.device}: ${tuningText(tuning)}. ${tuning.state}`);

@@ -9,29 +9,31 @@ export function addInsight(
 ): void {
   const commands = () => import("./insight-commands.ts");
   fleet(program.command("why [alert...]"))
-    .description("causes of an alert, or of all that are open, ranked, with evidence")
+    .description("rank the likely causes of one alert or of all open alerts, with evidence")
     .action(async (words: string[], options) =>
       (await commands()).whyCommand(words.join(" "), withPassword(options)),
     );
   fleet(program.command("topology"))
-    .description("what depends on what, and what has changed")
+    .description("show the dependencies between parts of the site, and recent changes")
     .action(async (options) => (await commands()).topologyCommand(withPassword(options)));
   fleet(program.command("forecast [device] [metric]"))
-    .description("when disk, batteries and flash run out; or where a metric goes")
-    .option("--above <value>", "when it rises to this", decimal)
-    .option("--below <value>", "when it falls to this", decimal)
+    .description("predict when disk space, batteries and flash will run out, or forecast one metric")
+    .option("--above <value>", "predict when the metric will rise to this value", decimal)
+    .option("--below <value>", "predict when the metric will fall to this value", decimal)
     .action(async (device, metric, options) =>
       (await commands()).forecastCommand(device, metric, withPassword(options)),
     );
   fleet(program.command("odd"))
-    .description("devices whose readings are unlike their group's")
+    .description("list devices whose readings are outliers within their group")
     .action(async (options) => (await commands()).oddCommand(withPassword(options)));
   fleet(program.command("tuning"))
-    .description("settings that the gateway tunes, and each trial")
+    .description(
+      "list the device settings that the gateway tunes automatically, and the result of each trial",
+    )
     .action(async (options) => (await commands()).tuningCommand(withPassword(options)));
 }
 
 function decimal(text: string): number {
   if (/^[-+]?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text.trim())) return Number(text);
-  throw new InvalidArgumentError("It is a number without unit, with a point for decimals: 3.2.");
+  throw new InvalidArgumentError("It must be a number without a unit, with a decimal point, such as 3.2.");
 }

@@ -7,10 +7,10 @@ import { closed, oneOf, text, whole } from "../config-schema-parts.ts";
 export const Tuning = Type.Array(
   Type.Object(
     {
-      device: text("Its id"),
-      setting: text("A key of its shadow, which it reports when it has taken it up"),
-      min: Type.Optional(Type.Number({ description: "No lower value is tried" })),
-      max: Type.Optional(Type.Number({ description: "No higher one" })),
+      device: text("Id of the device to tune"),
+      setting: text("Shadow key to tune; the device must report the value once it has applied it"),
+      min: Type.Optional(Type.Number({ description: "Lowest value to try" })),
+      max: Type.Optional(Type.Number({ description: "Highest value to try" })),
       choices: Type.Optional(
         Type.Array(
           Type.Unsafe<KnobValue>({
@@ -20,13 +20,16 @@ export const Tuning = Type.Array(
           {
             minItems: 2,
             maxItems: 20,
-            description: "In place of min and max: strategies such as [steady, bursts], each tried once",
+            description:
+              "Values to try once each instead of a range from min to max, such as [steady, bursts]",
           },
         ),
       ),
-      metric: text("The device's reading that judges a value"),
-      better: oneOf(["less", "more"], { description: "Of that reading" }),
-      readings: whole("Of them before a trial, in it and after it", {
+      metric: text("Metric of the device by which each value is judged"),
+      better: oneOf(["less", "more"], {
+        description: "Whether a higher or a lower value of the metric is better",
+      }),
+      readings: whole("Number of readings to compare before, during and after a trial", {
         minimum: 3,
         maximum: 10_000,
         default: 20,
@@ -37,6 +40,6 @@ export const Tuning = Type.Array(
   {
     maxItems: 100,
     description:
-      "Settings of devices that the gateway changes by trial, one at a time; an alert about the device takes a trial back",
+      "Device settings that the gateway optimises by trying values, one at a time. An alert about the device rolls the trial back",
   },
 );

@@ -27,12 +27,12 @@ export async function inspectCommand(
   if (svg !== undefined && !/\.svg$/i.test(svg))
     throw new TardigradeError(
       "ARGUMENT",
-      `--svg names the picture to write, such as app.svg, and not ${svg}.`,
+      `--svg needs the name of an SVG file to write, such as app.svg, not ${svg}.`,
     );
   if (svg !== undefined && !existsSync(dirname(svg)))
     throw new TardigradeError(
       "ARGUMENT",
-      `There is no folder ${dirname(svg)} for the picture: make it first.`,
+      `There is no folder ${dirname(svg)} for the diagram: create it first.`,
     );
   const before = await inspect(await appIn(app));
   const after = newer === undefined ? undefined : await inspect(await appIn(newer));
@@ -45,7 +45,7 @@ export async function inspectCommand(
     if (json) printJson({ before, after, changes });
     else print(changesText({ before, after, changes }, { calls }));
   }
-  if (svg !== undefined && !json) note(`The picture is in ${svg}.`);
+  if (svg !== undefined && !json) note(`Wrote the diagram to ${svg}.`);
 }
 
 async function appIn(path: string): Promise<Inspectable> {
@@ -55,7 +55,7 @@ async function appIn(path: string): Promise<Inspectable> {
   if (!WebAssembly.validate(wasm))
     throw new TardigradeError(
       "ARGUMENT",
-      `${path} is no WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm of \`tardi build --out\`.`,
+      `${path} is not WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm from \`tardi build --out\`.`,
     );
   if (WebAssembly.Module.customSections(new WebAssembly.Module(wasm), "tardigrade.release").length > 0)
     return readRelease(wasm).app;

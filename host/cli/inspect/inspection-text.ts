@@ -8,10 +8,10 @@ interface Wanted {
 
 const CAUSES_MAX = 3;
 const HOW_SURE = [
-  "A run does no more than this, and may do less. It holds while setup()'s declarations succeed and indices",
-  'stay in their arrays. "some" stands for a number or name that is not known before the app runs.',
-  "Stack and cycles are those of the app's own code on a Pico: system calls, floating point, division,",
-  "interrupts and waits for flash come on top.",
+  "These are upper limits, and a run may do less. They assume that setup()'s declarations succeed and indices",
+  'stay within their arrays. "some" stands for a number or name that is not known before the app runs.',
+  "Stack and cycles count only the app's own code on a Pico. System calls, floating point, division,",
+  "interrupts and waits for flash are extra.",
 ];
 
 export function inspectionText(inspection: Inspection, { calls }: Wanted): string {
@@ -20,7 +20,7 @@ export function inspectionText(inspection: Inspection, { calls }: Wanted): strin
   return text([
     `${titleOf(inspection)}, ${memoryBytes} bytes of memory`,
     ...entries.flatMap((entry) => ["", ...entryLines(entry), ...(calls ? callLines(entry) : [])]),
-    ...(flows.length > 0 ? ["", "What may act on what", ...flowLines] : []),
+    ...(flows.length > 0 ? ["", "Which inputs can affect which outputs", ...flowLines] : []),
     "",
     ...doubts,
     ...HOW_SURE,
@@ -33,7 +33,7 @@ export function changesText(
 ): string {
   return text([
     changes.length === 0
-      ? `${titleOf(after)} touches the same as ${titleOf(before)}. What it computes may differ.`
+      ? `${titleOf(after)} uses the same pins and resources as ${titleOf(before)}. What it computes may differ.`
       : `${titleOf(after)}, compared with ${titleOf(before)},`,
     ...changes.map((change) => `  ${change}`),
     ...new Set([...before.doubts, ...after.doubts]),

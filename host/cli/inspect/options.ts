@@ -5,11 +5,15 @@ export function addInspect(program: Command): void {
   program
     .command("inspect <app> [newer]")
     .description(
-      "what an app.ts, app.wasm or release may touch: pins, buses, messages, memory, stack and cycles of each callback, and which input acts on which output; of two, what the newer changes",
+      "show the pins, buses, messages, memory, stack and CPU cycles that an app.ts, app.wasm or release " +
+        "can use, and which inputs affect which outputs; given two apps, show the differences",
     )
-    .option("--calls", "also the call graph of each callback")
-    .option("--svg <file>", "draw inputs, callbacks and outputs; of two apps, the newer")
-    .option("--json", "JSON on standard output")
+    .option("--calls", "also show the call graph of each callback")
+    .option(
+      "--svg <file>",
+      "write a diagram of inputs, callbacks and outputs to this file (for two apps, of the newer one)",
+    )
+    .option("--json", "print the result as JSON")
     .action(async (app, newer, options) =>
       (await import("./inspect-command.ts")).inspectCommand({ app, newer }, options),
     );

@@ -19,7 +19,7 @@ export async function proxyCommand(options: ConfigPlace & { readonly json?: bool
   print(
     options.json
       ? JSON.stringify({ type: "listening", url })
-      : `The proxy listens at ${url}; Ctrl-C ends it.`,
+      : `The proxy listens at ${url}; press Ctrl-C to stop it.`,
   );
   await Promise.race([told, hangups.terminalClosed]);
   await proxy.close();

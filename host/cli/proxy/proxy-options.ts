@@ -5,10 +5,10 @@ export function addProxy(program: Command): void {
   program
     .command("proxy")
     .description(
-      "stand before HTTP services: routes, roles, retries, canaries; needs `proxy` in tardigrade.yaml",
+      "run a reverse proxy for HTTP services, with routing, roles, retries and canaries; needs `proxy` in tardigrade.yaml",
     )
-    .option("--config <file>", "tardigrade.yaml (the one here when there is one)")
-    .option("--data <folder>", "data folder, instead of the configuration's")
-    .option("--json", "JSON on standard output")
+    .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
+    .option("--data <folder>", "data folder (default: the one in the configuration)")
+    .option("--json", "print the result as JSON")
     .action(async (options) => (await import("./proxy-command.ts")).proxyCommand(options));
 }

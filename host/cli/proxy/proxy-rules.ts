@@ -10,9 +10,9 @@ export function trafficProblems(proxy: ProxyConfig | undefined, places: Places):
     void problems.push(problem(places.value(["proxy", ...path]), `${dotted(["proxy", ...path])} ${message}`));
   const names = proxy.services.map(({ name }) => name);
   for (const [at, { name, urls, announce }] of proxy.services.entries()) {
-    if (names.indexOf(name) < at) add(["services", at, "name"], `is ${name} once more; keep one`);
+    if (names.indexOf(name) < at) add(["services", at, "name"], `repeats the name ${name}; keep one`);
     if (!urls.every((url) => URL.canParse(url)))
-      add(["services", at, "urls"], "are such as http://10.0.0.9:8080");
+      add(["services", at, "urls"], "must be URLs such as http://10.0.0.9:8080");
     if (announce && (urls.length === 0 || proxy.meshPort === undefined))
       add(["services", at, "announce"], "needs urls, and proxy.meshPort");
   }
@@ -22,14 +22,17 @@ export function trafficProblems(proxy: ProxyConfig | undefined, places: Places):
   for (const [at, { service, mirror, canary, split }] of proxy.routes.entries()) {
     const need = (name: string | undefined, ...path: Path): void => {
       if (name !== undefined && !names.includes(name))
-        add(["routes", at, ...path], `is ${name}, and proxy.services has ${names.join(", ") || "none"}`);
+        add(
+          ["routes", at, ...path],
+          `is ${name}, which is not in proxy.services (${names.join(", ") || "empty"})`,
+        );
     };
     need(service, "service");
     need(mirror, "mirror");
     need(canary?.service, "canary", "service");
     for (const [index, share] of split.entries()) need(share.service, "split", index, "service");
     if (split.reduce((sum, { percent }) => sum + percent, 0) > 100)
-      add(["routes", at, "split"], "has over 100 percent");
+      add(["routes", at, "split"], "adds up to more than 100 percent");
     if (mirror === service || canary?.service === service)
       add(["routes", at], `has ${service} as its own mirror or canary; name another service`);
     if (matches.indexOf(matches[at] ?? "") < at)

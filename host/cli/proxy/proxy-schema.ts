@@ -13,96 +13,133 @@ const percent = (description: string, more: { default?: number } = {}) =>
 const header = (description: string) =>
   Type.Optional(
     Type.Object(
-      { name: text("Its name", { pattern: "^[A-Za-z0-9_-]+$" }), value: text("Its exact value") },
+      {
+        name: text("Name of the header", { pattern: "^[A-Za-z0-9_-]+$" }),
+        value: text("Exact value of the header"),
+      },
       { ...closed, description },
     ),
   );
 
 const Service = Type.Object(
   {
-    name: name("What routes call it"),
+    name: name("Name by which routes refer to the service"),
     urls: Type.Array(
-      text("Such as http://10.0.0.9:8080, without a path", { pattern: "^https?://[^\\s/?#@]+/?$" }),
+      text("URL without a path, such as http://10.0.0.9:8080", { pattern: "^https?://[^\\s/?#@]+/?$" }),
       {
         maxItems: 32,
         default: [],
         description:
-          "Its instances, such as http://10.0.0.9:8080; without, those that the site's boxes announce",
+          "URLs of the service's instances, such as http://10.0.0.9:8080 (default: the instances that the site's nodes announce)",
       },
     ),
-    announce: flag("Offer these urls to the proxies of the site's other boxes; needs proxy.meshPort"),
-    timeoutMs: ms("For an attempt's answer to begin", 10_000),
-    idleMs: ms("Longest silence within a body, of service or caller", 60_000),
-    attempts: whole("Of a request that can be repeated; 1 for a device whose GET switches something", {
-      minimum: 1,
-      maximum: 5,
-      default: 3,
+    announce: flag("Offer these URLs to the proxies on the site's other nodes; needs proxy.meshPort"),
+    timeoutMs: ms("Milliseconds that each attempt waits for the response to begin", 10_000),
+    idleMs: ms("Longest pause within a request or response body, in milliseconds", 60_000),
+    attempts: whole(
+      "Maximum attempts for a request that is safe to repeat; use 1 for a device on which GET has side effects",
+      {
+        minimum: 1,
+        maximum: 5,
+        default: 3,
+      },
+    ),
+    concurrency: whole("Maximum number of concurrent requests", { minimum: 1, maximum: 10_000, default: 64 }),
+    queue: whole("Maximum number of queued requests; further requests get status 503", {
+      minimum: 0,
+      maximum: 10_000,
+      default: 1024,
     }),
-    concurrency: whole("Requests at once", { minimum: 1, maximum: 10_000, default: 64 }),
-    queue: whole("Requests that may wait; more get 503", { minimum: 0, maximum: 10_000, default: 1024 }),
-    queueMs: ms("For so long; then they get 503", 10_000),
-    failures: whole("In a row, after which an instance is left alone", {
+    queueMs: ms("Milliseconds that a request may wait in the queue before it gets status 503", 10_000),
+    failures: whole("Number of consecutive failures after which an instance gets no more requests", {
       minimum: 1,
       maximum: 1000,
       default: 5,
     }),
-    openMs: ms("For so long; then one request tries it", 5000),
-    perSecond: perSecond("Requests of all callers; more get 429"),
-    answerKbMax: Type.Optional(whole("A longer answer is cut", { minimum: 1, maximum: 100_000_000 })),
+    openMs: ms(
+      "Milliseconds for which a failed instance gets no requests, before one request tests it again",
+      5000,
+    ),
+    perSecond: perSecond(
+      "Maximum requests per second from all clients together; further requests get status 429",
+    ),
+    answerKbMax: Type.Optional(
+      whole("Maximum response size in kilobytes; a longer response is cut off", {
+        minimum: 1,
+        maximum: 100_000_000,
+      }),
+    ),
   },
   closed,
 );
 
 const Canary = Type.Object(
   {
-    service: name("The new version"),
-    percent: percent("Of the requests", { default: 10 }),
+    service: name("Service that runs the new version"),
+    percent: percent("Percentage of requests that go to the new version", { default: 10 }),
     users: Type.Array(text("Name of a user or token"), {
       maxItems: 256,
       default: [],
-      description: "Who always gets it",
+      description: "Users whose requests always go to the new version",
     }),
-    header: header("Requests with this header always get it"),
-    errorPercent: percent("Taken back when it fails by so many points more often", { default: 5 }),
+    header: header("Requests with this header always go to the new version"),
+    errorPercent: percent(
+      "Roll the canary back if its error rate exceeds the stable version's by this many percentage points",
+      { default: 5 },
+    ),
     slowerTimes: Type.Number({
       minimum: 1.1,
       maximum: 1000,
       default: 3,
       description:
-        "Taken back when a quarter more of its answers take so many times the stable version's median",
+        "Roll the canary back if the share of its responses that take this multiple of the stable " +
+        "version's median time is higher by a quarter",
     }),
   },
-  { ...closed, description: "A new version on trial" },
+  {
+    ...closed,
+    description: "Send part of the traffic to a new version, and roll it back if it performs worse",
+  },
 );
 
 const Route = Type.Object(
   {
-    service: name("Where requests go"),
-    path: text("Such as /camera, with all below it; letters, digits and . _ ~ -", {
+    service: name("Service that receives the requests"),
+    path: text("Path prefix to match, such as /camera; it may contain letters, digits and . _ ~ -", {
       default: "/",
       pattern: "^/$|^(?:/(?!\\.+(?:/|$))[\\w.~-]+)+/?$",
     }),
     host: Type.Optional(
-      text("Name in the Host header, without port", { pattern: "^[\\w-]+(?:\\.[\\w-]+)*$" }),
+      text("Host header to match, without the port", { pattern: "^[\\w-]+(?:\\.[\\w-]+)*$" }),
     ),
     header: header("Only requests with this header"),
-    stripPath: flag("The service gets what follows the path"),
+    stripPath: flag("Remove the matched path prefix before passing the request to the service"),
     role: Type.Optional(
       oneOf(["none", "viewer", "operator", "admin"], {
-        description: "Least role; none needs no token. Without: viewer to read, operator for the rest",
+        description:
+          "Lowest role that may use the route; none allows requests without a token (default: viewer for reads, operator for the rest)",
       }),
     ),
-    perSecond: perSecond("Requests of each user or address; more get 429"),
+    perSecond: perSecond(
+      "Maximum requests per second from each user or address; further requests get status 429",
+    ),
     split: Type.Array(
-      Type.Object({ service: name("Another service"), percent: percent("Its share") }, closed),
+      Type.Object(
+        {
+          service: name("Service that receives a share of the requests"),
+          percent: percent("Percentage of requests that go to this service"),
+        },
+        closed,
+      ),
       {
         maxItems: 8,
         default: [],
-        description: "Weights; the route's service has the rest",
+        description:
+          "Send percentages of the traffic to other services; the route's own service gets the rest",
       },
     ),
     mirror: Type.Optional(
-      name("Service that gets a copy of each request, writes too; its answers are dropped"),
+      name("Service that gets a copy of each request, including writes; its responses are discarded"),
     ),
     canary: Type.Optional(Canary),
   },
@@ -111,29 +148,38 @@ const Route = Type.Object(
 
 export const ProxySection = Type.Object(
   {
-    host: text("Address it listens on", { default: "127.0.0.1" }),
-    port: whole("TCP port; 0 takes a free one", { minimum: 0, maximum: 65535, default: 8000 }),
+    host: text("Address that the proxy listens on", { default: "127.0.0.1" }),
+    port: whole("TCP port; 0 picks a free port", { minimum: 0, maximum: 65535, default: 8000 }),
     meshPort: Type.Optional(
-      whole("Where the site's other boxes reach announced services, by mutual TLS; on all addresses", {
-        minimum: 0,
-        maximum: 65535,
-      }),
+      whole(
+        "Port on which the site's other nodes reach announced services over mutual TLS; it listens on all addresses",
+        {
+          minimum: 0,
+          maximum: 65535,
+        },
+      ),
     ),
-    reusePort: flag("A second proxy may listen beside it, to take over; Linux"),
+    reusePort: flag("Let a second proxy listen on the same port, so that it can take over (Linux only)"),
     tls: Type.Optional(Tls),
     trustedProxies: Type.Array(text("Address, or a network such as 10.0.0.0/8"), {
       maxItems: 32,
       default: [],
-      description: "Whose X-Forwarded-For, -Host and -Proto are believed",
+      description: "Proxies whose X-Forwarded-For, -Host and -Proto headers are trusted",
     }),
-    services: Type.Array(Service, { maxItems: 64, default: [], description: "What stands behind it" }),
+    services: Type.Array(Service, {
+      maxItems: 64,
+      default: [],
+      description: "HTTP services behind the proxy",
+    }),
     routes: Type.Array(Route, {
       maxItems: 256,
       default: [],
-      description: "Of those that match, one with a host wins, then the longest path, then one with a header",
+      description:
+        "Routes from requests to services. If several match, a route with a host wins, then the longest " +
+        "path, then a route with a header",
     }),
   },
-  { ...closed, description: "For `tardi proxy`, which stands before HTTP services" },
+  { ...closed, description: "Settings of `tardi proxy`, a reverse proxy for HTTP services" },
 );
 
 export type ProxyConfig = Static<typeof ProxySection>;

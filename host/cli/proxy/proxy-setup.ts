@@ -126,11 +126,11 @@ function followSettings(
       if (isDeepStrictEqual(config.proxy, current)) return;
       table.apply(config.proxy);
       current = config.proxy;
-      logger.info("the proxy has taken up new settings");
+      logger.info("the proxy has applied the new settings");
       if (!isDeepStrictEqual(fixed(current), fixed(began)))
-        logger.warn("keys of proxy other than services and routes count from its next start");
+        logger.warn("changes to proxy settings other than services and routes take effect at the next start");
     } catch (error) {
-      logger.error("the former settings stay in force", { error });
+      logger.error("the new settings could not be applied, so the previous ones stay in use", { error });
     }
   };
   // The first look sees what was set while the proxy began.
@@ -169,6 +169,7 @@ function noProxy(source: string): TardigradeError {
 function noSite(): TardigradeError {
   return new TardigradeError(
     "CONFIG_INVALID",
-    "proxy.meshPort is for a box of a site, and this one is alone: begin a site with `tardi cluster invite`, or leave the key out.",
+    "proxy.meshPort needs a site with several nodes, but this is a single gateway: create a site with " +
+      "`tardi cluster invite`, or remove the key.",
   );
 }

@@ -15,7 +15,12 @@ export function openVerdicts(data: string, logger: Logger): Verdicts & { written
       .then(() =>
         changeText(path, async () => ({ text: `${JSON.stringify([...reasons])}\n`, result: undefined })),
       )
-      .catch((error: unknown) => logger.error("a restart would bring a canary back", { error }));
+      .catch((error: unknown) =>
+        logger.error(
+          "canary results could not be saved, so a restart would re-enable a canary that was rolled back",
+          { error },
+        ),
+      );
   };
   return {
     get: (key) => reasons.get(key),
@@ -36,7 +41,7 @@ function parse(text: string | undefined, path: string): Map<string, string> {
   try {
     return new Map(JSON.parse(text ?? "[]") as [string, string][]);
   } catch (cause) {
-    const message = `${path} is damaged: move it away, and each canary gets a new trial.`;
+    const message = `${path} is damaged. Move it away; each canary then gets a new trial.`;
     throw new TardigradeError("CONFIG_INVALID", message, { cause });
   }
 }

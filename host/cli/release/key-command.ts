@@ -19,7 +19,7 @@ export function keyNewCommand(file: string, { json }: { readonly json?: boolean 
   writeNamedFile(publicFile, publicKeyPem(publicKey));
   if (json) return printJson({ file, publicFile, publicKey });
   print(
-    `${file} signs releases. Keep it secret, and keep a copy: without it, boards are updated by cable only.`,
+    `${file} signs releases. Keep it secret, and keep a copy: if you lose it, boards can be updated only by cable.`,
   );
   print(`${publicFile} is its public key, ${publicKey}.`);
   print(`Flash each board once with --trust ${publicFile}.`);

@@ -7,34 +7,57 @@ const KEY_FILE = "release.key";
 export function addRelease(program: Command): void {
   program
     .command("key")
-    .description("keys that sign releases")
+    .description("create keys for signing firmware releases")
     .command("new [file]")
-    .description(`make a private key, ${KEY_FILE} unless named, and its public one beside it as .pub`)
-    .option("--json", "JSON on standard output")
+    .description(
+      `create a private signing key (default: ${KEY_FILE}), and its public key in a .pub file next to it`,
+    )
+    .option("--json", "print the result as JSON")
     .action(async (file = KEY_FILE, options) =>
       (await import("./key-command.ts")).keyNewCommand(file, options),
     );
   program
     .command("release [app]")
-    .description("compile app.ts and sign it: one .wasm that updates every board which trusts the key")
-    .option("--key <file>", "private key", KEY_FILE)
-    .option("--out <file>", "where to write it; NAME-VERSION.wasm without")
-    .option("--board <names>", "only for these: virtual, pico", commaList)
+    .description(
+      "compile and sign an app into a release file, which can update every board that trusts the key",
+    )
+    .option("--key <file>", "private key to sign with", KEY_FILE)
+    .option("--out <file>", "output file (default: NAME-VERSION.wasm)")
+    .option("--board <names>", "restrict the release to these types of board: virtual, pico", commaList)
     .option(
       "--sequence <n>",
-      "boards refuse a lower one than they had; seconds since 1970 without",
+      "sequence number of the release; boards refuse a lower number than they have already had (default: seconds since 1970)",
       integer(1, 0xffff_ffff),
     )
-    .option("--settle <time>", "the app must be healthy for so long before it stays", duration, 10)
-    .option("--trial <time>", "a board goes back unless it is confirmed within this", duration, 300)
-    .option("--next-key <file>", "boards that confirm this release trust that key instead")
-    .option("--final", "boards that confirm it cannot be told to go back: for a security fix")
-    .option("--json", "JSON on standard output")
+    .option(
+      "--settle <time>",
+      "how long the new app must stay healthy before the board keeps it",
+      duration,
+      10,
+    )
+    .option(
+      "--trial <time>",
+      "time limit for confirming the update, after which the board rolls back",
+      duration,
+      300,
+    )
+    .option(
+      "--next-key <file>",
+      "public key that boards trust instead of the current one, once they confirm this release",
+    )
+    .option(
+      "--final",
+      "forbid a rollback once a board has confirmed this release, for example for a security fix",
+    )
+    .option("--json", "print the result as JSON")
     .action(async (app = "app.ts", options) =>
       (await import("./release-command.ts")).releaseCommand(app, options),
     );
 }
 
 export function trustOption(): Option {
-  return new Option("--trust <key>", "the board takes updates signed by this key, such as release.pub");
+  return new Option(
+    "--trust <key>",
+    "make the board accept updates that are signed by this key, such as release.pub",
+  );
 }

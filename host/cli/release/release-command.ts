@@ -25,7 +25,10 @@ export interface ReleaseCommandOptions {
 
 export async function releaseCommand(named: string, options: ReleaseCommandOptions): Promise<void> {
   if (options.out?.endsWith(".wasm") === false)
-    throw new TardigradeError("ARGUMENT", "A release is one .wasm file. Name it so: --out release.wasm");
+    throw new TardigradeError(
+      "ARGUMENT",
+      "A release is one .wasm file, so give a name such as --out release.wasm",
+    );
   const key = readSigningKey(options.key);
   // Never as digits: one that is mistyped would lock every board.
   const nextKey = options.nextKey === undefined ? key.publicKey : readPublicKeyFile(options.nextKey);
@@ -48,5 +51,6 @@ export async function releaseCommand(named: string, options: ReleaseCommandOptio
     `${out}: ${release.name} ${release.version}, sequence ${release.sequence}, signed by ${keyIdOf(key.publicKey)}`,
   );
   for (const [board, bytes] of Object.entries(imageBytes)) print(`  ${board}: ${bytes} bytes`);
-  if (nextKey !== key.publicKey) print(`Boards that confirm it trust only ${keyIdOf(nextKey)} from then on.`);
+  if (nextKey !== key.publicKey)
+    print(`Once a board confirms this release, it trusts only the key ${keyIdOf(nextKey)}.`);
 }

@@ -10,7 +10,7 @@ export function writeNamedFile(path: string, content: string | Uint8Array, { isS
   } catch (cause) {
     throw new TardigradeError(
       "ARGUMENT",
-      `${path} cannot be written. Name a file in a folder of yours that has room.`,
+      `${path} cannot be written. Choose a folder that you can write to and that has free space.`,
       { cause },
     );
   }

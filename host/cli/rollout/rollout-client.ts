@@ -37,6 +37,6 @@ export async function* followRollout(bridge: BridgeClient, id: number): AsyncGen
   }
   throw new TardigradeError(
     "GATEWAY_UNREACHABLE",
-    `The site does not answer. Rollout ${id} goes on when it is back: see \`tardi rollout\`.`,
+    `The site does not respond. Rollout ${id} continues when the site is back: see \`tardi rollout\`.`,
   );
 }

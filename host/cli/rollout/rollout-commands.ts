@@ -36,7 +36,10 @@ export async function updateCommand(
 ): Promise<number> {
   const { waves, metric, hours, force, watch, patience, failures, json } = options;
   if (target.endsWith(".wasm"))
-    throw new TardigradeError("ARGUMENT", `The devices come first: tardi update ${release} ${target}`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `Give the device before the release: tardi update ${release} ${target}`,
+    );
   const file = /^[0-9a-f]{12}$/.test(release) && !existsSync(release) ? undefined : await readFile(release);
   if (file !== undefined) readRelease(file);
   const bridge = await BridgeClient.open(options, true);
@@ -53,7 +56,8 @@ export async function updateCommand(
     if (!options.detach) {
       if (!json)
         note(
-          `Rollout ${rollout.id} has begun. It goes on without this command; \`tardi rollout\` shows and steers it.`,
+          `Rollout ${rollout.id} has started, and continues even if you stop this command. Use \`tardi ` +
+            "rollout` to show, pause or revert it.",
         );
       const show = rolloutProgress();
       for await (rollout of followRollout(bridge, rollout.id)) if (!json) show(rollout);
@@ -76,7 +80,9 @@ export async function listCommand(options: FleetOptions): Promise<void> {
   const view = (await withBridge(options, (bridge) => bridge.request("firmware"))) as FirmwareView;
   if (options.json) return printJson(view);
   if (view.releases.length === 0)
-    return print("No release is here yet: `tardi release` makes one, `tardi update` brings it.");
+    return print(
+      "There is no release yet. Create one with `tardi release`, and install it with `tardi update`.",
+    );
   const rows = view.releases.map(({ id, name, version, boards, devices }) => [
     id,
     oneLine(`${name} ${version}`),

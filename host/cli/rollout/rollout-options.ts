@@ -5,45 +5,59 @@ import { duration, integer, withPassword } from "../arguments.ts";
 import { fleet } from "../fleet-options.ts";
 
 const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
-  ["pause", "send nothing more; who has the release keeps it"],
-  ["resume", "go on with a paused one"],
-  ["revert", "take it back: its devices run what they ran before"],
+  ["pause", "pause a rollout; devices that already have the release keep it"],
+  ["resume", "resume a paused rollout"],
+  ["revert", "roll back a rollout, so that its devices return to their previous firmware"],
 ];
 
 export function addRollout(program: Command): void {
   const commands = () => import("./rollout-commands.ts");
   fleet(program.command("update <device> <release>"))
-    .description("bring a release, its file or id, onto a device or all of tag:NAME, in waves")
-    .option("--waves <percentages>", "that have it after each wave; 5,10,50 and then all without", waves)
+    .description("install a release (a file or an id) on a device, or in waves on all devices in tag:NAME")
+    .option(
+      "--waves <percentages>",
+      "percentage of devices that are updated after each wave (default: 5,10,50, then all)",
+      waves,
+    )
     .option(
       "--watch <time>",
-      "judge each wave for so long, more than any device sleeps; 10m without",
+      "how long to monitor each wave, which must be longer than any device sleeps (default: 10m)",
       duration,
     )
     .option(
       "--patience <time>",
-      "wait so long for a device that is away or holds it off; 1h without",
+      "how long to wait for a device that is offline or postpones the update (default: 1h)",
       duration,
     )
     .option(
       "--failures <n>",
-      "so many devices may fail before all is reverted; 0 without",
+      "number of devices that may fail before the whole rollout is rolled back (default: 0)",
       integer(0, 100_000),
     )
-    .option("--metric <name:percent>", "revert if its mean changes by more, such as flow:20", metric)
-    .option("--hours <from-to>", "send only then, by this machine's zone, such as 02:00-05:00", hours)
-    .option("--force", "allow another app, a lower version, or more capabilities")
-    .option("--detach", "start it, and do not follow it to its end")
+    .option(
+      "--metric <name:percent>",
+      "roll back if this metric's mean changes by more than this percentage, such as flow:20",
+      metric,
+    )
+    .option(
+      "--hours <from-to>",
+      "send updates only during these hours, in this machine's time zone, such as 02:00-05:00",
+      hours,
+    )
+    .option("--force", "allow a different app, a lower version or additional capabilities")
+    .option("--detach", "start the rollout and exit without waiting for it to finish")
     .action(async (target, release, options) => {
       process.exitCode = await (await commands()).updateCommand({ target, release }, withPassword(options));
     });
-  const rollout = program.command("rollout").description("releases that the site keeps, and their rollouts");
-  fleet(rollout.command("list", { isDefault: true }).description("the newest first")).action(
-    async (options) => (await commands()).listCommand(withPassword(options)),
-  );
+  const rollout = program
+    .command("rollout")
+    .description("list, pause, resume and roll back firmware rollouts");
+  fleet(
+    rollout.command("list", { isDefault: true }).description("list releases and rollouts, newest first"),
+  ).action(async (options) => (await commands()).listCommand(withPassword(options)));
   for (const [action, description] of ACTIONS)
     fleet(rollout.command(action).description(description))
-      .argument("<id>", "its number", integer(1, 999_999_999))
+      .argument("<id>", "number of the rollout", integer(1, 999_999_999))
       .action(async (id, options) => (await commands()).steerCommand(id, action, withPassword(options)));
 }
 

@@ -19,7 +19,7 @@ export function systemd(): Supervised {
   const send = (...lines: readonly string[]): void => {
     if (!NOTIFY_SOCKET) return;
     execFile("systemd-notify", lines, { timeout: SEND_MS }, (error) => {
-      if (error) note(`systemd was not told ${lines[0]}: ${error.message}`);
+      if (error) note(`could not send ${lines[0]} to systemd: ${error.message}`);
     });
   };
   const watchdogMs = Number(WATCHDOG_USEC) / 1000;

@@ -49,7 +49,7 @@ export interface Edited {
 export async function editSettings(file: ConfigFile, edit: Edit, author: Author): Promise<Edited> {
   const { set = {}, unset = [] } = edit;
   const keys = [...Object.keys(set), ...unset];
-  if (keys.length === 0) throw new TardigradeError("REQUEST_INVALID", "There is no key to change.");
+  if (keys.length === 0) throw new TardigradeError("REQUEST_INVALID", "Give at least one setting to change.");
   for (const key of keys) requireOwn(key, file.source);
   return change(file, author, (all) => {
     const before = latest(all).overrides;
@@ -112,7 +112,8 @@ function requireOwn(key: string, source: string): void {
   if (pathOfKey(key)[0] !== "data") return;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    `data is the folder in which settings are kept: change it in ${source === "defaults" ? "tardigrade.yaml" : source}, or name it with --data.`,
+    "The setting data cannot be changed here, because settings are stored in that folder. Change it in " +
+      `${source === "defaults" ? "tardigrade.yaml" : source}, or use --data.`,
   );
 }
 

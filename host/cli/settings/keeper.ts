@@ -84,7 +84,7 @@ export class SettingsKeeper {
     };
     const { startedMs } = this.#times;
     const limitMs = Math.max(startedMs, START_SHARE * (this.#startMs ?? startedMs));
-    const late = setTimeout(giveUp, limitMs, new Error("the gateway did not come up in time"));
+    const late = setTimeout(giveUp, limitMs, new Error("the gateway did not start in time"));
     process.once("uncaughtException", giveUp);
     this.#unguard = () => {
       clearTimeout(late);
@@ -168,7 +168,7 @@ export class SettingsKeeper {
         if (problem !== undefined) wellSince = nowMs;
         if (nowMs - wellSince >= this.#times.settledMs) await this.#confirm(this.#trial, running);
         else if (nowMs - began >= this.#times.decidedMs) {
-          await this.#takeBack(this.#trial, { message: problem ?? "it was well only now and then" });
+          await this.#takeBack(this.#trial, { message: problem ?? "the gateway did not stay healthy" });
           begin("settings");
         }
         return;
@@ -184,7 +184,7 @@ export class SettingsKeeper {
         isBusy = true;
         look()
           .catch((error: Error) => {
-            note(`The settings are not looked at: ${error.message}`);
+            note(`Could not check for new settings: ${error.message}`);
           })
           .finally(() => {
             isBusy = false;
@@ -233,7 +233,7 @@ export class SettingsKeeper {
   async #takeBack({ number }: Version, reason: Reason): Promise<void> {
     this.#isBack = this.#trial !== undefined;
     this.#end();
-    note(`Version ${number} of the settings is taken back: ${reason.message}`);
+    note(`Version ${number} of the settings is being rolled back: ${reason.message}`);
     await this.#change((all) => takenBack(all, number, reason));
   }
 
@@ -249,7 +249,9 @@ export class SettingsKeeper {
     const changed = version.changes.map(({ key }) => key).join(", ");
     gateway.errorMonitor.raise(ALERT, {
       code: "CONFIG_TAKEN_BACK",
-      message: `Version ${version.number} of the settings (${changed}) was taken back, and version ${inForce(all).number} is in force: ${version.reason?.message}`,
+      message:
+        `Version ${version.number} of the settings (${changed}) was rolled back, and version ` +
+        `${inForce(all).number} is active: ${version.reason?.message}`,
     });
   }
 

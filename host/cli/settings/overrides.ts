@@ -16,7 +16,7 @@ export function pathOfKey(key: string): Path {
   if (key.length > KEY_CHARS_MAX || !KEY.test(key))
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `"${key.slice(0, 60)}" is no key: write one such as mqtt.port or serial[0].baud.`,
+      `"${key.slice(0, 60)}" is not a valid key: write one such as mqtt.port or serial[0].baud.`,
     );
   return key
     .replaceAll("[", ".")
@@ -39,7 +39,10 @@ function withValue(parent: unknown, [part, ...rest]: Path, value: unknown): unkn
   if (typeof part === "number") {
     const list: unknown[] = Array.isArray(parent) ? [...parent] : [];
     if (part > list.length)
-      throw new TardigradeError("REQUEST_INVALID", `The list has ${list.length} entries: [${part}] is none.`);
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `The list has ${list.length} entries, so there is no entry [${part}].`,
+      );
     if (rest.length === 0 && value === null) list.splice(part, 1);
     else list[part] = withValue(list[part], rest, value);
     return list;

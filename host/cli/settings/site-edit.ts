@@ -80,5 +80,5 @@ function wasRefused({ versions }: SiteVersions): boolean {
 function versionOf({ versions }: SiteVersions, number: number): SiteVersion | undefined {
   const found = versions.find((one) => one.number === number);
   if (found !== undefined || number === 0) return found;
-  throw new TardigradeError("NOT_FOUND", `There is no version ${number} of the site's settings any more.`);
+  throw new TardigradeError("NOT_FOUND", `Version ${number} of the site's settings is no longer kept.`);
 }

@@ -51,7 +51,7 @@ export function shareSettings(
   };
   const look = async (): Promise<void> => {
     await step().catch((error: unknown) => {
-      if (String(error) !== told) logger.warn("the site's settings are not taken up", { error });
+      if (String(error) !== told) logger.warn("the site's settings could not be applied", { error });
       told = String(error);
     });
     if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });
@@ -109,7 +109,10 @@ export async function addSiteVersion(
     const next = serialize({ ...site, versions: [...site.versions, version] });
     if (await coordination.compareAndSet(KEY, entry?.value, next)) return version;
   }
-  throw new TardigradeError("TIMED_OUT", "Others change the site's settings all the time; try again.");
+  throw new TardigradeError(
+    "TIMED_OUT",
+    "Someone else keeps changing the site's settings at the same time; try again.",
+  );
 }
 
 function parse(value: Uint8Array | undefined): SiteVersions {
@@ -118,7 +121,7 @@ function parse(value: Uint8Array | undefined): SiteVersions {
   if (found.format === 1) return found;
   throw new TardigradeError(
     "CONFIG_INVALID",
-    "The site's settings are of a later version: update this box's gateway.",
+    "The site's settings were written by a newer version of Tardigrade: upgrade this node.",
   );
 }
 
@@ -131,7 +134,7 @@ function serialize(site: SiteVersions): Uint8Array {
     if (versions.length <= 1)
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `The settings of a site have ${VALUE_BYTES_MAX} bytes at most: set long lists at each box.`,
+        `Site-wide settings can have at most ${VALUE_BYTES_MAX} bytes: set long lists on each node instead.`,
       );
     const current = siteInForce(site);
     const oldest = versions.findIndex((one) => one !== current);

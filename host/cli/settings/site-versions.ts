@@ -72,8 +72,8 @@ export function requireShared(key: string, value?: unknown): void {
   throw new TardigradeError(
     "REQUEST_INVALID",
     own.length > path.length
-      ? `${key} holds ${name}, which belongs to one box: set the other keys of ${key} one by one.`
-      : `${key} belongs to one box, as do its ports, files, folders and name: set it there, without --site.`,
+      ? `${key} contains ${name}, which is specific to one node: set the other keys of ${key} one by one.`
+      : `${key} is specific to one node, like all ports, files, folders and names: set it on that node, without --site.`,
   );
 }
 

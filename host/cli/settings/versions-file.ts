@@ -40,6 +40,6 @@ function parse(text: string | undefined, path: string): Versions {
   }
   throw new TardigradeError(
     "CONFIG_INVALID",
-    `${path} is damaged, or of a later version. Without it tardigrade.yaml alone counts: move it away.`,
+    `${path} is damaged, or was written by a newer version. Move it away to start with the settings in tardigrade.yaml only.`,
   );
 }

@@ -133,8 +133,14 @@ export function versionOf({ versions }: Versions, number: number): Settings {
   const found = number === 0 ? FILE_ALONE : versions.find((one) => one.number === number);
   if (found !== undefined) return found;
   const [first] = versions;
-  const kept = first === undefined ? "nothing was set yet" : `${first.number} to ${versions.at(-1)?.number}`;
-  throw new TardigradeError("NOT_FOUND", `There is no version ${number} of the settings; kept: ${kept}.`);
+  const kept =
+    first === undefined
+      ? "none, because no setting has been changed yet"
+      : `${first.number} to ${versions.at(-1)?.number}`;
+  throw new TardigradeError(
+    "NOT_FOUND",
+    `There is no version ${number} of the settings. Available versions: ${kept}.`,
+  );
 }
 
 /** The one before the latest; what a rollback brought back counts as itself. */
@@ -172,7 +178,9 @@ export function interrupted(all: Versions, number: number): Versions {
       : {
           ...one,
           state: "taken back",
-          reason: { message: `the gateway was told to end in each of its ${STARTS_MAX} trials` },
+          reason: {
+            message: `the gateway was stopped during each of its ${STARTS_MAX} attempts to run with this version`,
+          },
         },
   );
 }
@@ -195,6 +203,6 @@ export function inForceAt(all: Versions, timeMs: number): ReturnType<typeof inFo
   if (found.number > 0 || (all.versions[0]?.number ?? 1) === 1) return found;
   throw new TardigradeError(
     "NOT_FOUND",
-    `The last ${VERSIONS_MAX} versions are kept, and all are later; \`tardi audit\` has older changes.`,
+    `Only the last ${VERSIONS_MAX} versions are kept, and all are newer than that; \`tardi audit\` lists older changes.`,
   );
 }

@@ -34,5 +34,5 @@ export function unwell(gateway: Examined, { wellBefore = [], changes }: Version)
   );
   if (lost === undefined) return undefined;
   const detail = checks.find(({ name }) => name === lost)?.detail ?? "";
-  return `the ${lost}, which was reached before, is not any more (${detail})`;
+  return `the ${lost} was reachable before the change, but is not now (${detail})`;
 }

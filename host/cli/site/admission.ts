@@ -37,14 +37,15 @@ export async function admit(
   if (!(await addMember(coordination, isWitness ? { ...member, isWitness } : member)))
     throw new TardigradeError(
       "MEMBER_TAKEN",
-      `The site has a gateway ${gateway}: give --name another one; if that box is gone for good, run \`tardi cluster remove ${gateway}\` first.`,
+      `The site already has a node ${gateway}. Choose another --name, or if that node is permanently ` +
+        `lost, run \`tardi cluster remove ${gateway}\` first.`,
     );
   if (!(await redeem(parts, secret))) {
     await removeMember(coordination, gateway);
     throw notInvited();
   }
   await changed(() => kv.addNode(node, "learner", { peer: address, client: address }));
-  logger.info("a box joins the site", { gateway, address });
+  logger.info("a node is joining the site", { gateway, address });
   return {
     site,
     node,
@@ -60,13 +61,14 @@ function mustBeUnknown(devices: readonly string[], gateway: Pick<NodeGateway, "k
   const more = known.length > NAMED_DEVICES_MAX ? ` and ${known.length - NAMED_DEVICES_MAX} more` : "";
   throw new TardigradeError(
     "BOOT_STALE",
-    `While it ran alone it numbered the messages of devices that the site has numbered too: ${known.slice(0, NAMED_DEVICES_MAX).join(", ")}${more}.`,
+    "While it ran alone, it stored messages from devices that the site also knows, so their message " +
+      `numbers would collide: ${known.slice(0, NAMED_DEVICES_MAX).join(", ")}${more}.`,
   );
 }
 
 function notInvited(): TardigradeError {
   return new TardigradeError(
     "INVITATION_INVALID",
-    "This invitation was used, is over a day old, or is of another site: run `tardi cluster invite` again.",
+    "This invitation is already used, more than a day old, or for another site: run `tardi cluster invite` again.",
   );
 }

@@ -15,19 +15,22 @@ export async function aloneCommand(options: {
 }): Promise<void> {
   const { config } = configOf(options.config, options.data);
   const membership = readMembership(config.data);
-  if (membership === undefined) throw refusal("This gateway is alone already.");
+  if (membership === undefined) throw refusal("This gateway already runs alone.");
   if (membership.isWitness === true)
-    throw refusal("This is a witness, which serves no device: run this on the box that is left.");
+    throw refusal("This is a witness, which serves no devices: run this command on the surviving node.");
   const { boxes } = await askMembers(config.data, membership);
   const others = boxes.filter(({ gateway }) => gateway !== membership.gateway);
   const alive = others.filter(({ status }) => status !== undefined).map(({ gateway }) => gateway);
   if (alive.length > 0)
     throw refusal(
-      `${alive.join(" and ")} answers: two that serve the same devices would store everything twice. Stop it first, or look at \`tardi cluster status\`.`,
+      `${alive.join(" and ")} is still running, and two separate gateways with the same devices would ` +
+        "store everything twice. Stop it first, or check `tardi cluster status`.",
     );
   const aside = setMembershipAside(config.data);
   note(
-    `${membership.gateway} goes on alone; its place in the site stands in ${aside}. Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. \`tardi cluster invite\` begins a site anew.`,
+    `${membership.gateway} now runs as a single gateway; its site membership was moved to ${aside}. ` +
+      `Never start ${others.map(({ gateway }) => gateway).join(" or ")} again with its old data. To ` +
+      "create a new site, run `tardi cluster invite`.",
   );
 }
 

@@ -56,7 +56,9 @@ export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Pr
   if (!mdns) return async () => stop();
   const { announce } = await import("../../io/mdns.ts");
   const goodbye = announce({ site, gateway, fingerprint, port: port.port }, clock, (error) =>
-    logger.warn("this box is not announced by mDNS; free UDP port 5353, or set discovery.seeds", { error }),
+    logger.warn("this node cannot be announced by mDNS; free UDP port 5353, or set discovery.seeds", {
+      error,
+    }),
   );
   return () => {
     stop();

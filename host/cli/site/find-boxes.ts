@@ -49,10 +49,13 @@ export async function findCommand({
     isMember ? "yes" : "unproven",
   ]);
   if (json) printJson({ boxes });
-  else if (rows.length === 0) note("No box answers. mDNS stays within one network: name a box with --seed.");
+  else if (rows.length === 0)
+    note("No node was found. mDNS works only within one network: give a node's address with --seed.");
   else print(table(["site", "box", "address", "broker", "fingerprint", "member"], rows));
   if (!json && boxes.some(({ isMember }) => !isMember))
-    note("Anybody can announce a box: take fingerprints for --find from this command on one of your own.");
+    note(
+      "Anyone on the network can announce a node. For --find, use fingerprints that this command prints on one of your own nodes.",
+    );
   return boxes.length === 0 ? 1 : 0;
 }
 
@@ -64,11 +67,12 @@ export async function findBroker(
   if (!fingerprints.every((one) => FINGERPRINT.test(one)))
     throw new TardigradeError(
       "ARGUMENT",
-      "--find takes fingerprints as `tardi cluster find` prints them, with commas between.",
+      "--find needs fingerprints as `tardi cluster find` prints them, separated by commas.",
     );
   const none = new TardigradeError(
     "BROKER_UNREACHABLE",
-    "No box with such a fingerprint and a broker of its own was found: see `tardi cluster find`, name one with --seed, or give --url.",
+    "No node with such a fingerprint and an embedded broker was found. Check `tardi cluster find`, " +
+      "give a node's address with --seed, or use --url.",
   );
   const trusted = (await askAll(seeds)).map(async (asked) => {
     const { fingerprint, broker, site } = await asked;
@@ -96,6 +100,6 @@ async function askCard(address: string, identity: Identity): Promise<FoundBox> {
   // A stranger's words go to a terminal.
   const isPrintable = (text: unknown): boolean => typeof text === "string" && /^[!-~]{1,280}$/.test(text);
   if (![site, gateway, broker ?? "-"].every(isPrintable) || !isSite(site))
-    throw new TardigradeError("NODE_FOREIGN", `What answers at ${address} is no box.`);
+    throw new TardigradeError("NODE_FOREIGN", `The server at ${address} is not a Tardigrade node.`);
   return { site, gateway, broker, address, fingerprint };
 }

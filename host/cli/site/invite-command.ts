@@ -40,14 +40,14 @@ export async function inviteCommand(options: BoxOptions & { readonly json?: bool
   if (before?.isWitness === true)
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "A witness takes nobody in: invite on a box with a gateway.",
+      "A witness cannot invite nodes: run this command on a node with a gateway.",
     );
   await mustRun(config.data);
   const membership = before ?? (await begin(config.data, config.site, options));
   const own = membership.members.find(({ gateway }) => gateway === membership.gateway) as Member;
   const clock = systemClock();
   const line =
-    before === undefined ? progress(`${own.gateway} becomes the first box of ${config.site}`) : undefined;
+    before === undefined ? progress(`Making ${own.gateway} the first node of ${config.site}`) : undefined;
   const kv = await openMemberClient(config.data, membership);
   const coordination = new KvCoordination(
     { core: openCore(readCoreBytes()), clock, random: systemRandom() },
@@ -59,7 +59,7 @@ export async function inviteCommand(options: BoxOptions & { readonly json?: bool
     const command = `tardi cluster join ${invitation}`;
     if (options.json) printJson({ invitation, command });
     else {
-      note("On the new box, in an empty folder, within a day:\n");
+      note("Run this on the new machine, in an empty folder, within a day:\n");
       print(command);
     }
   } finally {
@@ -77,7 +77,10 @@ async function mustRun(data: string): Promise<void> {
     if (isTardigradeError(error) && error.code === "LOG_LOCKED") return;
     throw error;
   }
-  throw new TardigradeError("REQUEST_INVALID", `No gateway runs on ${data}: start it, then invite.`);
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    `No gateway is running on ${data}: start it, then run this command again.`,
+  );
 }
 
 async function begin(data: string, site: string, options: BoxOptions): Promise<Membership> {

@@ -51,7 +51,7 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
   if (invitation === undefined)
     throw new TardigradeError(
       "INVITATION_INVALID",
-      "That is no invitation: copy the whole line that `tardi cluster invite` prints, HOST:PORT/…/….",
+      "That is not an invitation: copy the whole line that `tardi cluster invite` prints, HOST:PORT/…/….",
     );
   const { config } = configOf(options.config, options.data);
   const { data } = config;
@@ -69,7 +69,7 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     setMark(data, "restored");
     setMembershipAside(data);
   }
-  const shown = progress(`Joining by ${invitation.address.host}`);
+  const shown = progress(`Joining through ${invitation.address.host}`);
   const identity = await openIdentity(data, gateway);
   const stream = await dial(invitation.address, {
     ...{ identity, protocol: JOIN_PROTOCOL },
@@ -89,10 +89,11 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
     if (error.code !== "LINK_DOWN") throw error;
     throw unmergeable(
       data,
-      "The inviting node hung up. If it runs 0.2.0 it cannot check a used folder, so upgrade it first, or start afresh.",
+      "The inviting node closed the connection. If it runs 0.2.0, it cannot check a used folder: upgrade " +
+        "it first, or join with an empty folder.",
     );
   });
-  shown.done(`${gateway} is ${isWitness ? "a witness" : `box ${admission.node}`} of ${admission.site}`);
+  shown.done(`${gateway} is ${isWitness ? "a witness" : `node ${admission.node}`} of ${admission.site}`);
   const { site, node, members } = admission;
   if (hasOldCredentials) await setCredentialsAside(data);
   await writeMembership(data, {
@@ -109,11 +110,12 @@ function checkBroker({ settings }: Admission, options: BoxOptions): void {
   if (mqtt.mode !== mode)
     throw new TardigradeError(
       "CONFIG_INVALID",
-      `This box has joined, but the site's boxes have mqtt.mode ${mode}: set that here too, then run \`tardi gateway run\`.`,
+      `This node has joined, but the site's nodes use mqtt.mode ${mode}: set that here too, then run \`tardi gateway run\`.`,
     );
   if (mode === "embedded" && isLoopback(mqtt.host))
     note(
-      "Only this machine reaches this box's broker: for devices set mqtt.host, and mqtt.tls if they use it.",
+      "This node's broker is reachable only from this machine. To let devices connect, set mqtt.host, " +
+        "and mqtt.tls if they use TLS.",
     );
 }
 
@@ -133,14 +135,14 @@ function checkAlerts({ settings }: Admission, options: BoxOptions): void {
 /** The alerts are under YAML's merge key, so that a script may still append a section `alerts` of its own. */
 function textOf({ alerts, ...rest }: Admission["settings"]): string {
   if (alerts === undefined) return stringify(rest);
-  const comment = "# The site's alerts. A section `alerts` elsewhere in this file takes their place.";
+  const comment = "# The site's alerts. A section `alerts` elsewhere in this file replaces them.";
   return `${stringify(rest)}${comment}\n<<:\n${stringify({ alerts }).replaceAll(/^(?=.)/gm, "  ")}`;
 }
 
 /** A configuration that is there stays as it is. */
 function configure({ settings }: Admission, path: string = CONFIG): void {
   if (existsSync(path)) {
-    note(`${path} stays as it is; the site's boxes have:\n${stringify(settings)}`);
+    note(`${path} was not changed. The site's nodes have these settings:\n${stringify(settings)}`);
     return;
   }
   writeFileSync(path, textOf(settings), { mode: 0o600, flag: "wx" });

@@ -56,7 +56,8 @@ export function readMembership(data: string): Membership | undefined {
   }
   throw new TardigradeError(
     "MEMBER_INVALID",
-    `${path} is damaged: restore it from a backup, or remove ${memberFolder(data)} and let another box invite this one.`,
+    `${path} is damaged: restore it from a backup, or remove ${memberFolder(data)} and join again with ` +
+      "an invitation from another node.",
   );
 }
 

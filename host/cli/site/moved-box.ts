@@ -27,7 +27,7 @@ export function tellMoves(
         await changed(() => kv.addNode(node.id, role, { peer: address, client: address }));
         await announceCopies(coordination, before.gateway, address);
         await updateMember(coordination, { ...before, address });
-        logger.info("this box has another address", { address, before: before.address });
+        logger.info("this node's address has changed", { address, before: before.address });
       }
     } catch {
       // No network, or no majority: at the next look.

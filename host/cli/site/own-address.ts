@@ -30,7 +30,7 @@ export function ownHost(): string {
   if (best !== undefined) return best.address;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    "This machine has no address that others reach: name it with --host.",
+    "This machine has no address that other nodes can reach: give one with --host.",
   );
 }
 

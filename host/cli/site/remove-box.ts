@@ -35,7 +35,8 @@ export function mustLeaveMajority(boxes: readonly AskedBox[], gateway: string): 
   if (left.length === 0 || silent.length < left.length / 2) return;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    `Without ${gateway} the site would have no majority, since ${silent.join(" and ")} does not answer: start that, or remove it first.`,
+    `Without ${gateway} the site would have no majority, because ${silent.join(" and ")} does not ` +
+      "answer: start that node, or remove it first.",
   );
 }
 

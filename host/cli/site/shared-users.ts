@@ -73,7 +73,7 @@ export function shareUsers(
   const look = async (): Promise<void> => {
     await agree().catch((error: unknown) => {
       if (String(error) !== told)
-        logger.warn("users and devices are not shared with the other boxes", { error });
+        logger.warn("users and device passwords could not be synchronised with the other nodes", { error });
       told = String(error);
     });
     if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });

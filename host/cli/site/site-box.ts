@@ -119,7 +119,7 @@ export async function openSiteBox(
         port.review();
         removal.membersChanged();
         writeMembership(data, { ...membership, members }).catch((error: unknown) =>
-          logger.error("the boxes of the site could not be written down", { error }),
+          logger.error("the list of the site's nodes could not be saved", { error }),
         );
       }),
     );
@@ -186,5 +186,8 @@ function withoutDigest(status: BoxStatus | undefined): BoxStatus | undefined {
 function ownOf(members: readonly Member[], gateway: string): Member {
   const own = members.find((member) => member.gateway === gateway);
   if (own !== undefined) return own;
-  throw new TardigradeError("MEMBER_INVALID", `The list of the site's boxes lacks this one, ${gateway}.`);
+  throw new TardigradeError(
+    "MEMBER_INVALID",
+    `This node, ${gateway}, is missing from the site's list of nodes.`,
+  );
 }

@@ -15,16 +15,17 @@ export async function openMember(
   parts: Omit<SiteBoxParts, "settings">,
 ): Promise<{ readonly access: SiteAccess; close(): Promise<void> }> {
   const membership = readMembership(config.data);
-  if (membership === undefined) throw new TardigradeError("MEMBER_INVALID", "The membership is gone.");
+  if (membership === undefined)
+    throw new TardigradeError("MEMBER_INVALID", "This node's site membership file is missing.");
   const { site, gateway, isWitness = false } = membership;
   const wrong = (what: string): TardigradeError => new TardigradeError("CONFIG_INVALID", what);
   if (isWitness)
-    throw wrong(`This folder is that of a witness of site ${site}: run \`tardi cluster witness\`.`);
+    throw wrong(`This folder belongs to a witness of site ${site}: run \`tardi cluster witness\`.`);
   if (site !== config.site)
-    throw wrong(`This gateway is a box of site ${site}, but its configuration says site: ${config.site}.`);
+    throw wrong(`This gateway is a node of site ${site}, but its configuration says site: ${config.site}.`);
   if (config.cluster !== undefined)
     throw wrong(
-      "This gateway has joined its site's boxes: take the section cluster out of its configuration.",
+      "This gateway has joined a site by invitation: remove the section cluster from its configuration.",
     );
   const box = await openSiteBox(config.data, membership, {
     ...parts,

@@ -66,7 +66,9 @@ export async function setCredentialsAside(data: string): Promise<void> {
   // A folder that required a log-in must not be open to everybody meanwhile.
   await noteAuthentication(data, readAuthentication(data));
   renameSync(path, `${path}.before-join`);
-  note(`This node takes the site's users, tokens and device passwords. Its own are in ${path}.before-join.`);
+  note(
+    `This node now uses the site's users, tokens and device passwords. Its own are saved in ${path}.before-join.`,
+  );
 }
 
 interface Contents {

@@ -28,7 +28,8 @@ export async function witnessCommand(
   if (membership?.isWitness !== true)
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "This folder is not that of a witness: run `tardi cluster invite` on a box, and give this command the line that it prints.",
+      "This folder does not belong to a witness yet: run `tardi cluster invite` on a node, and pass the " +
+        "invitation to this command.",
     );
   const clock = systemClock();
   const lock = await nodeDisk(resolve(config.data)).lock("lock");
@@ -41,10 +42,13 @@ export async function witnessCommand(
     logger: createLogger({ level: config.log.level, clock }),
   });
   if (options.announce) process.stdout.write(`${JSON.stringify({ type: "ready" })}\n`);
-  else note(`${membership.gateway} votes in ${membership.site}, at port ${membership.port}.`);
+  else
+    note(
+      `${membership.gateway} is running as a witness of site ${membership.site} on port ${membership.port}.`,
+    );
   const failure = await Promise.race([failed.promise, ended.promise]);
   endWithin(failure === undefined ? STOP_MS : FAILED_MS, failure === undefined ? 0 : 1);
-  if (failure !== undefined) note(`The witness ends: ${failure.message}`);
+  if (failure !== undefined) note(`The witness is stopping: ${failure.message}`);
   await box.close().catch(() => undefined);
   await lock.release();
   return failure === undefined ? 0 : 1;

@@ -33,7 +33,10 @@ export class ApplyRuns {
   async tag(): Promise<void> {
     const isTagged = await this.#all("device/note", { addTags: [TAG] }, () => true);
     if (!isTagged || !(await this.#all("shadow/get", {}, ({ reported }) => SETTING in reported)))
-      throw new TardigradeError("ARGUMENT", `--apply changes ${SETTING}, which not all boards report.`);
+      throw new TardigradeError(
+        "ARGUMENT",
+        `--apply changes the setting ${SETTING}, but not all boards report that setting.`,
+      );
     // For the tags to be copied to the box that speaks for the site.
     await sleep(1000);
   }

@@ -26,7 +26,9 @@ export class BoardsProcess {
     });
     this.#child.exited.then((how) => {
       if (this.#isStopping) return;
-      options.onFailure(new TardigradeError("INTERNAL", `The boards' process ended by itself (${how}).`));
+      options.onFailure(
+        new TardigradeError("INTERNAL", `The process that runs the boards exited unexpectedly (${how}).`),
+      );
     });
   }
 

@@ -36,7 +36,7 @@ export async function drillCommand(options: DrillCommandOptions): Promise<number
   try {
     const line = options.json
       ? undefined
-      : progress("Drill: three boxes and seven devices, in simulated time");
+      : progress("Drill: three nodes and seven devices, in simulated time");
     const drill = new Drill({
       seed: options.seed ?? 1,
       ...(await drillFirmware()),
@@ -55,7 +55,7 @@ export async function drillCommand(options: DrillCommandOptions): Promise<number
     const quietMs = options.for === undefined ? 7 * DAY_MS : options.for * 1000;
     const week = options.json
       ? undefined
-      : progress(`${duration(quietMs)} without faults, about a minute a day`);
+      : progress(`Simulating ${duration(quietMs)} without faults, which takes about a minute per day`);
     for (let doneMs = 0; doneMs < quietMs; doneMs += DAY_MS) {
       week?.update(`day ${doneMs / DAY_MS + 1}`);
       falseAlerts.push(...(await drill.rest(Math.min(DAY_MS, quietMs - doneMs))));
@@ -70,9 +70,10 @@ export async function drillCommand(options: DrillCommandOptions): Promise<number
       for (const { message } of falseAlerts) print(red(`false alert: ${message}`));
       const within = (rank: number): number =>
         faults.filter(({ causeRank }) => causeRank > 0 && causeRank <= rank).length;
-      print(`The true cause stood first in ${within(1)}, and among the first three in ${within(3)}.`);
+      print(`The true cause was ranked first for ${within(1)}, and among the first three for ${within(3)}.`);
       print(
-        `${right} of ${faults.length} faults gave their one alert; ${duration(quietMs)} without faults gave ${falseAlerts.length}.`,
+        `${right} of ${faults.length} faults raised exactly the expected alert; ${duration(quietMs)} ` +
+          `without faults raised ${falseAlerts.length}.`,
       );
     }
     return right === faults.length && falseAlerts.length === 0 ? 0 : 1;

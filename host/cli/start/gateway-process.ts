@@ -101,7 +101,7 @@ export class GatewayProcess {
         this.#errorsBefore.set(code, (this.#errorsBefore.get(code) ?? 0) + count);
       this.#errorsNow = new Map();
       if (this.#isStopping || how === "SIGKILL") return;
-      const message = `The gateway ended by itself (${how}); its last words stand above.`;
+      const message = `The gateway exited unexpectedly (${how}); see its output above.`;
       throw new TardigradeError("GATEWAY_UNREACHABLE", message);
     });
     await Promise.race([ready, ended, this.#late()]);

@@ -46,7 +46,7 @@ export async function untilAllVote(data: string, clock: Clock): Promise<void> {
   } finally {
     kv.close();
   }
-  const message = `The boxes did not all vote within ${SETTLE_MS / 1000} s; their last words stand above.`;
+  const message = `The nodes did not all become voting members within ${SETTLE_MS / 1000} s; see their output above.`;
   throw new TardigradeError("TIMED_OUT", message);
 }
 

@@ -57,7 +57,7 @@ export function summarize({
         : `${site.different} points are not the same on all ${site.gateways} gateways.`,
     );
   if (firmata !== undefined)
-    note(`The Uno, which keeps nothing: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`);
+    note(`The Uno, which has no outbox: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`);
   note(
     `${commands.acked} of ${commands.sent} commands answered. Gateway: ${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ${gateway.restarts} restarts.`,
   );

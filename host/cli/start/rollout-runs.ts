@@ -94,7 +94,7 @@ export class RolloutRuns {
       (await askEach(bridge, dry, { verb: "device/note", body: { addTags: [DRY.tag] } })) &&
       (await askEach(bridge, dry, { verb: "shadow/set", body: { desired: DRY.desired } }));
     if (!isReady)
-      throw new TardigradeError("TIMED_OUT", "Not all boards have come; try fewer with --virtual.");
+      throw new TardigradeError("TIMED_OUT", "Not all boards connected in time; try fewer with --virtual.");
     // What the first wave is compared with.
     await sleep(WATCH_MS);
   }

@@ -159,7 +159,7 @@ export class SiteProcesses {
 
   async #ended(): Promise<never> {
     const how = await Promise.race(this.#nodes.map(({ exited }) => exited));
-    throw new TypeError(`A node of the replicated store ended (${how}).`);
+    throw new TypeError(`A node of the replicated store exited (${how}).`);
   }
 
   async ask(): Promise<void> {

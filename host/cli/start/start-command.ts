@@ -149,7 +149,9 @@ class StartRun {
       await askEach(client, [deviceName(PREFIX, 0)], { verb: "device", holds });
       await uploadRelease(client, await release());
     } catch (error) {
-      note(`The page will not show what the firmware touches: ${(error as Error).message}`);
+      note(
+        `The dashboard will not show which pins and resources the firmware uses: ${(error as Error).message}`,
+      );
     }
   }
 
@@ -363,7 +365,7 @@ export async function startCommand(options: StartOptions): Promise<number> {
   if (options.ownBrokers === true && options.gateways < 3)
     throw new TardigradeError(
       "ARGUMENT",
-      "--own-brokers needs boxes that outlive the loss of one: add --gateways 3.",
+      "--own-brokers needs enough nodes to survive the loss of one: add --gateways 3.",
     );
   const data = options.data ?? (await mkdtemp(join(tmpdir(), "tardigrade-")));
   const boards = await prepareBoards(options, data);

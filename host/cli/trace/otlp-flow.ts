@@ -57,7 +57,7 @@ export function openOtlpFlow(
   let flushing: Promise<void> | undefined;
   const stop = every(FLUSH_MS, clock, () => {
     flushing ??= flush()
-      .catch((error: unknown) => logger.error("OTLP was not sent", { error }))
+      .catch((error: unknown) => logger.error("sending to the OTLP receiver failed", { error }))
       .finally(() => {
         flushing = undefined;
       });
@@ -75,7 +75,8 @@ export function openOtlpFlow(
 function failureText(url: string, problems: ReadonlyMap<Signal, string>): string {
   const why = [...new Set(problems.values())].join("; ");
   return (
-    `The OTLP receiver ${new URL(url).host} takes no ${[...problems.keys()].sort().join(", ")} (${why}); they are dropped. ` +
-    "Check that otlp.url names its HTTP port (usually 4318), that otlp.signals has only what it takes, and OTEL_EXPORTER_OTLP_HEADERS."
+    `The OTLP receiver ${new URL(url).host} does not accept ${[...problems.keys()].sort().join(", ")} ` +
+    `(${why}), so they are dropped. Check that otlp.url has its HTTP port (usually 4318), that ` +
+    "otlp.signals lists only what it accepts, and OTEL_EXPORTER_OTLP_HEADERS."
   );
 }

@@ -34,7 +34,8 @@ function idOf(typed: string): string {
   if (new RegExp(TRACE_ID_PATTERN).test(id)) return id;
   throw new TardigradeError(
     "ARGUMENT",
-    `"${typed.slice(0, 60)}" is no trace id, which has 32 hexadecimal digits. \`tardi trace\` lists some; for a device's, add --device.`,
+    `"${typed.slice(0, 60)}" is not a trace id, which has 32 hexadecimal digits. \`tardi trace\` lists ` +
+      "traces; add --device for those of one device.",
   );
 }
 

@@ -19,7 +19,11 @@ export async function askSecrets(questions: readonly string[]): Promise<readonly
       if (stdin.isTTY) stderr.write(`${question}: `);
       const { done, value } = await lines.next();
       if (stdin.isTTY) stderr.write("\n");
-      if (done) throw new TardigradeError("ARGUMENT", `Nothing was changed: no line came for "${question}".`);
+      if (done)
+        throw new TardigradeError(
+          "ARGUMENT",
+          `Nothing was changed, because standard input had no line for "${question}".`,
+        );
       answers.push(value.replace(/^\uFEFF/, ""));
     }
     return answers;

@@ -54,13 +54,13 @@ export async function wifiSet(
   if (!DEVICE_PASSWORD.test(secret.trim()))
     throw new TardigradeError(
       "ARGUMENT",
-      `A device's password has 43 characters. \`tardi device add ${device}\` makes it, at the gateway.`,
+      `A device password has 43 characters. Create one on the gateway with \`tardi device add ${device}\`.`,
     );
   await write(
     target,
     encodeWifiSettings({ ...place, password, key: wifiKey(systemSecrets().hash(secret.trim())) }),
   );
-  note(`The board has its settings, and joins ${network}.`);
+  note(`The board has saved its settings and is joining ${network}.`);
   await wifiStatus({ port: await target.port() }, computer);
 }
 
@@ -71,13 +71,13 @@ export async function wifiStatus({ port }: BoardChoice, computer = thisComputer(
   print(
     status === "online"
       ? "Wi-Fi: online. The gateway has accepted the board."
-      : "Wi-Fi: joined. The board calls its gateway when its app wakes.",
+      : "Wi-Fi: joined. The board connects to its gateway when its app wakes up.",
   );
 }
 
 export async function wifiForget(options: BoardChoice, computer = thisComputer()): Promise<void> {
   await write(await targetOf(options, computer), new Uint8Array(SECTOR.bytes).fill(0xff));
-  print("The board has forgotten its Wi-Fi. Its link is USB or UART0.");
+  print("The board's Wi-Fi settings are erased. It now communicates over USB or UART0.");
 }
 
 function targetOf(choice: BoardChoice, computer: Computer): Promise<FlashTarget> {

@@ -26,7 +26,7 @@ export async function withWifi(
     if (!devices.includes(device))
       return "its id is not in wifi.devices, or it uses TLS and wifi.tls is false";
     return access.isDevice(device)
-      ? `${device} has another password; give it to the board with \`tardi wifi set\``
+      ? `${device} sent the wrong password; give the board the current one with \`tardi wifi set\``
       : `${device} has no password; make one with \`tardi device add\``;
   };
   const toldMs = new Map<string, number>();

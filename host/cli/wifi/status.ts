@@ -12,16 +12,20 @@ const REMEDIES = new Map([
     "module too old",
     "Flash a newer ESP-AT: 2.4 or later on an ESP32 or ESP32-C3, and 2.2 or later on an ESP8266.",
   ],
-  ["module restarted", "Its supply may be too weak: it draws up to 500 mA as it sends."],
-  ["network not found", "Check its name, that it has 2.4 GHz, and the distance."],
+  [
+    "module restarted",
+    "The module's power supply may be too weak: it draws up to 500 mA while it transmits.",
+  ],
+  ["network not found", "Check the network's name, that it offers 2.4 GHz, and that it is in range."],
   ["wrong password", "Give the network's password again with `tardi wifi set`."],
   [
     "cannot join",
-    "The access point does not answer or gives no address: look at distance, MAC filter and DHCP.",
+    "The access point does not answer or assigns no address: check the distance, its MAC filter and DHCP.",
   ],
   [
     "gateway not reached",
-    "Does it run with a section `wifi`, at that address and port, and past its firewall?",
+    "Check that the gateway is running with a section `wifi`, that the address and port are right, and " +
+      "that no firewall blocks them.",
   ],
   [
     "gateway refuses",
@@ -49,7 +53,10 @@ export function settledStatus(stream: ByteStream, clock: Clock): Promise<"online
   stream.onClose((error) => reject(error ?? new TardigradeError("SERIAL_LOST", "The port was closed.")));
   const cancel = clock.alarm(SETTLE_MS, () =>
     reject(
-      new TardigradeError("TIMED_OUT", `After ${SETTLE_MS / 1000} s the board says of its Wi-Fi: ${status}.`),
+      new TardigradeError(
+        "TIMED_OUT",
+        `After ${SETTLE_MS / 1000} s, the board's Wi-Fi status is still: ${status}.`,
+      ),
     ),
   );
   return promise.finally(() => {

@@ -71,14 +71,15 @@ export function parseAccess(text: string, path: string): AccessFile {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    return invalid("is no JSON", cause);
+    return invalid("is not valid JSON", cause);
   }
   const file = value as Partial<Record<keyof AccessFile, unknown>> | null;
-  if (typeof file !== "object" || file === null || file.version !== 1) return invalid("has no version 1");
+  if (typeof file !== "object" || file === null || file.version !== 1)
+    return invalid("is not in format version 1");
   const list = <T>(name: "users" | "tokens" | "devices", max: number, isOne: (it: T) => boolean): T[] => {
     const found = file[name];
     if (!Array.isArray(found) || found.length > max || !found.every((it) => isObject(it) && isOne(it as T)))
-      return invalid(`has a wrong list of ${name}`);
+      return invalid(`has an invalid list of ${name}`);
     return found as T[];
   };
   return {
@@ -96,35 +97,39 @@ export function serializeAccess(access: AccessFile): string {
 /** Throws REQUEST_INVALID when the name is taken or is none. */
 export function withUser(access: AccessFile, user: User): AccessFile {
   if (!NAME.test(user.name))
-    throw refused(`"${user.name.slice(0, 40)}" is no name: use a-z, 0-9, ., _ and -`);
+    throw refused(`"${user.name.slice(0, 40)}" is not a valid name: use a-z, 0-9, ., _ and -`);
   if (access.users.some(({ name }) => name === user.name)) {
     throw refused(`there is a user ${user.name} already; revoke it first`);
   }
-  if (access.devices.some(({ id }) => id === user.name)) throw refused(`${user.name} is a device`);
-  if (access.users.length >= USERS_MAX) throw refused(`there are ${USERS_MAX} users already`);
+  if (access.devices.some(({ id }) => id === user.name))
+    throw refused(`${user.name} is already the id of a device`);
+  if (access.users.length >= USERS_MAX) throw refused(`the limit of ${USERS_MAX} users is reached`);
   return { ...access, users: [...access.users, user] };
 }
 
 export function withToken(access: AccessFile, token: Token): AccessFile {
   if (!NAME.test(token.name))
-    throw refused(`"${token.name.slice(0, 40)}" is no name: use a-z, 0-9, ., _ and -`);
+    throw refused(`"${token.name.slice(0, 40)}" is not a valid name: use a-z, 0-9, ., _ and -`);
   if (access.tokens.length >= TOKENS_MAX)
-    throw refused(`there are ${TOKENS_MAX} tokens already; revoke some`);
+    throw refused(`the limit of ${TOKENS_MAX} tokens is reached; revoke some`);
   return { ...access, tokens: [...access.tokens, token] };
 }
 
 export function withDevice(access: AccessFile, device: DeviceCredential): AccessFile {
-  if (!isDeviceId(device.id)) throw refused(`"${device.id.slice(0, 40)}" is no device id`);
+  if (!isDeviceId(device.id)) throw refused(`"${device.id.slice(0, 40)}" is not a valid device id`);
   if (access.devices.some(({ id }) => id === device.id)) {
     throw refused(`there is a device ${device.id} already; revoke it first`);
   }
-  if (access.users.some(({ name }) => name === device.id)) throw refused(`${device.id} is a user`);
-  if (access.devices.length >= DEVICES_MAX) throw refused(`there are ${DEVICES_MAX} devices already`);
+  if (access.users.some(({ name }) => name === device.id))
+    throw refused(`${device.id} is already the name of a user`);
+  if (access.devices.length >= DEVICES_MAX)
+    throw refused(`the limit of ${DEVICES_MAX} device passwords is reached`);
   const wrong = device.topics.find((filter) => !isSafeFilter(filter));
   if (wrong !== undefined || device.topics.length > DEVICE_TOPICS_MAX) {
     throw refused(
-      `"${wrong ?? device.topics.length}" cannot be a device's topic: give at most ${DEVICE_TOPICS_MAX} filters such as ` +
-        "tele/plug/#, whose first two levels are fixed and none of tardi/, homeassistant/ or $",
+      `"${wrong ?? device.topics.length}" cannot be a device's topic: give at most ${DEVICE_TOPICS_MAX} ` +
+        "filters such as tele/plug/#, which have no wildcard in their first two levels and do not begin " +
+        "with tardi/, homeassistant/ or $",
     );
   }
   return { ...access, devices: [...access.devices, device] };

@@ -30,7 +30,8 @@ export function newPassword(typed: string): string {
   if (chars >= PASSWORD_CHARS_MIN && chars <= PASSWORD_CHARS_MAX) return storedForm(typed);
   throw new TardigradeError(
     "REQUEST_INVALID",
-    `Nothing was changed: a password has ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} characters; this one has ${chars}.`,
+    `Nothing was changed: a password must have ${PASSWORD_CHARS_MIN} to ${PASSWORD_CHARS_MAX} ` +
+      `characters, but this one has ${chars}.`,
   );
 }
 

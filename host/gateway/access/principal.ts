@@ -51,7 +51,7 @@ export function requireRole(principal: Principal, needed: Role, what: string): v
   const is = roleOf(principal) ?? "a device";
   throw new TardigradeError(
     "FORBIDDEN",
-    `${what} needs the role ${needed}; ${nameOf(principal)} is ${is}. An admin can give it: tardi user role.`,
+    `${what} needs the role ${needed}; ${nameOf(principal)} is ${is}. An admin can change the role with \`tardi user role\`.`,
     { context: { component: "access", who: nameOf(principal) } },
   );
 }

@@ -79,8 +79,8 @@ export class Registry {
         .join(", ");
       throw invalid(
         keys === ""
-          ? `No board has asked to be "${device.slice(0, 40)}".`
-          : `Name one of the keys of ${device}: ${keys}.`,
+          ? `No board has requested enrolment as "${device.slice(0, 40)}".`
+          : `Say which board you mean by giving one of the keys of ${device}: ${keys}.`,
       );
     }
     const decided = { sinceMs: this.#clock.wallMs(), by };
@@ -92,7 +92,9 @@ export class Registry {
 
   async addCode(digest: string): Promise<void> {
     if (!/^[0-9a-f]{64}$/.test(digest))
-      throw invalid("A digest has 64 hexadecimal digits; `tardi enrol code` makes one.");
+      throw invalid(
+        "The digest of an enrolment code must have 64 hexadecimal digits; use `tardi enrol code` to create a code.",
+      );
     await this.#store.swap(
       CODES + digest,
       undefined,
@@ -116,7 +118,10 @@ export class Registry {
     const isDone = await this.#store.swap(BOARDS + is.key, JSON.stringify(was), JSON.stringify(is));
     // Where this fails, another change has said it.
     await this.#store.swap(CHANGED, await this.#store.get(CHANGED), String(this.#random.u32()));
-    if (!isDone) throw invalid(`Somebody else has just decided on ${is.device}; look again.`);
+    if (!isDone)
+      throw invalid(
+        `Someone else has just accepted or revoked ${is.device}; check its status and try again.`,
+      );
     return is;
   }
 

@@ -90,7 +90,7 @@ export class Bridge {
     if (!this.#isAsked(payload)) return;
     const verb = topic.slice(bridgeTopic(this.#site, "request/").length);
     if (!/^[a-z]+(\/[a-z]+)?$/.test(verb)) {
-      const message = `"${verb.slice(0, 40)}" is no request; ask for one of ${VERBS.join(", ")}.`;
+      const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${VERBS.join(", ")}.`;
       this.#monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
       return;
     }
@@ -102,7 +102,7 @@ export class Bridge {
       if (this.#running >= REQUESTS_MAX) {
         throw new TardigradeError(
           "QUEUE_FULL",
-          `${REQUESTS_MAX} requests are being answered; try again soon.`,
+          `The gateway is already handling ${REQUESTS_MAX} requests; try again soon.`,
         );
       }
       if (!UNAUDITED.includes(verb)) ended = this.#audited(verb, request, delivery);

@@ -9,7 +9,7 @@ export function enrolment(links: SealedLinks | undefined): Feature {
       if (links !== undefined) return links.registry;
       throw new TardigradeError(
         "REQUEST_INVALID",
-        "This site takes every board; set enrolment.token to change that.",
+        "Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.",
       );
     };
     const look = async (): Promise<void> => {
@@ -19,7 +19,7 @@ export function enrolment(links: SealedLinks | undefined): Feature {
       if (ownership.isSpokesman && boards.some(({ standing }) => standing === "waiting"))
         monitor.raise("enrolment", {
           code: "ENROLMENT_WAITING",
-          message: "A new board waits: `tardi enrol` lists it.",
+          message: "A new board is waiting to be accepted: `tardi enrol` lists it.",
         });
       else monitor.clear("enrolment");
     };

@@ -227,8 +227,8 @@ function pausedShare(gateway: string): DeviceShare {
 function elsewhere(device: string, owner: string | undefined): TardigradeError {
   const message =
     owner === undefined
-      ? `No gateway is known to serve ${device} now; try again soon.`
-      : `${device} is served by gateway "${owner}"; ask there.`;
+      ? `No gateway owns ${device} at the moment; try again soon.`
+      : `${device} is owned by gateway "${owner}"; send the request to that gateway.`;
   return new TardigradeError("DEVICE_ELSEWHERE", message, {
     context: { component: "ownership", device, ...(owner === undefined ? {} : { gateway: owner }) },
   });

@@ -284,7 +284,7 @@ export class Shadows {
   #row(device: string): DeviceRow {
     const row = this.#options.row(device);
     if (row !== undefined) return row;
-    throw new TardigradeError("DEVICE_UNKNOWN", `No device "${device}" has said hello to this gateway.`, {
+    throw new TardigradeError("DEVICE_UNKNOWN", `No device "${device}" has connected to this gateway.`, {
       context: { component: "shadows", device },
     });
   }
@@ -326,7 +326,7 @@ function patched(
     else entries.set(key, value);
   }
   if (entries.size > LIMITS.SHADOW_ENTRIES_MAX) {
-    throw invalid(`a shadow has at most ${LIMITS.SHADOW_ENTRIES_MAX} keys.`, device);
+    throw invalid(`a shadow can have at most ${LIMITS.SHADOW_ENTRIES_MAX} keys.`, device);
   }
   return entriesOf([...entries].map(([key, value]) => ({ key, value })));
 }
@@ -336,7 +336,7 @@ function refuseOtherTypes(patch: Patch, { id, reported }: DeviceRow): void {
   for (const [key, value] of Object.entries(patch)) {
     const now = reported.entries[key];
     if (typeof now === "string" && (typeof value === "number" || typeof value === "boolean"))
-      throw invalid(`"${key}" must be a text.${textHint(key, value)}`, id);
+      throw invalid(`"${key}" must be a string.${textHint(key, value)}`, id);
     if (typeof value !== "string" || now === undefined || typeof now === "string") continue;
     const kind = typeof now === "number" ? "a number" : "true or false";
     throw invalid(`"${key}" must be ${kind}, not "${value}".${numberHint(key, value)}`, id);

@@ -21,7 +21,10 @@ export function sightings(group: Pick<Gossip, "get" | "set">, box: string): Feat
         group.set(key, box, atMs);
       } catch (error) {
         if (!isTardigradeError(error) || error.code !== "POOL_FULL") throw error;
-        if (!wasFull) logger.warn("The gossiping group knows as many devices as it can", { device });
+        if (!wasFull)
+          logger.warn("the gossip group has reached the maximum number of devices that it can track", {
+            device,
+          });
         wasFull = true;
       }
     };

@@ -2,7 +2,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { GatewayHost, OpenFeature } from "./feature.ts";
 
-const OFF = "Tracing is off. `tardi config set tracing.ratio 0.1` switches it on.";
+const OFF = "Tracing is off. Turn it on with `tardi config set tracing.ratio 0.1`.";
 
 export function traces({ tracer, projection }: GatewayHost): OpenFeature {
   const applied = (): void => tracer?.applied(projection.applied);

@@ -37,12 +37,12 @@ export function checkBindings(bindings: readonly SerialBinding[]): void {
   const wrong = (message: string): never => {
     throw new TardigradeError("CONFIG_INVALID", message, { context: { component: "serial" } });
   };
-  if (bindings.length > LINKS_MAX) wrong(`A gateway has at most ${LINKS_MAX} serial links.`);
+  if (bindings.length > LINKS_MAX) wrong(`A gateway can have at most ${LINKS_MAX} serial links.`);
   for (const [index, { port, device }] of bindings.entries()) {
-    if (!isDeviceId(device)) wrong(`"${device.slice(0, 40)}" at ${port} is no device id.`);
+    if (!isDeviceId(device)) wrong(`"${device.slice(0, 40)}" at ${port} is not a valid device id.`);
     const before = bindings.slice(0, index);
     if (before.some((other) => other.device === device)) wrong(`${device} has two serial links.`);
-    if (before.some((other) => other.port === port)) wrong(`${port} has two devices.`);
+    if (before.some((other) => other.port === port)) wrong(`The port ${port} is configured for two devices.`);
   }
 }
 
@@ -72,7 +72,7 @@ export class DeviceLinks {
   add(link: DeviceLink): void {
     const { device } = link;
     if (this.#links.has(device)) {
-      const message = `${device} is reached in two ways; give one of them another device id.`;
+      const message = `${device} is configured on two links; give one of them another device id.`;
       throw new TardigradeError("CONFIG_INVALID", message, { context: { component: "links", device } });
     }
     this.#links.set(device, link);

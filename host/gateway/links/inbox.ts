@@ -106,7 +106,8 @@ export class Inbox {
     const client = clientId.slice(0, 40);
     const message =
       topic === ""
-        ? `Client "${client}" could not log in: user name, password and client id must be those of \`tardi device add\` or \`tardi user add\`.`
+        ? `Client "${client}" could not log in: its user name, password and client id must match those from ` +
+          "`tardi device add` or `tardi user add`."
         : code === "FORBIDDEN"
           ? `Client "${client}" is logged in as ${refusal.sender}, whose role does not allow "${topic.slice(0, 80)}". Reading needs the role viewer and changing needs operator: see \`tardi user role\` and mqtt.role.`
           : `Client "${client}" may not publish on "${topic.slice(0, 80)}".`;
@@ -123,10 +124,10 @@ export class Inbox {
       return this.#report(
         "PAYLOAD_OVERSIZE",
         device,
-        `A patch of a shadow has at most ${SET_BYTES_MAX} bytes.`,
+        `A shadow update can have at most ${SET_BYTES_MAX} bytes.`,
       );
     }
-    const patch = parseObject(delivery.payload, "A patch of a shadow") as Patch;
+    const patch = parseObject(delivery.payload, "A shadow update") as Patch;
     const { audit, clock } = this.#options;
     const ended = audited(audit, clock, { ...auditOf(delivery, "set", device), args: { desired: patch } });
     this.#options.patch(device, patch).then(

@@ -18,7 +18,8 @@ import type { ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
 const END_MS = 2000;
 const LOOK_MS = 5;
 const TOO_FAST =
-  "They came faster than the disk took them, and the sender does not wait for acknowledgements. Check the disk, or publish with QoS 1.";
+  "Readings arrived faster than the disk could store them, and the sender does not wait for " +
+  "acknowledgements. Check the disk, or publish with QoS 1.";
 
 export interface KnownDevice {
   readonly label?: string;
@@ -149,7 +150,7 @@ export class Proxies {
     if (count >= devicesMax())
       throw new TardigradeError(
         "DEVICE_LIMIT",
-        `The gateway holds ${count} devices already. Raise limits.devices to take more.`,
+        `The gateway has reached its limit of ${count} devices. Raise limits.devices to accept more.`,
         { context: { component: "proxy", device: id } },
       );
   }

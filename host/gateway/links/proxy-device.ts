@@ -140,7 +140,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   reserve(): void {
     if (this.#queue.length >= AWAITED_MAX)
-      throw new TardigradeError("QUEUE_FULL", `Too many messages of ${this.device} wait for the disk.`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `Too many messages from ${this.device} are waiting to be written to disk.`,
+      );
     this.#isAwaited = true;
   }
 

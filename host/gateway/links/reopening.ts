@@ -19,17 +19,17 @@ export class Reopening {
 
   failed(code: ErrorCode): void {
     if (this.#cause === undefined) this.#cause = code;
-    else this.#tell("failed", `Opening ${this.#port} again ended with ${code}; the gateway keeps trying.`);
+    else this.#tell("failed", `Reopening ${this.#port} failed with ${code}; the gateway keeps trying.`);
   }
 
   whenAllowed(open: () => void): void {
     this.#held = this.#supervised.isEnabled() ? undefined : open;
     if (this.#held === undefined) open();
-    else this.#tell("off", `${this.#port} stays closed until its restarts are switched on.`);
+    else this.#tell("off", `${this.#port} stays closed until its automatic restarts are turned on.`);
   }
 
   heard(): void {
-    if (this.#cause !== undefined) this.#tell("done", `${this.#port} was opened again after ${this.#cause}.`);
+    if (this.#cause !== undefined) this.#tell("done", `${this.#port} was reopened after ${this.#cause}.`);
     this.#cause = undefined;
     this.#told = undefined;
   }

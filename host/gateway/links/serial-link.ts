@@ -188,7 +188,7 @@ export class SerialLink implements DeviceLink {
     const { clock, silenceMs, accepts, binding } = this.#options;
     const nowMs = clock.monotonicMs();
     if (nowMs >= open.heardMs + silenceMs) {
-      const message = `No whole frame of ${this.device} came over ${binding.port} for ${Math.round(silenceMs / 1000)} s.`;
+      const message = `No complete frame from ${this.device} arrived on ${binding.port} for ${Math.round(silenceMs / 1000)} s.`;
       return this.#failed("SERIAL_SILENT", message);
     }
     const hold = !accepts();

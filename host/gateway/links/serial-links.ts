@@ -68,7 +68,7 @@ export function serialLinks(
         all.send(verdict.device, { kind: "helloRequest", code: ERRORS.SESSION_UNKNOWN.number });
         return false;
       case "twin": {
-        const message = `Another board says to have the chip ${chipId} of ${verdict.device}; which device they are goes by their ports alone.`;
+        const message = `Another board reports the same chip ID ${chipId} as ${verdict.device}, so the two are identified by their ports only.`;
         report("CHIP_ID_TWICE", verdict.device, message);
         return true;
       }
@@ -78,8 +78,9 @@ export function serialLinks(
         if (!all.isUp(other)) presence.hint(other, "offline");
         const message =
           device === bound
-            ? `The board of ${device} (chip ${chipId}) is back at ${port}, where the configuration has it.`
-            : `The board of ${device} (chip ${chipId}) is at ${port} now, where the configuration has ${bound}. It stays ${device}, and what hangs at its old port is ${other}.`;
+            ? `The board of ${device} (chip ${chipId}) is back at its configured port ${port}.`
+            : `The board of ${device} (chip ${chipId}) has moved to ${port}, which is configured for ${bound}. ` +
+              `It keeps the id ${device}, and a board at its old port becomes ${other}.`;
         report("BOARD_MOVED", device, message);
         return true;
       }

@@ -17,17 +17,17 @@ export const DevicePatch = Type.Object(
     label: Type.Optional(
       Type.String({
         maxLength: LIMITS.LABEL_BYTES_MAX,
-        description: "What people call it; empty: what it calls itself",
+        description: "Display name of the device; if empty, the device's own name is used",
       }),
     ),
-    tags: Type.Optional(tags("All that it has from now on, such as greenhouse-2")),
-    addTags: Type.Optional(tags("Beside those that it has")),
-    removeTags: Type.Optional(tags("Those that it has no longer")),
+    tags: Type.Optional(tags("Replaces all tags of the device, such as greenhouse-2")),
+    addTags: Type.Optional(tags("Tags to add")),
+    removeTags: Type.Optional(tags("Tags to remove")),
     place: Type.Optional(
-      Type.String({ maxLength: LIMITS.LABEL_BYTES_MAX, description: "Where it is, for people" }),
+      Type.String({ maxLength: LIMITS.LABEL_BYTES_MAX, description: "Where the device is installed" }),
     ),
   },
-  { ...closed, minProperties: 1, description: "What is absent stays as it is." },
+  { ...closed, minProperties: 1, description: "Fields that are absent are not changed." },
 );
 export type DevicePatch = Static<typeof DevicePatch>;
 
@@ -37,7 +37,7 @@ const Comment = Type.Optional(Type.String({ maxLength: COMMENT_CHARS_MAX }));
 export const SilenceKind = oneOf(["silence", "maintenance"]);
 export const SilenceMatch = Type.Object(
   { alert: Name, code: Name, device: Name, tag: Name, place: Name, gateway: Name },
-  { ...closed, description: "All that is given must fit; {} is the whole site" },
+  { ...closed, description: "An alert must match all given fields; {} matches the whole site" },
 );
 export const Acknowledgement = Type.Object({ id: Id, comment: Comment }, closed);
 export const NewSilence = Type.Object(
@@ -45,7 +45,7 @@ export const NewSilence = Type.Object(
     kind: Type.Optional(SilenceKind),
     match: SilenceMatch,
     comment: Comment,
-    fromMs: Type.Optional(TimeMs("Begins, now without")),
+    fromMs: Type.Optional(TimeMs("When the silence starts (default: now)")),
     forMs: Type.Number({ minimum: 1000, maximum: SILENCE_MS_MAX }),
   },
   closed,
@@ -58,10 +58,12 @@ export const RecoveryPatch = Type.Object(
       Type.String({
         minLength: 1,
         maxLength: 64,
-        description: "A device or a plugin; all of the kind when absent",
+        description: "A device or a plugin (default: all of this kind)",
       }),
     ),
-    enabled: Type.Union([Type.Boolean(), Type.Null()], { description: "null: the default again" }),
+    enabled: Type.Union([Type.Boolean(), Type.Null()], {
+      description: "Whether automatic restarts are on; null restores the default",
+    }),
   },
   closed,
 );
@@ -70,7 +72,11 @@ export const Decision = Type.Object(
   {
     device: Type.String(),
     standing: oneOf(["accepted", "revoked"]),
-    key: Type.Optional(Type.String({ description: "Its beginning, where several boards have the name" })),
+    key: Type.Optional(
+      Type.String({
+        description: "First digits of the board's key, needed if several boards have the same device id",
+      }),
+    ),
   },
   closed,
 );
@@ -79,14 +85,18 @@ const Text = Type.String();
 const optional = (description: string) => Type.Optional(Type.Number({ description }));
 export const NewRollout = Type.Object(
   {
-    release: Type.String({ description: "Its id" }),
+    release: Type.String({ description: "Id of the release" }),
     target: Type.String({ description: "A device, or tag:NAME" }),
     waves: Type.Optional(
-      Type.Array(Type.Number(), { description: "Per cent after each; 5, 10, 50 without" }),
+      Type.Array(Type.Number(), {
+        description: "Percentage of devices that are updated after each wave (default: 5, 10, 50)",
+      }),
     ),
-    watchMs: optional("After each wave; ten minutes without"),
-    patienceMs: optional("For a device that is away or holds it off; an hour without"),
-    failuresMax: optional("Devices that may fail; none without"),
+    watchMs: optional("How long to monitor each wave (default: ten minutes)"),
+    patienceMs: optional(
+      "How long to wait for a device that is offline or postpones the update (default: an hour)",
+    ),
+    failuresMax: optional("Number of devices that may fail before the rollout is rolled back (default: 0)"),
     metric: Type.Optional(Type.Object({ name: Text, percent: Type.Number() }, closed)),
     hours: Type.Optional(Type.Object({ from: Text, to: Text, zone: Text }, closed)),
     force: Type.Optional(

@@ -34,7 +34,7 @@ function sentence(problem: Problem, part: string): string {
     case "enum":
       return `${where}: must be one of ${quote(params.allowedValues)}`;
     case "anyOf":
-      return `${where}: must be ${isSwitch(problem) ? "true, false or null" : "a boolean, a number or a short text"}`;
+      return `${where}: must be ${isSwitch(problem) ? "true, false or null" : "a boolean, a number or a short string"}`;
     default:
       return `${where}: ${problem.message}`;
   }

@@ -116,7 +116,7 @@ export type CheckedRequest = { [V in Verb]: { readonly verb: V; readonly fields:
 /** Reads a request's JSON. Throws PAYLOAD_OVERSIZE or REQUEST_INVALID. */
 export function parse(payload: Uint8Array): Request {
   if (payload.length > REQUEST_BYTES_MAX) {
-    throw new TardigradeError("PAYLOAD_OVERSIZE", `A request has at most ${REQUEST_BYTES_MAX} bytes.`);
+    throw new TardigradeError("PAYLOAD_OVERSIZE", `A request can have at most ${REQUEST_BYTES_MAX} bytes.`);
   }
   if (payload.length === 0) return {};
   return parseObject(payload, "A request");
@@ -128,7 +128,7 @@ export function checkedRequest(name: string, request: Request): CheckedRequest {
   if (verb === undefined)
     throw new TardigradeError(
       "REQUEST_UNKNOWN",
-      `There is no request "${name}"; ask for ${VERBS.join(", ")}.`,
+      `There is no request "${name}". The requests are: ${VERBS.join(", ")}.`,
     );
   const { transaction: _transaction, ...given } = request;
   const schema: TObject = VERB_SCHEMAS[verb];

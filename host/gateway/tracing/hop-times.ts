@@ -68,13 +68,14 @@ export function verdictOf(hops: readonly HopTimes[]): string {
   const byMean = hops.toSorted((a, b) => b.meanMs - a.meanMs);
   // An app means its batch to wait, so it is told apart.
   const slowest = byMean.find(({ hop }) => hop !== "batch");
-  if (slowest === undefined) return "No message has come in the last five minutes.";
+  if (slowest === undefined) return "No message has arrived in the last five minutes.";
   const batch = hops.find(({ hop }) => hop === "batch");
   const saturated = byMean.find(
     ({ busyShare = 0, count }) => busyShare >= SATURATED_SHARE && count >= SATURATED_COUNT_MIN,
   );
   return [
-    `Most time is lost in ${slowest.hop}, ${durationText(slowest.meanMs)} on average: ${HOPS[slowest.hop].resource}.`,
+    `The slowest hop is ${slowest.hop}, at ${durationText(slowest.meanMs)} on average. It depends on ` +
+      `${HOPS[slowest.hop].resource}.`,
     saturated === undefined ? "Nothing is saturated." : `Saturated: ${HOPS[saturated.hop].resource}.`,
     ...(batch !== undefined && batch.meanMs > slowest.meanMs
       ? [`Before that, readings wait ${durationText(batch.meanMs)} for ${HOPS.batch.resource}.`]

@@ -137,7 +137,8 @@ export class Tracer {
     if (trace !== undefined) return trace.view();
     throw new TardigradeError(
       "NOT_FOUND",
-      `This box has no trace ${id.slice(0, 32)}: it was not kept, or ${KEPT_MAX} newer ones have taken its place. An OTLP receiver keeps them longer.`,
+      `This node has no trace ${id.slice(0, 32)}: it was not sampled, or ${KEPT_MAX} newer traces have ` +
+        "replaced it. An OTLP receiver can keep traces longer.",
     );
   }
 

@@ -80,7 +80,7 @@ export class ValueReader {
   /** Damage ends a list early; it must not read for ever. */
   #next(): number {
     const byte = this.#bytes[this.at];
-    if (byte === undefined) throw new RangeError("A chunk of history is cut off.");
+    if (byte === undefined) throw new RangeError("A chunk of history is truncated.");
     this.at += 1;
     return byte;
   }

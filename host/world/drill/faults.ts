@@ -77,14 +77,14 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "board dead",
     "DEVICE_SILENT",
-    "lost its power",
+    "lost power",
     [2, 1],
     lasting(({ boards }, is) => boards.freezer.setPower(!is)),
   ),
   fault(
     "board frozen",
     "DEVICE_SILENT",
-    "frozen",
+    "hung",
     [3, 1],
     lasting(({ boards: { fridge } }, is) => (is ? fridge.clock.pause() : fridge.clock.resume())),
   ),
@@ -98,7 +98,7 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "link flapping",
     "DEVICE_FLAPPING",
-    "link is unsteady",
+    "connection is unstable",
     [6, 11],
     recurring(({ boards }, is) => boards["shelf-2"].setNetwork(!is)),
   ),
@@ -112,7 +112,7 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "app traps",
     "APP_TRAP",
-    "trapped",
+    "runtime error",
     [2, 6],
     lasting(({ boards: { freezer } }, hasBug) => {
       freezer.hasBug = hasBug;
@@ -130,21 +130,21 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "sensor stuck",
     "READING_STUCK",
-    "hangs",
+    "hung",
     [62, 1],
     showing("shelf-2", () => 4),
   ),
   fault(
     "sensor does not answer",
     "READING_STALE",
-    "does not answer",
+    "does not respond",
     [7, 1],
     showing("shelf-3", () => 127),
   ),
   fault(
     "sensor cut off",
     "READING_IMPOSSIBLE",
-    "cut off",
+    "disconnected",
     [3, 1],
     showing("shelf-2", () => -127),
   ),
@@ -176,9 +176,9 @@ export const FAULTS: readonly DrillFault[] = [
     [3, 21],
     lasting((site, pluginLoops) => Object.assign(site, { pluginLoops })),
   ),
-  fault("disk nearly full", "DISK_LOW", "fills the disk", [2, 2], short({ diskFreeBytes: 3e8 })),
-  fault("memory short", "MEMORY_LOW", "take the memory", [3, 3], short({ memoryFreeBytes: 2e7 })),
-  fault("processor short", "PROCESSOR_SHORT", "take the processor", [6, 6], short({ eventLoopDelayMs: 900 })),
+  fault("disk nearly full", "DISK_LOW", "filling the disk", [2, 2], short({ diskFreeBytes: 3e8 })),
+  fault("memory short", "MEMORY_LOW", "using the memory", [3, 3], short({ memoryFreeBytes: 2e7 })),
+  fault("processor short", "PROCESSOR_SHORT", "using the CPU", [6, 6], short({ eventLoopDelayMs: 900 })),
   fault(
     "broker gone",
     "BROKER_UNREACHABLE",
@@ -189,11 +189,11 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "forwarder blocked",
     "FORWARD_BLOCKED",
-    "takes nothing",
+    "accepts no messages",
     [2, 1],
     lasting(({ uplink }, is) => (is ? uplink.pause() : uplink.resume())),
   ),
-  fault("certificate near its end", "CERTIFICATE_EXPIRING", "renewal", [1, 1], (_, certificate) => {
+  fault("certificate near its end", "CERTIFICATE_EXPIRING", "not renewed", [1, 1], (_, certificate) => {
     certificate(5);
     return () => certificate(365);
   }),

@@ -75,7 +75,7 @@ test("a file of the wrong kind, an unknown board and a missing port are told", a
     true,
   ]);
   await expect(flashImageCommand("app.ts", { board: "uno" })).rejects.toThrow("takes a .hex file");
-  await expect(flashImageCommand("a.hex", { board: "mega" })).rejects.toThrow("Boards: uno");
+  await expect(flashImageCommand("a.hex", { board: "mega" })).rejects.toThrow("Supported boards: uno");
   await expect(flashImageCommand("firmata", { board: "uno", json: true })).rejects.toThrow("with --port");
 });
 
@@ -88,5 +88,5 @@ test("options that do not go together are told with the usage of flash", async (
     "pico",
     "--enrol",
   ]);
-  expect([code, stderr]).toEqual([1, expect.stringMatching(/add --trust KEY\nWrite: tardi flash/)]);
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/add --trust KEY\nUsage: tardi flash/)]);
 });

@@ -98,5 +98,5 @@ test("a board that is not flashed says how it is started", async () => {
     cwd: ROOT,
   });
   expect(code).not.toBe(0);
-  expect(stderr).toMatch(/A virtual board is not flashed: it runs in Node/);
+  expect(stderr).toMatch(/A virtual board cannot be flashed: it runs in Node/);
 });

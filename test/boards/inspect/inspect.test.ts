@@ -85,7 +85,7 @@ test("of two versions it tells what is new and what is gone", async () => {
   expect(text).toContain("  now drives pin 7\n");
   expect(text).toContain("  no longer drives pin 25\n");
   expect(text).toContain("needs stack without a bound");
-  expect(await printed({ app: SOURCE, newer: SOURCE }, {})).toContain("touches the same");
+  expect(await printed({ app: SOURCE, newer: SOURCE }, {})).toContain("uses the same pins and resources");
 });
 
 test("a rollout tells it too, where the gateway keeps the release that its devices run", async () => {

@@ -110,7 +110,7 @@ const DEFECTS: readonly Defect[] = [
       ],
     }),
     check: "wire-first",
-    cause: /^Two wires are swapped: the one at GP14 \(19\) goes to GP17 \(22\)/,
+    cause: /^Two wires are swapped: the wire from GP14 \(19\) must go to GP17 \(22\)/,
     always: true,
   },
   {
@@ -171,7 +171,7 @@ const DEFECTS: readonly Defect[] = [
     name: "a crystal 2 % off",
     options: () => ({ clockRate: 1.02 }),
     check: "crystal",
-    cause: /^The crystal/,
+    cause: /^The 12 MHz crystal/,
   },
   {
     name: "a supply that breaks down again and again",
@@ -187,7 +187,7 @@ const DEFECTS: readonly Defect[] = [
       };
     },
     check: "link-up",
-    cause: /^The supply breaks down/,
+    cause: /^The power supply fails/,
   },
   {
     name: "a board that hangs",
@@ -201,7 +201,7 @@ const DEFECTS: readonly Defect[] = [
       };
     },
     check: "link-up",
-    cause: /^The board hangs/,
+    cause: /^The board has hung/,
   },
   {
     name: "another app",

@@ -115,7 +115,7 @@ test("a board waits, is accepted with all that it has measured, keeps its key, a
   await world.clock.advance(300);
   expect([await isStored("a"), errors()]).toEqual([false, expect.arrayContaining(["ENROLMENT_REFUSED"])]);
   expect(world.gateway.device("a")?.state).toBe("offline");
-  await expect(decide("a", "accepted")).rejects.toThrow("Name one of the keys");
+  await expect(decide("a", "accepted")).rejects.toThrow("giving one of the keys");
 });
 
 test("a code lets one board in; one without a key stays out unless it is excepted", async () => {

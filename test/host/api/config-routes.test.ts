@@ -46,9 +46,9 @@ test("a program reads, changes and takes back settings, and sees no secret", asy
 
 test.each([
   [{ set: { "mqtt.port": "x" } }, 422, "CONFIG_INVALID", "settings: mqtt.port must be a whole number"],
-  [{ set: { data: "/etc" } }, 400, "REQUEST_INVALID", "data is the folder"],
+  [{ set: { data: "/etc" } }, 400, "REQUEST_INVALID", "data cannot be changed here"],
   [{ sets: {} }, 400, "REQUEST_INVALID", 'unknown "sets"'],
-  [{}, 400, "REQUEST_INVALID", "no key to change"],
+  [{}, 400, "REQUEST_INVALID", "at least one setting to change"],
 ])("%j is refused", async (body, status, code, message) => {
   const answer = await rig.ask("/api/config", { method: "PATCH", headers, body });
   expect([answer.status, answer.json.error.code]).toEqual([status, code]);

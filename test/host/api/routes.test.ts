@@ -49,7 +49,7 @@ describe("devices", () => {
     await using rig = await apiRig();
     const problem = (path: string) => failing(rig, path);
     expect(await problem("/api/devices/none")).toBe(
-      "404 DEVICE_UNKNOWN: No device none has said hello to this gateway.",
+      "404 DEVICE_UNKNOWN: No device none has connected to this gateway.",
     );
     expect(await problem("/api/devices/Bad_Id")).toContain(
       "400 REQUEST_INVALID: params/id: must match pattern",
@@ -164,9 +164,11 @@ describe("telemetry", () => {
     expect(await problem("")).toBe('400 REQUEST_INVALID: querystring: "metric" is missing');
     expect(await problem("metric=t&from=9&to=8")).toContain("querystring/from: is later than `to`");
     expect(await problem("metric=t&from=yesterday")).toContain("querystring/from: must match pattern");
-    expect(await problem("metric=t&from=2026-02-30")).toContain("querystring/from: 2026-02-30 is no time");
+    expect(await problem("metric=t&from=2026-02-30")).toContain(
+      "querystring/from: 2026-02-30 is not a valid time",
+    );
     expect(await problem("metric=t&to=2026-01-01T25:00")).toContain(
-      "querystring/to: 2026-01-01T25:00 is no time",
+      "querystring/to: 2026-01-01T25:00 is not a valid time",
     );
     expect(await problem("metric=t&limit=10001")).toContain("querystring/limit: must be <= 10000");
     expect(await problem("metric=t&resolution=day")).toContain(
@@ -200,7 +202,7 @@ describe("shadow", () => {
     await using rig = await apiRig();
     const problem = (body: unknown, headers = {}) => failing(rig, path, { method: "PATCH", body, headers });
     expect(await problem({ desired: { a: { b: 1 } } })).toBe(
-      "400 REQUEST_INVALID: body/desired/a: must be a boolean, a number or a short text",
+      "400 REQUEST_INVALID: body/desired/a: must be a boolean, a number or a short string",
     );
     expect(await problem({ desired: { a: "x".repeat(49) } })).toContain("body/desired/a: must be a boolean");
     expect(await problem({ desired: { ["n".repeat(25)]: 1 } })).toContain("body/desired: unknown");

@@ -46,7 +46,7 @@ describe("listening", () => {
     await using rig = await apiRig();
     await expect(start("127.0.0.1", rig.api.port)).rejects.toMatchObject({
       code: "PORT_IN_USE",
-      message: expect.stringContaining(`Port ${rig.api.port} on 127.0.0.1 is taken`),
+      message: expect.stringContaining(`Port ${rig.api.port} on 127.0.0.1 is in use`),
     });
   });
 

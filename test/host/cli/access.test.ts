@@ -148,7 +148,7 @@ test("a password is shown also where the audit cannot be written, for it is in f
   const quiet = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const added = await told(() => deviceAdd("pot", { data: other, json: true }));
   expect(added).toMatchObject({ id: "pot", password: expect.any(String) });
-  expect(quiet.mock.calls.join()).toMatch(/not in the audit/);
+  expect(quiet.mock.calls.join()).toMatch(/could not be written to the audit log/);
   quiet.mockRestore();
 });
 
@@ -173,7 +173,7 @@ test("whoever may not read the folder is not told that it is empty and whole", a
     /no folder/,
   );
   const denied = Object.assign(new Error(), { code: "EACCES" });
-  expect(unreadable("data/log", denied).message).toMatch(/another account's: use sudo/);
+  expect(unreadable("data/log", denied).message).toMatch(/another account: use sudo/);
 });
 
 test("a folder of version 0.1.0 whose users are all revoked stays closed when a token is added", async () => {
@@ -226,7 +226,7 @@ describe("the first user can be added whatever the configuration says", () => {
   test("but not into a folder that it does not say", () => {
     const config = join(folder, "wrong.yaml");
     writeFileSync(config, "data: [a, b]\n");
-    expect(() => placeOf({ config })).toThrow(/data must be a text/);
+    expect(() => placeOf({ config })).toThrow(/data must be a string/);
   });
 });
 
@@ -265,5 +265,5 @@ test("days are those of whoever asks", () => {
   expect(timeOf("2026-03-03 14:30").beginMs).toBe(local("2026-03-03T14:30"));
   expect(timeOf("2026-03-03T14:30Z").beginMs).toBe(Date.UTC(2026, 2, 3, 14, 30));
   for (const wrong of ["3/4/2026", "2026-02-30", "yesterday", "2026-13-01", ""])
-    expect(() => timeOf(wrong)).toThrow(/no day or time/);
+    expect(() => timeOf(wrong)).toThrow(/not a date or time/);
 });

@@ -31,20 +31,20 @@ test("a broker that lets in, refuses, or hangs up", async () => {
     isRefused: true,
   });
   expect(await askedOf(connack(5))).toMatchObject({
-    detail: expect.stringMatching(/wants a name and a password/),
+    detail: expect.stringMatching(/requires a user name and a password/),
   });
   expect(await askedOf((socket) => socket.destroy())).toMatchObject({
-    detail: expect.stringMatching(/hangs up/),
+    detail: expect.stringMatching(/closes the connection/),
     advice: expect.stringMatching(/mqtts:\/\//),
   });
 });
 
 test.each([
   [{ code: "ENOTFOUND" }, /no such host/],
-  [{ code: "CERT_HAS_EXPIRED" }, /certificate has ended/],
+  [{ code: "CERT_HAS_EXPIRED" }, /certificate has expired/],
   [{ code: "ERR_TLS_CERT_ALTNAME_INVALID" }, /for another name/],
-  [{ code: "DEPTH_ZERO_SELF_SIGNED_CERT" }, /nobody that this machine knows/],
-  [{ code: "EPROTO", message: "wrong version number" }, /does not speak TLS/],
+  [{ code: "DEPTH_ZERO_SELF_SIGNED_CERT" }, /an authority that this machine does not trust/],
+  [{ code: "EPROTO", message: "wrong version number" }, /does not use TLS/],
   [new Error("something new"), /something new/],
 ])("%j", (error, words) => {
   const { detail, advice } = loginProblem(error, { url: "mqtts://broker" });

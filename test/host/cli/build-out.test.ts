@@ -4,5 +4,5 @@ import { buildCommand } from "../../../host/cli/build-command.ts";
 
 test("a file in the place of the folder is refused before anything is compiled", async () => {
   const built = buildCommand("app.ts", { board: "virtual", out: import.meta.filename });
-  await expect(built).rejects.toThrow(/is a file, .* Name a folder/);
+  await expect(built).rejects.toThrow(/is a file, but --out needs a folder/);
 });

@@ -107,7 +107,7 @@ describe("a key's passphrase", () => {
   test("that is wrong is called so, also the one in 256 that decrypts to a valid padding", () => {
     const path = file("guessed.key", withPassphrase("sec1"));
     for (let guess = 0; guess < 1500; guess += 1)
-      expect(() => keyIn(path, () => `guess ${guess}`)).toThrow("has another passphrase than the one given");
+      expect(() => keyIn(path, () => `guess ${guess}`)).toThrow(/passphrase for .* is wrong/);
   });
 
   test("is not blamed for a cipher that OpenSSL has retired", () => {
@@ -164,28 +164,32 @@ describe("what is wrong is named with its file, cause and remedy", () => {
       /server\.key is DER, .*openssl pkey -inform DER/,
     ],
     ["an empty file", { cert: "" }, /server\.pem is empty/],
-    ["half a file", { cert: server.cert.slice(0, 300) }, /server\.pem is not PEM: .* Copy the file again/],
+    [
+      "half a file",
+      { cert: server.cert.slice(0, 300) },
+      /server\.pem is not PEM: .* Copy the complete file again/,
+    ],
     [
       "a damaged certificate",
       { cert: server.cert.replace("MI", "AA") },
       /server\.pem: certificate 1 is damaged/,
     ],
-    ["no certificate", { cert: server.key }, /server\.pem has no certificate in it, but PRIVATE KEY/],
-    ["no key", { key: server.cert }, /server\.key has no private key in it, but CERTIFICATE/],
+    ["no certificate", { cert: server.key }, /server\.pem contains no certificate, only PRIVATE KEY/],
+    ["no key", { key: server.cert }, /server\.key contains no private key, only CERTIFICATE/],
     [
       "another certificate's key",
       { key: other.key, cert: root.cert + server.cert },
-      /server\.key is the key of another certificate than gateway in .*server\.pem\. Give/,
+      /server\.key is not the private key of the certificate gateway in .*server\.pem\. Use/,
     ],
     [
       "no passphrase",
       { key: withPassphrase("pkcs8") },
-      /server\.key has a passphrase, and none is given\. Set passphraseFile/,
+      /server\.key is encrypted, but no passphrase is configured\. Set passphraseFile/,
     ],
     [
       "a wrong passphrase",
       { key: withPassphrase("sec1"), more: ", passphrase: guessed" },
-      /server\.key has another passphrase than the one given/,
+      /passphrase for .*server\.key is wrong/,
     ],
     [
       "a key that is too short",
@@ -193,7 +197,7 @@ describe("what is wrong is named with its file, cause and remedy", () => {
       /server\.pem with .*server\.key is refused by OpenSSL: ee key too small/,
     ],
     ["an empty ca", { ca: "" }, /ca\.pem is empty/],
-    ["no certificate in ca", { ca: server.key }, /ca\.pem has no certificate in it/],
+    ["no certificate in ca", { ca: server.key }, /ca\.pem contains no certificate/],
   ])("%s", (_, files, message) => {
     const { found, start } = eventOf(configOf(files));
     expect(found).toEqual([expect.stringMatching(message)]);
@@ -227,7 +231,7 @@ describe("what is wrong is named with its file, cause and remedy", () => {
     else chmodSync(live, 0);
     try {
       expect(told(linked)).toMatch(
-        /linked\.pem cannot be read: user \d+ may not, since .*\/live belongs to user \d+, .* mode 0[07]00/,
+        /linked\.pem cannot be read: user \d+ has no permission, because .*\/live belongs to user \d+, .* mode 0[07]00/,
       );
     } finally {
       if (user === 0) process.seteuid?.(0);
@@ -240,7 +244,11 @@ describe("what a gateway begins with all the same", () => {
   const leafOnly = "lacks the issuer of gateway, middle; .* Append the issuer's certificate";
   test.each<[string, Files, string]>([
     ["an issuer is missing", { cert: server.cert }, leafOnly],
-    ["ca is no authority", { ca: other.cert }, "ca\\.pem has no authority in it, but the certificate other"],
+    [
+      "ca is no authority",
+      { ca: other.cert },
+      "ca\\.pem contains no CA certificate, only the certificate other",
+    ],
   ])("%s", (_, files, message) => {
     const { found, start } = eventOf(configOf(files));
     expect(found).toEqual([
@@ -260,14 +268,14 @@ describe("what a gateway begins with all the same", () => {
       return eventOf({ ...config, http: { ...config.http, publicUrl } }).start;
     };
     expect(at("https://gateway.example/tardi/")).toMatch(
-      /server\.pem is not for gateway\.example, but for IP Address:127\.0\.0\.1, DNS:localhost; .*Ask for/,
+      /server\.pem is not valid for gateway\.example, only for IP Address:127\.0\.0\.1, DNS:localhost, .*Request a/,
     );
     expect([at("https://localhost:8443/"), at("https://127.0.0.1/")]).toEqual(["", ""]);
   });
 
   test.each([
-    [335, "warning: The certificate gateway ends on "],
-    [366, "failed: The certificate gateway ended on "],
+    [335, "warning: The certificate gateway expires on "],
+    [366, "failed: The certificate gateway expired on "],
     [-1, "failed: The certificate gateway is not valid before "],
   ])("day %d of a certificate's year", (day, found) => {
     const config = configOf({});

@@ -183,7 +183,7 @@ data: 5
 `;
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
-      t.yaml:1:7: site must match ^[a-z0-9][a-z0-9-]{0,30}$ (Name of the site, in topics), not "Home"
+      t.yaml:1:7: site must match ^[a-z0-9][a-z0-9-]{0,30}$ (Name of the site, which is part of its MQTT topics), not "Home"
       t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, tls
       t.yaml:4:9: mqtt.port must be a whole number from 0 to 65535, not "abc"
       t.yaml:5:9: mqtt.mode must be one of embedded, external, not "externl"; did you mean "external"?
@@ -191,13 +191,13 @@ data: 5
       t.yaml:7:14: log.level must be one of trace, debug, info, warn, error, fatal, silent, not "inf"; did you mean "info"?
       t.yaml:10:14: alerts.thresholds[0].code must be a known one, not "DISK_FUL"; did you mean "DISK_FULL"?
       t.yaml:10:35: alerts.thresholds[0].perMinute must be a whole number from 1 to 1000000, not 0
-      t.yaml:11:7: alerts.thresholds[1] must hold keys (code, severity, perMinute), not "warn"
+      t.yaml:11:7: alerts.thresholds[1] must be a section with keys (code, severity, perMinute), not "warn"
       t.yaml:13:14: store.segmentMb must be a whole number from 1 to 1024, not 1.5
-      t.yaml:14:12: store.history must hold keys (rawDays, minuteDays, hourDays), not 7
+      t.yaml:14:12: store.history must be a section with keys (rawDays, minuteDays, hourDays), not 7
       t.yaml:15:9: store.state must be one of lmdb, memory, not empty
-      t.yaml:17:8: forward.url must match ^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$ (Broker that gets everything, such as mqtt://cloud:1883), not "cloud"
+      t.yaml:17:8: forward.url must match ^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$ (URL of the upstream broker that receives all stored data, such as mqtt://cloud:1883), not "cloud"
       t.yaml:18:3: unknown key "clientID" in forward. Did you mean "clientId"? Allowed: url, clientId, topicPrefix, username, password, passwordEnv
-      t.yaml:19:7: data must be a text, not 5; put it in quotes"
+      t.yaml:19:7: data must be a string, not 5; put it in quotes"
     `);
     try {
       loadConfig(text, "t.yaml");
@@ -221,15 +221,15 @@ firmata:
 `;
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
-      t.yaml:3:11: firmata[0].port /dev/a is that of serial[0] too
-      t.yaml:4:13: firmata[0].device one is that of serial[0] too
-      t.yaml:6:9: firmata[0].components[0]: a sensor is at an analog channel; say analog: 0 for A0
+      t.yaml:3:11: firmata[0].port /dev/a is already used by serial[0]
+      t.yaml:4:13: firmata[0].device one is already used by serial[0]
+      t.yaml:6:9: firmata[0].components[0]: a sensor needs an analog channel, such as analog: 0 for A0
       t.yaml:7:9: firmata[0].components[1]: there is another component "knob"
       t.yaml:7:9: firmata[0].components[1]: low and high must differ
-      t.yaml:8:9: firmata[0].components[2]: A0 is another component's
+      t.yaml:8:9: firmata[0].components[2]: A0 is already used by another component
       t.yaml:8:9: firmata[0].components[2]: a thermometer needs its controller, one of TMP36, LM35, LM335, GROVE, TINKERKIT
-      t.yaml:10:9: firmata[0].components[4]: pin 13 is another component's
-      t.yaml:11:9: firmata[0].components[5]: a relay is at a digital pin; say pin: 13"
+      t.yaml:10:9: firmata[0].components[4]: pin 13 is already used by another component
+      t.yaml:11:9: firmata[0].components[5]: a relay needs a digital pin, such as pin: 13"
     `);
   });
 
@@ -297,18 +297,22 @@ firmata:
     });
     for (const values of ["min: 1", "readings: 5", "choices: [a, b], max: 2"])
       expect(transcript(tuning(values))).toContain("tuning of mode needs either min and max, or choices");
-    expect(transcript(tuning("choices: [steady, 2]"))).toContain("choices are all numbers, all texts");
+    expect(transcript(tuning("choices: [steady, 2]"))).toContain(
+      "choices must be all numbers, all quoted strings",
+    );
     expect(transcript(tuning("choices: [1.10, 1.1]"))).toContain("has a choice twice");
     expect(transcript(tuning("choices: [a]"))).toContain("must be a list of 2 to 20 entries, not 1");
     expect(transcript(tuning("min: 2, max: 2"))).toContain("min must be below max");
     expect(transcript(tuning("choices: [a, [b]]"))).toContain(
-      "tuning[0].choices[1] must be a text, not a list",
+      "tuning[0].choices[1] must be a string, not a list",
     );
   });
 
   test("is told of a bad token in the environment", () => {
     expect(transcript("http: {tokenEnv: T}", { T: "short" })).toContain("at least 16 characters");
-    expect(transcript("http: {tokenEnv: T}", { T: `${SECRET} ${SECRET}` })).toContain("no spaces");
+    expect(transcript("http: {tokenEnv: T}", { T: `${SECRET} ${SECRET}` })).toContain(
+      "must not contain spaces",
+    );
   });
 
   test("shows no secret", () => {
@@ -362,8 +366,8 @@ test("editors get a JSON Schema in which what has a default may be left out", ()
 });
 
 test.each([
-  ["```yaml\nsite: home\n```\n", "1:1: a line of ``` is no setting"],
-  ["data: x\nsite:\u00a0home\n", "2:6: this space is not a plain one"],
+  ["```yaml\nsite: home\n```\n", "1:1: ``` is Markdown, not YAML"],
+  ["data: x\nsite:\u00a0home\n", "2:6: this is a special space character"],
 ])("what was pasted: %j", (text, message) => expect(() => loadConfig(text, "x.yaml")).toThrow(message));
 
 describe("the file that is found", () => {
@@ -379,7 +383,7 @@ describe("the file that is found", () => {
     writeFileSync("tardigrade.yml", Buffer.from("\ufeffsite: attic\r\nmqtt:\r\n", "utf16le"));
     expect(configOf(undefined)).toMatchObject({ source: "tardigrade.yml", config: { site: "attic" } });
     writeFileSync("tardigrade.yaml", "site: home\n");
-    expect(() => configOf(undefined)).toThrow("tardigrade.yaml and tardigrade.yml here: remove one");
+    expect(() => configOf(undefined)).toThrow("tardigrade.yaml and tardigrade.yml: remove one");
     writeFileSync("latin.yaml", Buffer.from("site: home\n# K\xfcche\n", "latin1"));
     expect(() => configOf("latin.yaml")).toThrow("latin.yaml:2 holds characters that are no UTF-8");
   });

@@ -37,8 +37,8 @@ test("init names the app after its folder, and keeps what is there", () => {
     scripts: { test: "vitest", dev: "tardi dev" },
   });
   expect(read(".gitignore")).toBe("secrets");
-  expect(() => project({ "app.ts": "mine" })).toThrow("has app.ts already");
-  expect(() => project({ "package.json": "{" })).toThrow("is no JSON");
+  expect(() => project({ "app.ts": "mine" })).toThrow("already contains app.ts");
+  expect(() => project({ "package.json": "{" })).toThrow("is not valid JSON");
 });
 
 test("dev keeps the board through an error, and runs what is saved next, in an imported file too", async () => {

@@ -63,7 +63,7 @@ test("series of format 1 are found too", async () => {
 });
 
 test.each([
-  [{ device: ["Shed"] }, /no history of a device "Shed".*attic, cellar/],
+  [{ device: ["Shed"] }, /no history for the device "Shed".*attic, cellar/],
   [{ from: "2026-02-01", to: "2026-01-01" }, /--to must be after/],
   [{ data: join(data, "none") }, /holds no history/],
 ])("%o is refused with its cause", async (wrong, message) => {

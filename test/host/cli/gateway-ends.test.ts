@@ -67,7 +67,7 @@ test("a failed sync ends the process with 1, with a device and a page connected"
   child.kill("SIGUSR2");
   device.model.telemetry([1]);
   await until("the process has ended", () => child.exitCode !== null || child.signalCode !== null);
-  expect([child.exitCode, said().includes("The gateway ends: Syncing")]).toEqual([1, true]);
+  expect([child.exitCode, said().includes("The gateway is stopping: Syncing")]).toEqual([1, true]);
   await page.then((answer) => answer.body?.cancel()).catch(() => undefined);
   await device.close();
 });

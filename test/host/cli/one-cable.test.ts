@@ -88,7 +88,7 @@ test("what is wrong or in doubt is refused, and the board runs on", async () => 
   await expect(set({})).rejects.toThrow("usb:A, usb:B. Name one with --port");
   expect([pico.state, pico.boots]).toEqual(["running", 1]);
   const twice = "serial: [{ port: COM1, device: pump }]\nwifi: { host: 127.0.0.1, devices: [pump] }";
-  expect(() => loadConfig(twice, "tardigrade.yaml")).toThrow("has a link already");
+  expect(() => loadConfig(twice, "tardigrade.yaml")).toThrow("is already configured on another link");
 });
 
 test.each([true, false])(

@@ -30,7 +30,7 @@ test.each([
 
 test("no setting stands over the file's hook", () => {
   for (const overrides of [{ virtualAddress: { hook: ["x"] } }, { "virtualAddress.hook[0]": "x" }])
-    expect(() => loadLayers("", "file", { overrides })).toThrow(/only in each box's own tardigrade.yaml/);
+    expect(() => loadLayers("", "file", { overrides })).toThrow(/only in each node's own tardigrade.yaml/);
 });
 
 test("a hook gets its arguments as they are and no environment; it is ended when it hangs", async () => {

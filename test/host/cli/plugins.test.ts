@@ -54,7 +54,7 @@ describe("tardi plugin", () => {
   });
   test("run of what is none of its messages, of a refused one, and of wrong digits", async () => {
     const other = await tardi("run", lora, "--topic", "lora/a/join", "--payload", "", ...slow);
-    expect(other).toMatchObject({ code: 0, stdout: "none of its messages\n" });
+    expect(other).toMatchObject({ code: 0, stdout: "the plugin does not handle this message\n" });
     const cut = await tardi("run", lora, "--topic", "lora/a/up", "--hex", "0367", ...slow);
     expect(cut).toMatchObject({ code: 1, stderr: expect.stringContaining("PLUGIN_REFUSED") });
     const odd = await tardi("run", lora, "--topic", "lora/a/up", "--hex", "0");
@@ -151,7 +151,9 @@ describe("the configuration", () => {
     );
     await expect(openPlugins(list, parts)).rejects.toMatchObject({
       code: "PLUGIN_INVALID",
-      message: expect.stringMatching(/wrong\.wasm is no plugin .* no component .* tries it/),
+      message: expect.stringMatching(
+        /wrong\.wasm is not a valid plugin\. .* not a WebAssembly component .* Test it with/,
+      ),
     });
     const absent = plugins(`    - { file: "${folder}/absent.wasm", family: a, filters: [b] }`);
     await expect(openPlugins(absent, parts)).rejects.toMatchObject({ code: "FILE_UNREADABLE" });

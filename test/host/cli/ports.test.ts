@@ -28,7 +28,7 @@ test("a row a port, with what is known of it and the path that stays", () => {
 });
 
 test("says plainly when there is none, and what to do", () => {
-  expect(serialText([])).toMatch(/^No serial port\. Plug a board in/);
+  expect(serialText([])).toMatch(/^No serial port was found\. Connect a board/);
 });
 
 test("boards that wait to be flashed have a table of their own", () => {

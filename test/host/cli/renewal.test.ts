@@ -62,7 +62,7 @@ test("files that do not fit each other yet leave the former certificate in force
   expect(active()).toContainEqual(
     expect.objectContaining({
       code: "CERTIFICATE_INVALID",
-      message: expect.stringContaining("is the key of another certificate than second"),
+      message: expect.stringContaining("is not the private key of the certificate second"),
     }),
   );
 

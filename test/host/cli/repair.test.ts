@@ -70,7 +70,7 @@ test("brings back of a damaged state what can be read, and nothing twice", async
     expect.objectContaining({ part: "set aside", found: "state.set-aside-x" }),
   );
   const ran = await repair("--salvage");
-  expect(ran.stderr).toMatch(/readings and roll-ups of history brought back/);
+  expect(ran.stderr).toMatch(/readings and aggregates recovered/);
   expect(readdirSync(data)).toContain("state.salvaged-x");
   await withState(async (store) => {
     let kept = 0;

@@ -72,7 +72,7 @@ test.each(["backup.tgz", "plain.tar", "dot.tgz", "wrapped.tgz", "by-hand.tgz", "
 test("a restore refuses what is no backup of one stopped gateway, and leaves nothing behind", async () => {
   await expect(restoreCommand(at("two.tgz"), at("new"), true)).rejects.toThrow("the data of 2 gateways");
   mkdirSync(at("var", "log"), { recursive: true });
-  await expect(restoreCommand(at("var"), at("new"), true)).rejects.toThrow("is no backup of a gateway");
+  await expect(restoreCommand(at("var"), at("new"), true)).rejects.toThrow("is not a gateway backup");
   const running = await nodeDisk(at("data")).lock("lock");
   await expect(restoreCommand(at("data"), at("new"), true)).rejects.toMatchObject({ code: "LOG_LOCKED" });
   await running.release();

@@ -11,6 +11,6 @@ test("a conflict names each side, and the way out", () => {
     {},
   );
   expect(write.mock.calls.join("")).toContain(
-    "fan: false at barn counts, not removed at attic. Set it again",
+    "fan: false at barn is in effect, not removed at attic. Set the value again",
   );
 });

@@ -173,7 +173,7 @@ describe("a gateway from the command line", () => {
     expect(gateway.code).toBe(0);
 
     async function converse(): Promise<void> {
-      expect((await tardi(["devices", ...at])).stdout).toContain("No device has said hello");
+      expect((await tardi(["devices", ...at])).stdout).toContain("No device has connected");
       const port = await tardi(["gateway", "run", "--config", config]);
       expect(port).toMatchObject({ code: 1, stderr: expect.stringMatching(/PORT_IN_USE|LOG_LOCKED/) });
       const boards = spawn(
@@ -202,8 +202,8 @@ describe("a gateway from the command line", () => {
         expect(JSON.parse(set.stdout).desired).toEqual({ fanOnC: 31.5 });
         expect((await tardi(["shadow", "get", "board-02", ...at])).stdout).toMatch(/fanOnC +31\.5/);
         expect((await tardi(["monitor", ...at])).stdout).toContain("2 of 2 devices online");
-        expect((await tardi(["devices", "--site", "elsewhere", ...at])).stderr).toContain(
-          "GATEWAY_UNREACHABLE",
+        expect((await tardi(["devices", "--site", "elsewhere", ...at])).stderr).toMatch(
+          /FORBIDDEN .* in site "elsewhere" .* A wrong --site/,
         );
       } finally {
         boards.stdin.write("stop\n");
@@ -251,7 +251,7 @@ describe("says what to do", () => {
     const { code, stdout } = await tardi(["doctor", "--config", "serial.yaml"]);
     expect(code).toBe(0);
     expect(stdout).toMatch(/serialport +ok/);
-    expect(stdout).toMatch(/port of pot +warning +\/dev\/absent is not there/);
+    expect(stdout).toMatch(/port of pot +warning +\/dev\/absent does not exist/);
   });
   test("doctor finds a taken port", async () => {
     const port = await freePort();
@@ -264,7 +264,7 @@ describe("says what to do", () => {
     const server = createServer().listen(port, "127.0.0.1");
     const ran = await tardi(["doctor", "--config", "doctor.yaml"]);
     server.close();
-    expect(ran).toMatchObject({ code: 1, stdout: expect.stringMatching(/MQTT port +failed.*is taken/) });
+    expect(ran).toMatchObject({ code: 1, stdout: expect.stringMatching(/MQTT port +failed.*is in use/) });
     expect(existsSync(join(folder, "doc"))).toBe(false);
   });
 });

@@ -56,7 +56,7 @@ describe("a box is removed", () => {
     const boxes = [box("attic", false), box("barn", true), box("cellar", true)];
     expect(() => mustLeaveMajority(boxes, "attic")).not.toThrow();
     expect(() => mustLeaveMajority(boxes, "cellar")).toThrow(
-      /attic does not answer: start that, or remove it/,
+      /attic does not answer: start that node, or remove it/,
     );
     expect(() => mustLeaveMajority([box("attic", true)], "attic")).not.toThrow();
   });

@@ -40,7 +40,7 @@ describe("mistakes are told with their remedy", () => {
     [{ nodes: nodesOf(1, 2, 3) }, "needs 4 nodes"],
     [{}, "tardi cluster keys keys"],
     [{ key: keyOf("node-9") }, "cannot be read (ENOENT)"],
-    [{ key: import.meta.filename }, "is no key of a cluster"],
+    [{ key: import.meta.filename }, "is not a cluster key"],
     [{ key: keyOf("node-2") }, "is the key of node 2"],
     [{ key: keyOf("client") }, "is the key of the clients"],
     [{ key: keyOf("node-1"), nodes: nodesOf(1, 2, 3, 5) }, "nodes 1 to 4"],
@@ -56,7 +56,7 @@ describe("mistakes are told with their remedy", () => {
   test("keys are private, and never written over", () => {
     const before = readFileSync(keyOf("client"), "utf8");
     expect(statSync(keyOf("client")).mode & 0o077).toBe(0);
-    expect(() => keysCommand(join(folder, "keys"), { nodes: 4 })).toThrow("is there already");
+    expect(() => keysCommand(join(folder, "keys"), { nodes: 4 })).toThrow("already exists");
     expect(readFileSync(keyOf("client"), "utf8")).toBe(before);
   });
 });

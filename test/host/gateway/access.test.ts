@@ -117,7 +117,7 @@ describe("the access file", () => {
     const again = () => withDevice(people.access, row);
     expect(again).toThrow(expect.objectContaining({ code: "REQUEST_INVALID" }));
     expect(() => withUser(people.access, { name: "pot", role: "viewer", createdMs: 0 })).toThrow(
-      /is a device/,
+      /is already the id of a device/,
     );
     expect(() => withUser(people.access, { name: "a b", role: "viewer", createdMs: 0 })).toThrow(/no name/);
     expect(() => without(people.access, "token", "ffffffff")).toThrow(

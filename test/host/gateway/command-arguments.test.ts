@@ -30,7 +30,7 @@ test("a command that a board would not take is refused with name, range and valu
     [
       "water",
       "seconds=2,5",
-      'seconds must be a number 0.5 to 600, not "2,5". Decimals have a point: seconds=2.5',
+      'seconds must be a number 0.5 to 600, not "2,5". Use a decimal point: seconds=2.5',
     ],
     ["water", "seconds=5s", 'seconds must be a number 0.5 to 600, not "5s". Leave out the unit: seconds=5'],
     ["water", "seconds=601", "seconds must be 0.5 to 600, not 601."],
@@ -65,7 +65,7 @@ test("a shadow takes no text for what a board reports as a number", async () => 
   await expect(set({ fanOnC: "27,5" })).rejects.toMatchObject({
     code: "SHADOW_INVALID",
     message: expect.stringMatching(
-      /"fanOnC" must be a number, not "27,5"\. Decimals have a point: fanOnC=27\.5/,
+      /"fanOnC" must be a number, not "27,5"\. Use a decimal point: fanOnC=27\.5/,
     ),
   });
   await expect(set({ fan: "on" })).rejects.toThrow(/must be true or false, not "on"\. Write fan=true/);

@@ -269,7 +269,7 @@ describe("forwarder", () => {
     await world.clock.advance(100);
     expect(link().sent.map(({ body }) => body.seq)).toEqual([1, 2, 3, 4, 5]);
     expect(world.gateway.alerts().find(({ id }) => id === "forward forgotten")).toMatchObject({
-      message: expect.stringContaining("arrives twice"),
+      message: expect.stringContaining("will arrive twice"),
     });
     expect(await world.disk.list("forwarder")).toContain("journal.set-aside");
   });

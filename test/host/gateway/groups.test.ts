@@ -193,7 +193,7 @@ describe("a group", () => {
     });
     expect(closed).toBe(3);
     expect(() => world.gateway.commandGroup("valve", command)).toThrow(
-      'No device has the tag "valve". There are valves.',
+      'No device has the tag "valve". The existing tags are: valves.',
     );
     await ask("shadow/set", { desired: { fan: true } });
     expect(["a", "b", "c"].map((id) => world.gateway.shadow(id).desired)).toEqual(

@@ -23,10 +23,10 @@ test("a setting that was changed just before stands first, and the alert carries
   const causes = world.gateway.causes(open()[0]?.id ?? "");
   expect(causes.map(({ cause }) => cause)).toEqual([
     "freezer got the setting target 14.",
-    "The reading has left the bounds of a rule.",
+    "The reading is outside the limits of an alert rule.",
   ]);
   expect(phone.got[0]?.alert.suspect).toMatch(
-    /^freezer got the setting target 14\. That was \d+ s before it began\.$/,
+    /^freezer got the setting target 14\. That was \d+ s before the problem began\.$/,
   );
   expect(() => world.gateway.causes("nothing")).toThrow(/tardi alerts/);
 });
@@ -44,7 +44,7 @@ test("the same change again and again is one cause", async () => {
   expect(world.gateway.causes(open()[0]?.id ?? "").map(({ cause }) => cause)).toEqual([
     "freezer got the setting lamp false.",
     "freezer got the setting lamp true.",
-    "The reading has left the bounds of a rule.",
+    "The reading is outside the limits of an alert rule.",
   ]);
 });
 
@@ -73,11 +73,11 @@ test("a setting that is changed all day is no suspect, unless its value is new o
   };
   expect(await warmedAfter({ lamp: 50 })).toEqual([
     2,
-    "the like happened 4 times before, and no earlier alert like this followed.",
+    "a similar change happened 4 times before, and no such alert followed.",
   ]);
   expect(await warmedAfter({ lamp: 100 })).toEqual([
     1,
-    "the like happened once before, and such an alert followed once.",
+    "a similar change happened once before, and such an alert followed once.",
   ]);
   // Among the harmless, but it has done harm.
   expect((await warmedAfter({ lamp: 50 }))[0]).toBe(1);
@@ -85,7 +85,7 @@ test("a setting that is changed all day is no suspect, unless its value is new o
   for (const target of [12, 16]) await warmedAfter({ target });
   expect(await warmedAfter({ target: 14 })).toEqual([
     1,
-    "the like happened 2 times before, and such an alert followed 2 times.",
+    "a similar change happened 2 times before, and such an alert followed 2 times.",
   ]);
 });
 
@@ -203,7 +203,7 @@ test("a pump is odd whose current does not go with its flow, though each is usua
   isBroken = true;
   await world.clock.advance(MINUTE);
   expect((await world.gateway.oddities())[0]?.odd).toMatchObject([
-    { device: "p3", why: "Each reading is usual, but not with the others." },
+    { device: "p3", why: "Each reading is normal by itself, but their combination is unusual." },
   ]);
 });
 
@@ -304,7 +304,7 @@ test("of a device's strategies the best stays, and one that is no choice stops t
   void world.gateway.setDesired("fan", { mode: "Bursts" });
   await world.clock.advance(MINUTE);
   expect(world.gateway.tunings()[0]?.state).toBe(
-    'Stopped: mode is "Bursts", none of the choices ["steady","bursts","waves"].',
+    'Stopped: mode is "Bursts", not one of the choices ["steady","bursts","waves"].',
   );
 });
 

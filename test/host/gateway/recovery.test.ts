@@ -47,7 +47,7 @@ describe("an app that its board has left stopped", () => {
       await set(world, { kind: "app", target, enabled: true });
     }
     await world.clock.advance(2 * MINUTE_MS);
-    const restarts = world.gateway.recovery().actions.filter(({ message }) => message.includes("try 1"));
+    const restarts = world.gateway.recovery().actions.filter(({ message }) => message.includes("attempt 1"));
     const waves = Map.groupBy(restarts, ({ timeMs }) => Math.round(timeMs / 1000));
     expect([...waves.values()].map(({ length }) => length)).toEqual([2, 5]);
   });
@@ -79,8 +79,8 @@ test("a link is opened again, unless that is switched off, which outlasts the ga
   expect(world.gateway.device(DEVICE)?.state).toBe("online");
   expect(outcomes(world)).toEqual(["done", "switched", "off", "switched", "failed"]);
   await expect(set(world, { kind: "link", target: "nobody", enabled: true })).rejects.toThrow(DEVICE);
-  await expect(set(world, { kind: "app", enabled: true })).rejects.toThrow("Name the device");
-  await expect(set(world, { kind: "takeover", enabled: false })).rejects.toThrow("no switch");
+  await expect(set(world, { kind: "app", enabled: true })).rejects.toThrow("Name a device");
+  await expect(set(world, { kind: "takeover", enabled: false })).rejects.toThrow("cannot be turned off");
 });
 
 test("a plugin that keeps failing rests; the operator ends that, or forbids its restarts", async () => {
@@ -128,6 +128,6 @@ test("a takeover is listed, and so is the box's return", async () => {
   await table.give(["three"], "attic");
   expect(world.gateway.recovery().actions).toMatchObject([
     { kind: "takeover", target: "barn", message: expect.stringContaining("is back") },
-    { kind: "takeover", target: "barn", message: expect.stringContaining("went to attic") },
+    { kind: "takeover", target: "barn", message: expect.stringContaining("moved to attic") },
   ]);
 });

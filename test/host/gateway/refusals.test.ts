@@ -71,7 +71,7 @@ test("a burst at QoS 0 that outruns the disk is cut, and an alert names the devi
   expect(discardAlerts()).toMatchObject([
     {
       devices: ["meter-a"],
-      message: expect.stringMatching(/discarded 320 readings from meter-a\. They came faster/),
+      message: expect.stringMatching(/discarded 320 readings from meter-a\. Readings arrived faster/),
     },
   ]);
 });

@@ -45,7 +45,7 @@ describe("a device at a serial port", () => {
     expect(world.gateway.health().checks).toContainEqual({
       name: "serial",
       ok: true,
-      detail: "1 of 1 devices heard",
+      detail: "1 of 1 devices responding",
     });
     expect(codes(world)).toEqual([]);
     await expectWhole(world);
@@ -208,7 +208,9 @@ test("the wait before the next opening doubles up to its cap, and never is short
 test("bindings that contradict each other are refused", () => {
   const one = { port: "/dev/a", baudRate: 9600, device: "one" };
   expect(() => checkBindings([one, { ...one, port: "/dev/b" }])).toThrow("one has two serial links");
-  expect(() => checkBindings([one, { ...one, device: "two" }])).toThrow("/dev/a has two devices");
-  expect(() => checkBindings([{ ...one, device: "bridge" }])).toThrow("no device id");
+  expect(() => checkBindings([one, { ...one, device: "two" }])).toThrow(
+    "/dev/a is configured for two devices",
+  );
+  expect(() => checkBindings([{ ...one, device: "bridge" }])).toThrow("not a valid device id");
   expect(() => checkBindings([one, { port: "/dev/b", baudRate: 9600, device: "two" }])).not.toThrow();
 });

@@ -117,7 +117,7 @@ describe("two boards at serial ports", () => {
     await world.plug([boards[1], boards[0]]);
     expect(world.moves()).toEqual([
       expect.stringMatching(
-        /board of (north|south) \(chip 0{14}(AA|BB)\) is at \S+ now, where the configuration has (south|north)\. It stays \1/,
+        /board of (north|south) \(chip 0{14}(AA|BB)\) has moved to \S+, which is configured for (south|north)\. It keeps the id \1/,
       ),
     ]);
     expect(world.codes()).not.toContain("BOARD_REPLACED");
@@ -131,7 +131,7 @@ describe("two boards at serial ports", () => {
     expect(world.chips()).toEqual(["AA", "BB"]);
     await world.plug(boards);
     expect(world.chips()).toEqual(["AA", "BB"]);
-    expect(world.moves()[0]).toMatch(/is back at \S+, where the configuration has it/);
+    expect(world.moves()[0]).toMatch(/is back at its configured port \S+/);
     await expectWhole(world, boards);
   });
 

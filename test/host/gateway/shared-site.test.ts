@@ -281,7 +281,7 @@ describe("who asks", () => {
     await world.settle(table.give(["one"], "barn"));
     await expect(attic.command("one", { name: "blink" })).rejects.toMatchObject({
       code: "DEVICE_ELSEWHERE",
-      message: 'one is served by gateway "barn"; ask there.',
+      message: 'one is owned by gateway "barn"; send the request to that gateway.',
     });
     await expect(attic.setDesired("one", { level: 1 })).rejects.toMatchObject({ code: "DEVICE_ELSEWHERE" });
   });

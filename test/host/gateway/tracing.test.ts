@@ -89,14 +89,14 @@ test("of the others a share is kept, and all are counted", async () => {
     busyShare: expect.closeTo(0.2),
   });
   expect(verdict).toBe(
-    "Most time is lost in forward, 20 ms on average: the other broker. Nothing is saturated.",
+    "The slowest hop is forward, at 20 ms on average. It depends on the upstream broker. Nothing is saturated.",
   );
 });
 
 test("a slow disk is named as saturated, until it is five minutes ago", async () => {
   const { world, gateway, measure } = await traced({ syncMs: 300 });
   await measure(100);
-  expect(gateway.traces().verdict).toMatch(/^Most time is lost in store.*Saturated: the disk\.$/);
+  expect(gateway.traces().verdict).toMatch(/^The slowest hop is store.*Saturated: the disk\.$/);
   await world.clock.advance(310_000);
   expect(gateway.traces()).toMatchObject({ hops: [], verdict: expect.stringMatching(/^No message/) });
 });
@@ -135,7 +135,7 @@ test("a backlog beyond what is followed has its queue's time, and no span is tol
   expect(ids.size).toBe(spans.length);
   expect(spans.filter(({ parentId }) => parentId !== undefined && !ids.has(parentId))).toEqual([]);
   expect(gateway.traces().traces.length).toBe(2 * KEPT_MAX);
-  expect(() => gateway.trace(queued[0]?.traceId ?? "")).toThrow(/newer ones have taken its place/);
+  expect(() => gateway.trace(queued[0]?.traceId ?? "")).toThrow(/newer traces have replaced it/);
 });
 
 test("without tracing it says how to switch it on", async () => {

@@ -141,7 +141,9 @@ test("a power cut in the middle of a line costs that line, and is told", async (
   await log.close();
   const { entries, problems } = checkAudit(folder);
   expect(entries).toBe(11);
-  expect(problems).toEqual([expect.stringContaining("line 11: cannot be read; a power cut")]);
+  expect(problems).toEqual([
+    expect.stringContaining("line 11: cannot be read; it was changed, or the power failed"),
+  ]);
   truncateSync(path(), whole);
 });
 

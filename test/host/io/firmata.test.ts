@@ -96,7 +96,7 @@ describe("a Firmata session", () => {
     // Where half a message of the board stands before it, it is taken for the other half.
     await until("a message without an end is left out", () => {
       inject(endless);
-      return /FIRMATA_DATA A message had more than/.test(problems.at(-1) ?? "");
+      return /FIRMATA_DATA A Firmata message had more than/.test(problems.at(-1) ?? "");
     });
     for (const garbage of [
       [0x01, 0x02, 0x03],

@@ -35,7 +35,10 @@ test("a refused password and a broker that is away are told once each, with what
     await until("its end is told", () => warnings.length > 1);
     await new Promise((done) => setTimeout(done, 50));
     expect(warnings).toEqual([
-      { problem: `${url} refuses "gateway" with this password`, advice: "Correct name and password." },
+      {
+        problem: `${url} refuses "gateway" with this password`,
+        advice: "Correct the user name and password.",
+      },
       { problem: `${url}: nothing listens there`, advice: "Start the broker, or correct host and port." },
     ]);
   } finally {

@@ -39,7 +39,7 @@ describe("is refused when it is opened", () => {
     const text = new TextEncoder().encode("no wasm");
     await expect(open(text)).rejects.toMatchObject({
       code: "PLUGIN_INVALID",
-      message: expect.stringMatching(/no component that jco can read/),
+      message: expect.stringMatching(/not a WebAssembly component that jco can read/),
     });
   });
   test("a core module that was never wrapped", async () => {

@@ -343,10 +343,10 @@ describe("settings", () => {
   test("what cannot work is refused with its place", () => {
     const load = (proxy: object) => () => loadConfig(JSON.stringify({ proxy }), "t.yaml");
     expect(load(one("http://a", {}, { service: "ti" }))).toThrow(
-      "proxy.routes[0].service is ti, and proxy.services has it",
+      "proxy.routes[0].service is ti, which is not in proxy.services (it)",
     );
     expect(load(one("http://a/api"))).toThrow("without a path");
-    expect(load(one("http://a:99999"))).toThrow("urls are such as");
+    expect(load(one("http://a:99999"))).toThrow("urls must be URLs such as");
     expect(load(one("http://a", {}, { path: "/a/../b" }))).toThrow("routes[0].path must match");
     expect(load(one("http://a", { announce: true }))).toThrow("needs urls, and proxy.meshPort");
     expect(load({ trustedProxies: ["nginx"] })).toThrow("must be an address");

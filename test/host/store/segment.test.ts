@@ -42,7 +42,7 @@ test("every flipped bit of a header is noticed", () => {
       expect.objectContaining({ code: "LOG_CORRUPT" }),
     );
   }
-  expect(() => decodeSegmentHeader(new Uint8Array(31), "x.segment")).toThrow("cut off");
+  expect(() => decodeSegmentHeader(new Uint8Array(31), "x.segment")).toThrow("truncated");
 });
 
 test("a whole header of another format is another format, not damage", () => {

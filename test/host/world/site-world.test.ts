@@ -197,5 +197,5 @@ test("from the command line: what was counted, and what is wrong with a fault th
   expect(JSON.parse(told.stdout)).toMatchObject({ seed: 1, readings: expect.any(Number) });
   const refused = await run(process.execPath, [MAIN, ...site, "--faults", "rust"]);
   expect(refused.code).toBe(1);
-  expect(refused.stderr).toMatch(/ARGUMENT A site has no fault "rust": loss, /);
+  expect(refused.stderr).toMatch(/ARGUMENT There is no site fault "rust"\. The faults are: loss, /);
 });

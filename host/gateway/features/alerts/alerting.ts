@@ -106,7 +106,7 @@ export class Alerting {
     if (alert === undefined) {
       // An alert of several devices goes by the name of its first.
       const meant = open.find(({ devices }) => id.split(" ").some((word) => devices?.includes(word)));
-      const hint = meant ? `that device is in the alert "${meant.id}"` : "it may have ended";
+      const hint = meant ? `that device is part of the alert "${meant.id}"` : "it may have ended";
       throw new TardigradeError("NOT_FOUND", `No alert "${id.slice(0, 100)}" is open; ${hint}.`);
     }
     const manager = this.own.records.all("alerts").has(keyOf(alert)) ? this.own : this.site;

@@ -109,7 +109,7 @@ export function alerts(options: AlertsOptions = {}, machine: () => MachineResour
 }
 
 async function testReceiver(receiver: Receiver, { site, clock }: GatewayHost): Promise<ReceiverTest> {
-  const [raisedMs, summary] = [clock.wallMs(), "This is a test; nothing is wrong"];
+  const [raisedMs, summary] = [clock.wallMs(), "This is a test notification; nothing is wrong"];
   const alert = {
     id: "test",
     code: "TEST",

@@ -259,7 +259,7 @@ export class ErrorMonitor implements ErrorReports {
     if (perMinute >= this.#threshold(pair)) {
       this.raise(id, {
         code: pair.code,
-        message: `${pair.code} in ${pair.component}: ${perMinute} in a minute. ${ERRORS[pair.code].help}`,
+        message: `${pair.code} occurred in ${pair.component} ${perMinute} times in a minute. ${ERRORS[pair.code].help}`,
       });
     } else this.clear(id);
   }

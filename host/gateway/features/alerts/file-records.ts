@@ -37,7 +37,7 @@ export class FileRecords implements Records {
     } catch (cause) {
       this.#tables.clear();
       await this.#disk.rename(FILE, `${FILE}.damaged`);
-      const message = `${FILE} is damaged or of a later version, and is set aside: acknowledge and silence again.`;
+      const message = `${FILE} is damaged or was written by a newer version, so it was moved aside. Acknowledge and silence your alerts again.`;
       throw new TardigradeError("STATE_CORRUPT", message, { cause });
     }
   }

@@ -95,7 +95,7 @@ export class Notifier {
       } catch (error) {
         const giveUpMs = GIVE_UP_MS[codeOf(error) === "REQUEST_INVALID" ? "refused" : "unreached"];
         if (clock.monotonicMs() - (line.failure?.sinceMs ?? Number.POSITIVE_INFINITY) < giveUpMs) throw error;
-        logger.error("a notification is given up", { receiver: name, alert: next[0].id });
+        logger.error("gave up sending an alert notification", { receiver: name, alert: next[0].id });
         meter.count("tardigrade_notifications_total", { receiver: name, outcome: "dropped" });
       }
       line.failure = undefined;
@@ -148,7 +148,7 @@ export class Notifier {
     const reason = (error instanceof Error ? error.message : String(error)).slice(0, 300);
     const { sinceMs = clock.monotonicMs(), count = 0 } = line.failure ?? {};
     if (reason !== line.failure?.reason)
-      logger.warn("a notification failed, and is tried again", { receiver: name, reason });
+      logger.warn("sending an alert notification failed and will be retried", { receiver: name, reason });
     line.failure = { sinceMs, count: count + 1, reason };
     meter.count("tardigrade_notifications_total", { receiver: name, outcome: "failed" });
     if (this.#isClosed) return;

@@ -35,15 +35,17 @@ export class Silences {
     const createdMs = clock.wallMs();
     const { kind, fromMs = createdMs, forMs } = request;
     if (!(forMs >= 1000 && forMs <= SILENCE_MS_MAX))
-      throw invalid("A silence lasts from a second to a year; for ever is alerts.ignore of the settings.");
+      throw invalid(
+        "A silence must last between a second and a year. To ignore an alert permanently, use the setting alerts.ignore.",
+      );
     if (!(fromMs + forMs > createdMs && fromMs <= createdMs + SILENCE_MS_MAX))
       throw invalid(
-        "A silence ends in the future and begins within a year; fromMs counts milliseconds since 1970.",
+        "A silence must end in the future and begin within a year. fromMs is in milliseconds since 1970.",
       );
     if (this.list().length >= SILENCES_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",
-        `There are ${SILENCES_MAX} silences: end some, or silence a tag.`,
+        `The limit of ${SILENCES_MAX} silences is reached. End some, or silence a tag instead of single devices.`,
       );
     const id = random.u32().toString(16).padStart(8, "0");
     const match = this.#checked(request.match);
@@ -113,7 +115,7 @@ export class Silences {
         if (Object.hasOwn(known, key) && typeof text === "string")
           return [key, known[key as keyof AlertMatch](text)];
         throw invalid(
-          `"match" has texts under ${Object.keys(known).join(", ")}; "${key.slice(0, 40)}" is none.`,
+          `"match" accepts strings for the keys ${Object.keys(known).join(", ")}; the entry "${key.slice(0, 40)}" is not valid.`,
         );
       }),
     );
@@ -123,7 +125,7 @@ export class Silences {
 /** Throws REQUEST_INVALID. */
 export function checkedRemark({ by, comment = "" }: Remark): Remark {
   if (comment.length > COMMENT_CHARS_MAX)
-    throw invalid(`A comment has at most ${COMMENT_CHARS_MAX} characters.`);
+    throw invalid(`A comment can have at most ${COMMENT_CHARS_MAX} characters.`);
   return { by: by.slice(0, 100), ...(comment.trim() && { comment: comment.trim() }) };
 }
 

@@ -81,7 +81,8 @@ export class SiteRecords implements Records {
       const isDone = await this.#store.compareAndSet(key, expected, bytesOf(value));
       const entry = await this.#store.get(key);
       if (entry !== undefined) this.#written(entry);
-      if (!isDone) throw new TardigradeError("TIMED_OUT", `Another box wrote ${key} first.`);
+      if (!isDone)
+        throw new TardigradeError("TIMED_OUT", `Another node changed ${key} at the same time. Try again.`);
     }
   }
 

@@ -20,7 +20,7 @@ export class StorageAlerts {
     if (this.#full.size === 0) return this.#monitor.clear("disk-full");
     this.#monitor.raise("disk-full", {
       code: "DISK_FULL",
-      message: "The disk is full: nothing is acknowledged to devices until there is room. Free space.",
+      message: "The disk is full, so no readings are stored or acknowledged. Free some disk space.",
     });
   }
 
@@ -33,7 +33,9 @@ export class StorageAlerts {
     const more = places.length > PLACES_MAX ? ` and ${places.length - PLACES_MAX} more` : "";
     this.#monitor.raise("log-damaged", {
       code: "LOG_DAMAGED",
-      message: `The log is damaged: ${places.slice(0, PLACES_MAX).join(", ")}${more}. All the rest is kept and in use. Check the disk; \`tardi repair\` shows more.`,
+      message:
+        `The log is damaged: ${places.slice(0, PLACES_MAX).join(", ")}${more}. The rest of the log is ` +
+        "intact and in use. Check the disk, and run `tardi repair` for details.",
     });
   }
 }

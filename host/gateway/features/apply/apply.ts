@@ -44,7 +44,7 @@ export function apply(shared: Store | undefined): Feature {
           if (host.ownership.isShared && shared === undefined)
             throw new TardigradeError(
               "REQUEST_INVALID",
-              "Gateways that share devices need the option transactions for this.",
+              "Gateways that share devices must be opened with the option `transactions` to apply settings to a group.",
             );
           return (await open()).apply(tag, request);
         },

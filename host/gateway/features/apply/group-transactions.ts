@@ -84,7 +84,7 @@ export class GroupTransactions {
     if (devices > DEVICES_MAX)
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `One transaction takes ${DEVICES_MAX} devices, not ${devices}: split the group.`,
+        `One change can apply to at most ${DEVICES_MAX} devices, not ${devices}: split the group.`,
       );
     const done = await this.#coordinator.twoPhase(branches, {
       data: { tag: tagOf(tag), desired },
@@ -132,7 +132,7 @@ export class GroupTransactions {
     await queries.setDesired(device, desired, { ifVersion: version }).catch((error: unknown) => {
       if (codeOf(error) !== "SHADOW_INVALID") throw error;
       // Other firmware since its vote. It can never take this, and must not hold up every later change.
-      const message = `${device} is not what it was when it agreed to ${id}, and lacks that change. ${reasonOf(error)}`;
+      const message = `${device} did not get the change ${id}, because the device has changed since it was checked. ${reasonOf(error)}`;
       this.#lacking.set(device, queries.shadow(device).version);
       monitor.raise(`apply ${device}`, { code: "SHADOW_INVALID", message });
     });
@@ -203,7 +203,7 @@ export class GroupTransactions {
     if (isFree && (await this.#store.swap(TURN, holder, id))) return { state: "prepared" };
     throw new TardigradeError(
       "QUEUE_FULL",
-      "another change has not reached all of its devices yet; try again.",
+      "an earlier change has not reached all of its devices yet; try again.",
     );
   }
 
@@ -211,16 +211,16 @@ export class GroupTransactions {
     const { presence, queries } = this.#host;
     const no = (why: string): TardigradeError => new TardigradeError("SHADOW_INVALID", why);
     if (presence(device) === "offline")
-      throw no("it is offline. Bring it back, or take it out of the group.");
+      throw no("it is offline. Bring it back online, or remove it from the group.");
     if (presence(device) === "unknown")
-      throw new TardigradeError("TIMED_OUT", "it has not been heard since its gateway started.");
+      throw new TardigradeError("TIMED_OUT", "it has sent nothing since its gateway started.");
     const { desired, reported, readOnly = [] } = queries.shadow(device);
     const settings = Object.keys(reported).filter((key) => !readOnly.includes(key));
     for (const [key, value] of Object.entries(wanted)) {
       const near = nearest(key, settings);
       if (!settings.includes(key))
         throw no(
-          `it has no setting "${key}"; ${near ? `did you mean "${near}"?` : `it has ${settings.join(", ") || "none"}.`}`,
+          `it has no setting "${key}"; ${near ? `did you mean "${near}"?` : `its settings are: ${settings.join(", ") || "none"}.`}`,
         );
       if (typeof value !== typeof reported[key])
         throw no(
@@ -234,10 +234,12 @@ export class GroupTransactions {
 
 function checkRequest(desired: Desired, id: string | undefined): void {
   const invalid = (why: string): TardigradeError => new TardigradeError("REQUEST_INVALID", why);
-  if (id !== undefined && !ID.test(id)) throw invalid("An id has 1 to 128 letters, digits and _.:-");
-  if (Object.keys(desired).length === 0) throw invalid("Name a setting and its value: fanOnC=27");
+  if (id !== undefined && !ID.test(id))
+    throw invalid("An id must have 1 to 128 letters, digits or the characters _.:-");
+  if (Object.keys(desired).length === 0) throw invalid("Give a setting and its value, such as fanOnC=27");
   for (const [key, value] of Object.entries(desired)) {
-    const problem = value === null ? "needs a value; `tardi shadow set` removes one" : problemOf(key, value);
+    const problem =
+      value === null ? "needs a value; to remove a setting, use `tardi shadow set`" : problemOf(key, value);
     if (problem !== undefined) throw invalid(`"${key.slice(0, 40)}" ${problem}.`);
   }
 }

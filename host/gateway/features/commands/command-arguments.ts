@@ -21,7 +21,7 @@ export function checkedArguments(
   const wrong = problemOf(request.name, true);
   if (wrong !== undefined) refuse(`The command's name ${wrong}.`);
   if (args.length > LIMITS.COMMAND_ARGS_MAX)
-    refuse(`A command has at most ${LIMITS.COMMAND_ARGS_MAX} arguments.`);
+    refuse(`A command can have at most ${LIMITS.COMMAND_ARGS_MAX} arguments.`);
   for (const { key, value } of args) {
     const invalid = value === null ? "must not be null" : problemOf(key, value);
     if (invalid !== undefined) refuse(`The argument "${key}" ${invalid}.`);
@@ -52,9 +52,9 @@ export function misfitOf(
 }
 
 function textMisfit({ name, high }: DeclaredArgument, value: unknown): string | undefined {
-  if (typeof value !== "string") return `${name} must be a text.${textHint(name, value)}`;
+  if (typeof value !== "string") return `${name} must be a string.${textHint(name, value)}`;
   const bytes = new TextEncoder().encode(value).length;
-  return bytes > high ? `${name} may have ${high} bytes, not ${bytes}.` : undefined;
+  return bytes > high ? `${name} can have at most ${high} bytes, not ${bytes}.` : undefined;
 }
 
 function numberMisfit(
@@ -82,7 +82,7 @@ export function textHint(name: string, value: unknown): string {
 /** `2,5` is how much of Europe writes 2.5; `5s` and `5 s` have a unit. */
 export function numberHint(name: string, value: string): string {
   const comma = /^\s*([+-]?\d+),(\d+)\s*$/.exec(value);
-  if (comma) return ` Decimals have a point: ${name}=${comma[1]}.${comma[2]}`;
+  if (comma) return ` Use a decimal point: ${name}=${comma[1]}.${comma[2]}`;
   const unit = /^\s*([+-]?\d+(?:\.\d+)?)\s*[a-zA-Z%°]+\s*$/.exec(value);
   if (unit) return ` Leave out the unit: ${name}=${unit[1]}`;
   return /^(on|yes|off|no)$/i.test(value.trim()) ? ` Write ${name}=${/^(on|yes)$/i.test(value.trim())}` : "";

@@ -53,7 +53,7 @@ export class CommandKeys {
     args,
   }: Pick<KeyedCommand, "device" | "key" | "name" | "args">): Held | undefined {
     if (!KEY_PATTERN.test(key)) {
-      const message = "An idempotency key has 1 to 128 printable characters of ASCII.";
+      const message = "An idempotency key must have 1 to 128 printable ASCII characters.";
       throw new TardigradeError("REQUEST_INVALID", message, { context: { component: "commands", device } });
     }
     const held = this.#held.get(nameOf(device, key));
@@ -63,7 +63,7 @@ export class CommandKeys {
       return undefined;
     }
     if (held.command.name === name && held.command.args === args) return held;
-    const message = `The idempotency key "${key}" stands for another command to ${device}; take a new one.`;
+    const message = `The idempotency key "${key}" was already used for a different command to ${device}; use a new key.`;
     throw new TardigradeError("IDEMPOTENCY_KEY_REUSED", message, {
       context: { component: "commands", device, id: held.command.id },
     });
@@ -81,7 +81,10 @@ export class CommandKeys {
     const [oldest] = this.#held;
     const isFull = this.#held.size >= KEYS_MAX;
     if (isFull && oldest?.[1].underWay !== undefined)
-      throw new TardigradeError("QUEUE_FULL", `${KEYS_MAX} commands with a key are under way; wait for one.`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `${KEYS_MAX} commands with an idempotency key are already in progress; wait for one to finish.`,
+      );
     const made = { ...command, number: this.#nextNumber, askedMs: this.#clock.wallMs() };
     const offset = this.#append(made);
     if (isFull && oldest !== undefined) this.#held.delete(oldest[0]);

@@ -126,7 +126,7 @@ export class Commands {
       throw problem(
         "QUEUE_FULL",
         device,
-        `${device} has ${waiting.size} commands unanswered; wait for one of them.`,
+        `${device} already has ${waiting.size} unanswered commands; wait for one to finish.`,
       );
     }
     const timeoutMs = Math.min(Math.max(request.timeoutMs ?? TIMEOUT_MS, 1), TIMEOUT_MS_MAX);
@@ -199,7 +199,7 @@ export class Commands {
   close(): void {
     for (const waiting of [...this.#outstanding.values()]) {
       for (const outstanding of [...waiting.values()]) {
-        const message = "The gateway is closing; the command's outcome is unknown.";
+        const message = "The gateway is shutting down; the command's outcome is unknown.";
         this.#drop(outstanding)?.reject(problem("COMMAND_TIMEOUT", outstanding.device, message));
       }
     }
@@ -207,7 +207,7 @@ export class Commands {
 
   #command(device: string, request: CommandRequest): Command {
     if (!this.#options.isKnown(device)) {
-      throw problem("DEVICE_UNKNOWN", device, `No device "${device}" has said hello to this gateway.`);
+      throw problem("DEVICE_UNKNOWN", device, `No device "${device}" has connected to this gateway.`);
     }
     const args = checkedArguments(device, request, this.#options.takes(device));
     return { kind: "command", id: (this.#lastId + 1) % U32, name: request.name, args };
@@ -312,7 +312,7 @@ export class Commands {
     const { name } = outstanding.command;
     const message =
       outstanding.sent === undefined
-        ? `${device} was away for ${timeoutMs} ms; it has not got ${name}, and does not get it any more.`
+        ? `${device} was offline for ${timeoutMs} ms, so the command ${name} was not delivered and has been cancelled.`
         : `${device} did not answer ${name} within ${timeoutMs} ms.`;
     this.#noAnswer(outstanding, "COMMAND_TIMEOUT", message);
   }

@@ -50,7 +50,8 @@ export function replay(bytes: Uint8Array): Recovered {
   if (!VERSIONS_READ.includes(version)) {
     throw new TardigradeError(
       "FORMAT_VERSION",
-      `The forwarder's journal has version ${version}, this program reads ${VERSIONS_READ.join(" and ")}.`,
+      `The forwarder's journal has format version ${version}, but this version of Tardigrade reads only ` +
+        `${VERSIONS_READ.join(" and ")}.`,
     );
   }
   const flows = new Map<number, Flow>();

@@ -89,7 +89,9 @@ export async function openForwarder(options: ForwarderOptions): Promise<Forwarde
     onDamaged: () =>
       monitor.raise(ALERT.forgotten, {
         code: "FORWARD_BLOCKED",
-        message: `The forwarder's journal was damaged and is set aside: everything in the log goes to ${options.target} again, and what had arrived there arrives twice. Check the disk.`,
+        message:
+          "The forwarder's journal was damaged and has been moved aside. The whole log is forwarded to " +
+          `${options.target} again, so some messages will arrive twice. Check the disk.`,
       }),
     onFailed: (error) =>
       monitor.report("DISK_SYNC", {
@@ -98,7 +100,7 @@ export async function openForwarder(options: ForwarderOptions): Promise<Forwarde
       }),
   });
   forwarder = new Forwarder(options, journal);
-  logger.info("forwarder follows the log", {
+  logger.info("forwarder started", {
     target: options.target,
     from: journal.lastOffset,
     outstanding: journal.outstandingCount,
@@ -158,7 +160,7 @@ export class Forwarder {
     this.#seen = journal.lastOffset;
     if (this.#seen >= log.syncedEnd && this.#seen >= 0) {
       logger.warn(
-        "the forwarder's cursor is beyond the log, which was replaced; it begins at the log's start",
+        "the log was replaced and is shorter than the forwarder's position, so forwarding restarts from the beginning of the log",
         {
           cursor: this.#seen,
         },
@@ -234,8 +236,9 @@ export class Forwarder {
     this.#options.tracer?.forwarded(packet.offset, why);
     this.#alert(
       ALERT.refused,
-      `${this.#options.target} refuses messages, such as one of ${packet.payload.length} bytes on ${packet.topic}: ${why}. ` +
-        "They are set aside and tried again every minute; let the forwarder publish there, or raise that broker's limit.",
+      `${this.#options.target} refuses messages, such as one of ${packet.payload.length} bytes on ` +
+        `${packet.topic}: ${why}. They are saved and retried every minute. Allow the forwarder to publish ` +
+        "on that topic, or raise that broker's size limit.",
     );
     if (packet.state === "refused") return "aside";
     const { meter } = this.#options;
@@ -280,7 +283,8 @@ export class Forwarder {
     meter.count("tardigrade_forward_missed_bytes_total", undefined, missed);
     this.#alert(
       ALERT.missed,
-      `${missed} bytes of the log were past its retention before ${target} took them. They are in the history here and not there; raise store.retentionMb for longer outages.`,
+      `${missed} bytes of the log were deleted by retention before they could be forwarded to ${target}. ` +
+        "The readings are still in this gateway's history; raise store.retentionMb to cover longer outages.",
     );
   }
 
@@ -347,7 +351,9 @@ export class Forwarder {
           const { backlogBytes } = this.info();
           this.#alert(
             ALERT.blocked,
-            `${target} takes nothing${why}; ${backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`} wait for it.`,
+            `${target} accepts no messages${why}; ` +
+              `${backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`} are waiting to be ` +
+              "forwarded.",
           );
         }
         const isOver = clock.monotonicMs() - this.#noticeMs >= NOTICE_MS;

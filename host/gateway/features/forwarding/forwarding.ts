@@ -129,7 +129,7 @@ class SharedForwarding {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new Error("The gateway is closing."));
+    this.#closing.abort(new Error("The gateway is shutting down."));
     await this.#running;
   }
 
@@ -164,7 +164,7 @@ class SharedForwarding {
     const { signal } = this.#closing;
     const { clock, logger } = this.#host;
     await this.#finishPast().catch((error: unknown) =>
-      logger.error("what this gateway had not forwarded while it was alone stays here", {
+      logger.error("could not forward the data that this gateway stored before it joined the site", {
         error: String(error),
       }),
     );

@@ -44,7 +44,7 @@ export async function openSharedForwarder(options: SharedForwarderOptions): Prom
   const flows = await restored(options, forwarded.flows.filter(isHere));
   const journal = new SharedJournal({ ...options, ...flowEvents(() => forwarder), unique, waiting }, flows);
   forwarder = new Forwarder(options, journal);
-  options.logger.info("this gateway forwards for the site", {
+  options.logger.info("this gateway is now the site's forwarder", {
     target: options.target,
     outstanding: flows.length,
   });

@@ -80,7 +80,10 @@ class Groups {
     const tag = tagOf(text);
     const devices = this.#devicesOf(tag);
     if (this.#running >= GROUPS_MAX)
-      throw new TardigradeError("QUEUE_FULL", `${GROUPS_MAX} groups are being asked; try again soon.`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `${GROUPS_MAX} group requests are already in progress; try again soon.`,
+      );
     this.#running += 1;
     return { tag, devices, outcomes: this.#all(devices, deed, tell) };
   }
@@ -155,8 +158,8 @@ export function devicesWith(projection: Host["projection"], tag: string): readon
   const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))].sort().slice(0, TAGS_TOLD);
   const advice =
     known.length === 0
-      ? `Give it to some: tardi device tag ${tag} greenhouse-01`
-      : `There are ${known.join(", ")}.`;
+      ? `To tag devices, run: tardi device tag ${tag} greenhouse-01`
+      : `The existing tags are: ${known.join(", ")}.`;
   const context = { component: "groups", tag };
   throw new TardigradeError("DEVICE_UNKNOWN", `No device has the tag "${tag}". ${advice}`, { context });
 }

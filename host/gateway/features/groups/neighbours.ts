@@ -77,7 +77,7 @@ export class Neighbours {
     return new Promise((resolve, reject) => {
       const stopTimeout = clock.alarm(timeoutMs + WAY_MS, () => {
         this.#pending.delete(transaction);
-        const message = `Gateway "${gateway}", which serves ${device}, did not answer; ask there.`;
+        const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
         const context = { component: "groups", device, gateway };
         reject(new TardigradeError("DEVICE_ELSEWHERE", message, { context }));
       });
@@ -144,7 +144,7 @@ export class Neighbours {
 }
 
 function closing(): TardigradeError {
-  return new TardigradeError("COMMAND_TIMEOUT", "The gateway is closing; the outcome is unknown.");
+  return new TardigradeError("COMMAND_TIMEOUT", "The gateway is shutting down; the outcome is unknown.");
 }
 
 /** That nobody else gives a request. */

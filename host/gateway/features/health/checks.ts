@@ -14,7 +14,9 @@ export function deviceHealthOf(device: Device): Omit<DeviceHealth, "device" | "h
   const live = state === "online";
   const started = stopped === undefined;
   const unknown =
-    servedBy === undefined ? "not heard since the gateway started" : `ask ${servedBy}, which serves it`;
+    servedBy === undefined
+      ? "no message since the gateway started"
+      : `owned by ${servedBy}; check its health there`;
   const checks = [
     { name: "link", ok: live, detail: state === "unknown" ? unknown : state },
     { name: "app", ok: started, detail: started ? "started" : `stopped with ${stopped}` },
@@ -51,12 +53,13 @@ export function clusterHealthOf(
   const { gateway, gateways, isSettled, copies = [] } = shared;
   const live = gateways.includes(gateway);
   const checks = [
-    { name: "lease", ok: live, detail: live ? "held" : "none from the cluster's store" },
-    { name: "ownership", ok: isSettled, detail: isSettled ? "settled" : "not settled" },
+    { name: "lease", ok: live, detail: live ? "held" : "no lease from the replicated store" },
+    { name: "ownership", ok: isSettled, detail: isSettled ? "settled" : "devices are moving between nodes" },
     ...copies.map(({ gateway: box, isHeard, lacksHistory = false, differs = false, behindBytes }) => {
-      if (isHeard && differs) return { name: `box ${box}`, ok: false, detail: "its history differs" };
-      const copy = lacksHistory ? "still fetches history" : `${behindBytes} bytes behind`;
-      return { name: `box ${box}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "not heard" };
+      if (isHeard && differs)
+        return { name: `box ${box}`, ok: false, detail: "its history differs from another node's" };
+      const copy = lacksHistory ? "still fetching history" : `${behindBytes} bytes behind`;
+      return { name: `box ${box}`, ok: isHeard && !lacksHistory, detail: isHeard ? copy : "unreachable" };
     }),
   ];
   return { started, live, ready: live && isSettled, state: stateOf(live, checks), checks };

@@ -31,8 +31,8 @@ const HALVINGS_MAX = 7;
 /** What was harmless ever so often is still listed. */
 const GUILT_MIN = 0.1;
 const UNDO: Readonly<Partial<Record<Change["kind"], string>>> = {
-  firmware: "It stays with the firmware before.",
-  setting: "It stays when the setting is taken back.",
+  firmware: "The problem persists with the previous firmware.",
+  setting: "The problem persists after the setting is rolled back.",
 };
 /** What a fault on the way can bring about; and alerts that are about one reading's course. */
 const OF_THE_WAY = /SILENT|FLAPPING|STALE|ONE_COPY|BEHIND|FORWARD/;
@@ -73,9 +73,9 @@ export function suspectOf(host: GatewayHost, symptom: Symptom): string | undefin
 function own(host: GatewayHost, symptom: Symptom): Candidate {
   return {
     ...{ part: partsOf(symptom, host)[0] ?? ownBox(host), weight: 1 },
-    cause: symptom.cause ?? "It has failed by itself.",
+    cause: symptom.cause ?? "The affected part itself has failed.",
     evidence: `${symptom.summary ?? symptom.code}.`,
-    disproof: "It stays after the alert's next step.",
+    disproof: "The problem persists after you follow the alert's next step.",
   };
 }
 
@@ -103,10 +103,12 @@ function failedBelow(host: GatewayHost, symptom: Symptom): Candidate[] {
         weight: ((OF_THE_WAY.test(symptom.code) ? 2 : 0.04) * (isLowest ? 1 : 0.3) * length) / ill.length,
       },
       cause: isInferred
-        ? `${capital(nameOfPart(id))} is cut off: a switch, hub or fuse has failed.`
+        ? `${capital(nameOfPart(id))} is unreachable: a switch, hub or fuse has failed.`
         : `${capital(nameOfPart(id))} has failed.`,
-      evidence: `${length} of the ${ill.length} concerned depend on it${isInferred ? ", and all that do are down" : ""}.`,
-      disproof: "Something else that depends on it works.",
+      evidence:
+        `${length} of the ${ill.length} affected parts depend on ` +
+        `it${isInferred ? ", and everything that depends on it is down" : ""}.`,
+      disproof: "Something else that depends on it still works.",
     };
   });
 }
@@ -133,8 +135,8 @@ function changed(host: GatewayHost, symptom: Symptom): Candidate[] {
       part: hit[0] as string,
       weight: WEIGHTS[kind] * fit * guilt * 2 ** (-Math.max(0, ageMs) / HALF_MS),
       cause: `${changeText(change)}.`,
-      evidence: `That was ${ageMs > 0 ? `${duration(ageMs)} before` : "as"} it began${usual(precedents)}.`,
-      disproof: UNDO[kind] ?? "The same again does not bring it about.",
+      evidence: `That was ${ageMs > 0 ? `${duration(ageMs)} before` : "as"} the problem began${usual(precedents)}.`,
+      disproof: UNDO[kind] ?? "Repeating the change does not cause the problem again.",
     };
   });
   // A command that is given again and again is one cause.
@@ -147,9 +149,8 @@ function changed(host: GatewayHost, symptom: Symptom): Candidate[] {
 function usual({ count, followed }: Precedents): string {
   const times = (some: number): string => (some === 1 ? "once" : `${some} times`);
   if (count === 0) return "";
-  const alerted =
-    followed === 0 ? "no earlier alert like this followed" : `such an alert followed ${times(followed)}`;
-  return `; the like happened ${times(count)} before, and ${alerted}`;
+  const alerted = followed === 0 ? "no such alert followed" : `such an alert followed ${times(followed)}`;
+  return `; a similar change happened ${times(count)} before, and ${alerted}`;
 }
 
 /** Among the device's other readings, and those at its place or with one of its tags. */
@@ -189,9 +190,13 @@ function movedFirst(host: GatewayHost, { code, values, sinceMs }: Symptom): Cand
       return {
         ...{ part: `device:${id}`, weight: (steps >= LEAD_MIN ? 2.5 : 0.7) * Math.abs(correlation) },
         cause:
-          steps >= LEAD_MIN ? `It follows ${metric} of ${id}.` : `It has one cause with ${metric} of ${id}.`,
-        evidence: `Their changes agree (r = ${correlation.toFixed(2)})${steps >= LEAD_MIN ? `, and that one's come ${duration(steps * STEP_MS)} earlier` : ""}.`,
-        disproof: "It stays when that one is back to normal.",
+          steps >= LEAD_MIN
+            ? `The problem follows changes in ${metric} of ${id}.`
+            : `The problem has a common cause with ${metric} of ${id}.`,
+        evidence:
+          "The two readings change together (r = " +
+          `${correlation.toFixed(2)})${steps >= LEAD_MIN ? `, and the other reading changes ${duration(steps * STEP_MS)} earlier` : ""}.`,
+        disproof: "The problem persists after the other reading is back to normal.",
       };
     });
 }
@@ -202,9 +207,9 @@ function saturated(host: GatewayHost, symptom: Symptom): Candidate[] {
     .traces()
     .hops.filter(({ busyShare = 0 }) => busyShare >= 0.9)
     .map(({ hop, busyShare = 0 }) => ({
-      ...{ part: ownBox(host), weight: 0.8, cause: `${capital(HOPS[hop].resource)} does not keep up.` },
-      evidence: `In traces the hop "${hop}" is busy ${Math.round(100 * busyShare)} % of the time.`,
-      disproof: "It stays with fewer messages.",
+      ...{ part: ownBox(host), weight: 0.8, cause: `${capital(HOPS[hop].resource)} cannot keep up.` },
+      evidence: `Traces show that the hop "${hop}" is busy ${Math.round(100 * busyShare)} % of the time.`,
+      disproof: "The problem persists with fewer messages.",
     }));
 }
 

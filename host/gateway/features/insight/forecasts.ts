@@ -73,7 +73,7 @@ export class Forecasts {
 
   async forecast(query: ForecastQuery): Promise<Outlook> {
     if (query.above !== undefined && query.below !== undefined)
-      throw new TardigradeError("REQUEST_INVALID", "A forecast has one limit: above or below.");
+      throw new TardigradeError("REQUEST_INVALID", "Give only one limit for a forecast: above or below.");
     return outlookOf(this.#question(query), this.#learning);
   }
 
@@ -109,7 +109,9 @@ function flashOf(rows: readonly DeviceRow[]): readonly Outlook[] {
     .slice(0, 1)
     .map(({ id, writes, upMs, inMs }) => ({
       ...{ part: `device:${id}`, metric: "flash writes", unit: "1", inMs },
-      verdict: `A new flash would wear out in ${inMs > 730 * DAY_MS ? `${Math.round(inMs / 365 / DAY_MS)} years` : duration(inMs)}.`,
-      method: `At the rate since its boot: ${writes} writes in ${duration(upMs)}.`,
+      verdict:
+        "At this rate, a new flash chip would wear out in " +
+        `${inMs > 730 * DAY_MS ? `${Math.round(inMs / 365 / DAY_MS)} years` : duration(inMs)}.`,
+      method: `Based on ${writes} writes in the ${duration(upMs)} since the board booted.`,
     }));
 }

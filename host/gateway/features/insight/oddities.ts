@@ -67,8 +67,9 @@ async function judge(
       const [value, unit] = [asked[index]?.[feature] as number, values[metric]?.unit ?? ""];
       const why =
         value >= low && value <= high
-          ? "Each reading is usual, but not with the others."
-          : `${metric} is ${quantity(value, unit)}; nine in ten were ${quantity(low, "")} to ${quantity(high, unit)}.`;
+          ? "Each reading is normal by itself, but their combination is unusual."
+          : `${metric} is ${quantity(value, unit)}, while 90 % of the group's readings were between ` +
+            `${quantity(low, "")} and ${quantity(high, unit)}.`;
       return { device: id, oddity, why };
     },
   );

@@ -39,7 +39,12 @@ export async function outlookOf(question: Question, learning: Learning): Promise
   const { stepMs, season } = STEPS.find((one) => one.stepMs >= leastMs) ?? STEPS[6];
   const past = evenSteps(points, stepMs);
   if (past.length < VALUES_MIN)
-    return { part, metric, unit, verdict: `Too few values yet: ${past.length} of ${VALUES_MIN}.` };
+    return {
+      part,
+      metric,
+      unit,
+      verdict: `Too few values for a forecast yet: ${past.length} of the ${VALUES_MIN} needed.`,
+    };
   const limit = above ?? below;
   const horizon = Math.floor(past.length * (limit === undefined ? 0.25 : REACH));
   const forecast = await learning.forecast({
@@ -81,5 +86,8 @@ function methodOf(
   ahead: string,
 ): string {
   const naive = errors.find(({ model }) => model === "seasonal naive")?.error ?? error;
-  return `By ${models.join(", ")}, out of ${errors.length} models. Tested ${ahead} ahead it erred by ${shown(error)}, repeating the past by ${shown(naive)}.`;
+  return (
+    `Forecast by ${models.join(", ")}, chosen from ${errors.length} models. In a test ${ahead} ahead ` +
+    `its error was ${shown(error)}, compared with ${shown(naive)} for simply repeating the past.`
+  );
 }

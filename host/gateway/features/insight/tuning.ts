@@ -45,7 +45,7 @@ export class Tuning {
       rule,
       name: `${rule.device}/${rule.setting}`,
       isWriting: false,
-      state: "Waits for readings.",
+      state: "Waiting for readings.",
     }));
   }
 
@@ -81,8 +81,8 @@ export class Tuning {
     if (knob === undefined) {
       const lacks =
         choices === undefined
-          ? "no number within the bounds"
-          : `none of the choices ${JSON.stringify(choices)}`;
+          ? "not a number between min and max"
+          : `not one of the choices ${JSON.stringify(choices)}`;
       Object.assign(run, {
         tuner: undefined,
         state: `Stopped: ${setting} is ${JSON.stringify(found) ?? "not set"}, ${lacks}.`,
@@ -113,8 +113,8 @@ export class Tuning {
     run.state = run.tuner.isDone
       ? `Done: ${kept}.`
       : wanted === kept
-        ? `Measures ${kept}.`
-        : `Tries ${wanted} for ${kept}.`;
+        ? `Measuring the current value ${kept}.`
+        : `Trying ${wanted} instead of ${kept}.`;
     if (wanted !== value) this.#write(run, wanted, kept);
   }
 

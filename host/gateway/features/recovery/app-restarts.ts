@@ -40,7 +40,7 @@ export class AppRestarts {
   look(): void {
     for (const row of this.#host.projection.rows.values()) {
       if (this.#trapped.delete(row.id) && !row.stopped)
-        this.#note(row.id, "done", "The app trapped, and its board started it again.");
+        this.#note(row.id, "done", "The app had a runtime error (a trap), and its board restarted it.");
       if (!this.#isStopped(row)) this.#stopped.delete(row.id);
       else if (!this.#restarting.has(row.id)) this.#consider(row);
     }
@@ -61,17 +61,18 @@ export class AppRestarts {
         this.#note(
           id,
           outcome,
-          `The app stays stopped: ${why}. \`tardi command ${id} restart-app\` starts it.`,
+          `The app stays stopped, because ${why}. To start it, run \`tardi command ${id} restart-app\`.`,
         );
       stop.told = outcome;
     };
-    if (!tags?.includes(RESTART_TAG)) return leave("off", "it may not start unattended");
+    if (!tags?.includes(RESTART_TAG)) return leave("off", "automatic restarts are off for it");
     const tries = this.#tries.get(id).filter((timeMs) => clock.wallMs() - timeMs < PERIOD_MS);
     const waitMs = WAITS_MS[tries.length];
-    if (waitMs === undefined) return leave("limited", `it had its ${WAITS_MS.length} restarts of a day`);
+    if (waitMs === undefined)
+      return leave("limited", `it has used its ${WAITS_MS.length} automatic restarts for the day`);
     if (clock.monotonicMs() - stop.sinceMs < waitMs || this.#restarting.size >= RESTARTS_AT_ONCE_MAX) return;
     this.#tries.set(id, [...tries, clock.wallMs()]);
-    void this.#restart(row, `try ${tries.length + 1} of ${WAITS_MS.length} in a day`);
+    void this.#restart(row, `attempt ${tries.length + 1} of ${WAITS_MS.length} per day`);
   }
 
   async #restart(row: DeviceRow, which: string): Promise<void> {
@@ -82,9 +83,9 @@ export class AppRestarts {
       await this.#tries.save();
       if (!this.#isStopped(row) || !row.tags?.includes(RESTART_TAG)) return;
       await this.#host.queries.command(id, { name: "restart-app" });
-      this.#note(id, "done", `The stopped app was started again (${which}).`);
+      this.#note(id, "done", `The stopped app was restarted (${which}).`);
     } catch (error) {
-      this.#note(id, "failed", `The restart of the app ended with ${codeOf(error)} (${which}).`);
+      this.#note(id, "failed", `Restarting the app failed with ${codeOf(error)} (${which}).`);
     } finally {
       this.#restarting.delete(id);
       this.#stopped.delete(id);

@@ -47,12 +47,13 @@ async function setSwitch({ queries }: GatewayHost, log: RecoveryLog, change: Rec
   if (kind === "takeover")
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "A takeover has no switch: nobody would store the devices' readings. Start the box again to undo it.",
+      "Takeovers cannot be turned off, because the failed node's devices would have no owner. To undo a " +
+        "takeover, restart that node.",
     );
   if (kind === "app" && target === "")
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "Name the device: a restarted app drives its outputs again, so this is decided for each.",
+      "Name a device. A restarted app drives its outputs again, so app restarts must be turned on for each device separately.",
     );
   if (kind === "app") await queries.note(target, { [enabled ? "addTags" : "removeTags"]: [RESTART_TAG] });
   else await log.switch(change);
@@ -72,13 +73,13 @@ function takeovers({ ownership }: GatewayHost, log: RecoveryLog): () => void {
     if (!isSettled) return;
     for (const box of before)
       if (!gateways.includes(box))
-        note(box, `The box is gone; its share of the devices went to ${gateways.join(", ")}.`);
+        note(box, `The node is unreachable, so its devices moved to ${gateways.join(", ")}.`);
     for (const box of before.length === 0 ? [] : gateways)
       if (
         !before.includes(box) &&
         log.actions.some(({ kind, target }) => kind === "takeover" && target === box)
       )
-        note(box, "The box is back, and has its share of the devices again.");
+        note(box, "The node is back, and owns its share of the devices again.");
     before = gateways;
   };
 }

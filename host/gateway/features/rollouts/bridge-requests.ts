@@ -20,13 +20,16 @@ export class RolloutBridge {
   part({ upload, offset: given, base64 }: FieldsOf<"release/part">): object {
     const offset = given ?? 0;
     const before = this.#uploads.get(upload) ?? "";
-    must(offset <= before.length, "A part of the file is missing; send it again from its beginning.");
+    must(
+      offset <= before.length,
+      "A part of the release file is missing; upload the file again from the beginning.",
+    );
     must(
       /^[A-Za-z0-9+/]*={0,2}$/.test(base64) && base64.length % 4 === 0,
-      '"base64" has the bytes of the part.',
+      'The field "base64" must contain the bytes of this part of the file.',
     );
     const part = atob(base64);
-    must(offset + part.length <= RELEASE_BYTES_MAX, `A release has at most ${RELEASE_BYTES_MAX} bytes.`);
+    must(offset + part.length <= RELEASE_BYTES_MAX, `A release can have at most ${RELEASE_BYTES_MAX} bytes.`);
     this.#uploads.set(upload, before.slice(0, offset) + part + before.slice(offset + part.length));
     for (const oldest of this.#uploads.keys())
       if (this.#uploads.size > UPLOADS_MAX) this.#uploads.delete(oldest);
@@ -35,7 +38,7 @@ export class RolloutBridge {
 
   add({ upload }: FieldsOf<"release/add">): Promise<unknown> {
     const bytes = this.#uploads.get(upload);
-    must(bytes !== undefined, "No part of that file is here; send it again from its beginning.");
+    must(bytes !== undefined, "The gateway has no part of that file; upload it again from the beginning.");
     this.#uploads.delete(upload);
     return this.#service.addRelease(Uint8Array.from(bytes, (char) => char.charCodeAt(0)));
   }

@@ -36,13 +36,13 @@ export function watched(
   const { sinceMs, firmware, policy } = rollout;
   const failed = (problem: string): Report => ({ phase: "failed", problem });
   // By its hello, which is on the disk before it is served; its update status may have died with a box.
-  if (`${row.app} ${row.version}` !== firmware) return failed(`It runs ${row.version} again.`);
-  if (row.stopped) return failed("Its app has stopped.");
+  if (`${row.app} ${row.version}` !== firmware) return failed(`The device is running ${row.version} again.`);
+  if (row.stopped) return failed("The device's app has stopped.");
   const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
   // Where it crashed before as well, the counts decide.
   if (after.crash !== undefined && before?.crash === undefined) return failed(after.crash);
   if (before?.mean !== undefined && after.mean === undefined)
-    return failed(`It tells no ${policy.metric?.name} any more.`);
+    return failed(`The device has stopped reporting ${policy.metric?.name}.`);
   return { phase: "updated", after };
 }
 

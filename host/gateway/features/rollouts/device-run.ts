@@ -95,7 +95,7 @@ export class DeviceRun {
     if (report.phase === "restarting" || report.phase === "trial")
       return this.#waitedMs < policy.patienceMs + TRIAL_MS
         ? report
-        : { ...report, phase: "failed", problem: "It has not come back from its restart." };
+        : { ...report, phase: "failed", problem: "The device did not reconnect after its restart." };
     // It has delayed one wave, and goes on beside the later ones; after a pause it is waited for anew.
     const isLate = report.settled === step - 1 || this.#waitedMs >= policy.patienceMs;
     return isLate ? { ...report, settled: step } : report;
@@ -110,7 +110,7 @@ export class DeviceRun {
       return { ...report, ...watched(queries, row, rollout, report.before), settled };
     // A sleeper gets one more watch to wake in.
     if (this.#waitedMs < 2 * policy.watchMs + SILENT_MS) return report;
-    return { ...report, phase: "failed", problem: "It has fallen silent." };
+    return { ...report, phase: "failed", problem: "The device has stopped sending messages." };
   }
 
   #revert({ step: settled, sequence, policy }: Rollout, report: Report): Report {

@@ -47,7 +47,7 @@ export class RolloutDriver {
     this.#alarm ??= this.#host.clock.alarm(afterMs, async () => {
       // A store that does not answer has its own alert.
       await this.#round().catch((error: unknown) => {
-        if (!this.#isClosed) this.#host.logger.warn("a round of the rollouts is repeated", { error });
+        if (!this.#isClosed) this.#host.logger.warn("a rollout step failed and will be retried", { error });
       });
       this.#alarm = undefined;
       if (this.#driven.size > 0) this.wake(ROUND_MS);

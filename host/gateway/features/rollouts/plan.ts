@@ -48,10 +48,10 @@ export function runs({ app, firmware }: DeviceSummary, { name, sequence }: KeptR
 
 /** What the board would refuse, said before any device is touched. */
 export function whyNot({ firmware, board }: DeviceSummary, release: KeptRelease): string | undefined {
-  if (firmware === undefined) return "takes no updates: flash it once with --trust KEY";
+  if (firmware === undefined) return "does not accept updates: flash it once with --trust KEY";
   if (firmware.keyId !== keyIdOf(release.key))
-    return `trusts another key: sign with the one that begins with ${firmware.keyId}`;
-  if (!release.boards.includes(board)) return `is a ${board}: make the release for that board too`;
+    return `trusts a different key: sign the release with the key that begins with ${firmware.keyId}`;
+  if (!release.boards.includes(board)) return `is a ${board}: build the release for that board too`;
   if (firmware.sequence >= release.sequence)
     return "runs a release that was built later: revert its rollout, or run `tardi release` again for this version";
   return undefined;
@@ -64,12 +64,12 @@ export function whyAsk(
   kept: readonly KeptRelease[],
 ): string | undefined {
   if (device.app !== release.name)
-    return `runs ${device.app}, not ${release.name}: say --force if you mean it`;
+    return `runs ${device.app}, not ${release.name}: add --force to install it anyway`;
   if (isLower(release.version, device.version))
-    return `runs ${device.version}, and ${release.version} is a lower version: say --force if you mean it`;
+    return `runs ${device.version}, and ${release.version} is a lower version: add --force to install it anyway`;
   const { capabilities } = kept.find((one) => runs(device, one)) ?? release;
   const gained = release.capabilities.filter((one) => !capabilities.includes(one));
   return gained.length === 0
     ? undefined
-    : `would gain the use of ${gained.join(", ")}: say --force if you mean it`;
+    : `would gain the capabilities ${gained.join(", ")}: add --force to allow that`;
 }

@@ -14,24 +14,27 @@ export function policyOf(given: Partial<RolloutPolicy>): RolloutPolicy {
     Array.isArray(waves) &&
       waves.length <= WAVES_MAX &&
       waves.every((one, at) => isIn(one, 0, 100) && one > (waves[at - 1] ?? 0)),
-    `Waves are up to ${WAVES_MAX} rising percentages, such as 5,10,50.`,
+    `Waves must be at most ${WAVES_MAX} increasing percentages, such as 5,10,50.`,
   );
   must(
     isIn(watchMs, 1000, WEEK_MS) && isIn(patienceMs, 1000, WEEK_MS),
-    "Watch and patience last a second to a week.",
+    "The watch and patience times must be between a second and a week.",
   );
-  must(Number.isInteger(failuresMax) && failuresMax >= 0, "Failures are counted in devices, from 0.");
+  must(
+    Number.isInteger(failuresMax) && failuresMax >= 0,
+    "The allowed failures must be a whole number of devices, 0 or more.",
+  );
   must(
     metric === undefined || isIn(metric?.percent, 0, 1e6),
-    "A metric has a name, and the percent by which it may change.",
+    "The metric needs a name, and the percentage by which it may change.",
   );
   must(
     hours === undefined || areHours(hours),
-    "Hours are two times such as 02:00 and 05:00, and a zone such as Europe/Berlin.",
+    "The hours must be two times such as 02:00 and 05:00, with a time zone such as Europe/Berlin.",
   );
   must(
     hours === undefined || hours.from !== hours.to,
-    "The hours end when they begin. Give a later end, or no hours to send at any time.",
+    "The hours start and end at the same time. Give a later end, or omit the hours to send at any time.",
   );
   return {
     ...{ waves, watchMs, patienceMs, failuresMax },

@@ -62,11 +62,12 @@ export class RolloutRequests implements RolloutService {
     // Before a stranger's file reaches the compiler.
     must(
       this.#host.queries.devices().some(({ firmware }) => firmware?.keyId === keyId),
-      `No device trusts the key ${keyId} that signed it. Sign with theirs, or flash them once with --trust.`,
+      `No device trusts the key ${keyId} that signed this release. Sign it with the key that they trust, ` +
+        "or flash them once with --trust.",
     );
     must(
       !kept.some(({ name, sequence }) => name === release.name && sequence === release.sequence),
-      `Another release of ${release.name} has the sequence number ${release.sequence}; make this one anew.`,
+      `Another release of ${release.name} already has the sequence number ${release.sequence}; build this one again.`,
     );
     await Promise.all(release.boards.map((board) => this.#tools.prepare(file, board)));
     if (kept.length >= RELEASES_MAX) {
@@ -74,7 +75,7 @@ export class RolloutRequests implements RolloutService {
       const unused = kept.findLast(({ id, devices }) => devices === 0 && !named.includes(id));
       must(
         unused !== undefined,
-        `A site keeps ${RELEASES_MAX} releases, and all are in use: update older devices first.`,
+        `A site keeps at most ${RELEASES_MAX} releases, and all are in use: update the devices with older releases first.`,
       );
       await this.#store.removeRelease(unused.id);
     }
@@ -122,12 +123,12 @@ export class RolloutRequests implements RolloutService {
     });
     must(
       unfit.length === 0,
-      `${unfit[0]}${unfit.length > 1 ? ` ${unfit.length - 1} more cannot take it either.` : ""}`,
+      `${unfit[0]}${unfit.length > 1 ? ` ${unfit.length - 1} more devices cannot be updated either.` : ""}`,
     );
     const metrics = new Set(devices.flatMap((device) => device.metrics.map(({ name }) => name)));
     must(
       policy.metric === undefined || metrics.has(policy.metric.name),
-      `${target} has no such metric, but ${[...metrics].join(", ")}.`,
+      `${target} has no such metric. Its metrics are: ${[...metrics].join(", ")}.`,
     );
     const { devices: order, ends } = planOf(devices, policy.waves);
     const comparison = await this.#comparison(release, kept, devices);
@@ -179,7 +180,7 @@ export class RolloutRequests implements RolloutService {
       await this.#mustBeFree(devices, list);
       must(
         list.filter(isOpen).length < ROLLOUTS_MAX,
-        `${ROLLOUTS_MAX} rollouts are under way; wait for one to end.`,
+        `${ROLLOUTS_MAX} rollouts are already under way; wait for one to finish.`,
       );
       oldest = list.length < ROLLOUTS_MAX ? undefined : list.findLast((one) => !isOpen(one));
       await this.#store.putPlan(fresh.plan, devices);
@@ -196,7 +197,7 @@ export class RolloutRequests implements RolloutService {
       const taken = (await this.#store.devices(other)).find((device) => wanted.has(device));
       must(
         taken === undefined,
-        `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for its end, or revert it.`,
+        `${taken} is in rollout ${other.id}, which is ${other.state}. Wait for that rollout to finish, or revert it.`,
       );
     }
   }
@@ -209,7 +210,7 @@ export class RolloutRequests implements RolloutService {
     if (devices.length > 0) return devices;
     throw new TardigradeError(
       "DEVICE_UNKNOWN",
-      `There is no device "${target.slice(0, 40)}"; a group is tag:NAME.`,
+      `There is no device "${target.slice(0, 40)}"; to update a group, write tag:NAME.`,
     );
   }
 

@@ -18,7 +18,8 @@ export function rollouts(shared: Store | undefined, tools: ReleaseTools | undefi
       if (tools === undefined || (host.ownership.isShared && shared === undefined))
         throw new TardigradeError(
           "REQUEST_INVALID",
-          "Rollouts need the gateway's option releases, and transactions where several share devices.",
+          "Rollouts need a gateway that is opened with the option `releases`, and also `transactions` if " +
+            "several gateways share devices.",
         );
       opened ??= import("./open-rollouts.ts")
         .then(({ openRollouts }) => openRollouts(host, shared ?? FOLDER, tools))

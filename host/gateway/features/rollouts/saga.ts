@@ -42,7 +42,8 @@ export function advanced(
     return stop("reverting", `${failed.length} of ${ends[wave]} failed. ${first[0]}: ${first[1].problem}`);
   if (!isSettled) return undefined;
   const updated = all.filter(({ phase }) => phase === "updated");
-  if (updated.length === 0) return stop("paused", "no device runs it, so it cannot be judged.");
+  if (updated.length === 0)
+    return stop("paused", "no device runs the release, so the wave cannot be evaluated.");
   if (state === "updating") return moved(rollout, "watching", nowMs);
   const worse = whatIsWorse(rollout, updated);
   if (worse !== undefined) return stop("reverting", worse);

@@ -7,9 +7,9 @@ import type { Report, Rollout } from "./records.ts";
 const PROBLEMS_MAX = 20;
 /** Of devices for which their wave has stopped waiting. */
 const LATE: Partial<Record<DevicePhase, string>> = {
-  waiting: "It was away, and has not got the release.",
-  sending: "It has only a part of the release.",
-  held: "Its app holds the update off.",
+  waiting: "The device was offline and has not received the release.",
+  sending: "The device has received only part of the release.",
+  held: "The device's app is postponing the update.",
 };
 
 interface Known {
@@ -35,7 +35,7 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
   const isWaiting = hours !== undefined && state === "updating" && !isInHours(policy, nowMs);
   return {
     ...{ id, firmware, target, by, startedMs, state, sinceMs, watchMs, wave, waves },
-    reason: isWaiting ? `It goes on at ${hours.from} (${hours.zone}).` : rollout.reason,
+    reason: isWaiting ? `The rollout continues at ${hours.from} (${hours.zone}).` : rollout.reason,
     comparison: rollout.comparison,
     problems: problems.slice(0, PROBLEMS_MAX),
   };
@@ -45,6 +45,6 @@ function problemOf({ phase, settled, problem }: Report, state: Rollout["state"])
   // Asking again would not help such a board.
   if (problem === ERRORS.UPDATE_NO_WAY_BACK.help) return problem;
   if (state === "reverted" && phase !== "reverted")
-    return `${problem ?? "It was away, or held it off."} It may still run the release: revert again later.`;
+    return `${problem ?? "The device was offline, or postponed the rollback."} It may still run the release: revert again later.`;
   return problem ?? (settled === undefined ? undefined : LATE[phase]);
 }

@@ -97,7 +97,8 @@ export class NodeSession {
     if (this.#next > projection.applied) return { messages, next: this.#next, hasMore: false };
     if (this.#next < log.start) {
       const message =
-        "Readings were past store.retentionMb before the Sparkplug host took them; `tardi export` has them.";
+        "Retention (store.retentionMb) deleted readings from the log before they were sent to the " +
+        "Sparkplug host. You can still get them with `tardi export`.";
       monitor.report("FORWARD_BLOCKED", { component: "sparkplug", message });
     }
     const end = log.syncedEnd;

@@ -49,7 +49,7 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
           : `The host ${options.primaryHost} is not online.`;
       monitor.raise("sparkplug", {
         code: "FORWARD_BLOCKED",
-        message: `Readings for Sparkplug wait in the log. ${why}`,
+        message: `Readings cannot be sent to Sparkplug, and wait in the log. ${why}`,
       });
     };
     clock.alarm(0, begin);

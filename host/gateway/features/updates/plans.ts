@@ -38,7 +38,10 @@ export function ended(outcome: "refused" | "reverted", code: ErrorCode): UpdateO
   return {
     outcome,
     code,
-    message: code === "APP_TRAP" ? "The new app trapped on trial." : ERRORS[code].help,
+    message:
+      code === "APP_TRAP"
+        ? "The new app had a runtime error (a trap) during its trial period."
+        : ERRORS[code].help,
   };
 }
 

@@ -9,7 +9,10 @@ import { UpdateSender } from "./sender.ts";
 export function updates(host: GatewayHost): OpenFeature {
   const senders = new Map<string, UpdateSender>();
   const closing = () =>
-    new TardigradeError("UPDATE_BUSY", "The gateway closes; ask again, and the update goes on.");
+    new TardigradeError(
+      "UPDATE_BUSY",
+      "The gateway is shutting down; repeat the request later to continue the update.",
+    );
   let isClosed = false;
 
   /** A row of an earlier version does not say it before the device's next hello. */
@@ -31,11 +34,14 @@ export function updates(host: GatewayHost): OpenFeature {
     options.signal?.throwIfAborted();
     if (isClosed) throw closing();
     if (plan.sequence >>> 0 !== plan.sequence)
-      throw new TardigradeError("ARGUMENT", `${plan.sequence} is no sequence of a release: 0 to 4294967295.`);
+      throw new TardigradeError(
+        "ARGUMENT",
+        `${plan.sequence} is not a valid release sequence number, which must be 0 to 4294967295.`,
+      );
     host.ownership.mustServe(device);
     senders
       .get(device)
-      ?.fail(new TardigradeError("UPDATE_BUSY", `A later update of ${device} took this one's place.`));
+      ?.fail(new TardigradeError("UPDATE_BUSY", `This update of ${device} was replaced by a newer one.`));
     const sender = new UpdateSender({
       ...{ ...options, plan, clock: host.clock, firstRequest: host.random.u32() },
       send: (message) => {

@@ -59,11 +59,11 @@ export function unitOf({ kind, unit }: Component): string {
 /** Why the component cannot be set so; undefined when it can. */
 export function problemWith({ name, kind }: Component, value: Value): string | undefined {
   const within = (max: number): boolean => typeof value === "number" && value >= 0 && value <= max;
-  if (kind === "relay" && typeof value !== "boolean") return `${name} is a relay: say true or false`;
+  if (kind === "relay" && typeof value !== "boolean") return `${name} is a relay: use true or false`;
   if (kind === "led" && typeof value !== "boolean" && !within(100)) {
-    return `${name} is an LED: say true, false, or 0 to 100 percent`;
+    return `${name} is an LED: use true, false, or 0 to 100 percent`;
   }
-  if (kind === "servo" && !within(180)) return `${name} is a servo: say 0 to 180 degrees`;
+  if (kind === "servo" && !within(180)) return `${name} is a servo: use 0 to 180 degrees`;
   return isControl({ name, kind }) ? undefined : `${name} is a ${kind}, which cannot be set`;
 }
 
@@ -82,10 +82,12 @@ export function componentProblems(
     if (before.some((it) => it.name === name)) add(`there is another component "${name}"`);
     if (isReading(component)) {
       if (analog === undefined || pin !== undefined)
-        add(`a ${kind} is at an analog channel; say analog: 0 for A0`);
-      else if (before.some((it) => it.analog === analog)) add(`A${analog} is another component's`);
-    } else if (pin === undefined || analog !== undefined) add(`a ${kind} is at a digital pin; say pin: 13`);
-    else if (before.some((it) => it.pin === pin)) add(`pin ${pin} is another component's`);
+        add(`a ${kind} needs an analog channel, such as analog: 0 for A0`);
+      else if (before.some((it) => it.analog === analog))
+        add(`A${analog} is already used by another component`);
+    } else if (pin === undefined || analog !== undefined)
+      add(`a ${kind} needs a digital pin, such as pin: 13`);
+    else if (before.some((it) => it.pin === pin)) add(`pin ${pin} is already used by another component`);
     if (kind === "thermometer" && component.controller === undefined) {
       add(`a thermometer needs its controller, one of ${THERMOMETERS.join(", ")}`);
     }

@@ -89,10 +89,10 @@ export class FirmataBoard {
       this.#failed(codeOf(error, "SERIAL_LOST"), error?.message ?? `The port ${binding.port} was closed.`);
     });
     this.#wake(HANDSHAKE_MS, () => {
-      const what = `Nothing at ${binding.port} spoke Firmata for ${HANDSHAKE_MS / 1000} s`;
+      const what = `No Firmata board responded at ${binding.port} within ${HANDSHAKE_MS / 1000} s`;
       this.#failed(
         "FIRMATA_HANDSHAKE",
-        `${what}; flash StandardFirmata, or mend baud (${binding.baudRate}).`,
+        `${what}; flash StandardFirmata, or correct the baud rate (${binding.baudRate}).`,
       );
     });
     const isCurrent = (): boolean => this.#stream === stream;
@@ -174,9 +174,10 @@ export class FirmataBoard {
   }
 
   #command(command: string, args: Readonly<Record<string, Value>>): Value | undefined {
-    if (command !== "set") throw new TardigradeError("COMMAND_UNKNOWN", "There is only `set`.");
+    if (command !== "set")
+      throw new TardigradeError("COMMAND_UNKNOWN", "A Firmata board has only the command `set`.");
     const wanted = Object.entries(args);
-    if (wanted.length === 0) throw new TardigradeError("ARGUMENT", "Say what to set, such as lamp=true.");
+    if (wanted.length === 0) throw new TardigradeError("ARGUMENT", "Give a value to set, such as lamp=true.");
     if (this.#session === undefined) {
       throw new TardigradeError("COMMAND_FAILED", `${this.#options.binding.device} is not connected.`);
     }
@@ -184,7 +185,7 @@ export class FirmataBoard {
     const unset = wanted.filter(([name, value]) => !this.#set(name, value)).map(([name]) => name);
     this.#port.report(this.#states);
     if (unset.length > 0) {
-      const message = `${unset.join(", ")} could not be set: the board has no such pin, or it cannot be that.`;
+      const message = `${unset.join(", ")} could not be set: the board has no such pin, or the pin does not support that mode.`;
       throw new TardigradeError("COMMAND_FAILED", message);
     }
     return wanted.length === 1 ? wanted[0]?.[1] : undefined;

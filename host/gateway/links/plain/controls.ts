@@ -56,10 +56,11 @@ export async function runCommand(
     readonly withinMs: number;
   },
 ): Promise<Value | undefined> {
-  if (command !== "set") throw new TardigradeError("COMMAND_UNKNOWN", "There is only `set`.");
+  if (command !== "set")
+    throw new TardigradeError("COMMAND_UNKNOWN", "A third-party device has only the command `set`.");
   const wanted = Object.entries(args);
   if (wanted.length === 0 || device.waiting.length + wanted.length > WAITING_MAX) {
-    throw new TardigradeError("ARGUMENT", "Say what to set, such as power=true; few at a time.");
+    throw new TardigradeError("ARGUMENT", "Give one or a few values to set, such as power=true.");
   }
   await Promise.all(
     wanted.map(async ([state, value]) => {
@@ -77,7 +78,7 @@ export async function runCommand(
         if (!(await publish(host, device, { state, value, qos: 0 }, isWaiting))) {
           throw new TardigradeError(
             "ARGUMENT",
-            `${device.id} has no control "${state}" that takes ${String(value)}.`,
+            `${device.id} has no control "${state}" that accepts ${String(value)}.`,
           );
         }
       } catch (error) {
@@ -103,7 +104,9 @@ async function publish(
   if (packet === undefined) return false;
   const waitMs = device.downlinks.take(host.clock.monotonicMs());
   if (waitMs > 0) {
-    const message = `${device.name} was told ${device.decoder.publishPerDay} times in a day, which is what its network takes; again in ${Math.ceil(waitMs / 60_000)} min.`;
+    const message =
+      `${device.name} has reached its network's limit of ${device.decoder.publishPerDay} messages per ` +
+      `day; try again in ${Math.ceil(waitMs / 60_000)} min.`;
     throw new TardigradeError("RATE_LIMITED", message);
   }
   // A plugin may have taken its time.

@@ -21,7 +21,9 @@ export class DecodeQueue {
   /** `decode` never rejects. Throws QUEUE_FULL. */
   push(bytes: number, decode: () => Promise<void>): void {
     if (this.#waiting.length - this.#from >= WAITING_MAX || this.#bytes + bytes > WAITING_BYTES_MAX) {
-      const message = `${this.#waiting.length - this.#from} messages of ${this.#bytes} bytes wait for the decoder already; one was left out.`;
+      const message =
+        `A message was skipped, because ${this.#waiting.length - this.#from} messages (${this.#bytes} ` +
+        "bytes) are already waiting for the decoder.";
       throw new TardigradeError("QUEUE_FULL", message);
     }
     this.#bytes += bytes;

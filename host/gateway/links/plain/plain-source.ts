@@ -119,7 +119,7 @@ export class PlainSource implements ProxySource {
         throw new TardigradeError("LINK_DOWN", "The gateway is shutting down.");
       }
       if (payload.length > bytesMax) {
-        const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes; ${bytesMax} are read.`;
+        const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes, but the limit is ${bytesMax}.`;
         throw new TardigradeError("PAYLOAD_OVERSIZE", message);
       }
       const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
@@ -221,7 +221,7 @@ export class PlainSource implements ProxySource {
     if (isAwaited) device.port.reserve();
     if (isStoredHere) this.#measured(device, this.#timed(device, decoded, { isLate, waitedMs }));
     if (isStoredHere && decoded.unread !== undefined) {
-      const reason = "A payload has more values than a rule reads. Send them in several messages.";
+      const reason = "A payload has more values than a rule can read. Send them in several messages.";
       this.#host.discards.add({ sender: { device: id }, count: decoded.unread, unit: "reading", reason });
     }
     if (isAttended && !isRedelivered) this.#reported(device, decoded);
@@ -327,7 +327,10 @@ export class PlainSource implements ProxySource {
     if (lateCount > 0) port.cameLate?.(lateCount);
     if (isBulk) port.stored().catch(() => undefined);
     if (leftOut.length === 0) return;
-    const reason = `The device has ${metrics.size} metrics already, and there is no room for ${leftOut.slice(0, 3).join(", ")}${leftOut.length > 3 ? " and others" : ""}. Choose the metrics to keep with a rule under plain.rules.`;
+    const reason =
+      `The device already has the maximum of ${metrics.size} metrics, so these are not stored: ` +
+      `${leftOut.slice(0, 3).join(", ")}${leftOut.length > 3 ? " and others" : ""}. Choose the metrics ` +
+      "to keep with a rule under plain.rules.";
     this.#host.meter.count("tardigrade_plain_metrics_left_out_total", undefined, leftOut.length);
     this.#host.discards.add({ sender: { device: id }, count: leftOut.length, unit: "reading", reason });
     if (device.hasOverflowed) return;

@@ -127,7 +127,7 @@ class PluginCalls {
       const when = Number.isFinite(isolatedMs)
         ? `in ${isolatedMs} ms`
         : `after \`tardi recovery on plugin ${family}\``;
-      throw this.#counted("PLUGIN_ISOLATED", `it is left out; it is tried again ${when}`);
+      throw this.#counted("PLUGIN_ISOLATED", `it is disabled, and will be tried again ${when}`);
     }
     try {
       return await this.#policy.execute(async () => {
@@ -143,12 +143,12 @@ class PluginCalls {
     } catch (error) {
       const code = codeOf(error);
       if (code === "BULKHEAD_FULL")
-        throw this.#counted("QUEUE_FULL", `${QUEUE_MAX} messages wait for it already`);
+        throw this.#counted("QUEUE_FULL", `${QUEUE_MAX} messages are already waiting for it`);
       if (code === "BREAKER_OPEN") {
         const waitMs = Math.ceil(this.#breaker.waitMs);
         throw this.#counted(
           code,
-          `it failed ${FAILURES_MAX} times in a row; it is tried again in ${waitMs} ms`,
+          `it failed ${FAILURES_MAX} times in a row, and will be tried again in ${waitMs} ms`,
         );
       }
       const failure = this.#counted(code, error instanceof Error ? error.message : String(error), error);
@@ -163,7 +163,7 @@ class PluginCalls {
       this.#isolatedUntilMs = Number.POSITIVE_INFINITY;
       this.#supervised.note(
         "off",
-        `After ${failure.code} the plugin is left out until its restarts are switched on.`,
+        `The plugin failed with ${failure.code}, and stays disabled until its automatic restarts are turned on.`,
       );
     } else if (this.#breaker.state === "open") this.#opened(failure);
   }
@@ -176,13 +176,13 @@ class PluginCalls {
         restart: () =>
           this.#supervised?.note(
             "failed",
-            `The plugin keeps failing with ${failure.code}; it rests for ${OPEN_MS / 1000} s.`,
+            `The plugin keeps failing with ${failure.code}; it is paused for ${OPEN_MS / 1000} s.`,
           ),
         isolate: () => {
           this.#isolatedUntilMs = this.#options.clock.monotonicMs() + ISOLATED_MS;
           this.#supervised?.note(
             "limited",
-            `Restarts do not help; the plugin rests for ${ISOLATED_MS / 60_000} minutes.`,
+            `Restarts do not help; the plugin is paused for ${ISOLATED_MS / 60_000} minutes.`,
           );
         },
       },

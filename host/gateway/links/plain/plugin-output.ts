@@ -24,16 +24,16 @@ type Fields = Readonly<Record<string, unknown>>;
 export function decodedOf(answer: unknown, family: string): Decoded | undefined {
   if (answer === undefined || answer === null) return undefined;
   const { device: name, version, readings, states, presence } = fieldsOf(answer, "answer");
-  if (!isText(name, DEVICE_CHARS_MAX)) throw wrong("its device has no name that can be shown", name);
+  if (!isText(name, DEVICE_CHARS_MAX)) throw wrong("it returned a device without a printable name", name);
   const device = pluginDeviceId(family, name);
-  if (device === "") throw wrong("its device's name has no letter or digit", name);
+  if (device === "") throw wrong("it returned a device name without any letter or digit", name);
   if (
     version !== undefined &&
     !(isText(version, LIMITS.NAME_BYTES_MAX) && bytesOf(version) <= LIMITS.NAME_BYTES_MAX)
   )
-    throw wrong("its version is no short text", version);
+    throw wrong("it returned a version that is not a short string", version);
   if (presence !== undefined && typeof presence !== "boolean")
-    throw wrong("its presence is no boolean", presence);
+    throw wrong("it returned a presence that is not a boolean", presence);
   return {
     device,
     name,
@@ -50,13 +50,15 @@ export function decodedOf(answer: unknown, family: string): Decoded | undefined 
 export function publishOf(answer: unknown, allowed: readonly string[]): Publish | undefined {
   if (answer === undefined || answer === null) return undefined;
   const { topic, payload } = fieldsOf(answer, "answer");
-  if (!isText(topic, TOPIC_CHARS_MAX) || /[#+]/.test(topic)) throw wrong("it publishes on no topic", topic);
-  if (/^(?:tardi$|tardi\/|\$)/.test(topic)) throw wrong("it publishes where only the gateway may", topic);
+  if (!isText(topic, TOPIC_CHARS_MAX) || /[#+]/.test(topic))
+    throw wrong("it tried to publish without a valid topic", topic);
+  if (/^(?:tardi$|tardi\/|\$)/.test(topic))
+    throw wrong("it tried to publish on a topic that is reserved for the gateway", topic);
   if (!allowed.some((filter) => topicMatcher(filter)(topic)))
-    throw wrong("it publishes where `publish` does not let it", topic);
-  if (!(payload instanceof Uint8Array)) throw wrong("its payload is no bytes", payload);
+    throw wrong("it tried to publish on a topic that its `publish` setting does not allow", topic);
+  if (!(payload instanceof Uint8Array)) throw wrong("it returned a payload that is not bytes", payload);
   if (payload.length > PUBLISH_BYTES_MAX)
-    throw wrong(`it publishes more than ${PUBLISH_BYTES_MAX} bytes`, payload.length);
+    throw wrong(`it tried to publish more than ${PUBLISH_BYTES_MAX} bytes`, payload.length);
   return { topic, payload };
 }
 
@@ -78,7 +80,7 @@ function timed(readings: readonly DecodedReading[]): readonly DecodedReading[] {
     if (reading.metric !== MEASURED_AT) return timeMs === undefined ? [reading] : [{ ...reading, timeMs }];
     // Milliseconds until the year 5138; before 1973 they are a clock that was never set.
     if (!(reading.value > 1e11 && reading.value < 1e14))
-      throw wrong(`${MEASURED_AT} is no time in ms since 1970`, reading.value);
+      throw wrong(`${MEASURED_AT} is not a time in ms since 1970`, reading.value);
     timeMs = reading.value;
     return [];
   });
@@ -87,11 +89,11 @@ function timed(readings: readonly DecodedReading[]): readonly DecodedReading[] {
 function readingOf(item: unknown): DecodedReading {
   const { metric, unit, value } = fieldsOf(item, "reading");
   if (!isText(metric, LIMITS.METRIC_NAME_BYTES_MAX) || !METRIC.test(metric))
-    throw wrong("a metric's name is not of lower case letters, digits and hyphens", metric);
+    throw wrong("a metric name may contain only lower-case letters, digits and hyphens", metric);
   if (typeof unit !== "string" || unit.length > LIMITS.UNIT_BYTES_MAX || !UNIT.test(unit))
-    throw wrong("a unit is no UCUM", unit);
+    throw wrong("a unit is not in UCUM notation", unit);
   if (typeof value !== "number" || !Number.isFinite(value))
-    throw wrong(`the value of ${metric} is no number`, value);
+    throw wrong(`the value of ${metric} is not a number`, value);
   return { metric, unit, value };
 }
 
@@ -102,21 +104,21 @@ function stateOf(item: unknown): [string, Value] {
     typeof key !== "string" ||
     (typeof val !== "boolean" && typeof val !== "number" && typeof val !== "string")
   )
-    throw wrong("a state is no key and value", key);
+    throw wrong("a state is not a pair of key and value", key);
   const problem = problemOf(key, val);
   if (problem !== undefined || (typeof val === "string" && !val.isWellFormed()))
-    throw wrong("a state is none that a shadow takes", key);
+    throw wrong("a state has a key or value that a shadow cannot hold", key);
   return [key, val];
 }
 
 function listOf(list: unknown, countMax: number, what: string): readonly unknown[] {
-  if (!Array.isArray(list)) throw wrong(`its ${what} are no list`, list);
-  if (list.length > countMax) throw wrong(`it has more than ${countMax} ${what}`, list.length);
+  if (!Array.isArray(list)) throw wrong(`its ${what} are not a list`, list);
+  if (list.length > countMax) throw wrong(`it returned more than ${countMax} ${what}`, list.length);
   return list;
 }
 
 function fieldsOf(value: unknown, what: string): Fields {
-  if (typeof value !== "object" || value === null) throw wrong(`its ${what} is no record`, value);
+  if (typeof value !== "object" || value === null) throw wrong(`its ${what} is not a record`, value);
   return value as Fields;
 }
 

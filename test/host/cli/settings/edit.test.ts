@@ -74,12 +74,12 @@ describe("what the file would be refused for is refused with its words, and noth
     [{ "mqtt.port": 99_999 }, "settings: mqtt.port must be a whole number from 0 to 65535, not 99999"],
     [{ "mqtt.prot": 1 }, 'settings: unknown key "prot" in mqtt. Did you mean "port"?'],
     [{ "mqtt.mode": "external" }, "settings: mqtt.mode external needs mqtt.url"],
-    [{ "http.port": 2883 }, "settings: http.port 2883 is mqtt.port too; choose another"],
-    [{ "http.host": "0.0.0.0" }, "settings: http.host 0.0.0.0 is beyond this machine"],
+    [{ "http.port": 2883 }, "settings: http.port 2883 is the same as mqtt.port; choose another"],
+    [{ "http.host": "0.0.0.0" }, "settings: http.host 0.0.0.0 is reachable from other machines"],
     [{ "serial[7].port": "/dev/c" }, "The list has 2 entries"],
-    [{ data: "/elsewhere" }, "data is the folder in which settings are kept"],
-    [{ "__proto__.port": 1 }, "is no key"],
-    [{}, "There is no key to change"],
+    [{ data: "/elsewhere" }, "data cannot be changed here, because settings are stored in that folder"],
+    [{ "__proto__.port": 1 }, "is not a valid key"],
+    [{}, "Give at least one setting to change"],
   ])("%j", async (set, words) => {
     await expect(edit({ set })).rejects.toThrow(words);
     expect(readVersions(data).versions).toEqual([]);
@@ -157,5 +157,5 @@ test("a hundred versions are kept, and the one in force whatever its age", async
 test("a damaged file is named, with what to do", () => {
   const path = settingsPath(folder);
   writeFileSync(path, "{");
-  expect(() => readVersions(folder)).toThrow(`${path} is damaged, or of a later version.`);
+  expect(() => readVersions(folder)).toThrow(`${path} is damaged, or was written by a newer version.`);
 });

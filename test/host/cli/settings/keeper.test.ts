@@ -90,7 +90,7 @@ test("a start that fails is taken back, with an alert until the next version is 
   const { running, alerts } = gateway();
   const { stop } = one.follow(running);
   expect(alerts()).toEqual([
-    "CONFIG_TAKEN_BACK Version 1 of the settings (http.port) was taken back, and version 0 is in force: PORT_IN_USE Port 81 is taken.",
+    "CONFIG_TAKEN_BACK Version 1 of the settings (http.port) was rolled back, and version 0 is active: PORT_IN_USE Port 81 is taken.",
   ]);
   // Without a version on trial it is no setting's fault.
   expect(await one.failed(new Error("the disk"))).toBe(false);
@@ -119,7 +119,7 @@ test("a broker that was reached and is not any more takes back what changed it, 
   await followed(one, gateway(() => false).running);
   expect(readVersions(folder).versions[0]).toMatchObject({
     state: "taken back",
-    reason: { message: "the broker, which was reached before, is not any more (unreachable)" },
+    reason: { message: "the broker was reachable before the change, but is not now (unreachable)" },
   });
   expect((await one.begin()).config.mqtt.url).toBe("mqtt://a");
   // It is away by itself now, and neither its port nor another broker is to blame.

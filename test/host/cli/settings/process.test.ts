@@ -39,7 +39,9 @@ test("a taken port and a crash are taken back by themselves, and the gateway ser
     const set = [MAIN, "config", "set", "mqtt.port", String(port)];
     expect(await run(process.execPath, set, { cwd: folder })).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining(`CONFIG_TAKEN_BACK Version 1 was taken back: PORT_IN_USE Port ${port}`),
+      stderr: expect.stringContaining(
+        `CONFIG_TAKEN_BACK Version 1 was rolled back: PORT_IN_USE Port ${port}`,
+      ),
     });
     // The command ends when the version is taken back, which is before the gateway listens again.
     await until("it serves as before", () => ready === 2);

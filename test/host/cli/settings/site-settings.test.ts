@@ -76,7 +76,7 @@ test("a site's setting is checked where it is made, and two made at once both co
   const change = (box: typeof attic, set: Record<string, unknown>) =>
     editSite(box.file(), box.coordination, { set }, AUTHOR);
   await expect(change(attic, { "limits.devices": "many" })).rejects.toMatchObject({ code: "CONFIG_INVALID" });
-  await expect(change(attic, { "mqtt.port": 1 })).rejects.toThrow("belongs to one box");
+  await expect(change(attic, { "mqtt.port": 1 })).rejects.toThrow("is specific to one node");
   await Promise.all([change(attic, { "log.level": "warn" }), change(barn, { "alerts.thresholds": [] })]);
   expect((await readSiteVersions(attic.coordination)).versions.at(-1)?.overrides).toEqual({
     "log.level": "warn",

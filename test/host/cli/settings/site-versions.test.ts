@@ -133,11 +133,11 @@ test("a box that was away, or is new, takes up what is in force; one that dies o
 
 describe("what belongs to one box is refused for the site", () => {
   test.each([
-    ["mqtt.port", 1884, "mqtt.port belongs to one box"],
-    ["serial[0].baud", 9600, "serial[0].baud belongs to one box"],
-    ["http", null, "http holds http.host, which belongs to one box"],
-    ["mqtt", { url: "mqtt://a", port: 1 }, "mqtt holds mqtt.port, which belongs to one box"],
-    ["site", "farm", "site belongs to one box"],
+    ["mqtt.port", 1884, "mqtt.port is specific to one node"],
+    ["serial[0].baud", 9600, "serial[0].baud is specific to one node"],
+    ["http", null, "http contains http.host, which is specific to one node"],
+    ["mqtt", { url: "mqtt://a", port: 1 }, "mqtt contains mqtt.port, which is specific to one node"],
+    ["site", "farm", "site is specific to one node"],
   ])("%s", (key, value, words) => expect(() => requireShared(key, value)).toThrow(words));
 
   test.each([

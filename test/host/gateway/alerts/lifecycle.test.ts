@@ -75,13 +75,13 @@ test("a silence hides nobody else, and not before it begins", async () => {
   await pass(2 * MINUTE);
   expect(phone.lines()).toEqual(["firing 2 devices are silent: pot, pump"]);
   await expect(world.gateway.acknowledge("silent pump", { by: "ana" })).rejects.toThrow(
-    'in the alert "silent pot"',
+    'part of the alert "silent pot"',
   );
   for (const [wrong, says] of [
     [{ match: { device: "pmup" } }, 'did you mean "pump"'],
-    [{ match: { devices: "pump" } }, '"devices" is none'],
+    [{ match: { devices: "pump" } }, '"devices" is not valid'],
     [{ fromMs: world.clock.wallMs() / 1000 }, "milliseconds"],
-    [{ forMs: Number.NaN }, "a second to a year"],
+    [{ forMs: Number.NaN }, "between a second and a year"],
   ] as const)
     await expect(world.gateway.silence({ ...request, match: {}, ...(wrong as object) })).rejects.toThrow(
       says,
@@ -101,7 +101,7 @@ test("a receiver that is down gets all in order afterwards, and the others hear 
   await pass(2 * MINUTE);
   expect(mail.lines()).toEqual([
     ...["firing pot is silent", "firing pump is silent", "resolved pot is silent"],
-    ...["firing Alerts do not reach phone", "resolved Alerts do not reach phone"],
+    ...["firing Alerts cannot be delivered to phone", "resolved Alerts cannot be delivered to phone"],
   ]);
   expect(phone.lines()).toEqual(mail.lines());
 });

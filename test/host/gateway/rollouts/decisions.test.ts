@@ -43,7 +43,7 @@ test("another app, and more capabilities, must be meant", () => {
     ]);
   expect(ask({ sequence: 2 })).toBeUndefined();
   expect(ask({ name: "light" })).toContain("runs pump, not light");
-  expect(ask({ capabilities: ["adc", "pins"] })).toContain("gain the use of pins");
+  expect(ask({ capabilities: ["adc", "pins"] })).toContain("gain the capabilities pins");
 });
 
 test("versions are ordered as Semantic Versioning orders them", () => {

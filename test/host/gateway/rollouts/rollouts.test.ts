@@ -31,7 +31,7 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   fleet.dial = (id, isNew) => (isNew && id !== "b0" ? DIAL.traps : DIAL.well);
   await fleet.start();
   expect(await fleet.until("reverted")).toMatchObject({
-    reason: "Wave 2: 1 of 2 failed. b2: The new app trapped on trial.",
+    reason: "Wave 2: 1 of 2 failed. b2: The new app had a runtime error (a trap) during its trial period.",
     waves: [{ reverted: 1 }, { reverted: 1 }, { untouched: 1 }],
   });
   expect(fleet.versions).toEqual([OLD, OLD, OLD]);
@@ -104,7 +104,7 @@ test("and silence; the board is named, and reverted when it is back", async () =
   await fleet.until("watching");
   fleet.unplug("b0");
   expect(await fleet.until("reverted")).toMatchObject({
-    reason: expect.stringContaining("fallen silent"),
+    reason: expect.stringContaining("stopped sending messages"),
     problems: [{ device: "b0", problem: expect.stringContaining("may still run the release") }],
   });
   fleet.boards.get("b0")?.powerOn();
@@ -117,11 +117,11 @@ test("a canary that holds it off pauses the rollout; a later device is left out 
   const fleet = await RolloutFleet.of(2);
   fleet.dial = () => DIAL.holds;
   await fleet.start({ patienceMs: 5000 });
-  expect((await fleet.until("paused")).reason).toContain("cannot be judged");
+  expect((await fleet.until("paused")).reason).toContain("cannot be evaluated");
   fleet.dial = (id) => (id === "b1" ? DIAL.holds : DIAL.well);
   await fleet.steer("resume");
   expect((await fleet.until("done")).problems).toEqual([
-    { device: "b1", problem: "Its app holds the update off." },
+    { device: "b1", problem: "The device's app is postponing the update." },
   ]);
   expect(fleet.versions).toEqual([NEW, OLD]);
 });
@@ -134,7 +134,7 @@ test("nothing is sent before the owner's hours, and waiting for them uses no pat
   await fleet.start({ hours, patienceMs: 5000 });
   await fleet.clock.advance(10_000);
   expect(await fleet.newest()).toMatchObject({
-    reason: `It goes on at ${hours.from} (UTC).`,
+    reason: `The rollout continues at ${hours.from} (UTC).`,
     waves: [{ untouched: 1 }],
   });
   await fleet.until("done");
@@ -163,14 +163,14 @@ test("what cannot work is refused before a board is touched", async () => {
   const foreign = await releaseOf(2, { key: OTHER_KEY, boards: ["virtual"] });
   await expect(fleet.gateway.addRelease(foreign)).rejects.toThrow("No device trusts the key");
   for (const [wrong, message] of [
-    [{ target: "plain" }, "plain takes no updates"],
-    [{ target: "all" }, "a group is tag:NAME"],
+    [{ target: "plain" }, "plain does not accept updates"],
+    [{ target: "all" }, "to update a group, write tag:NAME"],
     [{ release: "x" }, 'no release "x"'],
-    [{ waves: [50, 10] }, "rising percentages"],
+    [{ waves: [50, 10] }, "increasing percentages"],
     [{ watch: 5 }, 'no setting "watch"'],
-    [{ metric: { name: "Count", percent: 5 } }, "no such metric, but count"],
+    [{ metric: { name: "Count", percent: 5 } }, "no such metric. Its metrics are: count"],
     [{ hours: { from: "02:00", to: "05:00", zone: "Berlin" } }, "Europe/Berlin"],
-    [{ hours: { from: "02:00", to: "02:00", zone: "UTC" } }, "end when they begin"],
+    [{ hours: { from: "02:00", to: "02:00", zone: "UTC" } }, "start and end at the same time"],
   ] as const)
     await expect(fleet.start(wrong as object)).rejects.toThrow(message);
   await expect(fleet.steer("pause", 7)).rejects.toThrow("no rollout 7");
@@ -181,7 +181,7 @@ test("over MQTT a part may come twice, and none may be missing", async () => {
   const bridge = new RolloutBridge((await RolloutFleet.of(1)).gateway);
   const part = (offset: number, end?: number) =>
     bridge.part({ upload: "u", offset, base64: Buffer.from(FILE.subarray(offset, end)).toString("base64") });
-  expect(() => part(100)).toThrow("A part of the file is missing");
+  expect(() => part(100)).toThrow("A part of the release file is missing");
   for (const offset of [0, 100, 0]) part(offset, offset === 0 ? 100 : undefined);
   expect(await bridge.add({ upload: "u" })).toMatchObject({ version: NEW });
 });

@@ -65,7 +65,7 @@ function majority({ host, alerting }: WatchParts, site: SiteAlerts): () => void 
       sinceMs: host.clock.wallMs() - MINUTE_MS,
       summary:
         names === ""
-          ? `Node ${gateway} cannot reach a majority of its site's store`
+          ? `Node ${gateway} cannot reach a majority of the site's nodes`
           : `Node ${gateway} cannot reach ${names}: the site is split, or they are down`,
     });
   };
@@ -161,7 +161,7 @@ function clocks(
       const offMs = Math.abs(leadMs - medianMs);
       if (offMs < MINUTE_MS / 2) findings.clear(`clock ${name}`);
       if (offMs <= MINUTE_MS) continue;
-      const summary = `The clock of box ${name} is ${duration(offMs)} ${leadMs > medianMs ? "ahead" : "behind"}`;
+      const summary = `The clock of node ${name} is ${duration(offMs)} ${leadMs > medianMs ? "ahead" : "behind"}`;
       findings.ofSite(`clock ${name}`, { code: "CLOCK_OFF", summary, gateway: name, explains: ["clock"] });
     }
   };
@@ -187,7 +187,7 @@ function copies({ clock, copies: log }: WatchParts["host"], findings: Findings):
         findings.ofBox(id, {
           ...{
             code: "COPY_BEHIND",
-            summary: `The copy on box ${gateway} is ${size(behindBytes)} behind, and does not gain`,
+            summary: `The replica on node ${gateway} is ${size(behindBytes)} behind and is not catching up`,
           },
           ...{ sinceMs: clock.wallMs() - BEHIND_MS, slackMs: BEHIND_MS, follows: [`disk-full@${gateway}`] },
         });

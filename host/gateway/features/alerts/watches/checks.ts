@@ -109,11 +109,11 @@ class Sensor implements Check {
       return {
         code: "READING_IMPOSSIBLE",
         ofMany,
-        summary: `cannot be ${quantity(this.#value, this.#unit)}`,
+        summary: `has the impossible value ${quantity(this.#value, this.#unit)}`,
         sinceMs: this.#impossibleMs,
       };
     if (this.#isStale(newestMs))
-      return { code: "READING_STALE", ofMany, summary: "has stopped coming", sinceMs: this.#timeMs };
+      return { code: "READING_STALE", ofMany, summary: "is no longer being reported", sinceMs: this.#timeMs };
     if (this.#isStuck)
       return {
         code: "READING_STUCK",

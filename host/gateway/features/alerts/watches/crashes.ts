@@ -45,7 +45,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
       return;
     }
     const code = errorCodeOf(row.stopped) ?? "ERROR_UNKNOWN";
-    const advice = `\`tardi command ${row.id} restart-app\` starts it.`;
+    const advice = `To start it, run \`tardi command ${row.id} restart-app\`.`;
     findings.ofDevice(id, row, {
       ...{
         ...OF_APP,
@@ -72,14 +72,14 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
     if (past.powerCutsMs.length < POWER_CUTS || forMs > RESETS_MS) return;
     findings.ofDevice(`resets ${row.id}`, row, {
       ...{ ...OF_BOARD, severity: "error", sinceMs: Math.round(clock.wallMs() - forMs) },
-      ...{ summary: `${nameOf(row)} restarts again and again`, ofMany: "restart again and again" },
+      ...{ summary: `${nameOf(row)} keeps restarting`, ofMany: "keep restarting" },
     });
   };
 
   const failed = (row: DeviceRow, { code, severity, message: cause }: DeviceError): void => {
     if (code === "RESTARTED" && severity === "critical") {
       pasts.of(row.id).resetMs = clock.monotonicMs();
-      const advice = "Read the device's errors: the crash log names what went wrong before.";
+      const advice = "Read the device's errors. Its crash log shows what went wrong before the restart.";
       findings.ofDevice(`resets ${row.id}`, row, {
         ...OF_BOARD,
         summary: `${nameOf(row)} has crashed`,
@@ -92,8 +92,8 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
       findings.ofDevice(`app ${row.id}`, row, {
         ...OF_APP,
         code,
-        summary: `The app of ${nameOf(row)} traps`,
-        ofMany: "have apps that trap",
+        summary: `The app of ${nameOf(row)} has runtime errors (traps)`,
+        ofMany: "have apps with runtime errors (traps)",
         cause,
       });
     }

@@ -19,9 +19,9 @@ export function idleRulesWatch({ host, findings, alerting, settings }: WatchPart
       for (const metric of Object.keys(values)) metrics.add(metric.toLowerCase());
       if (metrics.has(rule.metric.toLowerCase())) return undefined;
     }
-    if (metrics.size === 0) return "No device with readings has its device, tag or place.";
+    if (metrics.size === 0) return "No device with readings matches the rule's device, tag or place.";
     const near = nearest(rule.metric, [...metrics]);
-    return `None of its devices has the metric "${rule.metric}"${near ? `; did you mean "${near}"?` : "."}`;
+    return `None of the rule's devices has the metric "${rule.metric}"${near ? `; did you mean "${near}"?` : "."}`;
   };
   return {
     look: () => {
@@ -35,7 +35,11 @@ export function idleRulesWatch({ host, findings, alerting, settings }: WatchPart
         const sinceMs = before.get(id) ?? nowMs;
         idle.set(id, sinceMs);
         if (nowMs - sinceMs >= IDLE_MS)
-          findings.ofSite(id, { code: "RULE_IDLE", summary: `The rule ${rule.name} guards nothing`, cause });
+          findings.ofSite(id, {
+            code: "RULE_IDLE",
+            summary: `The alert rule ${rule.name} matches no readings`,
+            cause,
+          });
       }
       for (const [key, { code }] of findings.conditions.all())
         if (code === "RULE_IDLE" && !idle.has(key)) findings.clear(key);

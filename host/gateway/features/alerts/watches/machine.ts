@@ -29,8 +29,8 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
     pressure: ({ memoryFreeBytes, memoryBytes }) => (0.05 * memoryBytes) / memoryFreeBytes,
     finding: ({ memoryFreeBytes, memoryBytes, residentBytes }) => ({
       code: "MEMORY_LOW",
-      summary: `Memory is short: ${size(memoryFreeBytes)} of ${size(memoryBytes)} are available`,
-      ...(residentBytes > memoryBytes / 2 && { cause: `The gateway itself takes ${size(residentBytes)}.` }),
+      summary: `Memory is low: ${size(memoryFreeBytes)} of ${size(memoryBytes)} are available`,
+      ...(residentBytes > memoryBytes / 2 && { cause: `The gateway itself uses ${size(residentBytes)}.` }),
     }),
   },
   processor: {
@@ -39,9 +39,9 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
       Math.max(eventLoopDelayMs / 250, processShare / 0.95),
     finding: ({ eventLoopDelayMs = 0, processShare }) => ({
       code: "PROCESSOR_SHORT",
-      summary: `The processor is short: messages wait ${Math.round(eventLoopDelayMs)} ms for their turn`,
+      summary: `The CPU is overloaded: messages wait ${Math.round(eventLoopDelayMs)} ms before they are processed`,
       ...(processShare > EASED && {
-        cause: "The gateway itself takes a whole core: it gets more than it can do.",
+        cause: "The gateway itself uses a whole CPU core, because it receives more than it can process.",
       }),
     }),
   },
@@ -50,7 +50,7 @@ const SHORTAGES: Readonly<Record<string, Shortage>> = {
     pressure: ({ openFiles, openFilesMax }) => openFiles / (0.9 * openFilesMax || Number.NaN),
     finding: ({ openFiles, openFilesMax }) => ({
       code: "FILES_LOW",
-      summary: `File handles run out: ${openFiles} of ${openFilesMax} are open`,
+      summary: `File handles are running out: ${openFiles} of ${openFilesMax} are open`,
     }),
   },
 };

@@ -15,7 +15,7 @@ const RUN_MS = 5 * MINUTE_MS;
 const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
 /** Conditions that name a device are those of its port. */
 const OF_PORT = {
-  cause: "Its cable is out, the board is off, or another program has the port.",
+  cause: "The cable is unplugged, the board is off, or another program is using the port.",
   advice: "Check the cable; `tardi ports` lists what is plugged in.",
 };
 /** Every box raises these alike. They are one condition of the site, which the leader keeps. */
@@ -91,7 +91,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const known = findings.conditions.get(key);
     if (known !== undefined && code !== "PLUGIN_ISOLATED") return;
     findings.ofBox(component, {
-      ...{ code, summary: `The ${component} fails, and its messages are left out` },
+      ...{ code, summary: `The ${component} keeps failing, so its messages are skipped` },
       cause: known?.cause ?? (code === "PLUGIN_TIMEOUT" ? KINDS[code].cause : ERRORS[code].help),
       advice: KINDS.PLUGIN_TIMEOUT.advice,
       explains: [`rate ${code}`, "rate BREAKER_OPEN"],
@@ -107,7 +107,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       if (nowMs - failure.sinceMs < RUN_MS) continue;
       findings.ofSite(`receiver ${name}`, {
         code: "RECEIVER_FAILING",
-        summary: `Alerts do not reach ${name}`,
+        summary: `Alerts cannot be delivered to ${name}`,
         cause: failure.reason,
       });
     }

@@ -15,7 +15,7 @@ export function resourcesWatch({ findings }: WatchParts): Watch {
             ...{
               code: "STACK_LOW",
               group: "stack",
-              ofMany: "run out of stack",
+              ofMany: "are running out of stack",
               slackMs: 300_000,
               follows: [`app ${row.id}`],
             },

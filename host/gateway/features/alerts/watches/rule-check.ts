@@ -68,7 +68,7 @@ export class RuleCheck implements Check {
     if (rate === undefined || rate === 0) return rate === 0 ? "well" : undefined;
     return this.#finding(
       "BURN_RATE",
-      `is out of bounds ${Math.round(rate)} times as often as ${objective} % allow`,
+      `is outside its limits ${Math.round(rate)} times as often as the objective of ${objective} % allows`,
       nowMs,
     );
   }

@@ -108,8 +108,8 @@ export function silenceWatch(parts: WatchParts): Watch {
     const forMs = nowMs - (dropsMs[0] ?? 0);
     if (dropsMs.length < FLAPS || forMs > FLAP_WINDOW_MS || !stays) return;
     findings.ofDevice(id, row, {
-      ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "lose their connections again and again" },
-      summary: `${nameOf(row)} loses its connection again and again`,
+      ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "keep losing their connections" },
+      summary: `${nameOf(row)} keeps losing its connection`,
       sinceMs: Math.round(clock.wallMs() - forMs),
       follows: [...causesOf(row), `resets ${row.id}`],
     });
@@ -176,16 +176,20 @@ function differs(one: Patience, other: Patience): boolean {
 function whySilent({ values }: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
   const { battery } = values;
   if (battery?.unit === "%" && battery.value <= 20)
-    return { cause: `Its battery was at ${quantity(battery.value, "%")}.`, advice: "Change or charge it." };
+    return {
+      cause: `The device's battery was at ${quantity(battery.value, "%")}.`,
+      advice: "Replace or charge the battery.",
+    };
   const signal = Object.values(values).find(({ unit, value }) => unit === "dBm" && value <= -85);
   if (signal !== undefined)
     return {
-      cause: `Its signal was weak: ${quantity(signal.value, "dBm")}.`,
-      advice: "Move it or the access point.",
+      cause: `The device's signal was weak: ${quantity(signal.value, "dBm")}.`,
+      advice: "Move the device or the access point.",
     };
   if (isGone) return {};
   return {
-    cause: "It stopped speaking, and no connection ended: it is frozen, or out of radio range.",
-    advice: "Switch it off and on.",
+    cause:
+      "The device stopped sending without disconnecting, so it has probably hung or is out of radio range.",
+    advice: "Switch the device off and on.",
   };
 }

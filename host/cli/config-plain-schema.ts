@@ -1,0 +1,131 @@
+/** The section `plain` of tardigrade.yaml, which describes third-party devices. */
+import { Type } from "typebox";
+import { FAMILIES } from "../gateway/links/plain/families.ts";
+import { closed, oneOf, section, text, whole } from "./config-schema-parts.ts";
+
+const shortText = (description: string) => text(description, { pattern: "^[^\\u0000-\\u001f]{1,128}$" });
+const PLAIN_TOPIC = "^(?!tardi/)(?!\\$)[^#+\\s]{1,128}$";
+
+const PlainField = Type.Object(
+  {
+    path: Type.Optional(
+      shortText("Path of the value in a JSON payload, such as ENERGY.Power; * is a wildcard"),
+    ),
+    metric: Type.Optional(
+      shortText("Store the value as a reading of this metric; {1} stands for what the wildcard matched"),
+    ),
+    unit: Type.Optional(text("Unit of the reading, in UCUM notation", { pattern: "^[!-~]{1,8}$" })),
+    scale: Type.Optional(
+      Type.Number({ description: "Factor by which the value is multiplied", minimum: -1e12, maximum: 1e12 }),
+    ),
+    state: Type.Optional(shortText("Store the value as this reported state instead of as a metric")),
+    time: Type.Optional(
+      Type.Literal(true, {
+        description: "Use the value as the time of measurement: ISO 8601, or seconds or ms since 1970",
+      }),
+    ),
+  },
+  closed,
+);
+
+const PlainRule = Type.Object(
+  {
+    family: text("Prefix of the device ids, also shown as the devices' app name", {
+      pattern: "^[a-z0-9]{1,16}$",
+    }),
+    topic: text("MQTT topic to match, with {device} as one level, such as weather/{device}/state", {
+      pattern: PLAIN_TOPIC,
+    }),
+    fields: Type.Array(PlainField, {
+      maxItems: 64,
+      default: [],
+      description: "Values to extract from the payload",
+    }),
+    presence: Type.Optional(
+      Type.Object(
+        {
+          online: shortText("Payload that means that the device is online"),
+          offline: shortText("Payload that means that the device is offline"),
+        },
+        { ...closed, description: "Treat the payload as the device's online or offline status" },
+      ),
+    ),
+  },
+  closed,
+);
+
+const PlainControl = Type.Object(
+  {
+    family: text("Family of the devices to control, as named in their rule", { pattern: "^[a-z0-9]{1,16}$" }),
+    state: shortText("State that this control changes; {1} stands for the part of the name that varies"),
+    topic: text("Where to publish, such as weather/{device}/set", { pattern: PLAIN_TOPIC }),
+    on: Type.Optional(shortText("Payload to publish for true")),
+    off: Type.Optional(shortText("Payload to publish for false")),
+    payload: Type.Optional(
+      shortText("Payload to publish for other values, in which {value} is replaced by the value"),
+    ),
+  },
+  closed,
+);
+
+/** Valid MQTT, and nothing that is below tardi/ or everything. */
+const PLUGIN_FILTER = "^(?!tardi(?:/|$))(?!\\$)(?:\\+|[^#+/\\s]+)(?:/(?:\\+|[^#+/\\s]*))*(?:/#)?$";
+const filters = (description: string) =>
+  Type.Array(Type.String({ pattern: PLUGIN_FILTER, maxLength: 128 }), {
+    maxItems: 16,
+    default: [],
+    description,
+  });
+
+const PlainPlugin = Type.Object(
+  {
+    file: text("WebAssembly component file, from `tardi plugin build` or another tool"),
+    family: text("Name of the plugin, and prefix of its device ids", { pattern: "^[a-z0-9]{1,16}$" }),
+    filters: filters("MQTT topic filters of the messages that the plugin decodes, such as lora/+/up"),
+    publish: filters(
+      "Topic filters that the plugin may publish to, such as lora/+/down; if empty, it cannot publish",
+    ),
+    publishPerDay: Type.Optional(
+      whole("Maximum number of messages to one device per day, such as 10 on The Things Network", {
+        minimum: 1,
+        maximum: 1_000_000,
+      }),
+    ),
+    timeMs: whole("Time limit for one call of the plugin, in milliseconds", {
+      minimum: 1,
+      maximum: 10_000,
+      default: 50,
+    }),
+    memoryMb: whole("Memory limit of the plugin, in megabytes", { minimum: 1, maximum: 256, default: 16 }),
+  },
+  closed,
+);
+
+export const Plain = section(
+  {
+    families: Type.Array(
+      oneOf(FAMILIES, { description: "A device family, which is recognised by its topics" }),
+      {
+        maxItems: FAMILIES.length,
+        default: [],
+        description: "Built-in families of third-party devices to accept",
+      },
+    ),
+    rules: Type.Array(PlainRule, {
+      maxItems: 100,
+      default: [],
+      description: "Rules that decode the messages of other third-party devices",
+    }),
+    controls: Type.Array(PlainControl, {
+      maxItems: 100,
+      default: [],
+      description: "MQTT messages that change the states of those devices",
+    }),
+    plugins: Type.Array(PlainPlugin, {
+      maxItems: 16,
+      default: [],
+      description: "WebAssembly plugins that decode other message formats",
+    }),
+  },
+  "Third-party devices that send JSON or text over MQTT",
+);

@@ -1,0 +1,80 @@
+/** Descriptions of the commands' arguments, for `--help`. */
+
+const APP = "source file of the app, such as app.ts";
+const DEVICE = "id of the device";
+const TARGET = "id of a device, or tag:NAME for all devices with that tag";
+const SETTINGS = "settings as KEY=VALUE, such as fanOnC=27";
+const ALERT = "id of the alert, as `tardi alerts` shows it";
+const USER = "name of the user";
+const STORE_NODE = "id of the node";
+const BOARD_KEY = "first digits of the board's key, if several boards have this device id";
+const INVITATION = "the invitation that `tardi cluster invite` prints";
+
+/** Each key is a command's path, and its list describes that command's arguments in order. */
+export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
+  init: ["folder for the project"],
+  dev: [APP],
+  run: [APP],
+  build: [APP],
+  test: ["scenario files, or folders that contain them"],
+  inspect: ["an app.ts, an app.wasm or a release file", "a newer version to compare it with"],
+  flash: ["an app.ts, the name of a bundled app, or an image file"],
+  "wifi set": ["id under which the board connects to the gateway"],
+  "boards check": ["serial port of the adapter that is wired to the board"],
+  "key new": ["file for the private key"],
+  release: [APP],
+  update: [TARGET, "a release file, or the id of a release that `tardi rollout` lists"],
+  "config get": ["a setting or a section, such as mqtt.port or mqtt"],
+  "config set": ["a setting, such as mqtt.port", "its new value", "further pairs of key and value"],
+  "config apply": ["tag of the devices", SETTINGS],
+  "config unset": ["settings to reset, such as mqtt.port"],
+  "config rollback": ["a version that `tardi config history` lists"],
+  "cluster keys": ["folder to write the keys to"],
+  "cluster join": [INVITATION],
+  "cluster witness": [INVITATION],
+  "cluster add": [STORE_NODE],
+  "cluster remove": ["name or id of the node"],
+  "cluster transfer": ["id of the node that is to become the leader"],
+  "cluster snapshot": ["file to write"],
+  "cluster owners": ["ids of the devices to look up"],
+  "cluster get": ["key to read"],
+  "cluster put": ["key to write", "its new value"],
+  backup: ["file to write, such as today.tar.gz"],
+  restore: ["backup file, or the folder into which it was unpacked"],
+  "device rename": [DEVICE, "its new label"],
+  "device remove": [DEVICE],
+  "device tag": ["tag to add", "ids of the devices"],
+  "device untag": ["tag to remove", "ids of the devices"],
+  "device at": [DEVICE],
+  "device place": [DEVICE, "where it is installed"],
+  "device add": [DEVICE],
+  "device acl": ["file to write"],
+  "device rekey": [DEVICE],
+  "device revoke": [DEVICE],
+  command: [TARGET, "name of the command", "its arguments as KEY=VALUE, such as seconds=5"],
+  "shadow get": [DEVICE],
+  "shadow set": [TARGET, SETTINGS],
+  logs: ["id of a device (default: the whole site)"],
+  export: ["file to write"],
+  "plugin build": ["source file of the plugin"],
+  "plugin run": ["plugin file from `tardi plugin build`"],
+  health: ["id of a device (default: the gateway)"],
+  "alerts ack": [ALERT],
+  "alerts silence": [ALERT],
+  "alerts maintenance": [ALERT],
+  "alerts unsilence": ["id of the silence, as `tardi alerts` shows it"],
+  why: [ALERT],
+  trace: ["trace id of one message"],
+  forecast: [DEVICE, "name of the metric to forecast"],
+  "user add": [USER],
+  "user password": [USER],
+  "user role": [USER, "viewer, operator or admin"],
+  "user revoke": [USER],
+  "token add": ["name of the program that will use the token"],
+  "token revoke": ["id of the token, as `tardi token list` shows it"],
+  "enrol accept": [DEVICE, BOARD_KEY],
+  "enrol revoke": [DEVICE, BOARD_KEY],
+  "audit search": ["text to search for"],
+  "audit export": ["CSV file to write"],
+  gossip: ["ids of the devices to look up"],
+};

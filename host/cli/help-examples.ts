@@ -1,0 +1,83 @@
+/** What `--help` prints below a command's options. Each key is a command's path, and "" is `tardi` itself. */
+
+export const NOTES: Readonly<Record<string, string>> = {
+  "cluster status": `On a node of a site, the table has these columns:
+  box       name of the node
+  store     its role in the replicated store: "leads" (the leader),
+            "follows" (a follower), "witness", or "no answer"
+  copies    the state of its replica of the readings:
+              level            in sync with the other nodes
+              N MB behind      still catching up
+              fetches history  still copying older history
+              not heard        unreachable for replication
+              differs          its history differs, and could not be repaired
+              one copy since   its new readings are on its own disk only
+  devices   number of devices that it owns
+  forwards  whether it forwards the site's data to the upstream broker
+The exit code is 1 if the site has no majority.`,
+  "config history": `A version that is "in force" is the active one. A version that was "taken back"
+was rolled back, because a gateway did not run properly with it.`,
+};
+
+/** A test parses every line with the program, so that none goes out of date. */
+export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+  "": [
+    "tardi start          # try everything in simulation, without hardware",
+    "tardi init lamp      # create a firmware project in the folder lamp",
+    "tardi gateway run    # run a gateway with its dashboard",
+    "tardi help flash     # show the options and examples of one command",
+  ],
+  start: ["tardi start", "tardi start --gateways 3 --kill-gateway 20 --for 120"],
+  init: ["tardi init lamp"],
+  dev: ["tardi dev app.ts"],
+  run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
+  build: ["tardi build app.ts --out image", "tardi build app.ts --board pico --stats"],
+  test: ["tardi test", "tardi test lamp.test.yaml --board pico --junit junit.xml"],
+  inspect: ["tardi inspect app.ts", "tardi inspect lamp-1.0.0.wasm lamp-1.1.0.wasm"],
+  flash: [
+    "tardi flash app.ts --board pico --trust release.pub",
+    "tardi flash firmata --board uno --port /dev/ttyACM0",
+  ],
+  "wifi set": ["tardi wifi set cooler-01 --network Barn --gateway 192.0.2.5"],
+  "boards run": ["tardi boards run --image image --prefix lamp --count 3"],
+  "boards check": ["tardi boards check /dev/ttyUSB0 --quick"],
+  release: ["tardi release app.ts --key release.key"],
+  update: [
+    "tardi update lamp-01 lamp-1.1.0.wasm",
+    "tardi update tag:lamps lamp-1.1.0.wasm --waves 10,50 --hours 02:00-05:00",
+  ],
+  rollout: ["tardi rollout list", "tardi rollout revert 1"],
+  "gateway run": ["tardi gateway run --config /etc/tardigrade/tardigrade.yaml"],
+  "config get": ["tardi config get mqtt.port"],
+  "config set": [
+    "tardi config set mqtt.port 1884 log.level debug",
+    "tardi config set --site forward.url mqtt://cloud.example:1883",
+  ],
+  "config apply": ["tardi config apply greenhouses fanOnC=27"],
+  cluster: [
+    "tardi cluster invite        # prints the command to run on a new node",
+    "tardi cluster status",
+    "tardi cluster remove barn",
+  ],
+  backup: ["tardi backup today.tar.gz"],
+  restore: ["tardi restore today.tar.gz --data restored"],
+  devices: ["tardi devices --url mqtts://gateway.example:8883 --username ana"],
+  "device add": ["tardi device add lamp-01", "tardi device add plug --topic 'tele/plug/#'"],
+  "device tag": ["tardi device tag greenhouse-2 valve-01 valve-02"],
+  "device at": ["tardi device at pump-1 tuesday"],
+  command: ["tardi command greenhouse-01 water seconds=5", "tardi command tag:greenhouse-2 close-valve"],
+  "shadow set": ["tardi shadow set greenhouse-01 fanOnC=27"],
+  logs: ["tardi logs lamp-01", "tardi logs --text valve --from 2026-03-03 --no-follow"],
+  export: ["tardi export week.csv --device greenhouse-01 --resolution raw"],
+  "plugin run": ["tardi plugin run tank.wasm --topic tank/north/raw --hex 04b00e7401"],
+  "alerts ack": ["tardi alerts ack silent pump-1"],
+  "alerts silence": ["tardi alerts silence --tag barn --for 8h"],
+  "alerts maintenance": ["tardi alerts maintenance --for 2h"],
+  why: ["tardi why silent pump-1"],
+  forecast: ["tardi forecast", "tardi forecast tank-1 level --below 10"],
+  recovery: ["tardi recovery on app pump-01", "tardi recovery off link pump-01"],
+  "user add": ["tardi user add ana --role operator"],
+  "token add": ["tardi token add prometheus --role viewer --days 365"],
+  audit: ["tardi audit --failed", "tardi audit search water --device greenhouse-01 --on 2026-03-03"],
+  "world run": ["tardi world run --seed 7 --for 10m --nodes 5", "tardi world run --gateways 3 --copies"],
+};

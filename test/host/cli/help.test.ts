@@ -1,0 +1,53 @@
+import type { Command } from "commander";
+import { expect, test } from "vitest";
+import { EXAMPLES } from "../../../host/cli/help-examples.ts";
+import { buildProgram } from "../../../host/cli/main.ts";
+
+function descendantsOf(command: Command): readonly Command[] {
+  return command.commands.flatMap((child) => [child, ...descendantsOf(child)]);
+}
+
+/** Parses a command line without running the command, and returns what it printed. */
+async function parse(words: readonly string[]): Promise<string> {
+  let printed = "";
+  const write = (text: string) => {
+    printed += text;
+  };
+  const program = buildProgram((root) =>
+    root.exitOverride().configureOutput({ writeOut: write, writeErr: write, getOutHelpWidth: () => 80 }),
+  );
+  for (const command of descendantsOf(program)) if (command.commands.length === 0) command.action(() => {});
+  await program.parseAsync(words, { from: "user" }).catch((error) => {
+    if (error.exitCode !== 0) throw new Error(printed, { cause: error });
+  });
+  return printed;
+}
+
+test("the help lists commands in groups, one line each, and ends with examples", async () => {
+  const help = await parse(["--help"]);
+  expect(help).toMatch(/\nGet started:\n {2}start +run a demo[^\n]*\n {2}init /);
+  expect(help).not.toContain("\nCommands:");
+  expect(help).not.toMatch(/\n {3,}\S/);
+  expect(help).toMatch(/\nExamples:\n {2}tardi start/);
+});
+
+test("the help of cluster status explains the words in its table", async () => {
+  expect(await parse(["cluster", "status", "--help"])).toMatch(/level +in sync/);
+});
+
+test.each(Object.values(EXAMPLES).flat())("the example `%s` is a valid command line", async (line) => {
+  const words = line.replace(/\s+# .*/, "").split(" ");
+  expect(words[0]).toBe("tardi");
+  await parse(words.slice(1).map((word) => word.replaceAll("'", "")));
+});
+
+test("every command, argument and option has a description", () => {
+  const missing = descendantsOf(buildProgram()).flatMap((command) => [
+    ...(command.description() === "" ? [command.name()] : []),
+    ...command.registeredArguments
+      .filter((it) => it.description === "")
+      .map((it) => `${command.name()} ${it.name()}`),
+    ...command.options.filter((it) => !it.hidden && it.description === "").map(({ flags }) => flags),
+  ]);
+  expect(missing).toEqual([]);
+});
