@@ -18,7 +18,7 @@ import type { CopiesOptions } from "../gateway/copies/copies.ts";
 import { decodeFrame } from "../gateway/copies/frames.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock, Dispose, Logger, Meter } from "../io/seams.ts";
-import { claimSlot, releaseSlot } from "./site/node-slot.ts";
+import { claimSlot } from "./site/node-slot.ts";
 import type { CopiesAccess, Handover, SiteAccess } from "./site/site-access.ts";
 
 const PREFIX = "gateways/";
@@ -61,7 +61,14 @@ export async function openCopies(
     { coordination, clock },
     { gateway, transport, handover, address: address ?? `${listen.host}:${transport.port}` },
   );
-  const slot = claimSlot({ coordination, clock, random }, { gateway, data });
+  const slot = claimSlot({
+    coordination,
+    clock,
+    random,
+    gateway,
+    data,
+    names: () => copyingGateways(coordination),
+  });
   return {
     copies: { gateway, transport: others.transport, peers: () => others.numbers, slot: slot.get },
     elect: (signal) =>
@@ -94,7 +101,6 @@ export async function announceCopies(
 /** Nobody waits for its copies any more. */
 export async function forgetCopies(coordination: Coordination, gateway: string): Promise<void> {
   await coordination.delete(PREFIX + gateway);
-  await releaseSlot(coordination, gateway);
 }
 
 /** On the transport; two names of a site that have the same are not heard of before 2^32 pairs. */

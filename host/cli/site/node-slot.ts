@@ -13,19 +13,27 @@ import type { Clock, Dispose, Random } from "../../io/seams.ts";
 
 const PREFIX = "slots/";
 const FILE = "slot";
+const utf8 = new TextEncoder();
+
+export interface SlotParts {
+  readonly coordination: Pick<Coordination, "list" | "compareAndSet">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly gateway: string;
+  /** The data folder. */
+  readonly data: string;
+  /** Lists the nodes of the site. */
+  readonly names: () => Promise<readonly string[]>;
+}
 
 /**
  * The slot belongs to the data folder: a node with a new disk does not know which boots its predecessor used,
  * so it takes another slot. Until its first claim is answered, it uses the slot that it asks for first.
  */
-export function claimSlot(
-  {
-    coordination,
-    clock,
-    random,
-  }: { readonly coordination: Coordination; readonly clock: Clock; readonly random: Random },
-  { gateway, data }: { readonly gateway: string; readonly data: string },
-): { readonly get: () => number; readonly close: Dispose } {
+export function claimSlot({ coordination, clock, random, gateway, data, names }: SlotParts): {
+  readonly get: () => number;
+  readonly close: Dispose;
+} {
   const path = join(data, FILE);
   const noted = readText(path);
   const [number, name, folder] = noted?.split(" ") ?? [];
@@ -36,28 +44,29 @@ export function claimSlot(
   const close = untilDone(clock, async () => {
     const taken = await slotsOf(coordination);
     const all = Array.from({ length: SLOTS - 1 }, (_, step) => 1 + ((slot - 1 + step) % (SLOTS - 1)));
-    const wanted = all.find((one) => taken.get(one) === holder) ?? all.find((one) => !taken.has(one));
+    const members = await names();
+    // A removed node may still store behind a partition, so its slot is taken only when no other is left.
+    const isAbandoned = (one: number): boolean =>
+      !members.some((member) => member !== gateway && taken.get(one)?.startsWith(`${member} `));
+    const wanted =
+      all.find((one) => taken.get(one) === holder) ??
+      all.find((one) => !taken.has(one)) ??
+      all.find(isAbandoned);
     if (wanted === undefined) throw new Error(`A site has at most ${SLOTS - 1} nodes.`);
-    const value = new TextEncoder().encode(holder);
-    if (!taken.has(wanted) && !(await coordination.compareAndSet(PREFIX + wanted, undefined, value)))
+    const before = taken.get(wanted);
+    const expected = before === undefined ? undefined : utf8.encode(before);
+    if (
+      before !== holder &&
+      !(await coordination.compareAndSet(PREFIX + wanted, expected, utf8.encode(holder)))
+    )
       throw new Error("Another node has just claimed the slot.");
     slot = wanted;
     if (noted !== `${slot} ${holder}`) writeFileSync(path, `${slot} ${holder}`, { flush: true });
-    await releaseSlot(coordination, gateway, slot);
   });
   return { get: () => slot, close };
 }
 
-export async function releaseSlot(
-  coordination: Coordination,
-  gateway: string,
-  except?: number,
-): Promise<void> {
-  for (const [slot, holder] of await slotsOf(coordination))
-    if (holder.startsWith(`${gateway} `) && slot !== except) await coordination.delete(PREFIX + slot);
-}
-
-async function slotsOf(coordination: Coordination): Promise<ReadonlyMap<number, string>> {
+async function slotsOf(coordination: SlotParts["coordination"]): Promise<ReadonlyMap<number, string>> {
   const entries = await coordination.list(PREFIX);
   return new Map(
     entries.map(({ key, value }) => [Number(key.slice(PREFIX.length)), new TextDecoder().decode(value)]),
