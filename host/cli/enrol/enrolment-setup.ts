@@ -33,6 +33,6 @@ export async function openEnrolment(
   return {
     except,
     handshake: noiseInitiator(token),
-    registry: new Registry(shared ?? own, { clock, random }),
+    registry: new Registry(shared ?? own, { clock, random, copy: shared && own }),
   };
 }

@@ -4,6 +4,9 @@
  *   enrolment/board/<key>
  *   enrolment/code/<digest>
  *   enrolment/changed          another value after each change, upon which boxes read the list
+ *
+ * In a site the list is in the replicated store, which needs a majority. Storing readings must not, so each
+ * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Proof } from "../../io/noise.ts";
@@ -19,6 +22,9 @@ const DAY_MS = 86_400_000;
 const CODE_MS = 7 * DAY_MS;
 /** A box may die between a change and the word of it. */
 const STALE_MS = 60_000;
+const COPIED = "accepted/";
+/** An accepted board waits this long for the site's store before the node's own copy admits it. */
+const STORE_MS = 1_000;
 
 interface Code {
   readonly untilMs: number;
@@ -27,12 +33,22 @@ interface Code {
 
 export class Registry {
   readonly #store: Store;
+  readonly #copy: Store | undefined;
   readonly #clock: Clock;
   readonly #random: Random;
   #boards: Enrolled[] = [];
   #read: { readonly changed: string | undefined; readonly atMs: number } | undefined;
 
-  constructor(store: Store, { clock, random }: { readonly clock: Clock; readonly random: Random }) {
+  /** `copy` is on this node's disk, where `store` is the site's. */
+  constructor(
+    store: Store,
+    {
+      clock,
+      random,
+      copy,
+    }: { readonly clock: Clock; readonly random: Random; readonly copy?: Store | undefined },
+  ) {
+    this.#copy = copy;
     this.#store = store;
     this.#clock = clock;
     this.#random = random;
@@ -49,12 +65,14 @@ export class Registry {
       ({ standing, sinceMs }) => standing === "waiting" && sinceMs + DAY_MS < nowMs,
     );
     this.#read = { changed, atMs };
+    // A full disk must not keep this node from learning of a revocation. The next reading tries again.
+    this.#keepCopy().catch(() => undefined);
     return this.#boards;
   }
 
   /** A board has proved its key. */
   async admit(device: string, { key, codeDigest }: Pick<Proof, "key" | "codeDigest">): Promise<Enrolled> {
-    const stored = await this.#store.get(BOARDS + key);
+    const stored = await this.#entryOf(key);
     const known: Enrolled | undefined = stored === undefined ? undefined : JSON.parse(stored);
     if (known !== undefined && known.standing !== "waiting") return known;
     const waiting: Enrolled = { device, key, standing: "waiting", sinceMs: this.#clock.wallMs() };
@@ -100,6 +118,34 @@ export class Registry {
       undefined,
       JSON.stringify({ untilMs: this.#clock.wallMs() + CODE_MS }),
     );
+  }
+
+  async #entryOf(key: string): Promise<string | undefined> {
+    const asked = this.#store.get(BOARDS + key);
+    const copied = this.#copy?.get(COPIED + key);
+    const late = Promise.withResolvers<string>();
+    const useCopy = async (): Promise<string | undefined> => {
+      const isRevoked = this.#boards.some((board) => board.key === key && board.standing !== "accepted");
+      return isRevoked ? undefined : copied;
+    };
+    const stop = this.#clock.alarm(STORE_MS, async () => {
+      const entry = await useCopy();
+      if (entry !== undefined) late.resolve(entry);
+    });
+    const answered = asked.catch(async (error: unknown) => (await useCopy()) ?? Promise.reject(error));
+    return Promise.race([answered, late.promise]).finally(stop);
+  }
+
+  async #keepCopy(): Promise<void> {
+    const copy = this.#copy;
+    if (copy === undefined) return;
+    const accepted = this.#boards.filter(({ standing }) => standing === "accepted");
+    const wanted = new Map(accepted.map((board) => [COPIED + board.key, JSON.stringify(board)]));
+    for await (const [key, text] of entriesOf(copy, below(COPIED))) {
+      if (wanted.get(key) !== text) await copy.swap(key, text, wanted.get(key));
+      wanted.delete(key);
+    }
+    for (const [key, text] of wanted) await copy.swap(key, undefined, text);
   }
 
   /** A code does not take a name from the board that has it. */
