@@ -43,7 +43,7 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await page.screenshot({ path: "build/screenshots/firmware-1440.png" });
 
   await page.goto(`http://127.0.0.1:${rig.api.port}/#/insight`);
-  const picture = page.getByRole("img", { name: "What each callback reads and drives" });
+  const picture = page.getByRole("img", { name: "What each callback reads and controls" });
   await expect
     .poll(() => picture.evaluate((image: HTMLImageElement) => image.naturalWidth), { timeout: 60_000 })
     .toBeGreaterThan(0);

@@ -55,10 +55,10 @@ test("each question has its answer, and any metric is forecast", async () => {
     "<b>x</b>",
     "Disk full in 41 days.",
     "flow is 0.",
-    "Nothing is tuned",
+    "No setting is being tuned",
   ])
     await page.getByText(text).waitFor();
-  await page.getByRole("img", { name: "400 devices. Unwell: d7, d47, d87 and 8 more" }).waitFor();
+  await page.getByRole("img", { name: "400 devices. With problems: d7, d47, d87 and 8 more" }).waitFor();
   for (const [label, value] of Object.entries({ Device: "d1", Metric: "level", "Falls to": "-2.5" }))
     await page.getByLabel(label, { exact: true }).fill(value);
   await page.getByRole("button", { name: "Forecast" }).click();

@@ -108,7 +108,7 @@ test("a board that goes during maintenance of its place calls nobody, until that
   await expectUsable("alerts");
   expect((await csv("alerts")).map(({ state }) => state).sort()).toEqual(["acknowledged", "maintenance"]);
   await button("End maintenance of place Orchard").click();
-  await page.getByText("Unanswered alerts: 1").waitFor();
+  await page.getByText("Unacknowledged alerts: 1").waitFor();
 });
 
 test("filters, order and the place on the page survive Back", async () => {
@@ -141,7 +141,7 @@ test("one chart has two devices and units, their events and alerts, any range, a
   await sees("north-01: door-opened");
   await sees(`Alert: ${alertOf("south-02")?.summary}`);
   await button("2 y").click();
-  await sees(/17,00[0-9] points: hourly means/);
+  await sees(/17,00[0-9] points: hourly averages/);
   const times = (await csv("readings")).filter(({ device }) => device === "north-01").map(({ time }) => time);
   expect(new Set(times).size).toBe(times.length);
   expect(times.length).toBeGreaterThan(HOURS);

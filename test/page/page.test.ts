@@ -218,7 +218,7 @@ describe("an operator with an Uno", () => {
 
   test("the gateway's view shows latencies and links", async () => {
     const { page, context } = await open(tokens.viewer, "/gateway");
-    const sync = page.locator("tr", { hasText: "Sync of the log" });
+    const sync = page.locator("tr", { hasText: "Writing the log to disk" });
     await sync.locator("td").first().filter({ hasText: /ms$/ }).waitFor(WAIT);
     await page.locator('[data-link="uno-01"]').filter({ hasText: "online" }).waitFor(WAIT);
     await page.screenshot({ path: join(SHOTS, "gateway-links.png"), fullPage: true });
@@ -231,7 +231,7 @@ test("a viewer sees everything and can command nothing, on the page and behind i
   await shownValue(page, "temperature").filter({ hasText: "°C" }).waitFor(WAIT);
   expect(await page.getByRole("button", { name: "Run" }).isDisabled()).toBe(true);
   expect(await page.locator('[data-key="fanOnC"] input').isDisabled()).toBe(true);
-  expect(await page.getByText("Your role is viewer").count()).toBeGreaterThan(0);
+  expect(await page.getByText("Your role, viewer, is read-only").count()).toBeGreaterThan(0);
   const status = await page.evaluate(async () => {
     const body = JSON.stringify({ name: "water", args: { seconds: 1 } });
     const headers = { "content-type": "application/json" };
@@ -365,9 +365,12 @@ describe("the fleet", () => {
 
 describe("a site of three boxes", () => {
   const views = {
-    fleet: { hash: "/", says: "Only one copy since" },
-    gateway: { hash: "/gateway", says: "look after barn" },
-    device: { hash: "/device/gh-1", says: "It cannot move: it hangs at a serial port of attic." },
+    fleet: { hash: "/", says: "stored on only one node since" },
+    gateway: { hash: "/gateway", says: "Check barn" },
+    device: {
+      hash: "/device/gh-1",
+      says: "It cannot move to another node, because it is connected to a serial port of attic.",
+    },
   };
 
   test("shows a conflict of a shadow, and a click resolves it", async () => {
@@ -384,7 +387,7 @@ describe("a site of three boxes", () => {
     const conflict = page.locator('[data-conflict="fanOnC"]');
     await conflict.waitFor(WAIT);
     await page.screenshot({ path: join(SHOTS, "shadow-conflict.png"), fullPage: true });
-    await conflict.getByRole("button", { name: "Take 26 from attic" }).click();
+    await conflict.getByRole("button", { name: "Use 26 from attic" }).click();
     await conflict.waitFor({ ...WAIT, state: "detached" });
     expect(shadow("gh-1").desired.fanOnC).toBe(26);
     await page.close();
@@ -419,12 +422,12 @@ describe("a site of three boxes", () => {
     const rowOf = (box: string) => page.locator(`[data-box="${box}"] td`).allTextContents();
     await page.locator("[data-box]").first().waitFor(WAIT);
     expect(await rowOf("attic")).toEqual([
-      "leads, forwards",
-      expect.stringMatching(/^one copy since .*[0-9]{2}:[0-9]{2}$/),
+      "leader, forwarding",
+      expect.stringMatching(/^not replicated since .*[0-9]{2}:[0-9]{2}$/),
       "2",
     ]);
-    expect(await rowOf("barn")).toEqual(["no answer", "not heard", "–"]);
-    expect(await rowOf("cellar")).toEqual(["follows", "3 MB behind", "2"]);
+    expect(await rowOf("barn")).toEqual(["no answer", "unreachable", "–"]);
+    expect(await rowOf("cellar")).toEqual(["follower", "3 MB behind", "2"]);
     await context.close();
   });
 });

@@ -36,7 +36,7 @@ test("one is set, shown with its origin, and taken back", async () => {
     await page.setViewportSize({ width: 360, height: 900 });
     const sideways = () => document.documentElement.scrollWidth - innerWidth;
     expect(await page.evaluate(sideways), "scrolls sideways").toBeLessThanOrEqual(0);
-    await page.getByRole("button", { name: "Back to the file alone" }).click();
+    await page.getByRole("button", { name: "Roll back to the configuration file" }).click();
     await level.getByText("default").waitFor(WAIT);
     expect(failures).toEqual([]);
   } finally {

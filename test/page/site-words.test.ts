@@ -20,24 +20,28 @@ describe("the sentence on top", () => {
   const two = ["attic", "barn"];
   const five = ["attic", "barn", "cellar", "shed", "yard"];
   test.each<[string, string, BoxesGiven]>([
-    ["good", "Three boxes, all level; any one may die.", {}],
+    ["good", "Three nodes, all in sync. Any one of them can fail without data loss.", {}],
     [
       "good",
-      "Two boxes, both level: nothing is lost if one dies, but without attic no device is served.",
+      "Two nodes, both in sync. No stored data is lost if one fails, but commands, settings and forwarding need attic.",
       { names: two },
     ],
-    ["good", "Two boxes and a witness, all level; any one may die.", { witness: "cellar" }],
+    [
+      "good",
+      "Two nodes and a witness, all in sync. Any one of them can fail without data loss.",
+      { witness: "cellar" },
+    ],
     [
       "warned",
-      "No answer from cellar: look there before another dies.",
+      "No answer from cellar: repair this before another node fails.",
       { witness: "cellar", silent: ["cellar"] },
     ],
-    ["plain", "Three boxes; behind, and catching up: barn 3 MB.", { behindBytes: { barn: 3_000_000 } }],
-    ["plain", "Three boxes; older history is still on its way to barn.", { lacksHistory: "barn" }],
-    ["warned", "No answer from barn: look there before another dies.", { silent: ["barn"] }],
+    ["plain", "Three nodes. Catching up: barn (3 MB behind).", { behindBytes: { barn: 3_000_000 } }],
+    ["plain", "Three nodes. Older history is still being copied to barn.", { lacksHistory: "barn" }],
+    ["warned", "No answer from barn: repair this before another node fails.", { silent: ["barn"] }],
     [
       "warned",
-      "No answer from barn and yard: look there before another dies.",
+      "No answer from barn and yard: repair this before another node fails.",
       {
         names: five,
         silent: ["barn", "yard"],
@@ -45,24 +49,32 @@ describe("the sentence on top", () => {
     ],
     [
       "warned",
-      "Only one copy since 14:02: look after barn.",
+      "New readings have been stored on only one node since 14:02. Check barn.",
       {
         names: two,
         silent: ["barn"],
         more: { attic: alone },
       },
     ],
-    ["warned", "Only one copy since 14:02: the others catch up.", { more: { attic: alone } }],
-    ["warned", "One box, one copy: let another join, by `tardi cluster invite`.", { names: ["attic"] }],
+    [
+      "warned",
+      "New readings have been stored on only one node since 14:02. The other nodes are catching up.",
+      { more: { attic: alone } },
+    ],
+    [
+      "warned",
+      "This site has one node, so its data is not replicated. Add a node with `tardi cluster invite`.",
+      { names: ["attic"] },
+    ],
     [
       "bad",
-      "No device is served, too few boxes answer: look after attic and barn.",
+      "No majority: readings are still stored, but commands, settings and forwarding wait. Check attic and barn.",
       {
         silent: ["attic", "barn"],
         leader: null,
       },
     ],
-    ["warned", "The boxes choose who leads; wait a moment.", { leader: null }],
+    ["warned", "The nodes are electing a leader. Wait a moment.", { leader: null }],
   ])("%s: %s", (mood, text, given) => {
     expect(siteWords(siteBoxes(given), NOW_MS)).toEqual({ mood, text });
   });
@@ -77,8 +89,8 @@ test("a box's copies", () => {
   const given = { silent: ["barn"], behindBytes: { cellar: 3_000_000 }, more: { attic: alone } };
   const { boxes } = siteBoxes(given);
   expect(boxes.map((box) => copiesWords(box, boxes, NOW_MS).text)).toEqual([
-    "one copy since 14:02",
-    "not heard",
+    "not replicated since 14:02",
+    "unreachable",
     "3 MB behind",
   ]);
 });
@@ -88,17 +100,19 @@ describe("a device", () => {
     placeWords(device("one", more), { own: "attic", site: siteBoxes(given), nowMs: NOW_MS }).text;
 
   test("is served here or there, and copied at those that are heard", () => {
-    expect(said({})).toBe("Served at attic, copied at barn and cellar.");
-    expect(said({ servedBy: "barn" }, { silent: ["cellar"] })).toBe("Served at barn, copied at attic.");
-    expect(said({ servedBy: "barn" }, { silent: ["barn"] })).toBe("Served at barn, which does not answer.");
-    expect(said({}, { silent: ["barn", "cellar"] })).toBe("Served at attic, copied nowhere now.");
-    expect(said({}, { silent: ["barn", "cellar"], leader: null })).toMatch(/^Served nowhere:/);
-    expect(said({}, { more: { attic: alone } })).toBe("Served at attic, and copied nowhere since 14:02.");
+    expect(said({})).toBe("Served by attic, replicated to barn and cellar.");
+    expect(said({ servedBy: "barn" }, { silent: ["cellar"] })).toBe("Served by barn, replicated to attic.");
+    expect(said({ servedBy: "barn" }, { silent: ["barn"] })).toBe("Served by barn, which does not answer.");
+    expect(said({}, { silent: ["barn", "cellar"] })).toBe(
+      "Served by attic, and not replicated at the moment.",
+    );
+    expect(said({}, { silent: ["barn", "cellar"], leader: null })).toMatch(/^The site has no majority\./);
+    expect(said({}, { more: { attic: alone } })).toBe("Served by attic, and not replicated since 14:02.");
   });
 
   test("at a port stays where it hangs", () => {
     expect(said({ servedBy: "barn", hangsAt: "barn" })).toBe(
-      "Served at barn, copied at attic and cellar. It cannot move: it hangs at a serial port of barn.",
+      "Served by barn, replicated to attic and cellar. It cannot move to another node, because it is connected to a serial port of barn.",
     );
   });
 });
@@ -118,10 +132,14 @@ describe("gateways that are no boxes", () => {
     const barn = { gateway: "barn", isHeard: true, behindBytes: 0 };
     const cellar = { gateway: "cellar", isHeard: false, behindBytes: 5 };
     expect(wordsOf(undefined)).toBeUndefined();
-    expect(wordsOf(shared)).toBe("Two boxes, no copies: what one stored is lost with its disk.");
-    expect(wordsOf({ ...shared, copies: [barn] })).toBe("Two boxes, all level; any one may die.");
+    expect(wordsOf(shared)).toBe(
+      "Two nodes, without replication: if a disk fails, the readings on it are lost.",
+    );
+    expect(wordsOf({ ...shared, copies: [barn] })).toBe(
+      "Two nodes, all in sync. Any one of them can fail without data loss.",
+    );
     expect(wordsOf({ ...shared, copies: [barn, cellar] })).toBe(
-      "No answer from cellar: look there before another dies.",
+      "No answer from cellar: repair this before another node fails.",
     );
   });
 });

@@ -67,7 +67,7 @@ export function AlertCard({ alert }: Props) {
           {!isOver && (
             <div class="filters">
               <label class="grow">
-                Comment to go with your answer
+                Comment (optional)
                 <input value={comment} onInput={(event) => setComment(event.currentTarget.value)} />
               </label>
               <Choice label="Silence for" value={duration} options={DURATIONS} onChange={setDuration} />
@@ -104,8 +104,8 @@ function Where({ alert, devicesMax }: Props & { readonly devicesMax: number | un
       </span>
       {place !== undefined && <a href={withQuery("#/", { place })}>{place}</a>}
       {gateways.map((name) => (
-        <a key={`box ${name}`} href="#/gateway">
-          box {name}
+        <a key={`node ${name}`} href="#/gateway">
+          node {name}
         </a>
       ))}
       {shown.map((id) => (
@@ -205,9 +205,11 @@ function Details({ alert }: Props) {
       </div>
       <p class="meta">
         <code>{code}</code>
-        {series.length > 0 && <a href={withQuery("#/charts", { s: series, ...range })}>Chart of that time</a>}
+        {series.length > 0 && (
+          <a href={withQuery("#/charts", { s: series, ...range })}>Chart around that time</a>
+        )}
         <a href={withQuery("#/logs", { device: devices.length === 1 ? devices : "", ...range })}>
-          Logs of that time
+          Logs around that time
         </a>
       </p>
     </>

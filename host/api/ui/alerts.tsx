@@ -50,7 +50,7 @@ export function Alerts() {
         <AlertCard key={keyOf(alert)} alert={alert} />
       ))}
       {found.length > CARDS_MAX && (
-        <p>{found.length - CARDS_MAX} more: narrow the search, or take the CSV.</p>
+        <p>{found.length - CARDS_MAX} more. Narrow the search, or download the CSV.</p>
       )}
       <Silences />
     </>

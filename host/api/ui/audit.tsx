@@ -7,7 +7,7 @@ import { type Params, setParams, useRoute } from "./route.ts";
 import { ApiError, ask } from "./store.ts";
 
 const FIELDS = [
-  ["who", "Who or from where"],
+  ["who", "User or address"],
   ["device", "Device"],
   ["text", "Command or argument"],
 ] as const;
@@ -59,22 +59,24 @@ export function Audit() {
         </label>
         <button type="submit">Search</button>
         <a class="button" href={`api/audit.csv?${query}`} download="audit.csv">
-          Download all of it as CSV
+          Download all matches as CSV
         </a>
       </form>
       <p role="alert" class="status">
         {status}
       </p>
       {entries?.length === 0 ? (
-        <Empty title="Nothing found">Nothing of that kind was written down.</Empty>
+        <Empty title="Nothing found">The audit log has no entry that matches this search.</Empty>
       ) : null}
-      {entries?.length === ROWS ? <p>The newest {ROWS}; search for less, or download all of it.</p> : null}
+      {entries?.length === ROWS ? (
+        <p>Showing the newest {ROWS}. Narrow the search, or download the CSV to see all.</p>
+      ) : null}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too */}
       <section class="audit" aria-label="Entries, newest first" tabIndex={0}>
         <table class="plain">
           <thead>
             <tr>
-              {["When", "Who", "From", "What", "To", "With", "Ended"].map((name) => (
+              {["When", "Who", "From", "Action", "Target", "Arguments", "Outcome"].map((name) => (
                 <th key={name} scope="col">
                   {name}
                 </th>

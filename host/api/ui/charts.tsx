@@ -33,10 +33,10 @@ export function Charts() {
         <button type="submit" class="primary" disabled={metric === "" || isFull}>
           Add line
         </button>
-        {isFull && <span class="count">A chart has {SERIES_MAX} lines at most.</span>}
+        {isFull && <span class="count">A chart can show at most {SERIES_MAX} lines.</span>}
       </form>
       {names.length === 0 ? (
-        <Empty title="No line yet">
+        <Empty title="The chart is empty">
           Choose a device and a metric, or{" "}
           <a href={withQuery("#/charts", { s: seriesKeysOf([...model.devices.values()]) })}>
             compare the first devices

@@ -23,7 +23,7 @@ export function Device({ id }: { readonly id: string }) {
   if (device === undefined) {
     return connection === "live" ? (
       <Empty title={`No device ${id}`}>
-        It has not said hello to this gateway. <a href="#/">See the fleet</a>.
+        No device with this id has connected to this gateway. <a href="#/">See the fleet</a>.
       </Empty>
     ) : (
       <p>Loading {id} …</p>
@@ -74,12 +74,12 @@ function Facts({ device }: { readonly device: DeviceSummary }) {
       <Figure
         label="Dropped"
         value={numberText(counts.dropped)}
-        note={counts.dropped > 0 ? "its ring was full" : undefined}
+        note={counts.dropped > 0 ? "because its outbox was full" : undefined}
       />
       <Figure
         label="Possibly lost"
         value={numberText(counts.possibleGaps)}
-        note={counts.possibleGaps > 0 ? "by power cuts, at most" : undefined}
+        note={counts.possibleGaps > 0 ? "at most, in power failures" : undefined}
       />
     </dl>
   );
@@ -114,7 +114,7 @@ function Commands({ device }: { readonly device: DeviceSummary }) {
     <section class="panel" aria-labelledby="commands">
       <h2 id="commands">Commands</h2>
       {device.commands.length === 0 ? (
-        <p class="quiet">This device's firmware answers no command.</p>
+        <p class="quiet">This device's firmware declares no commands.</p>
       ) : (
         <form
           class="edit"
@@ -152,7 +152,7 @@ function Commands({ device }: { readonly device: DeviceSummary }) {
           {takes
             .map((one) =>
               one.text
-                ? `${one.name}, a text of up to ${one.high} bytes`
+                ? `${one.name}, a string of up to ${one.high} bytes`
                 : `${one.name}, ${numberText(one.low)} to ${numberText(one.high)}`,
             )
             .join("; ")}

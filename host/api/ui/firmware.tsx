@@ -64,7 +64,7 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
   const steer = (action: RolloutAction): void => {
     if (
       action === "revert" &&
-      !confirm(`Restart the devices that got ${firmware} into what they ran before?`)
+      !confirm(`Roll back the devices that received ${firmware} to their previous firmware?`)
     )
       return;
     run(() => ask(`api/rollouts/${id}`, { method: "PATCH", body: { action } }).then(onChange));
@@ -76,7 +76,7 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
       </h2>
       <p class="quiet">
         Rollout {id}, started {timeText(startedMs, nowMs())} by {by}
-        {state === "watching" && `; judged ${timeText(sinceMs + watchMs, nowMs())}`}
+        {state === "watching" && `; this wave is evaluated at ${timeText(sinceMs + watchMs, nowMs())}`}
       </p>
       {reason !== undefined && (
         <p>
@@ -166,7 +166,7 @@ function Releases({ releases, onChange }: Changing & Pick<FirmwareView, "release
       <h2 id="releases">Releases</h2>
       {releases.length === 0 && (
         <Empty title="No release yet">
-          <Prose text="`tardi key new` makes a key, `tardi flash --trust` gives it to a board, `tardi release` signs an app." />
+          <Prose text="Create a signing key with `tardi key new`, install it on a board with `tardi flash --trust`, and sign an app with `tardi release`." />
         </Empty>
       )}
       {releases.map(({ id, name, version, devices, boards }) => (

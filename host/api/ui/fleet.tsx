@@ -84,11 +84,12 @@ export function Fleet() {
       )}
       {model.devices.size === 0 ? (
         <Empty title="No device yet">
-          Point one at this gateway's MQTT broker, or try <code>tardi start</code>: it brings boards along.
+          Connect a device to this gateway's MQTT broker, or run <code>tardi start</code>, which also starts
+          simulated boards.
         </Empty>
       ) : devices.length === 0 ? (
         <Empty title="Nothing matches">
-          No device fits all of these filters.{" "}
+          No device matches all of these filters.{" "}
           <button type="button" onClick={() => setParams(NO_FILTER)}>
             Show all
           </button>
@@ -127,7 +128,7 @@ function totalsText(): string {
   const { dropped = 0, refused = 0 } = info?.totals ?? {};
   return [
     `${countText(here.filter(({ state }) => state === "online").length)} of ${countText(here.length)} online`,
-    devices.size > here.length && `${countText(devices.size - here.length)} at other boxes`,
+    devices.size > here.length && `${countText(devices.size - here.length)} on other nodes`,
     `${numberText(Math.round([...rates.values()].reduce((sum, rate) => sum + rate, 0) * 10) / 10)} readings/s`,
     dropped > 0 && `${countText(dropped)} dropped by devices`,
     refused > 0 && `${countText(refused)} refused`,
@@ -173,7 +174,7 @@ function Tiles({ facets, query }: { readonly facets: Facets; readonly query: Fle
             <strong>{name}</strong>
             <small class={troubled > 0 ? "said bad" : ""}>
               {troubled > 0
-                ? `${countText(troubled)} of ${countText(count)} in trouble`
+                ? `${countText(troubled)} of ${countText(count)} with problems`
                 : counted(count, "device")}
             </small>
             <span class="bar">

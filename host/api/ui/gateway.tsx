@@ -56,7 +56,7 @@ export function Gateway() {
         <Figure
           label="Duplicates"
           value={numberText(totals.duplicates)}
-          note="acknowledged again, not stored"
+          note="acknowledged again, stored only once"
         />
         <Figure
           label="Commands"
@@ -72,7 +72,7 @@ export function Gateway() {
           <h2>Forwarding</h2>
           <p>
             To {forwarder.target}: {forwarder.connected ? "connected" : "not connected"},{" "}
-            {countText(forwarder.forwarded)} messages, {bytesText(forwarder.backlogBytes)} behind.
+            {countText(forwarder.forwarded)} messages forwarded, {bytesText(forwarder.backlogBytes)} waiting.
           </p>
         </>
       )}
@@ -95,7 +95,7 @@ function useMetrics(): Scrape | undefined {
 }
 
 const LATENCIES = [
-  { of: "log_sync", label: "Sync of the log", note: "devices wait for it" },
+  { of: "log_sync", label: "Writing the log to disk", note: "acknowledgements wait for this" },
   { of: "http_request", label: "HTTP answer", note: "all routes" },
 ];
 
@@ -167,7 +167,7 @@ function Links({ scrape }: { readonly scrape: Scrape | undefined }) {
               <th scope="row">
                 <a href={`#/device/${device}`}>{device}</a>
               </th>
-              <td>{model.devices.get(device)?.state ?? "never heard"}</td>
+              <td>{model.devices.get(device)?.state ?? "never connected"}</td>
               {columns.map((column, at) => (
                 <td key={LINK_COLUMNS[at]?.label}>{countText(column.get(device) ?? 0)}</td>
               ))}
@@ -186,7 +186,7 @@ export function Errors() {
       <h1>Errors</h1>
       {model.errors.length === 0 ? (
         <Empty title="No error">
-          Nothing was refused and no device reported one since the gateway started.
+          Since it started, the gateway has rejected nothing and no device has reported an error.
         </Empty>
       ) : null}
       {model.errors.map(({ code, component, severity, count, perMinute, lastMs, last, help }) => (

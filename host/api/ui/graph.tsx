@@ -17,7 +17,11 @@ const BUCKETS = 730;
 /** Share of the chart's width within which the pointer is at something. */
 const NEAR = 0.01;
 const MARKS_POINTED_MAX = 3;
-const RESOLUTION_WORDS = { raw: "single readings", minute: "minute means", hour: "hourly means" } as const;
+const RESOLUTION_WORDS = {
+  raw: "single readings",
+  minute: "one-minute averages",
+  hour: "hourly averages",
+} as const;
 
 interface GraphProps {
   readonly names: readonly SeriesName[];
@@ -50,7 +54,8 @@ export function Graph({ names, onRemove }: GraphProps) {
       <figure class="chart" aria-busy={isLoading}>
         <Canvas lines={lines} picture={{ span, lines: columns, marks }} />
         <figcaption>
-          {isLoading ? "Loading …" : caption} <span class="pointer">Drag to zoom; Back undoes it.</span>
+          {isLoading ? "Loading …" : caption}{" "}
+          <span class="pointer">Drag to zoom in. The browser's Back button undoes it.</span>
         </figcaption>
       </figure>
       <ul class="legend" aria-label="Lines">

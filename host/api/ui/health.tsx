@@ -45,7 +45,7 @@ function Machine(machine: MachineResources) {
         share={memoryBytes && 1 - memoryFreeBytes / memoryBytes}
         note={`${bytesText(memoryFreeBytes)} free`}
       />
-      <Gauge label="Machine's processor" share={machineShare} note="of all cores" />
+      <Gauge label="Machine's CPU" share={machineShare} note="of all cores" />
       <Gauge label="This process" share={processShare} note="of one core" />
       <Gauge
         label="File handles"
@@ -83,7 +83,7 @@ function Board(board: NonNullable<DeviceSummary["resources"]>) {
         note={`${bytesText(stackUsedBytes)} at most`}
       />
       <Gauge label="Outbox" share={board.outboxShare} note="at its fullest" />
-      <Gauge label="Processor" share={board.processorShare} note="busy" />
+      <Gauge label="CPU" share={board.processorShare} note="busy" />
       {flashWrites !== undefined && (
         <Figure label="Flash writes" value={countText(flashWrites)} note="since boot" />
       )}

@@ -26,7 +26,7 @@ export function Insight() {
   return (
     <>
       <h1>Insight</h1>
-      <Question title="Why?">
+      <Question title="What caused the open alerts?">
         <Whys />
       </Question>
       <Question title="What depends on what?">
@@ -41,16 +41,16 @@ export function Insight() {
           ))}
         </ol>
       </Question>
-      <Question title="When does it run out?">
+      <Question title="When will a limit be reached?">
         <Outlooks />
       </Question>
-      <Question title="Is this odd?">
+      <Question title="Which devices behave unusually?">
         <Oddities />
       </Question>
-      <Question title="Could it run better?">
+      <Question title="Could a setting be better?">
         <Tunings />
       </Question>
-      <Question title="What does this firmware touch?">
+      <Question title="What does this firmware read and control?">
         <Inspections />
       </Question>
     </>
@@ -90,9 +90,9 @@ function Causes({ alert }: { readonly alert: AlertView }) {
       <ol class="causes">
         {answer?.causes.map(({ cause, share, evidence, disproof }) => (
           <li key={cause + evidence}>
-            <meter value={share} aria-label="Weight among these" />
+            <meter value={share} aria-label="Likelihood compared with the other causes" />
             <div>
-              <strong>{cause}</strong> {evidence} <span class="quiet">Disproof: {disproof}</span>
+              <strong>{cause}</strong> {evidence} <span class="quiet">How to rule it out: {disproof}</span>
             </div>
           </li>
         ))}
@@ -113,7 +113,7 @@ function Oddities() {
             <strong>{group}</strong>:{" "}
             {learnt === 0
               ? "too few readings yet."
-              : `${odd.length || "none"} of ${counted(devices, "device")}.`}{" "}
+              : `${odd.length || "none"} of ${counted(devices, "device")} unusual.`}{" "}
             {learnt > 0 && (
               <span class="quiet">
                 Learnt from {counted(learnt, "point")} of {metrics.join(", ")}.
@@ -124,7 +124,7 @@ function Oddities() {
             {odd.map(({ device, oddity, why }) => (
               <li key={device}>
                 <a href={`#/device/${device}`}>{device}</a>: {why}{" "}
-                <span class="quiet">Odder than {Math.floor(100 * oddity)} % of them.</span>
+                <span class="quiet">More unusual than {Math.floor(100 * oddity)} % of those points.</span>
               </li>
             ))}
           </ul>
@@ -139,7 +139,7 @@ function Tunings() {
   if (answer?.tunings.length === 0)
     return (
       <p class="quiet">
-        <Prose text="Nothing is tuned. Name a device's setting, its bounds and a metric under `tuning` in tardigrade.yaml." />
+        <Prose text="No setting is being tuned. To tune one, name a device's setting, its limits and a metric under `tuning` in tardigrade.yaml." />
       </p>
     );
   return (

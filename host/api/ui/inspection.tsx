@@ -16,7 +16,7 @@ export function Inspections() {
   if (usual === undefined)
     return (
       <p class="quiet">
-        <Prose text="The site keeps no release. Add one under Firmware, or ask `tardi inspect app.ts`." />
+        <Prose text="The site has no firmware release to inspect. Add one under Firmware, or run `tardi inspect app.ts`." />
       </p>
     );
   const { id } = releases.find((release) => release.id === chosen) ?? usual;
@@ -37,21 +37,23 @@ function Inspection({ release }: { readonly release: string }) {
     [release],
   );
   if (failure !== "") return <Failure text={failure} />;
-  if (inspection === undefined) return <p class="quiet">Reading it …</p>;
+  if (inspection === undefined) return <p class="quiet">Analysing the release …</p>;
   const { picture, flows, callbacks, doubts } = inspection;
   return (
     <div class="inspection">
       <img
         src={`data:image/svg+xml,${encodeURIComponent(picture)}`}
-        alt="What each callback reads and drives; the list below says the same."
+        alt="Diagram of what each callback reads and controls. The list below has the same information."
       />
-      <p class="quiet">A run does no more than this, and may do less. {doubts.join(" ")}</p>
+      <p class="quiet">
+        This shows everything that the app can do. A given run may do less. {doubts.join(" ")}
+      </p>
       <details>
         <summary>Each callback, with its stack and cycles on a Pico</summary>
         <ul>
           {callbacks.map(({ name, touches, stackBytes, cycles }) => (
             <li key={name}>
-              <strong>{name}</strong>: {touches.join("; ") || "touches nothing"}.{" "}
+              <strong>{name}</strong>: {touches.join("; ") || "reads and controls nothing"}.{" "}
               <span class="quiet">
                 Stack: {boundText(stackBytes, " bytes")}. Cycles: {boundText(cycles, "")}.
               </span>
@@ -60,7 +62,7 @@ function Inspection({ release }: { readonly release: string }) {
         </ul>
       </details>
       <details>
-        <summary>What may act on what</summary>
+        <summary>Which inputs can affect which outputs</summary>
         <ul>
           {flows.map(({ from, to }) => (
             <li key={to}>
@@ -74,5 +76,5 @@ function Inspection({ release }: { readonly release: string }) {
 }
 
 function boundText(most: number | undefined, unit: string): string {
-  return most === undefined ? "no bound found" : `at most ${most.toLocaleString("en")}${unit}`;
+  return most === undefined ? "no upper limit found" : `at most ${most.toLocaleString("en")}${unit}`;
 }

@@ -46,7 +46,7 @@ export function Logs() {
         <SearchField value={text} hint="words in a line, an event or an error" onChange={filter("text")} />
         <DeviceField value={device} onChange={filter("device")} />
         <Choice
-          label="Level, at least"
+          label="Minimum level"
           value={level}
           options={[["", "any"], ...LEVELS.slice(1)]}
           onChange={filter("level")}
@@ -70,7 +70,7 @@ export function Logs() {
         <Lines
           found={found}
           search={text}
-          empty="Nothing fits: try fewer words, a lower level or a longer range."
+          empty="No entry matches. Try fewer words, a lower level or a longer time range."
         />
         <div class="actions">
           {before !== "" && (
@@ -95,9 +95,9 @@ export function DeviceLog({ id }: { readonly id: string }) {
     <section class="panel" aria-labelledby="log">
       <div class="heading">
         <h2 id="log">Log</h2>
-        <a href={withQuery("#/logs", { device: id })}>Search all of it</a>
+        <a href={withQuery("#/logs", { device: id })}>Search the whole log</a>
       </div>
-      <Lines found={found} search="" empty="It has logged nothing." />
+      <Lines found={found} search="" empty="This device has logged nothing." />
     </section>
   );
 }

@@ -96,8 +96,8 @@ function App() {
       </header>
       <p role="status" class={connection === "lost" ? "banner" : "hidden"}>
         {connection === "lost"
-          ? "The gateway does not answer. What you see may be old; the page goes on by itself when it is back."
-          : waiting > 0 && `Unanswered alerts: ${waiting}`}
+          ? "The gateway does not answer, so the data shown may be out of date. The dashboard reconnects automatically."
+          : waiting > 0 && `Unacknowledged alerts: ${waiting}`}
       </p>
       <main id="main" tabIndex={-1}>
         {connection === "login" ? <Login /> : isLoaded ? <View path={path} /> : <p>Loading …</p>}
@@ -157,7 +157,7 @@ function Login() {
     >
       <h1>Log in</h1>
       <p>
-        With name and password, or leave the name empty and give a token. An admin makes both:{" "}
+        Enter your name and password, or leave the name empty and enter a token. An admin creates them with:{" "}
         <code>tardi user add</code>, <code>tardi token add</code>.
       </p>
       <label>

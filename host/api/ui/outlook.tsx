@@ -28,7 +28,7 @@ export function Outlooks() {
   return (
     <>
       <div class="outlooks">
-        {answer === undefined && <p class="quiet">Testing models …</p>}
+        {answer === undefined && <p class="quiet">Calculating the forecast …</p>}
         {answer?.outlook.map((one) => (
           <Card key={one.part + one.metric} outlook={one} />
         ))}
@@ -56,7 +56,7 @@ function Asked({ path }: { readonly path: string }) {
   const [failure, setFailure] = useState("");
   useEffect(() => void ask<Outlook>(path).then(setOutlook, (error) => setFailure(messageOf(error))), [path]);
   if (outlook !== undefined) return <Card outlook={outlook} />;
-  return failure ? <Failure text={failure} /> : <p class="quiet">Testing models …</p>;
+  return failure ? <Failure text={failure} /> : <p class="quiet">Calculating the forecast …</p>;
 }
 
 function Card({ outlook }: { readonly outlook: Outlook }) {
@@ -89,7 +89,7 @@ function Course({ outlook: { chart, limit, unit, earliestMs } }: { readonly outl
   return (
     <>
       <small class="quiet">
-        {shown(least)} to {shown(most)}; four of five values will be in the band
+        {shown(least)} to {shown(most)}; 80 % of future values are expected in the shaded band
       </small>
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} aria-hidden="true">
         <polygon points={[...onward(high), ...onward(low).reverse()].join(" ")} />

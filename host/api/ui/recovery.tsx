@@ -57,6 +57,7 @@ export function Recovery({ device }: { readonly device?: string }) {
 }
 
 function switchText({ kind, target }: RecoverySwitch): string {
-  if (kind === "app") return "Restart its app when that has stopped; it then drives its outputs again";
+  if (kind === "app")
+    return "Restart this device's app if it stops. The app then controls its outputs again.";
   return target === undefined ? `Restart ${kind}s that fail` : `Restart the ${kind} ${target} when it fails`;
 }

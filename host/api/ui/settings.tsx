@@ -70,10 +70,11 @@ export function Settings() {
         <button type="submit">Set</button>
       </form>
       <p role="status" class="status">
-        {status || (isDeciding ? "The gateway tries the new version; it may not answer for a moment." : "")}
+        {status ||
+          (isDeciding ? "The gateway is trying the new settings, and may not answer for a moment." : "")}
       </p>
       <History versions={versions} back={(version) => change("api/config/rollback", "POST", { version })} />
-      <h2>In force</h2>
+      <h2>Current settings</h2>
       <table class="plain settings">
         <tbody>
           {settings?.settings.map(({ key, value, from }) => (
@@ -98,14 +99,18 @@ function History({
 }) {
   if (versions === undefined) return null;
   if (versions.versions.length === 0)
-    return <Empty title="Nothing was set yet">The file and the defaults count.</Empty>;
+    return (
+      <Empty title="No setting has been changed yet">
+        The gateway uses the configuration file and the defaults.
+      </Empty>
+    );
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must scroll by keys, too
     <section class="audit" aria-label="Versions, newest first" tabIndex={0}>
       <table class="plain">
         <thead>
           <tr>
-            {["Version", "When", "Who", "State", "What changed", "Back"].map((name) => (
+            {["Version", "When", "Who", "State", "What changed", "Roll back"].map((name) => (
               <th key={name} scope="col">
                 {name}
               </th>
@@ -119,13 +124,13 @@ function History({
               <td>{new Date(version.timeMs).toLocaleString("sv-SE")}</td>
               <td>{version.who}</td>
               <td class={version.state === "taken back" ? "warned" : ""}>
-                {version.number === versions.version ? "in force" : version.state}
+                {version.number === versions.version ? "current" : version.state}
               </td>
               <td>{told(version)}</td>
               <td>
                 {version.number === versions.version ? null : (
                   <button type="button" onClick={() => back(version.number)}>
-                    Back to {version.number}
+                    Roll back to {version.number}
                   </button>
                 )}
               </td>
@@ -134,7 +139,7 @@ function History({
         </tbody>
       </table>
       <button type="button" onClick={() => back(0)}>
-        Back to the file alone
+        Roll back to the configuration file
       </button>
     </section>
   );
@@ -142,7 +147,7 @@ function History({
 
 function told({ changes, backTo, reason }: Version): string {
   return [
-    ...(backTo === undefined ? [] : [`back to version ${backTo}`]),
+    ...(backTo === undefined ? [] : [`rolled back to version ${backTo}`]),
     ...changes.map(({ key, before, after }) => `${key} ${words(before)} → ${words(after)}`),
     ...(reason === undefined ? [] : [reason.message]),
   ].join("; ");

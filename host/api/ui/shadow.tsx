@@ -29,7 +29,9 @@ export function Shadow({ id }: { readonly id: string }) {
       });
       model.shadows.set(id, view);
       store.changed();
-      setStatus(`${key} is desired, version ${view.version}; waiting for the device to report it.`);
+      setStatus(
+        `The desired value of ${key} is saved as version ${view.version}; waiting for the device to report it.`,
+      );
     } catch (error) {
       setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
     }
@@ -93,11 +95,11 @@ function Conflict({ conflict: { key, writes }, disabled, onChoose }: ConflictPro
   return (
     <div class="conflict" data-conflict={key}>
       <p class="warned">
-        Conflict: <strong>{key}</strong> was changed while boxes could not hear each other.
+        Conflict: <strong>{key}</strong> was changed on several nodes while they could not reach each other.
       </p>
       {writes.map(({ gateway, value }, index) => (
         <button key={gateway} type="button" disabled={disabled} onClick={() => onChoose(value)}>
-          {index === 0 ? "Keep" : "Take"} {String(value ?? "the removal")}
+          {index === 0 ? "Keep" : "Use"} {String(value ?? "the removal")}
           {gateway === undefined ? "" : ` from ${gateway}`}
         </button>
       ))}

@@ -29,7 +29,7 @@ export function Silences({ device }: { readonly device?: string }) {
   return (
     <section class="panel" aria-labelledby="silences">
       <h2 id="silences">Silences and maintenance</h2>
-      <p class="quiet">During one, alerts still show here, but nobody is notified.</p>
+      <p class="quiet">During a silence or maintenance, alerts still appear here, but nobody is notified.</p>
       <ul class="silences">
         {silences.map((one) => (
           <li key={one.id}>

@@ -57,24 +57,40 @@ export function siteWords(site: SiteBoxes, nowMs: number): Words {
   const names = boxes.map(({ gateway }) => gateway);
   const silent = boxes.filter(({ status }) => status === undefined).map(({ gateway }) => gateway);
   if (!isLed(site)) {
-    if (silent.length === 0) return { mood: "warned", text: "The boxes choose who leads; wait a moment." };
-    return { mood: "bad", text: `No device is served, too few boxes answer: look after ${listed(silent)}.` };
+    if (silent.length === 0)
+      return { mood: "warned", text: "The nodes are electing a leader. Wait a moment." };
+    return {
+      mood: "bad",
+      text: `No majority: readings are still stored, but commands, settings and forwarding wait. Check ${listed(silent)}.`,
+    };
   }
   const gateways = boxes.filter(({ isWitness }) => !isWitness);
   if (gateways.length === 1)
-    return { mood: "warned", text: "One box, one copy: let another join, by `tardi cluster invite`." };
+    return {
+      mood: "warned",
+      text: "This site has one node, so its data is not replicated. Add a node with `tardi cluster invite`.",
+    };
   const lags = new Map(names.map((name) => [name, lagBytesOf(name, boxes)]));
   const unheard = names.filter((name) => lags.get(name) === Number.POSITIVE_INFINITY);
   const away = names.filter((name) => silent.includes(name) || unheard.includes(name));
   const since = boxes.flatMap(({ status }) => status?.gateway?.oneCopySinceMs ?? []);
   if (since.length > 0) {
-    const todo = away.length === 0 ? "the others catch up" : `look after ${listed(away)}`;
-    return { mood: "warned", text: `Only one copy since ${timeText(Math.min(...since), nowMs)}: ${todo}.` };
+    const todo = away.length === 0 ? "The other nodes are catching up" : `Check ${listed(away)}`;
+    return {
+      mood: "warned",
+      text: `New readings have been stored on only one node since ${timeText(Math.min(...since), nowMs)}. ${todo}.`,
+    };
   }
   if (silent.length > 0)
-    return { mood: "warned", text: `No answer from ${listed(silent)}: look there before another dies.` };
+    return {
+      mood: "warned",
+      text: `No answer from ${listed(silent)}: repair this before another node fails.`,
+    };
   if (unheard.length > 0)
-    return { mood: "warned", text: `No copies at ${listed(unheard)}: look there before another dies.` };
+    return {
+      mood: "warned",
+      text: `Data is not being replicated to ${listed(unheard)}: repair this before another node fails.`,
+    };
   return wellWords(boxes, lags);
 }
 
@@ -87,38 +103,43 @@ function isLed({ leader, boxes }: SiteBoxes): boolean {
 function wellWords(boxes: SiteBoxes["boxes"], lags: ReadonlyMap<string, number | undefined>): Words {
   const gateways = boxes.filter(({ isWitness }) => !isWitness).length;
   const witness = gateways === boxes.length ? "" : " and a witness";
-  const count = `${COUNTS[gateways] ?? gateways} boxes${witness}`;
+  const count = `${COUNTS[gateways] ?? gateways} nodes${witness}`;
   if ([...lags.values()].every((bytes) => bytes === undefined))
-    return { mood: "warned", text: `${count}, no copies: what one stored is lost with its disk.` };
-  const behind = [...lags].flatMap(([name, bytes = 0]) => (bytes > 0 ? [`${name} ${bytesText(bytes)}`] : []));
-  if (behind.length > 0)
-    return { mood: "plain", text: `${count}; behind, and catching up: ${listed(behind)}.` };
+    return {
+      mood: "warned",
+      text: `${count}, without replication: if a disk fails, the readings on it are lost.`,
+    };
+  const behind = [...lags].flatMap(([name, bytes = 0]) =>
+    bytes > 0 ? [`${name} (${bytesText(bytes)} behind)`] : [],
+  );
+  if (behind.length > 0) return { mood: "plain", text: `${count}. Catching up: ${listed(behind)}.` };
   const differing = [...lags.keys()].filter((name) => historyDiffers(name, boxes));
   if (differing.length > 0)
     return { mood: "warned", text: `The history differs on ${listed(differing)}: see the alerts.` };
   const filling = [...lags.keys()].filter((name) => lacksHistory(name, boxes));
   if (filling.length > 0)
-    return { mood: "plain", text: `${count}; older history is still on its way to ${listed(filling)}.` };
+    return { mood: "plain", text: `${count}. Older history is still being copied to ${listed(filling)}.` };
   const [decides] = boxes.filter(({ status }) => status?.node.role === "leader");
   // Of two boxes one has the only vote.
   if (boxes.length === 2 && decides !== undefined) {
-    const text = `Two boxes, both level: nothing is lost if one dies, but without ${decides.gateway} no device is served.`;
+    const text = `Two nodes, both in sync. No stored data is lost if one fails, but commands, settings and forwarding need ${decides.gateway}.`;
     return { mood: "good", text };
   }
-  return { mood: "good", text: `${count}, all level; any one may die.` };
+  return { mood: "good", text: `${count}, all in sync. Any one of them can fail without data loss.` };
 }
 
 /** What stands in a box's row for its copies. */
 export function copiesWords({ gateway, status }: AskedBox, boxes: SiteBoxes["boxes"], nowMs: number): Words {
   const sinceMs = status?.gateway?.oneCopySinceMs;
-  if (sinceMs !== undefined) return { mood: "warned", text: `one copy since ${timeText(sinceMs, nowMs)}` };
+  if (sinceMs !== undefined)
+    return { mood: "warned", text: `not replicated since ${timeText(sinceMs, nowMs)}` };
   const bytes = lagBytesOf(gateway, boxes);
   if (bytes === undefined) return { mood: "plain", text: "–" };
-  if (bytes === Number.POSITIVE_INFINITY) return { mood: "warned", text: "not heard" };
-  if (historyDiffers(gateway, boxes)) return { mood: "warned", text: "differs" };
-  if (bytes === 0 && lacksHistory(gateway, boxes)) return { mood: "warned", text: "fetches history" };
+  if (bytes === Number.POSITIVE_INFINITY) return { mood: "warned", text: "unreachable" };
+  if (historyDiffers(gateway, boxes)) return { mood: "warned", text: "history differs" };
+  if (bytes === 0 && lacksHistory(gateway, boxes)) return { mood: "warned", text: "fetching history" };
   return bytes === 0
-    ? { mood: "good", text: "level" }
+    ? { mood: "good", text: "in sync" }
     : { mood: "warned", text: `${bytesText(bytes)} behind` };
 }
 
@@ -128,22 +149,28 @@ export function placeWords(
   { own, site, nowMs }: { readonly own: string; readonly site: SiteBoxes; readonly nowMs: number },
 ): Words {
   if (hangsAt === undefined && !isLed(site))
-    return { mood: "bad", text: "Served nowhere: too few boxes answer. It keeps what it has to say." };
+    return {
+      mood: "bad",
+      text: "The site has no majority. This device's readings are still stored, but its commands and settings wait.",
+    };
   const at = hangsAt ?? servedBy ?? own;
-  const stays = hangsAt === undefined ? "" : ` It cannot move: it hangs at a serial port of ${hangsAt}.`;
+  const stays =
+    hangsAt === undefined
+      ? ""
+      : ` It cannot move to another node, because it is connected to a serial port of ${hangsAt}.`;
   const box = site.boxes.find(({ gateway }) => gateway === at);
   if (box?.status === undefined)
-    return { mood: "warned", text: `Served at ${at}, which does not answer.${stays}` };
+    return { mood: "warned", text: `Served by ${at}, which does not answer.${stays}` };
   const { copies = [], oneCopySinceMs } = box.status.gateway ?? {};
   if (oneCopySinceMs !== undefined) {
-    const text = `Served at ${at}, and copied nowhere since ${timeText(oneCopySinceMs, nowMs)}.${stays}`;
+    const text = `Served by ${at}, and not replicated since ${timeText(oneCopySinceMs, nowMs)}.${stays}`;
     return { mood: "warned", text };
   }
   const heard = copies.filter(({ isHeard }) => isHeard).map(({ gateway }) => gateway);
   if (heard.length === 0 && copies.length > 0)
-    return { mood: "warned", text: `Served at ${at}, copied nowhere now.${stays}` };
-  const copied = heard.length === 0 ? "" : `, copied at ${listed(heard)}`;
-  return { mood: "plain", text: `Served at ${at}${copied}.${stays}` };
+    return { mood: "warned", text: `Served by ${at}, and not replicated at the moment.${stays}` };
+  const copied = heard.length === 0 ? "" : `, replicated to ${listed(heard)}`;
+  return { mood: "plain", text: `Served by ${at}${copied}.${stays}` };
 }
 
 /** `attic`, `attic and barn`, `attic, barn and cellar`. */

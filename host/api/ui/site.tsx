@@ -22,7 +22,7 @@ export function SiteLine() {
   if (site === undefined) return null;
   return (
     <p class="site" role="status">
-      <Said words={siteWords(site, nowMs())} /> <a href="#/gateway">See the boxes</a>
+      <Said words={siteWords(site, nowMs())} /> <a href="#/gateway">See the nodes</a>
     </p>
   );
 }
@@ -35,14 +35,14 @@ export function Boxes() {
   const own = model.info?.shared?.gateway;
   return (
     <>
-      <h2>Boxes of {site.site}</h2>
+      <h2>Nodes of {site.site}</h2>
       <p class="site" role="status">
         <Said words={siteWords(site, nowMs())} />
       </p>
       <table class="plain boxes">
         <thead>
           <tr>
-            {["Box", "Role", "Copies", "Devices"].map((label) => (
+            {["Node", "Role", "Replica", "Devices"].map((label) => (
               <th key={label} scope="col">
                 {label}
               </th>
@@ -53,11 +53,11 @@ export function Boxes() {
           {boxes.map((box) => (
             <tr key={box.gateway} data-box={box.gateway}>
               <th scope="row">
-                {box.gateway} <small>{box.gateway === own ? "this one" : box.address}</small>
+                {box.gateway} <small>{box.gateway === own ? "this node" : box.address}</small>
               </th>
               <td>
                 <Said words={roleWords(box)} />
-                {box.status?.gateway?.forwards ? ", forwards" : ""}
+                {box.status?.gateway?.forwards ? ", forwarding" : ""}
               </td>
               <td>
                 <Said words={copiesWords(box, boxes, nowMs())} />
@@ -67,7 +67,7 @@ export function Boxes() {
           ))}
         </tbody>
       </table>
-      <h2>This box</h2>
+      <h2>This node</h2>
     </>
   );
 }
@@ -78,8 +78,8 @@ function roleWords({ status, isWitness }: AskedBox): Words {
   if (role === undefined) return { mood: "bad", text: "no answer" };
   if (isWitness) return { mood: "plain", text: "witness" };
   // Its store runs elsewhere.
-  if (role === "") return { mood: "plain", text: "there" };
-  return role === "leader" ? { mood: "good", text: "leads" } : { mood: "plain", text: "follows" };
+  if (role === "") return { mood: "plain", text: "online" };
+  return role === "leader" ? { mood: "good", text: "leader" } : { mood: "plain", text: "follower" };
 }
 
 export function DevicePlace({ device }: { readonly device: DeviceSummary }) {

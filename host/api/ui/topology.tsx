@@ -120,5 +120,5 @@ function Block({
 function troubleText(unwell: readonly Part[]): string {
   if (unwell.length === 0) return "All is well.";
   const names = unwell.slice(0, NAMES_SHOWN).map(({ id }) => nameOfPart(id));
-  return `Unwell: ${names.join(", ")}${unwell.length > NAMES_SHOWN ? ` and ${unwell.length - NAMES_SHOWN} more` : ""}`;
+  return `With problems: ${names.join(", ")}${unwell.length > NAMES_SHOWN ? ` and ${unwell.length - NAMES_SHOWN} more` : ""}`;
 }

@@ -41,7 +41,7 @@ export function Traces() {
       </section>
       {traces.length > 0 && (
         <section class="panel" aria-labelledby="kept">
-          <h2 id="kept">Kept at this box</h2>
+          <h2 id="kept">Traces stored on this node</h2>
           <ol class="log">
             {traces.slice(0, TRACES_SHOWN).map((trace) => (
               <li key={trace.id}>
@@ -103,7 +103,8 @@ function Waterfall({ id, cause }: { readonly id: string; readonly cause: unknown
         {durationText(durationMs)}
       </h2>
       <p class="quiet">
-        {error && `Failed: ${error}. `}Strong bars are the critical path. <code>{id}</code>
+        {error && `Failed: ${error}. `}The solid bars are the critical path, which determines the total time.{" "}
+        <code>{id}</code>
       </p>
       <ol class="spans">
         {spans.map((span) => (

@@ -50,7 +50,9 @@ export function verdictOf({ alerts, devices, health }: Pick<Model, "alerts" | "d
   const away = [...devices.values()].filter(isAway).length;
   const parts = [
     waiting.length > 0 && `${counted(waiting.length, "alert needs", "alerts need")} attention`,
-    waiting.length === 0 && open.length > 0 && `${counted(open.length, "alert is", "alerts are")} in hand`,
+    waiting.length === 0 &&
+      open.length > 0 &&
+      `${counted(open.length, "alert is", "alerts are")} being handled`,
     away > 0 && `${counted(away, "device is", "devices are")} not online`,
     health !== undefined && health.state !== "ok" && `Gateway ${health.state}`,
     health?.cluster !== undefined && health.cluster.state !== "ok" && `Cluster ${health.cluster.state}`,

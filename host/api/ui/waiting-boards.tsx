@@ -30,7 +30,7 @@ export function WaitingBoards() {
             <span class="grow">
               <strong>{device}</strong> <small>key {key.slice(0, 16)}</small>
               {boards.some((other) => other.device === device && other.standing === "accepted") &&
-                " would replace the board of that name"}
+                " would replace the existing board with that name"}
             </span>
             {DECISIONS.map(([standing, word]) => (
               <button
