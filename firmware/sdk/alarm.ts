@@ -1,4 +1,4 @@
-/** Things that happen once. All wait in one list, earliest first, on the system's one alarm. */
+/** One-shot timers. They wait in one list, earliest first, which shares the system's single alarm. */
 import { POOL_FULL } from "../../assembly/errors/codes.generated";
 import * as tardi from "./tardi";
 import { CALLBACK_ALARM, setCallback } from "./timer";
@@ -6,7 +6,7 @@ import { CALLBACK_ALARM, setCallback } from "./timer";
 const AFTER_MAX: i32 = 16;
 const NEVER: u64 = u64.MAX_VALUE;
 
-/** An object that an Alarm calls: a method cannot be passed as a callback. */
+/** An object that an Alarm calls. It is needed because a method cannot be passed as a callback. */
 export interface AlarmListener {
   onAlarm(): void;
 }
@@ -22,11 +22,13 @@ class Entry {
 let first: Entry | null = null;
 let lastId: i32 = 0;
 
-/** `after()` for objects, without its limit. */
+/** A one-shot timer that calls an object. Unlike with `after()`, any number of them can be pending. */
 export class Alarm {
   private readonly entry: Entry = new Entry();
 
-  /** Calls `listener.onAlarm()` in `ms` from `now()`, instead of when it was set for. */
+  /**
+   * Calls `listener.onAlarm()` `ms` milliseconds after `now()`. This replaces any time that was set before.
+   */
   set(ms: u32, listener: AlarmListener): void {
     remove(this.entry);
     this.entry.listener = listener;
@@ -41,8 +43,8 @@ export class Alarm {
 }
 
 /**
- * Calls `callback` once, `ms` (1 ms to 49 days) from `now()`; from callbacks too. Returns an id above 0 for
- * `cancel()`, or -POOL_FULL while 16 wait.
+ * Calls `callback` once, `ms` milliseconds (1 ms to 49 days) after `now()`. You can also call it from
+ * callbacks. Returns an id above 0 for `cancel()`, or -POOL_FULL if 16 timers are already pending.
  */
 export function after(ms: u32, callback: () => void): i32 {
   const pool = memory.data(AFTER_MAX * offsetof<Entry>());
@@ -58,7 +60,7 @@ export function after(ms: u32, callback: () => void): i32 {
   return -POOL_FULL;
 }
 
-/** Takes back an `after()`. False when it has run, or was taken back before. */
+/** Cancels a timer of `after()`. Returns false if the timer has already run or was already cancelled. */
 export function cancel(id: i32): bool {
   let entry = first;
   while (entry !== null && entry.id != id) entry = entry.next;

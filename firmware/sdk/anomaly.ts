@@ -1,4 +1,6 @@
-/** Seasonal anomaly detection: create these at top level or in setup(), use them in callbacks. */
+/**
+ * Seasonal anomaly detection. Create these objects at the top level or in setup(), and use them in callbacks.
+ */
 import {
   ANOMALY_ALPHA,
   ANOMALY_WARMUP,
@@ -40,19 +42,20 @@ class Since {
 }
 
 /**
- * Watches a sensor: learns its day, then says when a reading lies far off, and when its mean has shifted.
- * Needs no numbers but the sensor's resolution.
+ * Learns a sensor's daily pattern, and then reports readings that are far from it and lasting shifts of the
+ * mean. The only option that it needs is the sensor's resolution.
  */
 export class AnomalyMonitor {
   private readonly at: usize;
   private readonly since: Since = new Since();
-  /** 0, or the negative of an error code when an option is out of range. */
+  /** 0, or a negative error code if an option is out of range. */
   readonly status: i32;
 
   /**
-   * deviationMin: least deviation that counts, for example the sensor's resolution. periodMs: what the signal
-   * repeats itself in, a day, or a week. slots: parts of it that differ, 1 to 1,024, 9 bytes each. Nothing is
-   * said before three periods.
+   * `deviationMin` is the smallest standard deviation to assume, such as the sensor's resolution. `periodMs`
+   * is the time after which the pattern repeats, such as a day or a week. `slots` is the number of parts into
+   * which the period is divided (1 to 1,024, at 9 bytes each). Nothing is reported during the first three
+   * periods.
    */
   constructor(deviationMin: f32 = 0, periodMs: u32 = DAY_MS, slots: u32 = 24) {
     this.at = room(anomalyBytes(slots));
@@ -69,17 +72,17 @@ export class AnomalyMonitor {
     );
   }
   /**
-   * Judges a reading, then learns it. SPIKE, RISEN or FALLEN when an alarm begins, which is once a day at
-   * most; else 0, or a negative code.
+   * Checks a reading and then learns from it. Returns SPIKE, RISEN or FALLEN when an alarm begins, which
+   * happens at most once a day. Otherwise it returns 0, or a negative error code.
    */
   update(reading: f32): i32 {
     return this.status == 0 ? anomalyUpdate(this.at, this.since.nowUs, reading) : this.status;
   }
-  /** What this part of the period usually has. */
+  /** The usual value for the current part of the period. */
   get expected(): f32 {
     return this.status == 0 ? seasonalMean(anomalyBaseline(this.at)) : 0;
   }
-  /** Deviations of the last reading from it, with the sign. */
+  /** How many standard deviations the last reading was above (positive) or below (negative) `expected`. */
   get z(): f32 {
     return this.status == 0 ? seasonalZ(anomalyBaseline(this.at)) : 0;
   }
@@ -88,18 +91,23 @@ export class AnomalyMonitor {
   }
 }
 
-/** What a reading should be at this time of the day or week, and how far it usually lies off. */
+/** Learns the usual value for each time of the day or week, and how much readings usually deviate from it. */
 export class Seasonal {
   private readonly at: usize;
   private readonly since: Since = new Since();
   readonly status: i32;
 
-  /** alpha: weight of a period. z: deviations that flag. warmup: periods before anything is flagged. */
+  /**
+   * `alpha` is the weight of the newest period. A reading is flagged if it is more than `z` standard
+   * deviations from the usual value. Nothing is flagged during the first `warmup` periods.
+   */
   constructor(periodMs: u32, slots: u32, alpha: f32, z: f32, deviationMin: f32, warmup: u32) {
     this.at = room(seasonalBytes(slots));
     this.status = seasonalInit(this.at, <u64>periodMs * 1000, slots, alpha, z, deviationMin, warmup);
   }
-  /** Judges a reading, then learns it. True for one that lies too far off. */
+  /**
+   * Checks a reading and then learns from it. Returns true if the reading is too far from the usual value.
+   */
   update(reading: f32): bool {
     return this.status == 0 && seasonalUpdate(this.at, this.since.nowUs, reading) == 1;
   }

@@ -1,4 +1,4 @@
-/** How a bus takes its pins. */
+/** Reserves the pins of a bus. */
 import { PIN_INVALID } from "../../assembly/errors/codes.generated";
 import * as tardi from "./tardi";
 

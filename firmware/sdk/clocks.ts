@@ -1,4 +1,4 @@
-/** Clocks that order events of several machines. Stamps and counters are u64. */
+/** Logical clocks, which order the events of several machines. Timestamps and counters are u64. */
 import {
   dotCounter,
   dotNode,
@@ -37,18 +37,20 @@ import {
 
 export { AFTER, BEFORE, CONCURRENT, EQUAL } from "../../assembly/clock/vector";
 
-/** A counter above every stamp that was heard of: a cause has the smaller stamp. */
+/**
+ * A counter that stays above every timestamp it has received, so a cause has a smaller one than its effect.
+ */
 export class LamportClock {
   private readonly at: usize = heap.alloc(LAMPORT_BYTES);
 
-  /** last: the stamp to begin after, as it was kept. */
+  /** `last` is the timestamp to continue after, such as one that was saved before a restart. */
   constructor(last: u64 = 0) {
     lamportInit(this.at, last);
   }
   tick(): u64 {
     return lamportTick(this.at);
   }
-  /** Takes in a stamp that came with a message. 0, or -CLOCK_DRIFT for one 2^40 ahead. */
+  /** Merges the timestamp of a received message. Returns 0, or -CLOCK_DRIFT if it is over 2^40 ahead. */
   receive(stamp: u64): i32 {
     return lamportReceive(this.at, stamp);
   }
@@ -58,25 +60,31 @@ export class LamportClock {
 }
 
 /**
- * Stamps near wall time that never go back: 48 bits of milliseconds, 16 logical. For a device whose wall
- * clock is set.
+ * A hybrid logical clock. Its timestamps stay close to wall time and never go backwards. They have 48 bits of
+ * milliseconds and a 16-bit counter. Use it on a device whose wall clock is set.
  */
 export class HybridClock {
   private readonly at: usize = heap.alloc(HLC_BYTES);
 
-  /** driftMsMax: remote stamps further ahead are refused. floor: persisted bound, which stamps exceed. */
+  /**
+   * Remote timestamps that are more than `driftMsMax` ahead are rejected. `floor` is the limit that was saved
+   * before a restart; all new timestamps are above it.
+   */
   constructor(driftMsMax: u32 = 60_000, floor: u64 = 0) {
     hlcInit(this.at, driftMsMax, floor);
   }
-  /** A stamp above every one before, or 0 when the kept bound is reached. */
+  /** Returns a timestamp above all earlier ones, or 0 if the saved limit has been reached (see `reserve`). */
   tick(wallMs: u64): u64 {
     return hlcTick(this.at, wallMs);
   }
-  /** 0, or -CLOCK_DRIFT, and then nothing changes. */
+  /** Merges a remote timestamp. Returns 0, or -CLOCK_DRIFT without a change if it is too far ahead. */
   receive(wallMs: u64, stamp: u64): i32 {
     return hlcReceive(this.at, wallMs, stamp);
   }
-  /** A bound to be kept where it survives a restart; then tell boundKept. */
+  /**
+   * Returns an upper limit for timestamps, `aheadMs` ahead. Save it where it survives a restart, and then
+   * call `boundKept`.
+   */
   reserve(wallMs: u64, aheadMs: u32): u64 {
     return hlcReserve(this.at, wallMs, aheadMs);
   }
@@ -88,28 +96,33 @@ export class HybridClock {
   }
 }
 
-/** Tells before, after and concurrent apart, for as many nodes as it has room for. */
+/** A vector clock, which shows whether an event came before another, after it, or concurrently with it. */
 export class VectorClock {
-  /** Address for the other clocks; read only. */
+  /** The memory address of this clock, for use by other clocks. Do not write to it. */
   readonly at: usize;
-  /** 0, or -ARGUMENT. */
+  /** 0, or -ARGUMENT if an option is out of range. */
   readonly status: i32;
 
-  /** capacity: nodes, 1 to 4,096, 24 bytes each. */
+  /** `capacity` is the number of nodes that the clock can track (1 to 4,096, at 24 bytes each). */
   constructor(capacity: u32) {
     this.at = heap.alloc(<usize>max<u32>(vectorBytes(capacity), 8));
     this.status = vectorInit(this.at, capacity);
   }
-  /** An event at `node` (not 0). 0, or -POOL_FULL. */
+  /** Records an event at `node`, which must not be 0. Returns 0, or -POOL_FULL if the node does not fit. */
   tick(node: u64, nowMs: u64): i32 {
     return this.status == 0 ? vectorTick(this.at, node, nowMs) : this.status;
   }
-  /** Takes in the other's history. 0, or -POOL_FULL, and then nothing changes. */
+  /**
+   * Merges another clock into this one. Returns 0, or -POOL_FULL without a change if its nodes do not fit.
+   */
   merge(other: VectorClock, nowMs: u64): i32 {
     if (this.status != 0) return this.status;
     return other.status == 0 ? vectorMerge(this.at, other.at, nowMs) : other.status;
   }
-  /** What this is beside the other: EQUAL, BEFORE, AFTER or CONCURRENT; or a negative code. */
+  /**
+   * Returns whether this clock is EQUAL to, BEFORE, AFTER or CONCURRENT with `other`, or a negative error
+   * code.
+   */
   compare(other: VectorClock): i32 {
     if (this.status != 0) return this.status;
     return other.status == 0 ? vectorCompare(this.at, other.at) : other.status;
@@ -120,25 +133,31 @@ export class VectorClock {
   get count(): u32 {
     return this.status == 0 ? vectorCount(this.at) : 0;
   }
-  /** Drops nodes that did nothing since `beforeMs`, the oldest first, down to `keep`. How many. */
+  /**
+   * Removes nodes that have had no event since `beforeMs`, oldest first, but leaves at least `keep`. Returns
+   * how many it removed.
+   */
   prune(keep: u32, beforeMs: u64): i32 {
     return this.status == 0 ? vectorPrune(this.at, keep, beforeMs) : this.status;
   }
 }
 
 /**
- * Which writes of one value still stand, by dotted version vectors: a write replaces what its writer had
- * seen, and stands beside what it had not. The values are the app's to keep, under the node and counter of
- * their writes.
+ * Tracks the concurrent writes of one value with dotted version vectors. A write replaces the writes that its
+ * writer had seen, and is kept as a sibling of the others. The app stores the values itself, by the node and
+ * counter of each write.
  */
 export class Versions {
   private readonly at: usize;
-  /** All that was ever seen here: the context of a write by who has read this. */
+  /** All writes that this replica has seen. After reading the value, pass this as the context of a write. */
   readonly seen: VectorClock;
-  /** 0, or -ARGUMENT. */
+  /** 0, or -ARGUMENT if an option is out of range. */
   readonly status: i32;
 
-  /** siblings: writes that may stand at once, 1 to 1,024, 16 bytes each; nodes: as a VectorClock's. */
+  /**
+   * `siblings` is how many concurrent writes can be kept (1 to 1,024, at 16 bytes each). `nodes` is the
+   * capacity of the VectorClock.
+   */
   constructor(siblings: u32, nodes: u32) {
     this.at = heap.alloc(<usize>max<u32>(dotsBytes(siblings), 8));
     this.seen = new VectorClock(nodes);
@@ -146,23 +165,23 @@ export class Versions {
     this.status = status != 0 ? status : this.seen.status;
   }
   /**
-   * A write through `node` (not 0) whose writer had seen `context`. 0, or -POOL_FULL, and then nothing
-   * changes. Its dot is the last.
+   * Records a write at `node` (not 0) whose writer had seen `context`. The new write is the last in the list.
+   * Returns 0, or -POOL_FULL without a change.
    */
   write(context: VectorClock, node: u64, nowMs: u64): i32 {
     if (this.status != 0) return this.status;
     return context.status == 0 ? dotsWrite(this.at, this.seen.at, context.at, node, nowMs) : context.status;
   }
-  /** Takes in another replica's. 0, or -POOL_FULL, and then nothing changes. */
+  /** Merges the writes of another replica. Returns 0, or -POOL_FULL without a change. */
   sync(other: Versions, nowMs: u64): i32 {
     if (this.status != 0) return this.status;
     return other.status == 0 ? dotsSync(this.at, this.seen.at, other.at, other.seen.at, nowMs) : other.status;
   }
-  /** Writes that stand. */
+  /** The number of writes that have not been replaced. */
   get count(): u32 {
     return this.status == 0 ? dotsCount(this.at) : 0;
   }
-  /** Node of the write `index`, 0 to count - 1; 0 for none. */
+  /** Returns the node of the write at `index` (0 to count - 1), or 0 if there is no such write. */
   node(index: u32): u64 {
     return index < this.count ? dotNode(this.at, index) : 0;
   }

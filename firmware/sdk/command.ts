@@ -1,4 +1,4 @@
-/** Commands: the fleet asks the app to do something once and gets an answer. */
+/** Commands: the gateway asks the app to do something once, and the app responds. */
 
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
@@ -12,22 +12,22 @@ const ARGUMENT_BYTES: usize = 40;
  * +0 command u32, +4 count u32, then the arguments: +0 value f64, +8 type u32, +12 name length u32, +16 name.
  */
 const inbox: usize = memory.data(328);
-/** A declared argument, as firmware/system/commands.ts draws it. */
+/** The size of a declared argument. firmware/system/commands.ts documents its layout. */
 const DECLARED_BYTES: usize = 48;
 const NAME_BYTES_MAX: i32 = 24;
 /** Index of the command that was declared last. */
 let last: i32 = -1;
 const handlers = new StaticArray<(args: Args) => i32>(COMMANDS_MAX);
 
-/** Arguments of the command that runs; numbers, booleans (as 1 and 0) and declared texts. */
+/** The arguments of the running command: numbers, booleans (as 1 and 0) and declared strings. */
 export class Args {
-  /** Value of the argument of that name, or `fallback`. */
+  /** Returns the value of the argument `name`, or `fallback` if the command has no such argument. */
   number(name: string, fallback: f64): f64 {
     const index = indexOf(name);
     const at = inbox + 8 + <usize>index * ARGUMENT_BYTES;
     return index < 0 || load<u32>(at, 8) == 0 ? fallback : load<f64>(at);
   }
-  /** Puts the text of that name into `into`. False when there is none, or it does not fit. */
+  /** Copies the string argument `name` into `into`. Returns false if it is missing or does not fit. */
   text(name: string, into: Text): bool {
     const bytes = memory.data(TEXT_VALUE_BYTES_MAX);
     const length = tardi.command_text(indexOf(name), bytes);
@@ -37,7 +37,7 @@ export class Args {
     return true;
   }
 
-  /** Sets the answer's value. */
+  /** Sets the value that is sent back in the command's response. */
   answer(value: f64): void {
     tardi.command_result(2, value);
   }
@@ -60,7 +60,8 @@ function indexOf(name: string): i32 {
 const shared = new Args();
 
 /**
- * Answers a command. The handler returns 0, or the negative of an error code. In setup() only; at most eight.
+ * Registers the handler of a command. The handler returns 0, or a negative error code. Call this in setup()
+ * only, for at most eight commands.
  */
 export function onCommand(name: string, handler: (args: Args) => i32): i32 {
   textStart();
@@ -72,9 +73,9 @@ export function onCommand(name: string, handler: (args: Args) => i32): i32 {
 }
 
 /**
- * Declares a number that the command of the last `onCommand()` takes, `low` to `high`. Gateway and board then
- * refuse a value outside, and for this command every name that is not declared. In setup() only; at most
- * eight for all commands. Returns 0, or the negative of an error code.
+ * Declares a number argument, from `low` to `high`, for the command of the last `onCommand()`. The gateway
+ * and the board then reject values outside that range, and any undeclared argument of this command. Call this
+ * in setup() only. All commands together can declare eight arguments. Returns 0, or a negative error code.
  */
 export function commandArgument(name: string, low: f64, high: f64): i32 {
   const at = declared(name, low, high);
@@ -82,7 +83,8 @@ export function commandArgument(name: string, low: f64, high: f64): i32 {
 }
 
 /**
- * Declares a text of up to `bytesMax` (48 at most) likewise. Gateways pass on no text that is not declared.
+ * Declares a string argument of up to `bytesMax` bytes (at most 48), in the same way as `commandArgument()`.
+ * A gateway passes on only string arguments that are declared.
  */
 export function commandText(name: string, bytesMax: i32 = 48): i32 {
   const at = bytesMax > TEXT_VALUE_BYTES_MAX ? 0 : declared(name, 0, bytesMax);

@@ -6,11 +6,11 @@ import { callTimer } from "./timer";
 export function on_timer(id: u32): void {
   callTimer(id);
 }
-/** The command and its arguments lie in the inbox that the app named; returns a status. */
+/** Runs the command that the system has put into the app's inbox, and returns its status. */
 export function on_command(_ptr: usize, _length: i32): i32 {
   return callCommand();
 }
-/** The values are read through `shadow_value`. */
+/** Notifies the app that desired values have changed. It reads them through `shadow_value`. */
 export function on_shadow(_ptr: usize, _length: i32): void {
   callShadow();
 }

@@ -16,15 +16,15 @@ const STEP_MS: u32 = 25;
 /** A driver's state machine. */
 export interface Driver {
   /**
-   * Steps count from 0. Returns the milliseconds to wait for the next, 0 at the end, or the negative of a
-   * code.
+   * Runs one step; the first is number 0. Returns the milliseconds to wait before the next step, 0 after the
+   * last step, or a negative error code.
    */
   step(step: i32): i32;
 }
 
 /**
- * Runs a driver's steps, each at least 25 ms after the one before. A fault makes one error record with `name`
- * and `detail`, and no other until the outcome has changed.
+ * Runs a driver's steps, at least 25 ms apart. A failed run sends one error record with `name` and `detail`.
+ * The same error is not reported again until a run has had a different outcome.
  */
 export class Steps implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
@@ -32,7 +32,7 @@ export class Steps implements AlarmListener {
   private done: ((status: i32) => void) | null = null;
   private next: i32 = 0;
   private readyUs: u64 = 0;
-  /** Outcome of the last run: 0, or the negative of a code. */
+  /** The outcome of the last run: 0, or a negative error code. */
   status: i32 = 0;
 
   constructor(
@@ -43,7 +43,10 @@ export class Steps implements AlarmListener {
   get isRunning(): bool {
     return this.driver !== null;
   }
-  /** Begins after this callback, and calls `done` with the outcome. 0, or -PART_BUSY while it runs. */
+  /**
+   * Starts the driver after the current callback, and calls `done` with the outcome. Returns 0, or -PART_BUSY
+   * if a run is still in progress.
+   */
   run(driver: Driver, done: ((status: i32) => void) | null): i32 {
     if (this.isRunning) return -PART_BUSY;
     this.driver = driver;
@@ -69,7 +72,7 @@ export class Steps implements AlarmListener {
   }
 }
 
-/** Returns `status`, and makes an error record of a negative one: for what a driver finds wrong at set-up. */
+/** Returns `status`, and sends an error record if it is negative. Use it for errors in a driver's set-up. */
 export function reported(status: i32, name: string, detail: i64): i32 {
   if (status < 0) reportError(-status, name, detail);
   return status;

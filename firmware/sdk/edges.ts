@@ -1,9 +1,9 @@
-/** Edges of inputs, timed in an interrupt and handed to the app in order. */
+/** Edges of inputs. An interrupt records their times, and the app receives them in order. */
 import { Input, PULL_DOWN } from "./pins";
 import * as tardi from "./tardi";
 import { CALLBACK_EDGE, setCallback } from "./timer";
 
-/** An object that is told of edges: the level after each, and its time in microseconds since boot. */
+/** An object that receives edges: the level after each edge, and its time in microseconds since boot. */
 export interface EdgeListener {
   onEdge(level: bool, atUs: u64): void;
 }
@@ -25,8 +25,9 @@ class EdgeCallback implements EdgeListener {
 }
 
 /**
- * An input that tells of each edge; capability `pins`. 512 edges can wait while the app is busy; more are
- * lost, and an error record INPUT_LOST says so. `status`: 0, -PIN_INVALID, -NOT_SUPPORTED.
+ * An input that reports each edge. It needs the capability `pins`. Up to 512 edges are queued while the app
+ * is busy. Further edges are lost, and the error INPUT_LOST is reported. `status` is 0, -PIN_INVALID or
+ * -NOT_SUPPORTED.
  */
 export class Edges {
   readonly status: i32;
@@ -41,11 +42,14 @@ export class Edges {
   read(): bool {
     return tardi.pin_read(this.pin) > 0;
   }
-  /** In setup() only. `atUs` is exact to some microseconds; `now()` is its whole millisecond. */
+  /**
+   * Calls `callback` for each edge. Call this in setup() only. `atUs` is accurate to a few microseconds, and
+   * in the callback `now()` is that time in whole milliseconds.
+   */
   onEdge(callback: (level: bool, atUs: u64) => void): void {
     this.listen(new EdgeCallback(callback));
   }
-  /** The same for objects. */
+  /** Works like `onEdge()`, but calls an object. */
   listen(listener: EdgeListener): void {
     if (this.status == 0) subscribe(this.pin, listener);
   }
@@ -55,12 +59,12 @@ export function subscribe(pin: u32, listener: EdgeListener): void {
   subscriptions = new Subscription(pin, listener, subscriptions);
 }
 
-/** Edges come whether or not somebody listens. */
+/** Registers the handler of edges, which arrive even if the app has no listener. */
 export function expectEdges(): void {
   setCallback(CALLBACK_EDGE, dispatch);
 }
 
-/** firmware/system/edges.ts draws an edge. */
+/** Passes queued edges to their listeners. firmware/system/edges.ts documents the layout of an edge. */
 function dispatch(): void {
   const edge = tardi.edge();
   const pin = (<u32>edge >> 1) & 63;

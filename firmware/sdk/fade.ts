@@ -1,9 +1,9 @@
-/** A value that moves to another over time. */
+/** A value that changes gradually. */
 import { Alarm, AlarmListener } from "./alarm";
 
 const STEP_MS: u32 = 20;
 
-/** A value that moves: the duty of a Pwm, a strip's brightness, an angle. */
+/** A value that changes gradually, such as the duty of a Pwm, the brightness of an LED strip, or an angle. */
 export class Fade implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private target: f64 = 0;
@@ -12,17 +12,20 @@ export class Fade implements AlarmListener {
 
   constructor(public value: f64 = 0) {}
 
-  /** Called 50 times a second while it moves. */
+  /** Sets the callback that receives the value 50 times a second during a fade. */
   onChange(callback: (value: f64) => void): void {
     this.changed = callback;
   }
-  /** Moves in a straight line from where it is, and ends at exactly `target` after `ms`, 20 at least. */
+  /**
+   * Fades linearly from the current value, and reaches exactly `target` after `ms` milliseconds (at least
+   * 20).
+   */
   to(target: f64, ms: u32): void {
     this.target = target;
     this.stepsLeft = max<u32>(ms / STEP_MS, 1);
     this.alarm.set(STEP_MS, this);
   }
-  /** False in the last call of the callback. */
+  /** Whether a fade is in progress. It is already false in the last call of the callback. */
   get isMoving(): bool {
     return this.stepsLeft > 0;
   }

@@ -9,11 +9,12 @@ const FIRST_ADDRESS: i32 = 0x08;
 const LAST_ADDRESS: i32 = 0x77;
 
 /**
- * Any two pins, each with 4.7 kΩ to 3V3 unless a module has it; capability `i2c`. `hz`, 10,000 to 400,000, is
- * an upper bound; a Pico reaches 210,000. Parts may stretch the clock by `timeoutMs` (up to 500) a transfer.
- * Addresses have 7 bits. Calls return when the transfer is over, with -PART_MISSING (address not
- * acknowledged), -PART_REFUSED (a byte), -BUS_TIMEOUT, or -BUS_STUCK when nine clocks have not freed the bus.
- * `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ * An I2C bus on any two pins. It needs the capability `i2c`, and a 4.7 kΩ pull-up to 3V3 on each pin unless a
+ * module has them. `hz` (10,000 to 400,000) is the maximum clock rate; a Pico reaches 210,000. A part may
+ * stretch the clock by `timeoutMs` (up to 500) in each transfer. Addresses have 7 bits. Calls block until the
+ * transfer ends. They fail with -PART_MISSING (the address was not acknowledged), -PART_REFUSED (a byte was
+ * not acknowledged), -BUS_TIMEOUT, or -BUS_STUCK (nine clock pulses did not free the bus). `status` is 0,
+ * -PIN_INVALID, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class I2c {
   readonly status: i32;
@@ -31,7 +32,8 @@ export class I2c {
   }
 
   /**
-   * Writes the first `writes` of `bytes`, then reads `reads` into them after a repeated start; 0 to 256 each.
+   * Writes the first `writes` bytes of `bytes`. After a repeated start, it reads `reads` bytes into the same
+   * array. Both counts can be 0 to 256.
    */
   transfer(address: u32, bytes: StaticArray<u8>, writes: i32, reads: i32 = 0): i32 {
     if (this.status < 0) return this.status;
@@ -39,12 +41,12 @@ export class I2c {
     const ptr = changetype<usize>(bytes);
     return tardi.i2c_transfer(this.pins, this.hz, this.timeoutMs * 1000, address, ptr, writes, reads);
   }
-  /** The register's byte, or the negative of a code. */
+  /** Returns the byte in a register, or a negative error code. */
   readRegister(address: u32, register: u32): i32 {
     const status = this.readRegisters(address, register, this.bytes);
     return status < 0 ? status : <i32>this.bytes[0];
   }
-  /** Reads `count` bytes from `register` on. */
+  /** Reads `count` bytes into `into`, starting at `register`. */
   readRegisters(address: u32, register: u32, into: StaticArray<u8>, count: i32 = 1): i32 {
     if (into.length > 0) into[0] = <u8>register;
     return this.transfer(address, into, 1, count);
@@ -54,7 +56,7 @@ export class I2c {
     this.bytes[1] = <u8>value;
     return this.transfer(address, this.bytes, 2);
   }
-  /** A register of sixteen bits, high byte first: 0 to 65535, or the negative of a code. */
+  /** Reads a 16-bit register, high byte first. Returns 0 to 65535, or a negative error code. */
   readWord(address: u32, register: u32): i32 {
     const status = this.readRegisters(address, register, this.bytes, 2);
     return status < 0 ? status : (i32(this.bytes[0]) << 8) | this.bytes[1];
@@ -65,7 +67,7 @@ export class I2c {
     this.bytes[2] = <u8>word;
     return this.transfer(address, this.bytes, 3);
   }
-  /** The lowest address above `after` that answers; -PART_MISSING when there is none. */
+  /** Returns the lowest address above `after` at which a part responds, or -PART_MISSING if there is none. */
   scan(after: i32 = 0): i32 {
     for (let address = max(after + 1, FIRST_ADDRESS); address <= LAST_ADDRESS; address += 1) {
       const status = this.transfer(address, this.bytes, 0);

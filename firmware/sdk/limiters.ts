@@ -1,4 +1,4 @@
-/** Rate limits: create them at top level or in setup(), ask them in callbacks. */
+/** Rate limiters. Create them at the top level or in setup(), and use them in callbacks. */
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { GCRA_BYTES, gcraInit, gcraReserve, gcraTake, gcraWaitUs } from "../../assembly/resilience/gcra";
 import { LOG_BYTES, LOG_LIMIT_MAX, logInit, logTake, logWaitUs } from "../../assembly/resilience/sliding-log";
@@ -13,7 +13,10 @@ import {
 } from "../../assembly/resilience/window";
 import * as tardi from "./tardi";
 
-/** Lets `limit` tokens through each `periodMs`, and saved-up bursts of at most `burst`. */
+/**
+ * A rate limiter that grants `limit` tokens every `periodMs`. Up to `burst` unused tokens are saved for
+ * later.
+ */
 export class TokenBucket {
   private readonly at: usize = heap.alloc(BUCKET_BYTES);
   readonly status: i32;
@@ -24,15 +27,15 @@ export class TokenBucket {
   take(tokens: u32 = 1): bool {
     return bucketTake(this.at, tokens, tardi.now_us()) == 0;
   }
-  /** Microseconds until that many tokens are there. */
+  /** Returns the microseconds until `tokens` tokens can be taken. */
   waitUs(tokens: u32 = 1): u64 {
     return bucketWaitUs(this.at, tokens, tardi.now_us());
   }
 }
 
 /**
- * A rate limit that decides as the token bucket does, and can also put in a queue: `reserveUs` says how long
- * to wait for one's place.
+ * A rate limiter that decides like a TokenBucket, and can also queue calls: `reserveUs` returns how long a
+ * call must wait for its turn.
  */
 export class Gcra {
   private readonly at: usize = heap.alloc(GCRA_BYTES);
@@ -44,17 +47,22 @@ export class Gcra {
   take(tokens: u32 = 1): bool {
     return gcraTake(this.at, tokens, tardi.now_us()) == 0;
   }
-  /** Takes a place: microseconds until its turn, or the negative of a code when the queue is full. */
+  /**
+   * Reserves a turn. Returns the microseconds to wait for it, or a negative error code if the queue is full.
+   */
   reserveUs(tokens: u32 = 1): i64 {
     return gcraReserve(this.at, tokens, tardi.now_us());
   }
-  /** Microseconds until that many tokens could be taken. */
+  /** Returns the microseconds until `tokens` tokens can be taken. */
   waitUs(tokens: u32 = 1): u64 {
     return gcraWaitUs(this.at, tokens, tardi.now_us());
   }
 }
 
-/** At most `limit` in each period, cheaply; up to twice the limit passes around a boundary. */
+/**
+ * A cheap rate limiter that grants `limit` tokens in each fixed period. Up to twice as many can pass around
+ * the boundary between two periods.
+ */
 export class FixedWindow {
   private readonly at: usize = heap.alloc(WINDOW_BYTES);
   readonly status: i32;
@@ -65,13 +73,16 @@ export class FixedWindow {
   take(tokens: u32 = 1): bool {
     return fixedTake(this.at, tokens, tardi.now_us()) == 0;
   }
-  /** Microseconds until that many could be taken. */
+  /** Returns the microseconds until `tokens` tokens can be taken. */
   waitUs(tokens: u32 = 1): u64 {
     return fixedWaitUs(this.at, tokens, tardi.now_us());
   }
 }
 
-/** About `limit` in any period, estimated from this window and the one before. */
+/**
+ * A rate limiter that grants about `limit` tokens in any period. It estimates the count from the current
+ * window and the previous one.
+ */
 export class SlidingCounter {
   private readonly at: usize = heap.alloc(WINDOW_BYTES);
   readonly status: i32;
@@ -82,13 +93,13 @@ export class SlidingCounter {
   take(tokens: u32 = 1): bool {
     return slidingTake(this.at, tokens, tardi.now_us()) == 0;
   }
-  /** Microseconds until that many could be taken. */
+  /** Returns the microseconds until `tokens` tokens can be taken. */
   waitUs(tokens: u32 = 1): u64 {
     return slidingWaitUs(this.at, tokens, tardi.now_us());
   }
 }
 
-/** At most `limit` in any period, exactly; remembers each, 8 bytes. */
+/** An exact rate limiter that grants at most `limit` tokens in any period. It uses 8 bytes for each token. */
 export class SlidingLog {
   private readonly at: usize = heap.alloc(LOG_BYTES);
   readonly status: i32;
@@ -102,7 +113,7 @@ export class SlidingLog {
   take(tokens: u32 = 1): bool {
     return logTake(this.at, tokens, tardi.now_us()) == 0;
   }
-  /** Microseconds until that many could be taken. */
+  /** Returns the microseconds until `tokens` tokens can be taken. */
   waitUs(tokens: u32 = 1): u64 {
     return logWaitUs(this.at, tokens, tardi.now_us());
   }

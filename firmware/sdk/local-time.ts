@@ -1,4 +1,4 @@
-/** The time of day where the board stands. */
+/** The local time of day at the board's location. */
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import * as tardi from "./tardi";
@@ -7,14 +7,15 @@ import { TimeZone } from "./time-zone";
 
 const DAY_MINUTES: i32 = 1440;
 
-/** Milliseconds since 1970 at `now()`; 0 until a gateway has told the time after this boot. */
+/** Returns `now()` as milliseconds since 1970, or 0 if no gateway has sent the time since this boot. */
 export function wallMs(): f64 {
   return tardi.wall_ms();
 }
 
 /**
- * `zone` is the last line of its file in /usr/share/zoneinfo: "CET-1CEST,M3.5.0,M10.5.0/3",
- * "EST5EDT,M3.2.0,M11.1.0", "IST-5:30". `status` is -ARGUMENT for others, as "Europe/Berlin" or "UTC+1".
+ * The time of day in a time zone. `zone` is a POSIX TZ rule, which is the last line of the zone's file in
+ * /usr/share/zoneinfo: "CET-1CEST,M3.5.0,M10.5.0/3", "EST5EDT,M3.2.0,M11.1.0" or "IST-5:30". For other forms,
+ * such as "Europe/Berlin" or "UTC+1", `status` is -ARGUMENT.
  */
 export class LocalTime {
   private readonly zone: TimeZone = new TimeZone();
@@ -23,18 +24,18 @@ export class LocalTime {
   constructor(zone: string) {
     this.setZone(new Text(TEXT_VALUE_BYTES_MAX).text(zone));
   }
-  /** 0, or -ARGUMENT, and then the zone stays. */
+  /** Changes the time zone. Returns 0, or -ARGUMENT for an invalid rule, which leaves the zone unchanged. */
   setZone(zone: Text): i32 {
     if (!this.zone.parse(zone)) return -ARGUMENT;
     this.status = 0;
     return 0;
   }
-  /** 0 to 1439; -1 without a time or a zone. */
+  /** Minutes since local midnight (0 to 1439), or -1 if the time or the zone is unknown. */
   get minuteOfDay(): i32 {
     const minutes = this.minutes();
     return minutes < 0 ? -1 : minutes % DAY_MINUTES;
   }
-  /** 0 for Sunday to 6; -1 without a time or a zone. */
+  /** The local weekday, from 0 for Sunday to 6 for Saturday, or -1 if the time or the zone is unknown. */
   get weekday(): i32 {
     const minutes = this.minutes();
     return minutes < 0 ? -1 : (minutes / DAY_MINUTES + 4) % 7;

@@ -8,9 +8,10 @@ const MATCH_ROM: u32 = 0x55;
 const SKIP_ROM: u32 = 0xcc;
 
 /**
- * Any pin, with 4.7 kΩ to 3V3; capability `onewire`. Devices need their own supply. An address has the family
- * in its lowest byte and the CRC in its highest. Calls return when the bits are over, 0.6 ms a byte, with
- * -PART_MISSING or -BUS_STUCK. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED, -NOT_SUPPORTED.
+ * A 1-Wire bus on any pin. It needs the capability `onewire` and a 4.7 kΩ pull-up to 3V3. Parasite power is
+ * not supported. An address has the family code in its lowest byte and the CRC in its highest. Calls block
+ * for 0.6 ms a byte, and fail with -PART_MISSING or -BUS_STUCK. `status` is 0, -PIN_INVALID,
+ * -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class OneWire {
   readonly status: i32;
@@ -18,7 +19,7 @@ export class OneWire {
     this.status = tardi.pin_claim(pin, CAPABILITY_ONEWIRE);
   }
 
-  /** Resets the bus and sends `command` to the device of that address; with 0 to all. */
+  /** Resets the bus and sends `command` to the device at `address`. Address 0 sends it to all devices. */
   command(address: u64, command: u32): i32 {
     let status = this.begin(address == 0 ? SKIP_ROM : MATCH_ROM);
     for (let at: u64 = 0; at < 64 && address != 0 && status == 0; at += 8)
@@ -28,11 +29,14 @@ export class OneWire {
   write(byte: u32): i32 {
     return min(this.bits(byte, 8), 0);
   }
-  /** A byte, or the negative of a code. */
+  /** Reads one byte. Returns it, or a negative error code. */
   read(): i32 {
     return this.bits(0xff, 8);
   }
-  /** Reads `count` bytes whose last is their CRC: -PART_DATA when it is wrong, -PART_MISSING for all ones. */
+  /**
+   * Reads `count` bytes, of which the last is a CRC. Returns -PART_DATA if the CRC is wrong, and
+   * -PART_MISSING if all bits are 1.
+   */
   readChecked(into: StaticArray<u8>, count: i32): i32 {
     if (<u32>count > <u32>into.length) return -ARGUMENT;
     let crc: u32 = 0;
@@ -46,7 +50,10 @@ export class OneWire {
     }
     return common == 0xff ? -PART_MISSING : crc == 0 ? 0 : -PART_DATA;
   }
-  /** Fills `addresses` with those on the bus, 16 ms each. Returns their count, or -PART_DATA, -BUS_STUCK. */
+  /**
+   * Fills `addresses` with the devices on the bus, which takes 16 ms for each. Returns their count,
+   * -PART_DATA or -BUS_STUCK.
+   */
   search(addresses: StaticArray<u64>): i32 {
     let address: u64 = 0;
     /** The last bit at which devices differed and the way of the 1 is still to go. */

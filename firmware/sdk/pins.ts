@@ -1,4 +1,4 @@
-/** Pins and ADC, by the board's numbers. */
+/** Pins and ADC channels. They have the board's own numbers. */
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import * as tardi from "./tardi";
 
@@ -10,27 +10,30 @@ const MODE_OUTPUT_HIGH: u32 = 6;
 const MODE_PWM: u32 = 3;
 
 /**
- * Levels at which what hangs on an output is off: it begins so, and the base drives it so when the app is
- * gone.
+ * The level at which an output's load is off. The output starts at this level, and the base drives it to this
+ * level when the app stops.
  */
 export const LOW: u32 = 0;
 export const HIGH: u32 = 1;
-/** Off is low, and without its app the pin floats, as at power-on. */
+/** The load is off at the low level, and the pin floats when the app stops, as it does at power-on. */
 export const RELEASED: u32 = 2;
 
 /**
- * Pull of an input while nothing drives it; a button to ground wants PULL_UP, and reads false while it is
- * pressed.
+ * The pull resistor of an input. Use PULL_UP for a button to ground; the input then reads false while the
+ * button is pressed.
  */
 export const PULL_DOWN: u32 = 0;
 export const PULL_UP: u32 = 1;
 
-/** A digital output. `status` is 0 or the negative of an error code. */
+/** A digital output. `status` is 0 or a negative error code. */
 export class Output {
   readonly status: i32;
   private on: bool = false;
 
-  /** `maxOnMs`: how long it may be on, up to a day; then the base switches it off. 0 for ever. */
+  /**
+   * `maxOnMs` is how long the output may stay on (up to a day) before the base switches it off. 0 means no
+   * limit.
+   */
   constructor(
     readonly pin: u32,
     private readonly off: u32 = RELEASED,
@@ -38,15 +41,18 @@ export class Output {
   ) {
     this.status = tardi.pin_output(pin, MODE_OUTPUT, off, maxOnMs);
   }
-  /** What was written last. */
+  /** The value that was last written. */
   get value(): bool {
     return this.on;
   }
-  /** What the pin does: off, too, after the base has switched it off. */
+  /** Whether the output really is on. It is false after the base has switched it off because of `maxOnMs`. */
   get isOn(): bool {
     return tardi.pin_read(this.pin) == <i32>(1 ^ (this.off & HIGH));
   }
-  /** 0, or -OUTPUT_TRIPPED: it was on for as long as it may, and stays off until off was written. */
+  /**
+   * Switches the output. Returns 0, or -OUTPUT_TRIPPED if it has reached `maxOnMs`. It then stays off until
+   * you have written false.
+   */
   write(on: bool): i32 {
     this.on = on;
     return tardi.pin_write(this.pin, <u32>on ^ (this.off & HIGH));
@@ -71,19 +77,22 @@ export class Input {
 }
 
 /**
- * A pin that changes its direction at run time. It floats until the first call; each gives 0 or -PIN_INVALID.
+ * A pin that can change its direction at run time. It floats until the first call. The calls that set it
+ * return 0 or -PIN_INVALID.
  */
 export class Pin {
   constructor(readonly pin: u32) {}
-  /** Makes it an output that has this level from the first moment. */
+  /** Makes the pin an output that has `level` from the first moment. */
   drive(level: bool): i32 {
     return tardi.pin_mode(this.pin, level ? MODE_OUTPUT_HIGH : MODE_OUTPUT);
   }
-  /** Makes it an input. */
+  /** Makes the pin an input. */
   release(pull: u32 = PULL_UP): i32 {
     return tardi.pin_mode(this.pin, pull == PULL_UP ? MODE_INPUT + PULLED_UP : MODE_INPUT);
   }
-  /** Drives it low, or releases it: others on the wire may still hold it low. */
+  /**
+   * Drives the pin low for false, and releases it for true. Other parts on the wire may still hold it low.
+   */
   openDrain(level: bool): i32 {
     return level ? this.release() : this.drive(false);
   }
@@ -92,7 +101,7 @@ export class Pin {
   }
 }
 
-/** An output with a duty cycle; its levels and its time are an Output's. */
+/** A PWM output. `off` and `maxOnMs` have the same meaning as for an Output. */
 export class Pwm {
   readonly status: i32;
   private duty: u32 = 0;
@@ -104,14 +113,16 @@ export class Pwm {
   ) {
     this.status = tardi.pin_output(pin, MODE_PWM, off, maxOnMs);
   }
-  /** Share of full scale, 0 to 65535: how much of the time it is on. */
+  /** Sets the duty cycle, from 0 (always off) to 65535 (always on). */
   write(duty: u32): i32 {
     if (duty <= 65535) this.duty = duty;
     return tardi.pin_write(this.pin, this.off == HIGH ? 65535 - duty : duty);
   }
   /**
-   * 10 to 1,000,000 Hz instead of 1,907; the duty stays. An even pin and the next share one frequency, also
-   * 16 pins on: -PIN_INVALID where it would change another Pwm's. -ARGUMENT, -NOT_SUPPORTED.
+   * Sets the frequency (10 to 1,000,000 Hz; the default is 1,907) and keeps the duty cycle. An even pin
+   * shares its frequency with the next pin, and with the two pins whose numbers differ from theirs by 16.
+   * Returns -PIN_INVALID if the call would change the frequency of another Pwm. It can also return -ARGUMENT
+   * or -NOT_SUPPORTED.
    */
   setFrequency(hz: u32): i32 {
     const status = tardi.pwm_frequency(this.pin, hz);
@@ -119,7 +130,10 @@ export class Pwm {
     this.hz = hz;
     return this.write(this.duty);
   }
-  /** How long it is on in each period. -ARGUMENT before `setFrequency()`, and for more than a period. */
+  /**
+   * Sets the time for which the output is on in each period. Returns -ARGUMENT if `setFrequency()` has not
+   * been called, or if the time is longer than a period.
+   */
   writeMicroseconds(us: f64): i32 {
     const share = (us * <f64>this.hz) / 1_000_000;
     return this.hz != 0 && share >= 0 && share <= 1 ? this.write(<u32>(share * 65535 + 0.5)) : -ARGUMENT;
@@ -129,11 +143,11 @@ export class Pwm {
 /** An ADC channel. */
 export class Analog {
   constructor(readonly channel: u32) {}
-  /** Share of full scale, 0 to 65535, or the negative of an error code. */
+  /** Returns the reading, from 0 to 65535 (full scale), or a negative error code. */
   read(): i32 {
     return tardi.adc_read(this.channel);
   }
-  /** The reading on a scale from `low` (0) to `high` (65535); NaN on error. */
+  /** Returns the reading scaled so that 0 gives `low` and 65535 gives `high`, or NaN on an error. */
   scaled(low: f64, high: f64): f64 {
     const raw = this.read();
     return raw < 0 ? NaN : low + ((high - low) * <f64>raw) / 65535;

@@ -1,6 +1,6 @@
 /**
- * Placement of keys on nodes, the same as tardigrade/hash gives on the host: a device finds its gateway, or a
- * shard, by itself. Owners are indices in the order in which the nodes were added.
+ * Assigns keys to nodes with the same results as tardigrade/hash on the host, so that a device can find its
+ * gateway or shard by itself. An owner is given as an index, in the order in which the nodes were added.
  */
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import { jumpHash } from "../../assembly/hash/jump";
@@ -11,7 +11,10 @@ import { ringBuild, ringBytes, ringOwner, ringOwners } from "../../assembly/hash
 import { xxh64 } from "../../assembly/hash/xxh64";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
-/** 64 bits of a text, of which the first 160 bytes of UTF-8 count: XXH64, as the host hashes ids and keys. */
+/**
+ * Returns the 64-bit XXH64 hash of a string's first 160 bytes of UTF-8. The host hashes ids and keys the same
+ * way.
+ */
 export function hashOf(text: string): u64 {
   textStart();
   textAppend(text);
@@ -19,29 +22,36 @@ export function hashOf(text: string): u64 {
 }
 
 /**
- * One of `buckets` (1 to 2^31 - 1) for a key, without a table; one bucket more moves 1/n of the keys, all to
- * it. -ARGUMENT for none.
+ * Returns the bucket of a key, out of `buckets` (1 to 2^31 - 1), without using a table. Adding the nth bucket
+ * moves 1/n of the keys, all to the new bucket. Returns -ARGUMENT if there are no buckets.
  */
 export function jumpBucket(key: u64, buckets: i32): i32 {
   return buckets > 0 ? jumpHash(key, buckets) : -ARGUMENT;
 }
 
-/** What keys are placed on. The same ids and weights give the same owners on every machine. */
+/**
+ * The list of nodes to which keys are assigned. The same ids and weights give the same owners on every
+ * machine.
+ */
 export class Nodes {
   readonly at: usize;
   private readonly capacity: u32;
   private last: string = "";
   count: u32 = 0;
 
-  /** capacity: 1 to 4,096 nodes of 16 bytes. More or less have no room for any. */
+  /**
+   * `capacity` is the number of nodes (1 to 4,096, at 16 bytes each). With any other value, no node can be
+   * added.
+   */
   constructor(capacity: u32) {
     this.capacity = capacity > NODES_MAX ? 0 : capacity;
     this.at = heap.alloc(max<usize>(<usize>this.capacity * NODE_BYTES, NODE_BYTES));
   }
   /**
-   * Adds a node, in setup() and before a ring or table is made. Ids ascend, since Maglev's table depends on
-   * their order. weight: its share beside the others', above 0, a million at most. The index, -POOL_FULL, or
-   * -ARGUMENT for an id that is empty or not above the one before, or another weight.
+   * Adds a node. Call this in setup(), before you create a HashRing or Maglev. Add ids in ascending order,
+   * because Maglev's table depends on the order. `weight` is the node's relative share of the keys (above 0,
+   * at most a million). Returns the node's index or -POOL_FULL. Returns -ARGUMENT for an id that is empty or
+   * out of order, or a weight out of range.
    */
   add(id: string, weight: f64 = 1): i32 {
     if (!(weight > 0) || weight > 1.0e6 || !(id > this.last)) return -ARGUMENT;
@@ -56,8 +66,8 @@ export class Nodes {
 }
 
 /**
- * Every node scores every key: no table, so time for each node, and nodes may be added at any time. A node
- * that comes takes its share and moves nothing else.
+ * Rendezvous hashing. It needs no table, so nodes can be added at any time, but a lookup takes time for each
+ * node. A new node takes its share of the keys, and no other key moves.
  */
 export class Rendezvous {
   private readonly nodes: Nodes;
@@ -65,38 +75,46 @@ export class Rendezvous {
   private readonly ranks: usize;
   private readonly scores: usize;
 
-  /** deputies: how many may be asked for beside the owner, 255 at most. */
+  /** `deputies` is the number of fallback owners that `rank` finds in addition to the owner (at most 255). */
   constructor(nodes: Nodes, deputies: u32 = 0) {
     this.nodes = nodes;
     this.most = min<u32>(deputies, 255) + 1;
     this.ranks = heap.alloc((<usize>this.most) << 2);
     this.scores = heap.alloc((<usize>this.most) << 3);
   }
-  /** The owner's index, or -ARGUMENT where there is no node. */
+  /** Returns the index of the key's owner, or -ARGUMENT if there are no nodes. */
   owner(key: u64): i32 {
     return rendezvousOwner(this.nodes.at, this.nodes.count, key);
   }
-  /** Finds the owner and its deputies: how many there are, or -ARGUMENT; then ask `ranked`. */
+  /**
+   * Finds the key's owner and fallback owners, which you then read with `ranked`. Returns their count, or
+   * -ARGUMENT.
+   */
   rank(key: u64): i32 {
     return rendezvousRank(this.nodes.at, this.nodes.count, key, this.most, this.ranks, this.scores);
   }
-  /** The index at a place of the last `rank`: 0 the owner, 1 its first deputy. */
+  /**
+   * Returns a node's index from the last call of `rank`. Place 0 is the owner, and 1 is the first fallback
+   * owner.
+   */
   ranked(place: u32): i32 {
     return place < this.most ? <i32>load<u32>(this.ranks + ((<usize>place) << 2)) : -ARGUMENT;
   }
 }
 
-/** Circle of points, 16 bytes each: a node that leaves gives its keys to many others. */
+/**
+ * A consistent-hash ring, at 16 bytes a point. The keys of a node that leaves are spread over many others.
+ */
 export class HashRing {
   private readonly at: usize;
   private readonly most: u32;
   private readonly owners: usize;
-  /** 0, or -ARGUMENT. */
+  /** 0, or -ARGUMENT if an option is out of range. */
   readonly status: i32;
 
   /**
-   * points: of a node of weight 1, 1 to 65,536; the host takes 160 when it is not told. deputies: 255 at
-   * most.
+   * `points` is the number of points for a node of weight 1 (1 to 65,536; the host's default is 160).
+   * `deputies` is the number of fallback owners (at most 255).
    */
   constructor(nodes: Nodes, points: u32, deputies: u32 = 0) {
     const bytes = ringBytes(nodes.at, nodes.count, points);
@@ -116,15 +134,18 @@ export class HashRing {
   }
 }
 
-/** A table of 2 bytes a slot: a division and a read for each key, shares even to a slot. */
+/**
+ * Maglev hashing, with a table of 2 bytes a slot. A lookup takes one division and one read. The nodes' shares
+ * are even to within one slot.
+ */
 export class Maglev {
   private readonly at: usize;
-  /** 0, or -ARGUMENT. */
+  /** 0, or -ARGUMENT if an option is out of range. */
   readonly status: i32;
 
   /**
-   * slots: a prime, not below the nodes; a hundred a node keep shares even (251, 1,021; the host takes 65,537
-   * when it is not told).
+   * `slots` must be a prime that is at least the number of nodes, such as 251 or 1,021. About a hundred slots
+   * for each node keep the shares even. The host's default is 65,537.
    */
   constructor(nodes: Nodes, slots: u32) {
     const bytes = maglevBytes(slots, nodes.count);

@@ -1,7 +1,7 @@
 /**
- * Policies for calls that may fail: the core's, with the board's clock and dice. Create them at top level or
- * in setup(), use them in callbacks; nothing allocates after that. A `status` other than 0 is the negative of
- * an error code: an option is out of range.
+ * Policies for calls that may fail, which use the board's clock and random numbers. Create them at the top
+ * level or in setup(), and use them in callbacks; they allocate nothing after that. A `status` other than 0
+ * is a negative error code, and means that an option is out of range.
  */
 import {
   BREAKER_BYTES,
@@ -70,7 +70,7 @@ import * as tardi from "./tardi";
 const WINDOW_SLOTS: u32 = 6;
 const HALF_OPEN_MS: u32 = 60_000;
 
-/** How a call ended, for Breaker.report. */
+/** The outcomes of a call, for Breaker.report. */
 export const SUCCESS: u32 = 0;
 export const FAILURE: u32 = 1;
 export const CANCELLED: u32 = 2;
@@ -78,8 +78,9 @@ export const IGNORED: u32 = 3;
 export const TIMEOUT: u32 = 4;
 
 /**
- * Stops calling what keeps failing: opens after `failures` in a row (0: never), or by rates over the last
- * `windowCalls`; probes after `openMs`.
+ * A circuit breaker, which stops calls to something that keeps failing. It opens after `failures` failures in
+ * a row (0 turns this off), or when the last `windowCalls` calls reach the limits set with `rates`. After
+ * `openMs` it lets trial calls through.
  */
 export class Breaker {
   private readonly at: usize;
@@ -92,20 +93,23 @@ export class Breaker {
     if (windowCalls != 0) this.keep(breakerWindowByCount(this.at, windowCalls));
   }
   /**
-   * Opens at these thousandths of failed calls, or of calls that took `slowMs` or longer (0: does not look),
-   * from `callsMin` calls on.
+   * Opens the breaker when `failureMilli` thousandths of the calls have failed, or `slowMilli` thousandths
+   * have taken `slowMs` or longer. 0 turns a check off. The checks begin after `callsMin` calls.
    */
   rates(failureMilli: u32, slowMilli: u32, slowMs: u32, callsMin: u32): void {
     this.keep(breakerTripRates(this.at, failureMilli, slowMilli, slowMs * 1000, callsMin));
   }
-  /** Probes let out at once while half-open, and the successes that close. */
+  /** Sets how many trial calls may run at once while half-open, and how many successes close the breaker. */
   probes(permits: u32, successes: u32): void {
     this.keep(breakerProbes(this.at, permits, successes));
   }
   private keep(status: i32): void {
     if (this.status == 0) this.status = status;
   }
-  /** A permit, or a negative code: do not call now. Give every permit back, with `done` or `report`. */
+  /**
+   * Returns a permit, or a negative error code if the call must not be made now. Return every permit with
+   * `done` or `report`.
+   */
   acquire(): i32 {
     return breakerAcquire(this.at, tardi.now_us());
   }
@@ -115,26 +119,26 @@ export class Breaker {
   report(permit: i32, outcome: u32, tookUs: u32 = 0): void {
     breakerReturn(this.at, permit, outcome, tookUs, tardi.now_us());
   }
-  /** 0 closed, 1 open, 2 half-open, 3 forced open, 4 disabled. */
+  /** The state: 0 is closed, 1 open, 2 half-open, 3 forced open, and 4 disabled. */
   get state(): i32 {
     return breakerState(this.at, tardi.now_us());
   }
   get isClosed(): bool {
     return this.state == 0;
   }
-  /** Sets the state by hand: 0 closed, 1 open, 3 forced open, 4 disabled. */
+  /** Sets the state manually: 0 is closed, 1 open, 3 forced open, and 4 disabled. */
   force(state: i32): i32 {
     return breakerForce(this.at, state, tardi.now_us());
   }
-  /** Microseconds until an open breaker lets a probe through. */
+  /** The microseconds until an open breaker lets a trial call through. */
   get waitUs(): u64 {
     return breakerWaitUs(this.at, tardi.now_us());
   }
 }
 
 /**
- * Makes fewer calls the fewer end accepted, down to `kMilli` thousandths of what is accepted (2,000 is
- * usual), over the last `spanMs`.
+ * Reduces calls while the other side rejects them. It limits calls to about `kMilli` thousandths of the
+ * number accepted in the last `spanMs`. The usual value is 2,000, which allows twice as many.
  */
 export class Throttle {
   private readonly at: usize = heap.alloc(throttleBytes(WINDOW_SLOTS));
@@ -143,23 +147,26 @@ export class Throttle {
   constructor(kMilli: u32, spanMs: u32) {
     this.status = throttleInit(this.at, kMilli, spanMs * 1000, WINDOW_SLOTS, tardi.now_us());
   }
-  /** Whether to make a call now. */
+  /** Returns whether to make a call now. */
   admit(): bool {
     return throttleAdmit(this.at, tardi.random(), tardi.now_us()) == 0;
   }
-  /** The other side took a call on. */
+  /** Records that the other side accepted a call. */
   accepted(): void {
     throttleAccepted(this.at, tardi.now_us());
   }
-  /** It refused a call, or did not answer in time. A call that says nothing about it is told to neither. */
+  /**
+   * Records that the other side rejected a call or timed out. For other failures, call neither this nor
+   * `accepted`.
+   */
   rejected(): void {
     throttleRejected(this.at, tardi.now_us());
   }
 }
 
 /**
- * Waits between attempts. backoff: 0 exponential, 1 constant, 2 linear, 3 Fibonacci. jitter: 0 none, 1 full,
- * 2 equal, 3 decorrelated.
+ * Calculates the delays between attempts. `backoff` is 0 for exponential, 1 for constant, 2 for linear or 3
+ * for Fibonacci. `jitter` is 0 for none, 1 for full, 2 for equal or 3 for decorrelated.
  */
 export class Retry {
   private readonly at: usize = heap.alloc(RETRY_BYTES);
@@ -169,17 +176,22 @@ export class Retry {
   constructor(baseMs: u32, capMs: u32, attempts: u32, jitter: u32 = 1, backoff: u32 = 0) {
     this.status = retryInit(this.at, backoff, baseMs * 1000, capMs * 1000, attempts, jitter);
   }
-  /** An attempt failed: microseconds until the next, or the negative of a code when there is none left. */
+  /**
+   * Records a failed attempt. Returns the microseconds until the next one, or a negative error code if none
+   * is left.
+   */
   failed(): i64 {
     return retryNext(this.at, ++this.failures, tardi.random());
   }
-  /** It succeeded, or was given up: the next failure is the first again. */
+  /** Resets the count of attempts. Call it after a success, or when you give up. */
   reset(): void {
     this.failures = 0;
   }
 }
 
-/** Limits retries to a share of the calls and a few a second; 200 thousandths and 10 are usual. */
+/**
+ * Limits retries to `shareMilli` thousandths of the calls plus `perSecond` a second. 200 and 10 are usual.
+ */
 export class RetryBudget {
   private readonly at: usize = heap.alloc(budgetBytes(WINDOW_SLOTS));
   readonly status: i32;
@@ -187,19 +199,19 @@ export class RetryBudget {
   constructor(shareMilli: u32, perSecond: u32, spanMs: u32 = 10_000) {
     this.status = budgetInit(this.at, shareMilli, perSecond, spanMs * 1000, WINDOW_SLOTS, tardi.now_us());
   }
-  /** A call is made; not its retries. */
+  /** Records a call. Do not call it for retries. */
   call(): void {
     budgetCall(this.at, tardi.now_us());
   }
-  /** Whether a retry may be made. */
+  /** Returns whether the budget allows a retry. */
   retry(): bool {
     return budgetRetry(this.at, tardi.now_us()) == 0;
   }
 }
 
 /**
- * Follows how long calls take, and says after how long one is late: `factorMilli` thousandths of the quantile
- * `qMilli`, within bounds.
+ * An adaptive timeout. It tracks the quantile `qMilli` (in thousandths) of the calls' durations. The timeout
+ * is `factorMilli` thousandths of that quantile, kept between `minUs` and `maxUs`.
  */
 export class Timeout {
   private readonly at: usize = heap.alloc(LATENCY_BYTES);
@@ -213,49 +225,53 @@ export class Timeout {
   ) {
     this.status = latencyInit(this.at, qMilli);
   }
-  /** A call took so long. */
+  /** Records how many microseconds a call took. */
   record(tookUs: u32): void {
     latencyRecord(this.at, tookUs);
   }
-  /** `maxUs` until enough calls were seen. */
+  /** The current timeout in microseconds. It is `maxUs` until enough calls have been recorded. */
   get timeoutUs(): u32 {
     return latencyTimeoutUs(this.at, this.factorMilli, this.minUs, this.maxUs);
   }
-  /** The quantile itself, 0 at first. */
+  /** The tracked quantile in microseconds. It starts at 0. */
   get quantileUs(): u32 {
     return latencyUs(this.at);
   }
 }
 
-/** Many deadlines in one place; ask `pop` in an every() of a millisecond or more. */
+/** Keeps many deadlines. Poll `pop` from an every() callback to find those that are due. */
 export class TimerWheel {
   private readonly at: usize;
   readonly status: i32;
 
-  /** 24 bytes a timer, and 688. */
+  /** `capacity` is the number of timers. The wheel uses 688 bytes, plus 24 for each timer. */
   constructor(capacity: u32) {
     this.at = heap.alloc(wheelBytes(capacity));
     this.status = wheelInit(this.at, capacity, tardi.now_us());
   }
-  /** A timer's handle, or the negative of a code when the wheel is full. */
+  /** Starts a timer. Returns its handle, or a negative error code if the wheel is full. */
   add(delayUs: u64, tag: u32): i32 {
     return wheelAdd(this.at, tardi.now_us() + delayUs, tag);
   }
-  /** False when it is not running any more. */
+  /** Cancels a timer. Returns false if the timer is not running. */
   cancel(timer: i32): bool {
     return wheelCancel(this.at, timer) == 0;
   }
-  /** The tag of a timer that is due, or -1. */
+  /** Removes a timer that is due and returns its tag. Returns -1 if none is due. */
   pop(): i64 {
     return wheelPop(this.at, tardi.now_us());
   }
-  /** When there is something to do again, in the clock of now(); u64.MAX_VALUE: never. */
+  /**
+   * The time, on the clock of now(), at which to call `pop` next. It is u64.MAX_VALUE if no timer is running.
+   */
   get nextUs(): u64 {
     return wheelNextUs(this.at);
   }
 }
 
-/** At most `limit` calls at once, and a queue of `queueMax` by priority, 0 (first) to 3. */
+/**
+ * Allows at most `limit` calls at once, and queues up to `queueMax` more by priority, from 0 (highest) to 3.
+ */
 export class Bulkhead {
   private readonly at: usize;
   readonly status: i32;
@@ -264,22 +280,25 @@ export class Bulkhead {
     this.at = heap.alloc(bulkheadBytes(queueMax));
     this.status = bulkheadInit(this.at, limit, queueMax);
   }
-  /** Whether a call may be made now; give it back with `leave`. */
+  /** Takes a slot without queueing, and returns whether one was free. Release the slot with `leave`. */
   tryEnter(priority: u32 = 0): bool {
     return bulkheadTry(this.at, priority) == 0;
   }
-  /** 0: go on. Above 0: it waits, and `next` will name its ticket (from 1). Else the negative of a code. */
+  /**
+   * Takes a slot or joins the queue. Returns 0 if the call may proceed, or a negative error code. A result
+   * above 0 means that the call is queued, and `next` will return its `ticket` (1 or more).
+   */
   enter(priority: u32, ticket: u32): i32 {
     return bulkheadEnter(this.at, priority, ticket);
   }
   leave(): void {
     bulkheadLeave(this.at);
   }
-  /** The ticket of a waiting call that may go on now, or 0. */
+  /** Returns the ticket of a queued call that may now proceed, or 0. */
   next(): u32 {
     return bulkheadNext(this.at);
   }
-  /** The ticket of a call that lost its place to a more important one, or 0. */
+  /** Returns the ticket of a call that was dropped from the queue for one of higher priority, or 0. */
   shed(): u32 {
     return bulkheadShed(this.at);
   }
@@ -294,7 +313,10 @@ export class Bulkhead {
   }
 }
 
-/** Finds how many calls at once the other side takes well. kind: 0 AIMD, 1 Vegas, 2 gradient. */
+/**
+ * Finds how many concurrent calls the other side can handle. `kind` is 0 for AIMD, 1 for Vegas or 2 for
+ * gradient.
+ */
 export class AdaptiveLimit {
   private readonly at: usize = heap.alloc(CONCURRENCY_BYTES);
   readonly status: i32;
@@ -302,7 +324,10 @@ export class AdaptiveLimit {
   constructor(kind: u32, limit: u32, limitMin: u32, limitMax: u32, windowMs: u32) {
     this.status = concurrencyInit(this.at, kind, limit, limitMin, limitMax, windowMs * 1000, tardi.now_us());
   }
-  /** Reports a call's start, the calls under way then, and whether it timed out or was refused. */
+  /**
+   * Records a finished call: when it started, how many calls were running then, and whether it timed out or
+   * was rejected.
+   */
   sample(startedUs: u64, inFlight: u32, dropped: bool): void {
     concurrencySample(this.at, startedUs, inFlight, dropped, tardi.now_us());
   }
@@ -311,7 +336,7 @@ export class AdaptiveLimit {
   }
 }
 
-/** The last good reading, for as long as it may stand in for a new one. */
+/** Keeps the last good reading as a fallback, for up to `ageMaxMs`. */
 export class LastGood {
   private readonly at: usize = heap.alloc(LAST_GOOD_BYTES);
   private kept: f64 = NaN;
@@ -323,7 +348,7 @@ export class LastGood {
     this.kept = value;
     lastGoodStore(this.at, tardi.now_us());
   }
-  /** NaN when there is none, or it is too old. */
+  /** The kept reading, or NaN if there is none or it is too old. */
   get value(): f64 {
     return lastGoodCheck(this.at, tardi.now_us()) == 0 ? this.kept : NaN;
   }

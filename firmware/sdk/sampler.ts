@@ -1,5 +1,6 @@
 /**
- * Trace sampling that decides as every other machine does. A trace's id is its last 64 bits, in two halves.
+ * Trace samplers that make the same decisions on every machine. Pass the last 64 bits of a trace's id, in two
+ * halves.
  */
 import {
   ADAPTIVE_BYTES,
@@ -14,13 +15,13 @@ import {
 } from "../../assembly/trace/sampler";
 import * as tardi from "./tardi";
 
-/** Keeps a share of all traces; who keeps a larger share keeps these too. */
+/** Keeps a fixed share of all traces. Any sampler with a larger share keeps the same traces too. */
 export class RatioSampler {
   private readonly at: usize = heap.alloc(RATIO_BYTES);
-  /** 0, or the negative of an error code when an option is out of range; nothing is kept then. */
+  /** 0, or a negative error code if an option is out of range. In that case no trace is kept. */
   readonly status: i32;
 
-  /** ratio: 0 to 1. */
+  /** `ratio` is the share to keep, from 0 to 1. */
   constructor(ratio: f64) {
     this.status = samplerRatioInit(this.at, ratio);
   }
@@ -29,12 +30,15 @@ export class RatioSampler {
   }
 }
 
-/** Keeps a share, and never more than `limit` each `periodMs`. For traces that begin here. */
+/**
+ * Keeps a share of the traces, but at most `limit` every `periodMs`. Use it for traces that start on this
+ * device.
+ */
 export class RateSampler {
   private readonly at: usize = heap.alloc(RATE_BYTES);
   readonly status: i32;
 
-  /** periodMs up to 4,294,967; burst: how many at once after a quiet time. */
+  /** `periodMs` can be up to 4,294,967. `burst` is how many traces can be kept at once after a quiet time. */
   constructor(ratio: f64, limit: u32, periodMs: u32, burst: u32) {
     this.status = samplerRateInit(this.at, ratio, limit, periodMs * 1000, burst);
   }
@@ -44,8 +48,8 @@ export class RateSampler {
 }
 
 /**
- * Keeps about `target` traces each `periodMs`, however many there are: sets its share once a period, at most
- * to its double or half.
+ * Keeps about `target` traces every `periodMs`, whatever the traffic. It adjusts its share once a period, by
+ * at most a factor of two.
  */
 export class AdaptiveSampler {
   private readonly at: usize = heap.alloc(ADAPTIVE_BYTES);

@@ -1,7 +1,7 @@
 /**
- * The shadow: what the fleet's owner wants (desired) and what the device says it is (reported). Declared keys
- * are applied and reported by the system; the app reads them, and may report another value (clamped, or
- * measured).
+ * The shadow holds the device's settings: the values that you want (desired) and those that the device uses
+ * (reported). The system applies and reports declared keys. The app reads them, and may report a different
+ * value, such as a clamped or measured one.
  */
 
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
@@ -42,25 +42,29 @@ export class ShadowBool {
 export class ShadowText {
   private readonly text: Text = new Text(TEXT_VALUE_BYTES_MAX);
   constructor(readonly slot: i32) {}
-  /** A copy, made anew at each use. */
+  /** The current value. It is copied into the same buffer at each use. */
   get value(): Text {
     this.text.length = max(tardi.shadow_text(<u32>this.slot, changetype<usize>(this.text.bytes)), 0);
     return this.text;
   }
-  /** 0, or -ARGUMENT for more than 48 bytes, or what is not UTF-8. */
+  /** Reports a value. Returns 0, or -ARGUMENT if it is longer than 48 bytes or is not UTF-8. */
   report(value: Text): i32 {
     return tardi.shadow_report_text(<u32>this.slot, changetype<usize>(value.bytes), value.length);
   }
 }
 
-/** Declares a key with the value it has until the fleet wants another. In setup() only; at most 16 keys. */
+/**
+ * Declares a number setting, which has the value `initial` until a desired value arrives. Call this in
+ * setup() only. An app can have at most 16 settings.
+ */
 export function shadowNumber(key: string, initial: f64): ShadowNumber {
   return new ShadowNumber(declare_(key, TYPE_NUMBER, initial));
 }
+/** Declares a boolean setting, in the same way as `shadowNumber()`. */
 export function shadowBool(key: string, initial: bool): ShadowBool {
   return new ShadowBool(declare_(key, TYPE_BOOL, initial ? 1 : 0));
 }
-/** A text of up to 48 bytes; four of the keys at most. */
+/** Declares a string setting of up to 48 bytes. At most four of an app's settings can be strings. */
 export function shadowText(key: string, initial: string): ShadowText {
   const text = new ShadowText(declare_(key, TYPE_TEXT, 0));
   text.report(text.value.text(initial));
@@ -70,7 +74,7 @@ export function shadowText(key: string, initial: string): ShadowText {
 function nothing(): void {}
 let listener: () => void = nothing;
 
-/** Calls after a desired value was applied. */
+/** Sets the callback that runs after a desired value has been applied. */
 export function onShadow(callback: () => void): void {
   listener = callback;
 }

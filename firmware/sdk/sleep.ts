@@ -1,28 +1,30 @@
-/** Sleep for batteries. */
+/** Sleep mode, for boards that run on batteries. */
 import { Alarm, AlarmListener } from "./alarm";
 import { EdgeListener, Edges } from "./edges";
 import * as tardi from "./tardi";
 
 /**
- * Capability `sleep`. While the board sleeps, `every()` and the link rest: the gateway cannot reach it, and
- * at a serial line shows it offline. Variables, outputs, `after()` and edges go on.
+ * Puts the board to sleep, and needs the capability `sleep`. During sleep, `every()` timers and the link
+ * pause, so the gateway cannot reach the board, and shows a board on a serial line as offline. Variables and
+ * outputs keep their values, and `after()` and edges keep working.
  */
 export class Sleep implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private isAsleep: bool = false;
   private woken: ((pin: i32) => void) | null = null;
 
-  /** `callback` gets the pin that woke the board, or -1 when the time was up. */
+  /** Sets the callback for waking up. It receives the pin that woke the board, or -1 if the time ran out. */
   onWake(callback: (pin: i32) => void): void {
     this.woken = callback;
   }
-  /** Ends each sleep when `input` changes to `level`. In setup() only. */
+  /** Wakes the board whenever `input` changes to `level`. Call this in setup() only. */
   wakeBy(input: Edges, level: bool): void {
     input.listen(new WakePin(this, input.pin, level));
   }
   /**
-   * Sleeps for `ms` (up to 49 days; 0: until a pin wakes it) when the callback returns. The batch is sent,
-   * and the gateway has 0.25 to 3 s to store what the board holds. 0, or -CAPABILITY_DENIED.
+   * Sleeps for `ms` (up to 49 days) after the current callback returns. With 0, it sleeps until a pin wakes
+   * it. The board first sends its batch, and gives the gateway 0.25 to 3 s to store the queued messages.
+   * Returns 0 or -CAPABILITY_DENIED.
    */
   begin(ms: u32): i32 {
     const status = tardi.sleep(1);
@@ -32,7 +34,7 @@ export class Sleep implements AlarmListener {
     else this.alarm.cancel();
     return 0;
   }
-  /** Wakes the board, which says hello again. Each `every()` is due one period later. */
+  /** Wakes the board, which reconnects to the gateway. Each `every()` timer next runs one period later. */
   end(pin: i32 = -1): void {
     if (!this.isAsleep) return;
     this.isAsleep = false;

@@ -5,9 +5,9 @@ import { claimTwo } from "./claim";
 import * as tardi from "./tardi";
 
 /**
- * One part on any four pins; others may share all but `cs`. Capability `spi`. `mode` is 0 to 3; `hz`, from
- * 10,000, is an upper bound; a Pico reaches 350,000. `status`: 0, -PIN_INVALID, -CAPABILITY_DENIED,
- * -NOT_SUPPORTED.
+ * One SPI part on any four pins. Other parts may share all pins except `cs`. It needs the capability `spi`.
+ * `mode` is 0 to 3. `hz` (10,000 or more) is the maximum clock rate; a Pico reaches 350,000. `status` is 0,
+ * -PIN_INVALID, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class Spi {
   readonly status: i32;
@@ -28,8 +28,8 @@ export class Spi {
   }
 
   /**
-   * Sends the first `count` (up to 256) of `bytes` with `cs` low, highest bit first, and puts what came in
-   * their place; 0xff where no part answers. 0, or -ARGUMENT.
+   * Sends the first `count` (up to 256) of `bytes` with `cs` low, highest bit first, and replaces them with
+   * the bytes received. Those are 0xff if no part responds. Returns 0 or -ARGUMENT.
    */
   transfer(bytes: StaticArray<u8>, count: i32): i32 {
     if (this.status < 0) return this.status;

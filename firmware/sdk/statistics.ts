@@ -1,4 +1,6 @@
-/** Statistics of what an app measures: create these at top level or in setup(), use them in callbacks. */
+/**
+ * Statistics of measurements. Create these objects at the top level or in setup(), and use them in callbacks.
+ */
 import { HISTOGRAM_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { MESSAGE_OVERSIZE } from "../../assembly/errors/codes.generated";
 import {
@@ -27,17 +29,20 @@ import {
 import * as tardi from "./tardi";
 
 /**
- * Four messages' worth, less what a piece leaves unused at its end: a report must not push the readings out
- * of the ring.
+ * The largest report: four messages, minus the bytes that each may leave unused at its end. A larger report
+ * could push readings out of the outbox.
  */
 const REPORT_BYTES_MAX: u32 = 4 * (HISTOGRAM_BYTES_MAX - 26);
 
-/** How values are spread, in fixed memory and integers: quantiles to within one part of 2^bits. */
+/** A histogram of integers in fixed memory. Its quantiles are accurate to one part in 2^bits. */
 export class Histogram {
   private readonly at: usize;
   readonly status: i32;
 
-  /** bits: 1 to 10. 3: 992 bytes, 12.5 %; 5: 3,616 bytes, 3.1 %; 7: 13,344 bytes, 0.8 %. */
+  /**
+   * `bits` (1 to 10) sets the size and the error: 3 gives 992 bytes and 12.5 %, 5 gives 3,616 bytes and 3.1
+   * %, and 7 gives 13,344 bytes and 0.8 %.
+   */
   constructor(bits: u32) {
     // Where bits are out of range the status says so, and nothing is read of it.
     this.at = heap.alloc(<usize>max<u32>(histogramBytes(bits), 8));
@@ -46,12 +51,12 @@ export class Histogram {
   record(value: u32, times: u32 = 1): void {
     if (this.status == 0) histogramRecord(this.at, value, times);
   }
-  /** Adds what another of the same bits has; 0, or -ARGUMENT. */
+  /** Adds the counts of another histogram. Returns 0, or -ARGUMENT if its `bits` differ. */
   merge(other: Histogram): i32 {
     if (this.status != 0) return this.status;
     return other.status == 0 ? histogramMerge(this.at, other.at) : other.status;
   }
-  /** The value that so many thousandths of all do not exceed: 500 for the median, 990 for 99 %. */
+  /** Returns a quantile that is given in thousandths: 500 is the median, and 990 is the 99th percentile. */
   quantile(thousandths: u32): u32 {
     return this.status == 0 ? histogramQuantile(this.at, thousandths) : 0;
   }
@@ -61,7 +66,7 @@ export class Histogram {
   get mean(): f64 {
     return this.status == 0 ? histogramMean(this.at) : 0;
   }
-  /** 4,294,967,295 when nothing was recorded. */
+  /** The lowest recorded value, or 4,294,967,295 if nothing was recorded. */
   get lowest(): u32 {
     return this.status == 0 ? histogramLowest(this.at) : u32.MAX_VALUE;
   }
@@ -72,9 +77,9 @@ export class Histogram {
     if (this.status == 0) histogramReset(this.at);
   }
   /**
-   * Puts all of it into the outbox as the metric's and empties it, in up to four messages; Metric.report()
-   * says it better. Messages dropped to make room, or the negative of a code: MESSAGE_OVERSIZE when four do
-   * not hold it, and then nothing changes.
+   * Queues the histogram for `metric` in up to four messages, and empties it. Prefer Metric.report(), which
+   * calls this. Returns how many older messages were dropped to make room, or a negative error code. If four
+   * messages are not enough, it returns -MESSAGE_OVERSIZE and changes nothing.
    */
   send(metric: u32): i32 {
     if (this.status != 0) return this.status;
@@ -94,21 +99,21 @@ export class Histogram {
 }
 
 /**
- * An estimate of one quantile in 96 bytes, without a bound on its error. Doubles: some thousand cycles a
- * value where there is no floating-point unit.
+ * Estimates one quantile in 96 bytes, with no guaranteed accuracy. It computes with doubles, so each value
+ * costs a few thousand cycles on a chip without a floating-point unit.
  */
 export class Quantile {
   private readonly at: usize = heap.alloc(P2_BYTES);
   readonly status: i32;
 
-  /** quantile: between 0 and 1. */
+  /** `quantile` is between 0 and 1, such as 0.5 for the median. */
   constructor(quantile: f64) {
     this.status = p2Init(this.at, quantile);
   }
   update(value: f64): void {
     if (this.status == 0) p2Update(this.at, value);
   }
-  /** NaN before the first value. */
+  /** The estimate, or NaN before the first value. */
   get value(): f64 {
     return this.status == 0 ? p2Value(this.at) : NaN;
   }
@@ -117,7 +122,7 @@ export class Quantile {
   }
 }
 
-/** Mean and variance of everything so far, in doubles. */
+/** Computes the mean and variance of all values so far, with doubles. */
 export class Summary {
   private readonly at: usize = heap.alloc(WELFORD_BYTES);
 
@@ -139,7 +144,7 @@ export class Summary {
   get mean(): f64 {
     return welfordMean(this.at);
   }
-  /** Sample variance; 0 for less than two values. */
+  /** The sample variance, or 0 if there are fewer than two values. */
   get variance(): f64 {
     return welfordVariance(this.at);
   }

@@ -1,16 +1,16 @@
-/** Numbers that outlive a power cut, each within a budget of writes to flash. */
+/** Numbers that survive a power failure. Each has a budget of writes to flash. */
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
 const DAY_MS: u32 = 86_400_000;
-/** Writes that may follow each other at once, as when somebody turns a knob. */
+/** How many writes may follow each other without delay, such as when somebody turns a knob. */
 const BURST: i64 = 10;
 
 /**
- * A number in flash. A power cut during a write leaves the old value or the new one. `status`: 0,
- * -CAPABILITY_DENIED, or -ARGUMENT for a name that is used twice, or 0 writes a day.
+ * A number that is kept in flash. A power failure during a write leaves either the old value or the new one.
+ * `status` is 0 or -CAPABILITY_DENIED, or -ARGUMENT if the name is used twice or `writesADay` is 0.
  */
 export class Stored implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
@@ -34,23 +34,26 @@ export class Stored implements AlarmListener {
   get value(): f64 {
     return this.current;
   }
-  /** What a reset or power cut would leave. A meter that reports this never runs backwards. */
+  /**
+   * The value in flash, which survives a reset or power failure. A meter that reports this never runs
+   * backwards.
+   */
   get saved(): f64 {
     return this.written;
   }
-  /** Changes it and calls `save()`. */
+  /** Sets the value and calls `save()`. */
   set(value: f64): i32 {
     this.current = value;
     return this.save();
   }
-  /** Raises it without a write; that follows within a day divided by `writesADay`. */
+  /** Adds to the value in RAM. It is written to flash within one day divided by `writesADay`. */
   add(amount: f64): void {
     this.current += amount;
     if (!this.alarm.isSet) this.alarm.set(this.periodMs, this);
   }
   /**
-   * 0: it is in flash. 1: the budget is spent, ten writes ahead; it is written as soon as that allows.
-   * -JOURNAL_FAILED: the flash is worn out.
+   * Writes the value to flash, and returns 0. Up to ten writes can come in a burst. Beyond that it returns 1,
+   * and writes as soon as `writesADay` allows. Returns -JOURNAL_FAILED if the flash is worn out.
    */
   save(): i32 {
     this.alarm.cancel();
@@ -75,8 +78,9 @@ export class Stored implements AlarmListener {
 }
 
 /**
- * Declares a stored number; capability `storage`, in setup() only. Later versions of the app find it by its
- * name. The build refuses more than 16, or more than 10,000 `writesADay` in all: that lasts ten years.
+ * Declares a number that is kept in flash. It needs the capability `storage`. Call this in setup() only.
+ * Later versions of the app find the number by its name. The build rejects more than 16 numbers, or more than
+ * 10,000 `writesADay` in total, which is the rate at which the flash lasts ten years.
  */
 export function stored(name: string, initial: f64, writesADay: u32 = 288): Stored {
   textStart();

@@ -1,6 +1,6 @@
 /**
- * The imports of an app: functions of the system, module `tardi`. Texts are UTF-8 in the app's arena.
- * Statuses are 0 or a positive result, or the negative of an error code.
+ * The system's functions that an app imports from the module `tardi`. Strings are UTF-8 in the app's memory.
+ * A status is 0 or a positive result on success, and otherwise a negative error code.
  */
 export declare function every(periodUs: u64): i32;
 export declare function now_us(): u64;

@@ -27,15 +27,16 @@ const unitBuffer: usize = memory.data(16);
 export class Metric {
   constructor(readonly index: i32) {}
 
-  /** Adds a reading at the running callback's time. 0, or the negative of an error code. */
+  /** Adds a reading with the time of the running callback. Returns 0, or a negative error code. */
   record(value: f64): i32 {
     return this.index < 0 ? this.index : tardi.reading(<u32>this.index, value);
   }
 
   /**
-   * Sends what a histogram gathered since its last report, and empties it: the gateway adds reports up.
-   * Messages dropped to make room (0 as a rule), or the negative of a code, and then the histogram keeps what
-   * was not sent: MESSAGE_OVERSIZE for one whose buckets in use fill more than four messages.
+   * Sends what a histogram has gathered since its last report, and empties it. The gateway adds the reports
+   * up. Returns how many older messages were dropped to make room (usually 0), or a negative error code.
+   * After an error the histogram keeps what was not sent. -MESSAGE_OVERSIZE means that it needs more than
+   * four messages.
    */
   report(histogram: Histogram): i32 {
     return this.index < 0 ? this.index : histogram.send(<u32>this.index);
@@ -43,8 +44,8 @@ export class Metric {
 }
 
 /**
- * Declares a metric: name up to 24 bytes, unit up to 8, UCUM style ("Cel", "%", "V"). In setup() only; at
- * most 16.
+ * Declares a metric. The name can have 24 bytes, and the unit 8 bytes in UCUM style ("Cel", "%", "V"). Call
+ * this in setup() only, for at most 16 metrics.
  */
 export function metric(name: string, unit: string): Metric {
   textStart();
@@ -56,26 +57,31 @@ export function metric(name: string, unit: string): Metric {
   return new Metric(tardi.metric(textPtr(), textLength(), unitBuffer, unitLength));
 }
 
-/** Sends the readings gathered so far as one message. A batch of 32 is sent by itself. */
+/**
+ * Sends the readings gathered so far as one message. A batch is sent automatically when it has 32 readings.
+ */
 export function sendBatch(): i32 {
   return tardi.send_batch();
 }
 
-/** Something that happened: name up to 24 bytes. */
+/** Reports an event. Its name can have up to 24 bytes. */
 export function event(name: string, severity: u32 = INFO): i32 {
   textStart();
   textAppend(name);
   return tardi.event(textPtr(), textLength(), severity, VALUE_NONE, 0);
 }
 
-/** The same with a number that goes with it. */
+/** Reports an event together with a number. */
 export function eventWith(name: string, value: f64, severity: u32 = INFO): i32 {
   textStart();
   textAppend(name);
   return tardi.event(textPtr(), textLength(), severity, VALUE_NUMBER, value);
 }
 
-/** An error record: a number from the error table, the part that failed, and a number that helps. */
+/**
+ * Reports an error. `code` is a number from the error table, `component` names what failed, and `detail` is
+ * any number that helps to diagnose it.
+ */
 export function reportError(code: u32, component: string, detail: i64 = 0, severity: u32 = ERROR): i32 {
   textStart();
   textAppend(component);
@@ -83,7 +89,7 @@ export function reportError(code: u32, component: string, detail: i64 = 0, sever
 }
 
 /**
- * One line of the log, built piece by piece in a fixed buffer: `line("fan on at ").number(t, 1).text("
+ * A log line that is built piece by piece in a fixed buffer: `line("fan on at ").number(t, 1).text("
  * Cel").info()`.
  */
 export class Line {
@@ -119,6 +125,7 @@ export class Line {
 
 const shared = new Line();
 
+/** Starts a log line with `piece`. End it with `debug()`, `info()`, `warn()` or `error()` to send it. */
 export function line(piece: string): Line {
   textStart();
   textAppend(piece);

@@ -1,12 +1,14 @@
-/** Texts of an app's own: for displays, settings, arguments and serial lines. */
+/** Strings that an app can change, for displays, settings, arguments and serial lines. */
 import { textAppend, textAppendBytes, textAppendInt, textAppendNumber, textEnter, textLeave } from "./text";
 
 const COMPARED_BYTES_MAX: i32 = 256;
 
-/** UTF-8 in a buffer of `capacity` bytes. What does not fit is cut at a character's boundary. */
+/**
+ * A UTF-8 string in a buffer of `capacity` bytes. Text that does not fit is cut off between two characters.
+ */
 export class Text {
   readonly bytes: StaticArray<u8>;
-  /** Bytes in use. */
+  /** The number of bytes in use. */
   length: i32 = 0;
 
   constructor(capacity: i32) {
@@ -16,7 +18,7 @@ export class Text {
     this.length = 0;
     return this;
   }
-  /** Appends, as all of these do: `row.clear().number(t, 1).text(" °C")`. */
+  /** Appends a string. Calls can be chained: `row.clear().number(t, 1).text(" °C")`. */
   text(piece: string): Text {
     this.enter();
     textAppend(piece);
@@ -27,7 +29,7 @@ export class Text {
     textAppendBytes(changetype<usize>(other.bytes), other.length);
     return this.leave();
   }
-  /** With zeros in front up to `digits`. */
+  /** Appends an integer, padded with leading zeros to `digits` digits. */
   int(value: i64, digits: i32 = 1): Text {
     this.enter();
     if (value < 0) textAppend("-");
@@ -37,13 +39,13 @@ export class Text {
     textAppendInt(abs(value));
     return this.leave();
   }
-  /** With 0 to 6 decimals. */
+  /** Appends a number with 0 to 6 decimals. */
   number(value: f64, decimals: i32 = 2): Text {
     this.enter();
     textAppendNumber(value, decimals);
     return this.leave();
   }
-  /** The lowest 1 to 16 hexadecimal digits. */
+  /** Appends the lowest `digits` (1 to 16) hexadecimal digits of `value`. */
   hex(value: u64, digits: i32): Text {
     for (let digit = digits - 1; digit >= 0 && this.length < this.bytes.length; digit -= 1) {
       const nibble = <u8>(value >> (4 * digit)) & 15;
@@ -52,11 +54,11 @@ export class Text {
     }
     return this;
   }
-  /** The byte at `index`, or -1 outside the text. */
+  /** Returns the byte at `index`, or -1 if the index is outside the string. */
   at(index: i32): i32 {
     return <u32>index < <u32>this.length ? <i32>this.bytes[index] : -1;
   }
-  /** Byte for byte; for up to 256 of them. */
+  /** Compares this with a string of up to 256 bytes, byte for byte. */
   equals(other: string): bool {
     // Room for a character more, so that a longer one is seen to be longer.
     const encoded = memory.data(COMPARED_BYTES_MAX + 4);

@@ -10,14 +10,14 @@ let capacity: i32 = TEXT_BYTES;
 let length: i32 = 0;
 let sharedLength: i32 = 0;
 
-/** Appends to another buffer until textLeave(); a line of the log that is half built stays. */
+/** Redirects appends to another buffer until textLeave(). A half-built log line is kept. */
 export function textEnter(ptr: usize, bytes: i32, used: i32): void {
   sharedLength = length;
   buffer = ptr;
   capacity = bytes;
   length = used;
 }
-/** Returns the other buffer's length. */
+/** Ends the redirection of textEnter(), and returns the length of the other buffer. */
 export function textLeave(): i32 {
   const used = length;
   buffer = shared;

@@ -16,7 +16,7 @@ export class TimeZone {
   private begins: i32 = 0;
   private ends: i32 = 0;
 
-  /** False for what is no rule; nothing changes then. */
+  /** Reads a rule. Returns false and changes nothing if the rule is invalid. */
   parse(text: Text): bool {
     at = 0;
     isWrong = false;
@@ -41,7 +41,7 @@ export class TimeZone {
     return true;
   }
 
-  /** Minutes east of Greenwich at `utc` minutes since 1970. */
+  /** Returns the offset in minutes east of Greenwich at the time `utc`, which is in minutes since 1970. */
   offsetAt(utc: i32): i32 {
     if (this.summer == this.standard) return this.standard;
     // Off by a day around New Year, when no zone changes its clocks.

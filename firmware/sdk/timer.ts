@@ -1,14 +1,15 @@
-/** Time: callbacks on a period, and the clock that they share on every board. */
+/** Periodic timers, the clock and random numbers. */
 import * as tardi from "./tardi";
 
-/** Ids behind those of the eight timers. */
+/** Callback ids that follow those of the eight timers. */
 export const CALLBACK_ALARM: i32 = 8;
 export const CALLBACK_EDGE: i32 = 9;
 const callbacks = new StaticArray<() => void>(CALLBACK_EDGE + 1);
 
 /**
- * Calls `callback` each `periodMs` (1 ms to 7 days), first one period from now. In setup() only; at most
- * eight. Returns the timer's id, or the negative of an error code. Inside a callback `now()` is its deadline.
+ * Calls `callback` every `periodMs` (1 ms to 7 days), starting one period from now. Call this in setup()
+ * only, for at most eight timers. Returns the timer's id, or a negative error code. Inside the callback,
+ * `now()` is the time at which it was due.
  */
 export function every(periodMs: u32, callback: () => void): i32 {
   const id = tardi.every(<u64>periodMs * 1000);
@@ -16,17 +17,17 @@ export function every(periodMs: u32, callback: () => void): i32 {
   return id;
 }
 
-/** Microseconds since boot: the deadline of the callback that runs. */
+/** Returns the time at which the running callback was due, in microseconds since boot. */
 export function now(): u64 {
   return tardi.now_us();
 }
 
-/** Microseconds since boot, read now: to measure how long something takes. */
+/** Returns the actual time in microseconds since boot. Use it to measure how long something takes. */
 export function exactNow(): u64 {
   return tardi.exact_us();
 }
 
-/** 32 random bits. */
+/** Returns 32 random bits. */
 export function random(): u32 {
   return tardi.random();
 }

@@ -19,9 +19,9 @@ const CARRIAGE_RETURN: u8 = 13;
 const SILENCE_BITS: u32 = 8 * 11;
 
 /**
- * One a board, `tx` at pin 8 or 20 and `rx` at 9 or 21; 1,200 to 460,800 baud; capability `uart`. Each way
- * has a ring of 256 bytes. `status`: 0, -ARGUMENT, -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED,
- * -NOT_SUPPORTED.
+ * A serial port. A board has one, with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud.
+ * It needs the capability `uart`. Each direction has a buffer of 256 bytes. `status` is 0, -ARGUMENT,
+ * -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class Uart {
   readonly status: i32;
@@ -36,7 +36,7 @@ export class Uart {
     expectEdges();
   }
 
-  /** Queues the first `count` of `bytes` and returns: 0, or -PART_BUSY when not all have room. */
+  /** Queues the first `count` of `bytes` without waiting. Returns 0, or -PART_BUSY if they do not all fit. */
   write(bytes: StaticArray<u8>, count: i32): i32 {
     if (this.status < 0) return this.status;
     return <u32>count > <u32>bytes.length ? -ARGUMENT : tardi.uart_write(changetype<usize>(bytes), count);
@@ -44,12 +44,13 @@ export class Uart {
   writeText(text: Text): i32 {
     return this.write(text.bytes, text.length);
   }
-  /** Returns when the last bit has left: the moment to turn an RS-485 transceiver round. */
+  /** Waits until the last bit has been sent. An RS-485 transceiver can then be switched to receiving. */
   flush(): i32 {
     return this.status < 0 ? this.status : tardi.uart_flush();
   }
   /**
-   * Takes what has come, to `offset` on. Returns the count, or -INPUT_LOST once after lost or garbled bytes.
+   * Copies received bytes into `into`, starting at `offset`, and returns their count. After bytes were lost
+   * or garbled, it returns -INPUT_LOST once.
    */
   read(into: StaticArray<u8>, offset: i32 = 0): i32 {
     if (this.status < 0) return this.status;
@@ -57,13 +58,17 @@ export class Uart {
     return tardi.uart_read(changetype<usize>(into) + offset, into.length - offset);
   }
   /**
-   * Calls with 0 for each line, which is in `line` without its CR or LF; with -INPUT_LOST for one that is
-   * garbled or too long. Empty lines are left out. In setup() only, and instead of `read` and `onFrame`.
+   * Calls `callback` with 0 for each received line, which is then in `line` without its CR or LF. The status
+   * is -INPUT_LOST for a line that is garbled or too long. Empty lines are skipped. Call this in setup()
+   * only, and do not combine it with `read` or `onFrame`.
    */
   onLine(line: Text, callback: (status: i32) => void): void {
     if (this.status == 0) subscribe(this.rx, new LineReader(this, line, callback));
   }
-  /** Likewise for bytes that are followed by eight characters and 2 ms of silence: calls with their count. */
+  /**
+   * Works like `onLine`, but for frames, and passes the number of bytes to `callback`. A frame ends with a
+   * silence of eight characters plus 2 ms.
+   */
   onFrame(frame: StaticArray<u8>, callback: (count: i32) => void): void {
     if (this.status == 0) subscribe(this.rx, new FrameReader(this, frame, callback));
   }

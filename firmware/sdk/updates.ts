@@ -1,21 +1,27 @@
-/** The app's say in updates. On a board that takes none, these calls do nothing. */
+/**
+ * Lets the app control firmware updates. On a board that does not support updates, these calls do nothing.
+ */
 import * as tardi from "./tardi";
 
-/** An update may come at any time. */
+/** Allows updates at any time. */
 export const HOLD_NONE: u32 = 0;
-/** An update is downloaded, and its restart waits: while a pump runs, or outside the owner's hours. */
+/** Allows an update to download, but delays the restart. Use it while a pump runs, for example. */
 export const HOLD_RESTART: u32 = 1;
-/** Nothing is downloaded either: on a low battery. */
+/** Delays both the download and the restart. Use it when the battery is low, for example. */
 export const HOLD_ALL: u32 = 2;
 
-/** Holds updates off until the next call, or until the app traps. An operator can force one all the same. */
+/**
+ * Sets how far updates are held back, until the next call or until the app traps. An operator can still force
+ * an update.
+ */
 export function holdUpdates(level: u32): void {
   tardi.update_hold(level);
 }
 
 /**
- * A new version stays only if it is healthy for its release's settling time without a break. An app is
- * healthy unless it says otherwise: say false in setup(), and true once its sensors answer.
+ * Reports whether the app is healthy. A new version is rolled back unless it stays healthy for its release's
+ * whole settling time. An app is healthy by default, so report false in setup(), and true once its sensors
+ * respond.
  */
 export function reportHealth(isHealthy: bool): void {
   tardi.update_health(isHealthy ? 1 : 0);

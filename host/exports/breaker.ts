@@ -1,4 +1,4 @@
-/** tardigrade/breaker: the circuit breaker of tardigrade/policy alone, which loads sooner. */
+/** tardigrade/breaker: only the circuit breaker of tardigrade/policy, so that it loads faster. */
 import type { CircuitBreakerOptions } from "../core/policy/breaker-options.ts";
 import { type CircuitBreaker, createCircuitBreaker } from "../core/policy/circuit-breaker.ts";
 import { type SeamOptions, seamsOf } from "../io/policy-seams.ts";
@@ -8,8 +8,8 @@ export type { CircuitBreakerOptions } from "../core/policy/breaker-options.ts";
 export type { CircuitBreaker } from "../core/policy/circuit-breaker.ts";
 
 /**
- * Stops calling what keeps failing, and finds out cheaply when it is well again. Throws ARGUMENT, as every
- * policy does.
+ * Creates a circuit breaker, which stops calls to something that keeps failing, and uses trial calls to
+ * detect its recovery. Throws ARGUMENT for invalid options.
  */
 export function circuitBreaker(options: CircuitBreakerOptions & SeamOptions = {}): CircuitBreaker {
   return createCircuitBreaker(seamsOf(options), options);

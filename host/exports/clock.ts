@@ -41,27 +41,35 @@ function core(): Core {
 
 const VECTOR: Kinds<VectorClockOptions> = { capacity: "number", entries: "object" };
 
-/** Stamps near wall time that never go back. Default clock: the machine's. */
+/**
+ * Creates a hybrid logical clock, whose timestamps stay close to wall time and never go backwards. It uses
+ * the machine's clock by default.
+ */
 export function hybridClock(
   options: HybridClockOptions & { readonly clock?: { wallMs(): number } } = {},
 ): HybridClock {
   checkOptions("hybrid-clock", options, { driftMsMax: "number", floor: "any", clock: "object" });
   return createHybridClock(core(), options.clock ?? portableClock(), options);
 }
-/** A counter above every stamp that was heard of. Throws ARGUMENT. */
+/** Creates a Lamport clock, a counter that stays above every timestamp it has received. Throws ARGUMENT. */
 export function lamportClock(options?: { readonly last?: bigint }): LamportClock {
   return createLamportClock(core(), options);
 }
-/** Tells before, after and concurrent apart. Throws ARGUMENT, POOL_FULL. */
+/**
+ * Creates a vector clock, which shows whether an event came before another, after it, or concurrently with
+ * it. Throws ARGUMENT or POOL_FULL.
+ */
 export function vectorClock(options?: VectorClockOptions): VectorClock {
   if (options !== undefined) checkOptions("vector-clock", options, VECTOR);
   return createVectorClock(core(), options);
 }
-/** A value that several nodes write, with siblings where they did not know of each other. Throws ARGUMENT. */
+/** Creates a value that several nodes can write. Concurrent writes are kept as siblings. Throws ARGUMENT. */
 export function versioned<T>(options?: VersionedOptions): Versioned<T> {
   return createVersioned<T>(core(), options);
 }
-/** A node's number out of its name, the same on every machine. Throws ARGUMENT. */
+/**
+ * Returns a node's number, which is derived from its name and is the same on every machine. Throws ARGUMENT.
+ */
 export function nodeId(name: string): bigint {
   return nodeIdOf(core(), name);
 }

@@ -1,6 +1,6 @@
 /**
- * tardigrade/cluster: the replicated key-value store that `tardi cluster run` serves, for Node programs, and
- * what they share through it: a rate limit, and the devices that each of them serves.
+ * tardigrade/cluster: a Node client for the replicated key-value store that `tardi cluster run` serves.
+ * Programs can also use the store to share a rate limit, and to divide devices among themselves.
  *
  *     const kv = openCluster({ endpoints: ["127.0.0.1:7201", "127.0.0.1:7202", "127.0.0.1:7203"] });
  *     const limit = fleetRateLimit({ kv, key: "limits/cloud-api", limit: 100 });
@@ -46,20 +46,23 @@ export type {
 export type { Member } from "../cluster/ownership/membership.ts";
 
 export interface OpenClusterOptions {
-  /** Where nodes serve clients, HOST:PORT; any of them will do. */
+  /** The client addresses of the nodes, as HOST:PORT. One reachable node is enough. */
   readonly endpoints: readonly string[];
-  /** Of a cluster that runs PBFT: the file client.key. All nodes must be named then. */
+  /** The file client.key, for a cluster that runs PBFT. `endpoints` must then list all nodes. */
   readonly key?: string;
-  /** For a request, with all its tries; 10,000 by default. */
+  /** The time limit for a request, including its retries, in milliseconds. The default is 10,000. */
   readonly timeoutMs?: number;
 }
 
-/** Connects with the first request. Close it when it is not needed any more. */
+/** Creates a client, which connects at its first request. Close it when you are done with it. */
 export function openCluster({ endpoints, key, timeoutMs }: OpenClusterOptions): KvClient {
   return openNodes(endpoints, key, timeoutMs);
 }
 
-/** A client of etcd 3.4 or later, by the URLs of its members, for `clusterStore()`. Close it too. */
+/**
+ * Creates a client of etcd 3.4 or later from the URLs of its members, for `clusterStore()`. Close it when you
+ * are done with it.
+ */
 export function openEtcd(options: {
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTls;
@@ -69,9 +72,9 @@ export function openEtcd(options: {
 }
 
 export interface SeamOptions {
-  /** Default the system's monotonic clock. */
+  /** The default is the system's monotonic clock. */
   readonly clock?: PolicyClock;
-  /** Default the system's dice. */
+  /** The default is the system's random number generator. */
   readonly random?: PolicyRandom;
 }
 
@@ -88,15 +91,18 @@ const FLEET: Kinds<FleetRateLimitOptions> = {
   ...COMMON,
 };
 
-/** Lets all members of a fleet together through so often. Throws ARGUMENT. */
+/**
+ * Creates a rate limit that several programs share, so that it applies to their calls in total. Throws
+ * ARGUMENT.
+ */
 export function fleetRateLimit(options: FleetRateLimitOptions & SeamOptions): FleetRateLimit {
   checkOptions("fleet-rate-limit", options, FLEET);
   return createFleetRateLimit(seamsOf(options), options);
 }
 
 /**
- * Joins those who share a site's devices, at once. Close it when this program should serve none any more.
- * Throws ARGUMENT.
+ * Joins the group of programs that divide a site's devices among themselves. Close it to hand this program's
+ * devices to the others. Throws ARGUMENT.
  */
 export function deviceOwnership(options: DeviceOwnershipOptions & SeamOptions): DeviceOwnership {
   return new DeviceOwnership(seamsOf(options), options);

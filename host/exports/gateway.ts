@@ -1,6 +1,6 @@
 /**
- * tardigrade/gateway: a gateway inside another program, with the machine's own disk, clock and broker, or put
- * together from parts of your own.
+ * tardigrade/gateway: runs a gateway inside another program. It can use the machine's own disk, clock and
+ * broker, or parts that you supply.
  *
  *     const { gateway, httpPort, close } = await startGateway({ site: "greenhouse", data: "./data" });
  *     console.log(gateway.devices());
@@ -40,18 +40,18 @@ export type {
 export type { StateStore } from "../store/state-store.ts";
 export type { RunningGateway };
 
-/** What `tardigrade.yaml` has; docs/reference/configuration.md lists the keys. */
+/** The same settings as in `tardigrade.yaml`. docs/reference/configuration.md lists the keys. */
 export interface GatewayConfig {
-  /** 1 to 31 of a-z, 0-9 and -. */
+  /** The site's name: 1 to 31 characters from a-z, 0-9 and -. */
   readonly site?: string;
-  /** The folder of all that it keeps. */
+  /** The data folder, in which the gateway keeps everything. */
   readonly data?: string;
   readonly [section: string]: unknown;
 }
 
 /**
- * As `tardi gateway run`: broker, HTTP API and storage, until close(). Rejects with CONFIG_INVALID,
- * AUTH_REQUIRED, PORT_IN_USE or a disk error.
+ * Starts the broker, HTTP API and storage, as `tardi gateway run` does, and runs them until close(). Rejects
+ * with CONFIG_INVALID, AUTH_REQUIRED, PORT_IN_USE or a disk error.
  */
 export async function startGateway(config: GatewayConfig = {}): Promise<RunningGateway> {
   // Whoever brings parts of their own loads none of these.

@@ -20,13 +20,15 @@ export type { Fact, Gossip, GroupMember, MemberOptions } from "../cluster/gossip
 export type { GroupView } from "../cluster/gossip/look.ts";
 
 export interface SocketOptions {
-  /** 32 random characters or more, the same on all members. */
+  /** A shared secret of at least 32 random characters. It must be the same on all members. */
   readonly token: string;
-  /** Where it listens. Default 127.0.0.1. */
+  /** The address to listen on. The default is 127.0.0.1. */
   readonly host?: string;
-  /** Of UDP. Default 0, a free one. */
+  /** The UDP port. The default is 0, which picks a free port. */
   readonly port?: number;
-  /** HOST:PORT under which others reach it; needed with host 0.0.0.0, and behind a forwarded port. */
+  /**
+   * The HOST:PORT at which others reach this member. It is required with host 0.0.0.0 or a forwarded port.
+   */
   readonly advertise?: string;
 }
 
@@ -42,7 +44,9 @@ const MEMBER: Kinds<MemberOptions> = {
   onError: "function",
 };
 
-/** Listens, and joins its seeds when they answer. Rejects with ARGUMENT, PORT_IN_USE. */
+/**
+ * Starts a member, which joins the group as soon as a seed responds. Rejects with ARGUMENT or PORT_IN_USE.
+ */
 export async function openGossip(options: MemberOptions & SocketOptions): Promise<Gossip> {
   checkOptions("gossip", options, { ...MEMBER, ...SOCKET });
   const { seeds = [], onError } = options;
@@ -63,7 +67,10 @@ export async function openGossip(options: MemberOptions & SocketOptions): Promis
   }
 }
 
-/** What the member at HOST:PORT knows, without joining. Rejects with ARGUMENT, CONNECTION_FAILED. */
+/**
+ * Returns the group as the member at HOST:PORT sees it, without joining. Rejects with ARGUMENT or
+ * CONNECTION_FAILED.
+ */
 export async function askGossip(member: string, options: SocketOptions): Promise<GroupView> {
   checkOptions("gossip", options, SOCKET);
   parseAddress(member);

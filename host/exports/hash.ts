@@ -1,5 +1,5 @@
 /**
- * tardigrade/hash: which of several nodes a key belongs to, so that few keys move when nodes come and go.
+ * tardigrade/hash: assigns keys to nodes so that few keys move when nodes join or leave.
  *
  *     using before = placement({ kind: "maglev", nodes: [{ id: "gateway-a" }, { id: "gateway-b" }] });
  *     before.owner("greenhouse-01");
@@ -32,7 +32,7 @@ const OPTIONS: Kinds<PlacementOptions> = {
 
 let core: Core | undefined;
 
-/** Throws ARGUMENT. Dispose of what is not needed any more (`using`): its memory is used again. */
+/** Creates an assignment of keys to nodes. Dispose of it (`using`) to free its memory. Throws ARGUMENT. */
 export function placement(options: PlacementOptions): Placement {
   checkOptions("placement", options, OPTIONS);
   core ??= openCore(readCoreBytes());

@@ -41,14 +41,18 @@ const FORECAST: Kinds<ForecastOptions> = { horizon: "number", season: "number", 
 const SVM: Kinds<SvmOptions> = { share: "number", seed: "number" };
 
 /**
- * Of at least 10 values at even steps. It computes for some seconds, on this thread. Rejects with ARGUMENT.
+ * Forecasts a series of at least 10 evenly spaced values. It computes on the calling thread for a few
+ * seconds. Rejects with ARGUMENT.
  */
 export async function forecast(values: readonly number[], options: ForecastOptions): Promise<Forecast> {
   checkOptions("forecast", options, FORECAST);
   return forecastBy(modelsOf(await loadForecastLibraries()), values, options);
 }
 
-/** Learns what is usual. A score is 0 at the edge of that, and 1 far from it. Throws ARGUMENT. */
+/**
+ * Learns which points are normal. The model scores a point 0 at the edge of the normal region, and 1 far
+ * outside it. Throws ARGUMENT.
+ */
 export function oneClassSvm(points: readonly Point[], options: SvmOptions = {}): OutlierModel {
   checkOptions("outliers", options, SVM);
   return oneClassSvmBy(loadSvm(), points, options);

@@ -36,8 +36,8 @@ function module(): WebAssembly.Module {
 }
 
 /**
- * Memory for several structures together. `bytes`: what they need in all, up to 2^31; a structure that does
- * not fit throws SHARED_FULL.
+ * Allocates shared memory for several structures. `bytes` is their total size, up to 2^31. Creating a
+ * structure that does not fit throws SHARED_FULL.
  */
 export function space({ bytes }: { readonly bytes: number }): Space {
   return Space.create(module(), bytes);
@@ -55,35 +55,42 @@ function make<Options, Of>(kind: Kind<Options, Of>, options: Options, within: Sp
   return kind.create(within ?? space({ bytes: kind.bytes(sizing, options) }), options);
 }
 
-/** Records of one layout, from one thread to one other, in order. Throws ARGUMENT. */
+/**
+ * Creates a FIFO queue of fixed-layout records, for one producer thread and one consumer. Throws ARGUMENT.
+ */
 export function ring<S extends Schema>(options: RingOptions<S>, within?: Space): Ring<S> {
   return make<RingOptions<S>, Ring<S>>(Ring, options, within);
 }
-/** Messages of any length, from one thread to one other, in order. Throws ARGUMENT. */
+/**
+ * Creates a FIFO queue of variable-length messages, for one producer thread and one consumer. Throws
+ * ARGUMENT.
+ */
 export function bytesRing(options: BytesRingOptions, within?: Space): BytesRing {
   return make(BytesRing, options, within);
 }
-/** Records of one layout, from any threads to any. Throws ARGUMENT. */
+/** Creates a queue of fixed-layout records, for any number of producers and consumers. Throws ARGUMENT. */
 export function queue<S extends Schema>(options: QueueOptions<S>, within?: Space): Queue<S> {
   return make<QueueOptions<S>, Queue<S>>(Queue, options, within);
 }
-/** The newest value that one thread wrote, for all. Throws ARGUMENT. */
+/** Creates a cell that one thread writes, and whose newest value all threads can read. Throws ARGUMENT. */
 export function latest<S extends Schema>(options: LatestOptions<S>, within?: Space): Latest<S> {
   return make<LatestOptions<S>, Latest<S>>(Latest, options, within);
 }
-/** Allocator of records. Throws ARGUMENT. */
+/** Creates a pool from which threads allocate records. Throws ARGUMENT. */
 export function pool<S extends Schema>(options: BlocksOptions<S>, within?: Space): Pool<S> {
   return make<BlocksOptions<S>, Pool<S>>(Pool, options, within);
 }
-/** Records, the last one first. Throws ARGUMENT. */
+/** Creates a last-in, first-out stack of records. Throws ARGUMENT. */
 export function stack<S extends Schema>(options: BlocksOptions<S>, within?: Space): Stack<S> {
   return make<BlocksOptions<S>, Stack<S>>(Stack, options, within);
 }
-/** One thread's own work, of which others steal. Throws ARGUMENT. */
+/**
+ * Creates a work-stealing deque: one thread owns it, and other threads can steal from it. Throws ARGUMENT.
+ */
 export function deque(options: DequeOptions, within?: Space): Deque {
   return make(Deque, options, within);
 }
-/** From whole numbers to 32-bit values. Throws ARGUMENT. */
+/** Creates a map from whole numbers to 32-bit values. Throws ARGUMENT. */
 export function map(options: MapOptions, within?: Space): SharedMap {
   return make(SharedMap, options, within);
 }
@@ -99,7 +106,7 @@ const OPENERS: Readonly<Record<string, { open(handle: Handle<never>): unknown }>
   map: SharedMap,
 };
 
-/** Opens what another thread created. Throws ARGUMENT when it is no handle. */
+/** Opens a structure that another thread created. Throws ARGUMENT if `handle` is not a valid handle. */
 export function attach<Of>(handle: Handle<Of>): Of {
   const opener = isHandle(handle) ? OPENERS[handle.kind] : undefined;
   if (opener !== undefined) return opener.open(handle as Handle<never>) as Of;

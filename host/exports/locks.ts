@@ -23,30 +23,33 @@ export type { WaitOptions } from "../cluster/coordination/coordination.ts";
 export type { HeldLock, Locks } from "../cluster/locks/locks.ts";
 
 export interface StoreLocksOptions {
-  /** HOST:PORT of the nodes, or URLs of etcd's members. */
+  /** The nodes' addresses as HOST:PORT, or the URLs of etcd's members. */
   readonly endpoints: readonly string[];
-  /** Locks of two sites do not meet; home by default. */
+  /** The site's name. Each site has separate locks. The default is home. */
   readonly site?: string;
 }
 
-/** In the replicated store of `tardi cluster run`. */
+/** Keeps locks in the replicated store that `tardi cluster run` serves. */
 export function clusterLocks(options: StoreLocksOptions): Locks {
   checkOptions("locks", options, { endpoints: "object", site: "string" });
   return storeLocks(openClient(options.endpoints), options);
 }
 
-/** In etcd 3.4 or later. */
+/** Keeps locks in etcd 3.4 or later. */
 export function etcdLocks(options: StoreLocksOptions & { readonly tls?: EtcdTls }): Locks {
   checkOptions("locks", options, { endpoints: "object", site: "string", tls: "object" });
   return storeLocks(openEtcdStore(options.endpoints, options.tls), options);
 }
 
-/** In one Redis 5 or later, by your client of ioredis or node-redis, which stays open. */
+/**
+ * Keeps locks in one server of Redis 5 or later. It uses your ioredis or node-redis client, and never closes
+ * it.
+ */
 export function redisLocks(client: RedisClient): Locks {
   return new Locks(new Redlock(seams(), [redisServer(client)]));
 }
 
-/** In a majority of three or more Redis that know nothing of each other. */
+/** Keeps locks on a majority of three or more independent Redis servers (Redlock). */
 export function redlock(clients: readonly RedisClient[]): Locks {
   if (!Array.isArray(clients) || clients.length < 3 || new Set(clients).size < clients.length)
     throw argument(
@@ -57,7 +60,8 @@ export function redlock(clients: readonly RedisClient[]): Locks {
 }
 
 /**
- * `() => createClient(hosts, { sessionTimeout })` of node-zookeeper-client; that time-out stands for `ttlMs`.
+ * Keeps locks in ZooKeeper. Pass `() => createClient(hosts, { sessionTimeout })` of node-zookeeper-client.
+ * The session timeout is used in place of `ttlMs`.
  */
 export function zooKeeperLocks(createClient: () => ZooKeeperClient): Locks {
   if (typeof createClient !== "function")

@@ -97,29 +97,29 @@ export { circuitBreaker } from "./breaker.ts";
  */
 type Known<Options, All> = { readonly [Name in Exclude<keyof Options, keyof (All & SeamOptions)>]: never };
 
-/** Tries again, after waits that grow and are drawn at random, within a budget. */
+/** Retries failed calls after growing, randomised delays, within a retry budget. */
 export function retry(options: RetryOptions & SeamOptions = {}): Retry {
   return createRetry(seamsOf(options), options);
 }
 
-/** A budget that several retries and hedges share. */
+/** Creates a budget that several retry and hedge policies can share. */
 export function retryBudget(options: RetryBudgetOptions & SeamOptions = {}): RetryBudget {
   return createRetryBudget(seamsOf(options), options);
 }
 
-/** Gives up what takes too long. */
+/** Fails calls that take too long. */
 export function timeout<Options extends TimeoutOptions & SeamOptions>(
   options: Options & OneLimit<Options> & Known<Options, TimeoutOptions>,
 ): Timeout {
   return createTimeout(seamsOf(options), options);
 }
 
-/** Lets so many calls in at once, and queues some, by priority. */
+/** Limits the number of concurrent calls, and queues further calls by priority. */
 export function bulkhead(options: BulkheadOptions & SeamOptions = {}): Bulkhead {
   return createBulkhead(seamsOf(options), options);
 }
 
-/** Lets so many calls through each period. */
+/** Limits the number of calls in each period. */
 export function rateLimit<Options extends QueuedRateLimitOptions & SeamOptions>(
   options: Options & WithQueue<Options> & Known<Options, RateLimitOptions>,
 ): QueuedRateLimit;
@@ -130,19 +130,21 @@ export function rateLimit(options: RateLimitOptions & SeamOptions): QueuedRateLi
   return createRateLimit(seamsOf(options), options);
 }
 
-/** Answers with something else when a call fails. */
+/** Returns a substitute value when a call fails. */
 export function fallback<Options extends FallbackOptions & SeamOptions>(
   options: Options,
 ): Fallback<InsteadBy<Options>> {
   return createFallback(seamsOf(options), options);
 }
 
-/** Makes a call that is late once more, and takes the first answer. */
+/** Starts another attempt when a call is slow, and returns the first response. */
 export function hedge(options: HedgeOptions & SeamOptions): Hedge {
   return createHedge(seamsOf(options), options);
 }
 
-/** A policy for each key, such as a breaker for each host: `breakers.of(host).execute(work)`. */
+/**
+ * Keeps a separate policy for each key, such as a breaker for each host: `breakers.of(host).execute(work)`.
+ */
 export function keyed<P>(make: (key: string) => P, options: KeyedOptions = {}): Keyed<P> {
   return new Keyed(make, options);
 }

@@ -1,4 +1,4 @@
-/** tardigrade/protocol: messages, frames and topics, for programs that speak with devices themselves. */
+/** tardigrade/protocol: messages, frames and topics, for programs that communicate with devices directly. */
 export { errorCodeOf, isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export { errorFromJSON } from "../../protocols/error-from-json.ts";
 export { type ErrorJson, type ForeignJson, wireErrorJson } from "../../protocols/error-json.ts";

@@ -1,6 +1,7 @@
 /**
- * tardigrade/replica: CRDTs. Each node changes its own replica without asking anybody; replicas that have
- * merged each other's bytes agree. A change takes time in proportion to the state: they are for settings.
+ * tardigrade/replica: CRDTs. Each node changes its own replica without coordination, and replicas agree once
+ * they have merged each other's bytes. A change takes time in proportion to the size of the state, so use
+ * them for small data such as settings.
  *
  *     const settings = replicatedMap<number>({ node: "attic" });
  *     settings.set("fanOnC", 28);
@@ -32,22 +33,22 @@ export type {
 
 const OPTIONS: Kinds<ReplicaOptions> = { node: "string", now: "function" };
 
-/** One value: the last writer wins, and concurrent writes stay visible. */
+/** Creates a register that holds one value. The last writer wins, and concurrent writes stay visible. */
 export function replicatedRegister<Value>(options: ReplicaOptions): ReplicatedRegister<Value> {
   return createRegister(checked("replicatedRegister", options));
 }
 
-/** A register for each key. */
+/** Creates a map that has a replicated register for each key. */
 export function replicatedMap<Value>(options: ReplicaOptions): ReplicatedMap<Value> {
   return createMap(checked("replicatedMap", options));
 }
 
-/** Counts up and down (PN-counter). */
+/** Creates a counter that can go up and down (a PN-counter). */
 export function replicatedCounter(options: ReplicaOptions): ReplicatedCounter {
   return createCounter(checked("replicatedCounter", options).node);
 }
 
-/** A set of texts (observed-remove set). */
+/** Creates a set of strings (an observed-remove set). */
 export function replicatedSet(options: ReplicaOptions): ReplicatedSet {
   return createSet(checked("replicatedSet", options).node);
 }

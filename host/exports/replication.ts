@@ -42,20 +42,24 @@ export type { MergeOptions, WithSiblings } from "../replication/versioned-copy.t
 export type { Merge } from "../replication/versions.ts";
 
 export interface ReplicationOptions {
-  /** This member, of `members`. It listens at its address there. */
+  /** This member's id in `members`. It listens on the address that is listed there. */
   readonly id: number;
-  /** HOST:PORT by id, from 1; the same ids on all. */
+  /** The HOST:PORT of each member by its id, starting at 1. All members must use the same ids. */
   readonly members: Readonly<Record<number, string>>;
-  /** This member's own; it is made where it is missing. */
+  /** This member's own data folder. It is created if it does not exist. */
   readonly folder: string;
-  /** 32 random characters or more, the same on all: the key of TLS between them. Needed beyond loopback. */
+  /**
+   * A shared secret of at least 32 random characters, which is the key for TLS between the members. It is
+   * required unless they all use loopback addresses.
+   */
   readonly token?: string;
-  /** How long a step of a read or write waits for others. Default 2,000. */
+  /** How many milliseconds each step of a read or write waits for other members. The default is 2,000. */
   readonly timeoutMs?: number;
-  /** Between two comparisons with each other member. Default 1,000. */
+  /** The milliseconds between comparisons of the data with each other member. The default is 1,000. */
   readonly repairMs?: number;
   /**
-   * Hears what fails in the background: the disk, a member with another token or mode. Default: a warning.
+   * Receives background errors, such as a disk failure or a member with a different token or mode. By default
+   * they are printed as warnings.
    */
   readonly onError?: (error: unknown) => void;
 }
@@ -70,7 +74,10 @@ const COMMON: Kinds<ReplicationOptions> = {
   onError: "function",
 };
 
-/** A leader and its followers. Any member takes reads and writes, and passes them to the leader. */
+/**
+ * Opens a member of a group with one leader. Any member accepts reads and writes, and passes them to the
+ * leader.
+ */
 export async function openLeaderFollowers<Value>(
   options: ReplicationOptions & Pick<LeaderOptions, "leader"> & Partial<LeaderOptions>,
 ): Promise<LeaderFollowers<Value>> {
@@ -84,7 +91,10 @@ export async function openLeaderFollowers<Value>(
   );
 }
 
-/** Several leaders: each member reads and writes alone. */
+/**
+ * Opens a member of a group with several leaders. Each member reads and writes without waiting for the
+ * others.
+ */
 export async function openMultiLeader<Value>(
   options: ReplicationOptions & MergeOptions<Value>,
 ): Promise<WithSiblings<Value>> {
@@ -92,7 +102,10 @@ export async function openMultiLeader<Value>(
   return open(options, "several leaders", (parts) => multiLeader(parts, options));
 }
 
-/** Several leaders whose values are CRDTs of one kind, such as `replicatedCounter` of tardigrade/replica. */
+/**
+ * Opens a multi-leader member whose values are CRDTs of one kind, such as `replicatedCounter` of
+ * tardigrade/replica.
+ */
 export async function openCrdts<Crdt extends Replica>(
   options: ReplicationOptions & { readonly kind: CrdtKind<Crdt> },
 ): Promise<ReplicatedCrdts<Crdt>> {
@@ -104,7 +117,7 @@ export async function openCrdts<Crdt extends Replica>(
   );
 }
 
-/** No leader: quorums, with hinted handoff and read repair. */
+/** Opens a member of a group without a leader. It uses quorums, hinted handoff and read repair. */
 export async function openLeaderless<Value>(
   options: ReplicationOptions & Partial<Quorums> & MergeOptions<Value>,
 ): Promise<WithSiblings<Value>> {

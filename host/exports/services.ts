@@ -20,29 +20,33 @@ import type { ServiceSettings } from "../proxy/settings.ts";
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 
 export interface ServiceOptions {
-  /** The gateway's data folder on this box. */
+  /** The gateway's data folder on this node. */
   readonly data: string;
-  /** As it is announced. */
+  /** The name under which the service is announced. */
   readonly name: string;
   /**
-   * Keys of `proxy.services` in tardigrade.yaml, with its defaults: `timeoutMs`, `attempts`, `concurrency`.
+   * Policies such as `timeoutMs`, `attempts` and `concurrency`. They have the same keys and defaults as
+   * `proxy.services` in tardigrade.yaml.
    */
   readonly policies?: Partial<Omit<ServiceSettings, "name" | "urls" | "announce">>;
 }
 
 export interface ServiceClient extends AsyncDisposable {
-  /** Addresses of the boxes that announce it now. */
+  /** The addresses of the nodes that currently announce the service. */
   readonly instances: readonly string[];
   /**
-   * Rejects with BREAKER_OPEN where no box serves it, BULKHEAD_FULL, CONNECTION_FAILED, RATE_LIMITED,
-   * TIMED_OUT.
+   * Sends a request to the service. Rejects with BREAKER_OPEN if no node serves it, or with BULKHEAD_FULL,
+   * CONNECTION_FAILED, RATE_LIMITED or TIMED_OUT.
    */
   fetch(path: string, init?: RequestInit): Promise<Response>;
-  /** Requests under way go on to their end. */
+  /** Closes the client. Requests in progress are allowed to finish. */
   close(): Promise<void>;
 }
 
-/** Waits up to three seconds for the store's first answer. Rejects with ARGUMENT, CONFIG_INVALID. */
+/**
+ * Opens a client for a service, and waits up to three seconds for the replicated store's first response.
+ * Rejects with ARGUMENT or CONFIG_INVALID.
+ */
 export async function openService({ data, name, policies }: ServiceOptions): Promise<ServiceClient> {
   const said = JSON.stringify({ proxy: { services: [{ ...policies, name }] } });
   const settings = loadConfig(said, "openService").proxy?.services[0] as ServiceSettings;

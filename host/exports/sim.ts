@@ -1,6 +1,6 @@
 /**
- * tardigrade/sim: a whole cluster, its disks, its network and its faults in one process and in virtual time.
- * The same seed is the same world:
+ * tardigrade/sim: simulates a whole cluster with its disks, network and faults, in one process and in virtual
+ * time. The same seed always gives the same run:
  *
  *     const report = await world.run({ seed: 42, forMs: 60_000, nodes: 5, clients: 10 });
  *     expect(report.violation).toBeUndefined();
@@ -24,7 +24,7 @@ let core: Core | undefined;
 export const world = {
   /** The kinds of faults. */
   faults: FAULTS,
-  /** Runs a world to its end. One at a time in a process, for speed; several do not disturb each other. */
+  /** Runs a simulation to its end. Concurrent runs do not affect each other, but one at a time is faster. */
   run(options: WorldOptions): Promise<ClusterWorldReport> {
     core ??= openCore(readCoreBytes());
     return runWorld(core, options);

@@ -1,5 +1,6 @@
 /**
- * tardigrade/stats: histograms that merge, figures of a stream, and detectors that decide as a device's do.
+ * tardigrade/stats: mergeable histograms, streaming statistics, and the same anomaly detectors that devices
+ * run.
  *
  *     using latencies = histogram({ bits: 7 });
  *     latencies.record(1830);
@@ -79,48 +80,54 @@ const SEASONAL: Kinds<SeasonalOptions> = {
 };
 const MONITOR: Kinds<AnomalyMonitorOptions> = { ...SEASONAL, holdMs: "number" };
 
-/**
- * How values are spread, with quantiles of bounded error. Dispose of what is not needed any more (`using`):
- * its memory is used again.
- */
+/** Creates a histogram whose quantiles have a bounded error. Dispose of it (`using`) to free its memory. */
 export function histogram(options?: HistogramOptions): Histogram {
   if (options !== undefined) checkOptions("histogram", options, HISTOGRAM);
   return createHistogram(core(), options);
 }
-/** A histogram that another machine's toBytes() gave. Throws ARGUMENT for bytes that no histogram gives. */
+/** Restores a histogram from the result of toBytes(). Throws ARGUMENT if the bytes are not a histogram. */
 export function histogramFromBytes(bytes: Uint8Array): Histogram {
   return loadHistogram(core(), bytes);
 }
-/** One quantile in 96 bytes (P²), an estimate. Throws ARGUMENT. */
+/** Creates an estimator of one quantile that uses 96 bytes (the P² algorithm). Throws ARGUMENT. */
 export function quantileEstimator(options: { readonly quantile: number }): QuantileEstimator {
   checkOptions("quantile", options, { quantile: "number" });
   return createQuantileEstimator(core(), options);
 }
-/** Mean and variance (Welford). */
+/** Creates a running mean and variance (Welford's algorithm). */
 export function summary(): Summary {
   return createSummary(core());
 }
-/** Flags readings many deviations off an exponentially weighted mean. Throws ARGUMENT. */
+/**
+ * Creates a detector of readings that are many standard deviations from an exponentially weighted mean.
+ * Throws ARGUMENT.
+ */
 export function anomalyDetector(options?: AnomalyDetectorOptions): AnomalyDetector {
   if (options !== undefined) checkOptions("anomaly-detector", options, DETECTOR);
   return createAnomalyDetector(core(), options);
 }
-/** Finds a mean that has shifted. Throws ARGUMENT. */
+/** Creates a detector of lasting shifts of the mean (CUSUM). Throws ARGUMENT. */
 export function cusum(options: CusumOptions): Cusum {
   checkOptions("cusum", options, CUSUM);
   return createCusum(core(), options);
 }
-/** Finds outliers by the median of the last readings. Throws ARGUMENT. */
+/** Creates a detector of readings that are far from the median of recent readings. Throws ARGUMENT. */
 export function hampel(options?: HampelOptions): Hampel {
   if (options !== undefined) checkOptions("hampel", options, HAMPEL);
   return createHampel(core(), options);
 }
-/** What a reading should be at this hour, and flags of what is not. Throws ARGUMENT. */
+/**
+ * Creates a baseline that learns the usual value for each time of day, and flags readings far from it. Throws
+ * ARGUMENT.
+ */
 export function seasonalBaseline(options?: SeasonalOptions): SeasonalBaseline {
   if (options !== undefined) checkOptions("seasonal-baseline", options, SEASONAL);
   return createSeasonalBaseline(core(), options);
 }
-/** Watches a sensor with defaults that serve most. Throws ARGUMENT. */
+/**
+ * Creates a monitor of spikes and shifts in a sensor's readings. Its defaults suit most sensors. Throws
+ * ARGUMENT.
+ */
 export function anomalyMonitor(options?: AnomalyMonitorOptions): AnomalyMonitor {
   if (options !== undefined) checkOptions("anomaly-monitor", options, MONITOR);
   return createAnomalyMonitor(core(), options);

@@ -1,5 +1,5 @@
 /**
- * tardigrade/trace: which traces are kept, decided alike on device and host.
+ * tardigrade/trace: samplers that decide which traces to keep, with the same results on device and host.
  *
  *     using sampler = ratioSampler({ ratio: 0.1 });
  *     sampler.sampleTrace("0af7651916cd43dd8448eb211c80319c");
@@ -28,7 +28,7 @@ export type {
 } from "../core/samplers.ts";
 
 export interface SamplerTime {
-  /** Default the system's monotonic clock, read once a turn of the event loop. */
+  /** The default is the system's monotonic clock, which is read once in each turn of the event loop. */
   readonly clock?: { monotonicMs(): number };
 }
 
@@ -59,17 +59,17 @@ const ADAPTIVE: Kinds<AdaptiveSamplerOptions & SamplerTime> = {
   clock: "object",
 };
 
-/** Keeps a share of all traces. Throws ARGUMENT. */
+/** Creates a sampler that keeps a fixed share of all traces. Throws ARGUMENT. */
 export function ratioSampler(options: RatioSamplerOptions): Sampler {
   checkOptions("sampler", options, RATIO);
   return createRatioSampler(core(), options);
 }
-/** Keeps a share, and never more than a rate. Throws ARGUMENT. */
+/** Creates a sampler that keeps a share of the traces, up to a maximum rate. Throws ARGUMENT. */
 export function rateSampler(options: RateSamplerOptions & SamplerTime): Sampler {
   checkOptions("sampler", options, RATE);
   return createRateSampler(core(), clockOf(options), options);
 }
-/** Keeps about so many traces a period. Throws ARGUMENT. */
+/** Creates a sampler that keeps about a target number of traces in each period. Throws ARGUMENT. */
 export function adaptiveSampler(options: AdaptiveSamplerOptions & SamplerTime): Sampler {
   checkOptions("sampler", options, ADAPTIVE);
   return createAdaptiveSampler(core(), clockOf(options), options);

@@ -58,13 +58,16 @@ const HANDLERS = {
   doubtMs: "number",
 };
 
-/** For one process at a time, which holds all of it in memory, 512 MB at most. Rejects with LOG_LOCKED. */
+/**
+ * Opens a store in a folder. One process at a time can use it, and holds all of it in memory (at most 512
+ * MB). Rejects with LOG_LOCKED if another process has it open.
+ */
 export async function folderStore(folder: string): Promise<Store & { close(): Promise<void> }> {
   await mkdir(folder, { recursive: true });
   return FolderStore.open({ ...seams(), disk: nodeDisk(resolve(folder)), folder: "log" });
 }
 
-/** Goes on with what it finds unfinished in its store. */
+/** Opens a coordinator, which resumes the unfinished transactions in its store. */
 export async function openCoordinator(
   options: ParkingOptions & { readonly send: Send },
 ): Promise<Coordinator> {
@@ -76,19 +79,22 @@ export async function openCoordinator(
   return coordinator;
 }
 
-/** With `send` it asks its peers in 2PC and 3PC when the coordinator is silent. */
+/**
+ * Creates a participant. With the option `send`, it asks the other participants for the outcome of a 2PC or
+ * 3PC transaction when the coordinator does not respond.
+ */
 export function participant<Data>(options: ParticipantOptions<Data>): Participant<Data> {
   return new Participant(seams(), checked(options, HANDLERS, ["name", "prepare"]));
 }
 
-/** A participant that passes sagas on by itself, without a coordinator. */
+/** Creates a participant that passes each saga on to the next service itself, without a coordinator. */
 export function sagaService<Data>(
   options: SagaServiceOptions<Data> & { readonly send: Send },
 ): SagaService<Data> {
   return new SagaService(seams(), checked(options, { ...HANDLERS, ...PARKING }, ["name", "prepare", "send"]));
 }
 
-/** Streams of events, with snapshots, projections and upcasters. */
+/** Creates a log of event streams, with snapshots, projections and upcasters. */
 export function eventLog(options: EventLogOptions): EventLog {
   return new EventLog(
     systemClock(),
@@ -96,19 +102,19 @@ export function eventLog(options: EventLogOptions): EventLog {
   );
 }
 
-/** Participants are URLs. */
+/** Returns a `send` function that uses HTTP. Each participant is named by its URL. */
 export function overHttp(options: HttpOptions = {}): Send {
   checkOptions("transactions", options, { token: "string" });
   return jsonClient(options) as Send;
 }
 
-/** For `createServer()` of node:http or node:https. */
+/** Returns a request listener that serves `endpoint`, for `createServer()` of node:http or node:https. */
 export function httpListener(endpoint: Endpoint, options: HttpOptions = {}): RequestListener {
   checkOptions("transactions", options, { token: "string" });
   return jsonListener((request) => endpoint.handle(request as Request), options);
 }
 
-/** Participants are the names given to serveMqtt(). */
+/** Returns a `send` function that uses MQTT. Each participant has the name that was given to serveMqtt(). */
 export function overMqtt(client: MqttClient): Promise<Send> {
   return mqttSend(client, crypto.randomUUID());
 }
