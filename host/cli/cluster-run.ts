@@ -153,7 +153,7 @@ export async function clusterRunCommand(
     throw error;
   });
   const own = nodes.get(id) as NodeAddresses;
-  line?.done(`peer address ${own.peer}, client address ${own.client}`);
+  line?.done(`listening for nodes at ${own.peer}, and for clients at ${own.client}`);
   if (announce) process.stdout.write(`${JSON.stringify({ type: "ready", id })}\n`);
   const how = await Promise.race([running.failed, signalled()]);
   if (how instanceof Error) {

@@ -74,7 +74,7 @@ test("a file of the wrong kind, an unknown board and a missing port are told", a
     true,
     true,
   ]);
-  await expect(flashImageCommand("app.ts", { board: "uno" })).rejects.toThrow("takes a .hex file");
+  await expect(flashImageCommand("app.ts", { board: "uno" })).rejects.toThrow("needs a .hex file");
   await expect(flashImageCommand("a.hex", { board: "mega" })).rejects.toThrow("Supported boards: uno");
   await expect(flashImageCommand("firmata", { board: "uno", json: true })).rejects.toThrow("with --port");
 });

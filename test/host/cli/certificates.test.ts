@@ -217,7 +217,7 @@ describe("what is wrong is named with its file, cause and remedy", () => {
     expect(told(join(folder, "none.pem"))).toMatch(
       /none\.pem cannot be read: there is no such file\. Correct/,
     );
-    expect(told(folder)).toMatch(/cannot be read: it is a folder\. Name the file/);
+    expect(told(folder)).toMatch(/cannot be read: it is a folder\. Give the path of the file/);
     const live = join(folder, "live");
     mkdirSync(live);
     writeFileSync(join(live, "server.pem"), whole);

@@ -119,7 +119,9 @@ describe("the access file", () => {
     expect(() => withUser(people.access, { name: "pot", role: "viewer", createdMs: 0 })).toThrow(
       /is already the id of a device/,
     );
-    expect(() => withUser(people.access, { name: "a b", role: "viewer", createdMs: 0 })).toThrow(/no name/);
+    expect(() => withUser(people.access, { name: "a b", role: "viewer", createdMs: 0 })).toThrow(
+      /not a valid name/,
+    );
     expect(() => without(people.access, "token", "ffffffff")).toThrow(
       expect.objectContaining({ code: "NOT_FOUND" }),
     );
