@@ -32,7 +32,7 @@ export function errorFromJSON(value: unknown): TardigradeError {
 }
 
 function unreadable(): TardigradeError {
-  return new TardigradeError("ERROR_UNKNOWN", "The other side told an error that cannot be read.");
+  return new TardigradeError("ERROR_UNKNOWN", "The other side sent an error that cannot be read.");
 }
 
 function fromJson(value: unknown, chain: number): TardigradeError {

@@ -98,7 +98,7 @@ export function openManifest(
   const signature = reader.byteString(BYTES_MAX);
   if (!reader.ok || hexOf(envelopeOf(payload, signature)) !== hexOf(envelope)) throw malformed();
   if (!verify({ bytes: toBeSigned(payload), signature }))
-    throw new TardigradeError("UPDATE_SIGNATURE", "The manifest is changed, or signed by another key.");
+    throw new TardigradeError("UPDATE_SIGNATURE", "The manifest was modified, or is signed by another key.");
   return readPayload(new Reader(payload));
 }
 
@@ -121,7 +121,7 @@ export function keyBytes(publicKey: string): Uint8Array {
   if (!/^[0-9a-f]{64}$/.test(publicKey))
     throw new TardigradeError(
       "KEY_INVALID",
-      "A public key is 64 hexadecimal digits, as `tardi key new` prints.",
+      "A public key must be 64 hexadecimal digits, as `tardi key new` prints.",
     );
   return Uint8Array.from(publicKey.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
@@ -154,7 +154,7 @@ function readPayload(reader: Reader): UpdateManifest {
 }
 
 const malformed = () =>
-  new TardigradeError("UPDATE_MANIFEST", "The manifest is cut or malformed; make the release again.");
+  new TardigradeError("UPDATE_MANIFEST", "The manifest is incomplete or malformed; make the release again.");
 
 /** Sig_structure, RFC 9052 section 4.4. */
 function toBeSigned(payload: Uint8Array): Uint8Array {

@@ -170,7 +170,8 @@ const writer = new Writer(LIMITS.MESSAGE_BYTES_MAX);
 /** Throws CBOR_RANGE, CBOR_TYPE, CBOR_UTF8, MESSAGE_FIELD or MESSAGE_OVERSIZE. */
 export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
   const row = ROWS_BY_NAME.get(message.kind);
-  if (row === undefined) throw new TardigradeError("MESSAGE_KIND", `No message is called "${message.kind}".`);
+  if (row === undefined)
+    throw new TardigradeError("MESSAGE_KIND", `There is no message type "${message.kind}".`);
   writer.reset();
   const fields = message as unknown as Fields;
   writer.head(MAJOR.map, 1 + presentCount(fields, row.fields));

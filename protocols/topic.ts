@@ -26,7 +26,7 @@ export function checkDeviceId(name: string): string {
   if (isDeviceId(name)) return name;
   throw new TardigradeError(
     "DEVICE_ID_INVALID",
-    `"${name.slice(0, 40)}" is no device id: use 1 to 31 of a-z, 0-9 and -, not first a -, and not "${BRIDGE}".`,
+    `"${name.slice(0, 40)}" is not a valid device id: use 1 to 31 characters from a-z, 0-9 and -. It must not start with - or be "${BRIDGE}".`,
   );
 }
 

@@ -87,7 +87,10 @@ const SECTOR = 4096;
 export function boardNamed(name: string): BoardDefinition {
   const known = BOARDS.find((board) => board === name);
   if (known === undefined) {
-    throw new TardigradeError("BUILD_BOARD", `There is no board "${name}"; there is ${BOARDS.join(", ")}.`);
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `There is no board "${name}". The boards are: ${BOARDS.join(", ")}.`,
+    );
   }
   return parseDefinition(FILES[known], `${known}.json`);
 }

@@ -39,7 +39,7 @@ export function espImage(bytes: Buffer, address: number | undefined): EspImage {
     );
   if (found % SECTOR_BYTES !== 0)
     throw flashFailed(
-      `Address ${hex(found)} is no multiple of 0x1000, so what lies before it would be erased.`,
+      `Address ${hex(found)} is not a multiple of 0x1000, so flashing would erase the data before it.`,
     );
   return { bytes, address: found };
 }
@@ -71,7 +71,7 @@ export async function flashByEsptool(port: FlashPort, image: EspImage, options: 
   } catch (cause) {
     if (isTardigradeError(cause)) throw cause;
     throw flashFailed(
-      `Writing to ${port.path} broke off. Repeat with --baud 115200, or with a better cable.`,
+      `Writing to ${port.path} was interrupted. Try again with --baud 115200, or with a better cable.`,
       cause,
     );
   } finally {
@@ -84,11 +84,11 @@ async function checkFit(loader: ESPLoader, { bytes, address }: EspImage): Promis
   const header = bytes.subarray(bytes.findIndex((byte) => byte !== 0xff));
   const isProgram = header[0] === IMAGE_MAGIC && header.length >= CHIP_ID_AT + 2;
   if (isProgram && IMAGE_CHIP_ID !== undefined && header.readUInt16LE(CHIP_ID_AT) !== IMAGE_CHIP_ID)
-    throw flashFailed(`The image was built for another chip; take the one for the ${CHIP_NAME}.`);
+    throw flashFailed(`The image was built for another chip. Use the image for the ${CHIP_NAME}.`);
   const size = await loader.detectFlashSize();
   if (size !== undefined && address + bytes.length > loader.flashSizeBytes(size))
     throw flashFailed(
-      `The image ends at ${hex(address + bytes.length)}; take one for this board's ${size} of flash.`,
+      `The image ends at ${hex(address + bytes.length)}, beyond the end of the flash. Use an image for this board's ${size} of flash.`,
     );
 }
 
@@ -108,7 +108,7 @@ async function writeAndVerify(
   const md5 = loader.IS_STUB ? answer : Buffer.from(answer, "hex").toString();
   if (md5 !== hash("md5", bytes))
     throw flashFailed(
-      "The flash does not hold what was written. Give the board a supply of 500 mA, take off what is wired to it, and repeat.",
+      "The flash does not hold what was written. Give the board a supply of 500 mA, disconnect what is wired to it, and try again.",
     );
 }
 

@@ -41,7 +41,10 @@ export function parseIntelHex(text: string, bytes: number): Uint8Array<ArrayBuff
     }
   }
   if (!ended)
-    throw new TardigradeError("FILE_UNREADABLE", "The HEX file ends without an end record; it was cut.");
+    throw new TardigradeError(
+      "FILE_UNREADABLE",
+      "The HEX file has no end record, so it is incomplete. Download or build it again.",
+    );
   return flash;
 }
 

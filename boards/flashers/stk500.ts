@@ -53,12 +53,12 @@ export async function flashByStk500(
   const room = AVR_FLASH_BYTES - (baudRate === 57_600 ? 2048 : 512);
   if (count * PAGE_BYTES > room)
     throw flashFailed(
-      `The sketch takes ${count * PAGE_BYTES} bytes, and the boot loader leaves ${room}. Take the file that is not "with_bootloader", or make the sketch smaller.`,
+      `The sketch takes ${count * PAGE_BYTES} bytes, but the boot loader leaves only ${room}. Use the file that is not "with_bootloader", or make the sketch smaller.`,
     );
   const signature = await loader.signature();
   if (!SIGNATURES.includes(signature))
     throw flashFailed(
-      `The chip at ${port.path} is no ATmega328 (signature ${signature}); flash it with avrdude.`,
+      `The chip at ${port.path} is not an ATmega328 (signature ${signature}); flash it with avrdude.`,
     );
   await loader.ask([ENTER_PROGRAMMING]);
   for (const [number, page] of pages.entries()) {
@@ -72,7 +72,7 @@ export async function flashByStk500(
     const at = page.findIndex((byte, index) => byte !== read[index]);
     if (at >= 0)
       throw flashFailed(
-        `Address ${hex(number * PAGE_BYTES + at)} does not hold what was written. Repeat with another cable; if the address stays the same, the chip's flash is worn.`,
+        `Address ${hex(number * PAGE_BYTES + at)} does not hold what was written. Try again with another cable. If the same address fails, the chip's flash is worn out.`,
       );
     options.progress("verifying", (number + 1) / count);
   }
@@ -111,7 +111,7 @@ class BootLoader implements Disposable {
       }
     }
     throw flashFailed(
-      `No boot loader answers at ${this.#port.path} (${baudRates.join(" or ")} baud). Take off what is wired to pins 0 and 1, and press RESET as the command begins; \`tardi ports\` lists the ports.`,
+      `No boot loader answers at ${this.#port.path} (${baudRates.join(" or ")} baud). Disconnect pins 0 and 1, and press RESET as the command begins; \`tardi ports\` lists the ports.`,
     );
   }
 
@@ -134,7 +134,7 @@ class BootLoader implements Disposable {
     if (this.#received[0] === IN_SYNC && this.#received[answerBytes + 1] === OK)
       return this.#received.subarray(1, -1);
     throw flashFailed(
-      `The board at ${this.#port.path} stopped answering, and its sketch may be half written. Its boot loader is unharmed: check the cable, close other programs at the port, and repeat.`,
+      `The board at ${this.#port.path} stopped answering, and its sketch may be half written. Its boot loader is unharmed: check the cable, close other programs that use the port, and try again.`,
     );
   }
 

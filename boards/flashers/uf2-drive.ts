@@ -103,7 +103,7 @@ export function chooseDrive(options: {
     const drive = readDrive(path);
     if (drive === undefined)
       throw refuse(
-        `${path} has no ${INFO}, so it is no boot loader's drive. Leave --drive out to have it found.`,
+        `${path} has no ${INFO}, so it is not a boot loader's drive. Omit --drive to find the drive automatically.`,
       );
     if (drive.boardId !== boardId)
       throw refuse(

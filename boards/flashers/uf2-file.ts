@@ -25,13 +25,13 @@ export function checkUf2(bytes: Uint8Array, chip: Uf2Chip): void {
     Uint8Array.from(bytes.subarray(n * BLOCK_BYTES, (n + 1) * BLOCK_BYTES)),
   );
   const blocks = parts.filter((part) => part.length === BLOCK_BYTES && isUF2Block(part)).map(decodeBlock);
-  if (blocks.length === 0) throw flashFailed("The file is no UF2 image; download or build it again.");
+  if (blocks.length === 0) throw flashFailed("The file is not a UF2 image; download or build it again.");
   // The first family decides: a lone absolute block stands before an RP2350's program (erratum E10).
   const own = chip.families
     .map((family) => blocks.filter(({ boardFamily }) => boardFamily === family))
     .find((list) => list.length > 0);
   if (own === undefined)
-    throw flashFailed(`The image was built for another chip; take the one for the ${chip.title}.`);
+    throw flashFailed(`The image was built for another chip. Use the image for the ${chip.title}.`);
   const total = own[0]?.totalBlocks ?? 0;
   if (own.length < total)
     throw flashFailed(`The file has ${own.length} of its ${total} blocks; download or build it again.`);

@@ -33,13 +33,14 @@ const PASSWORD = /^(|[ -~]{8,63}|[0-9a-f]{64})$/i;
 
 /** Throws ARGUMENT. */
 export function checkWifiPlace({ network, host, port, device }: WifiPlace): void {
-  if (!isDeviceId(device)) refuse(`"${device.slice(0, 40)}" is no device id: up to 31 of a-z, 0-9 and -.`);
+  if (!isDeviceId(device))
+    refuse(`"${device.slice(0, 40)}" is not a valid device id: use up to 31 characters from a-z, 0-9 and -.`);
   if (network === "" || Buffer.byteLength(network) > NETWORK_BYTES_MAX || /\p{Cc}/u.test(network))
-    refuse(`A network's name has 1 to ${NETWORK_BYTES_MAX} bytes, and no control characters.`);
+    refuse(`A Wi-Fi network's name must have 1 to ${NETWORK_BYTES_MAX} bytes, and no control characters.`);
   if (!HOST.test(host) || !Number.isInteger(port) || port < 1 || port > 65_535)
     refuse("Write the gateway as HOST or HOST:PORT, with an IPv4 address or a name of up to 64 characters.");
   if (/^(localhost|127\.[\d.]+|0\.0\.0\.0)$/i.test(host))
-    refuse(`To a board ${host} is the board itself. Name the gateway's address in the network.`);
+    refuse(`On a board, ${host} means the board itself. Give the gateway's address in your network.`);
 }
 
 /** Throws ARGUMENT, with no secret in its message. */

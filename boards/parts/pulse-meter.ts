@@ -35,7 +35,7 @@ export class PulseMeter implements Part {
   }
   set hertz(hertz: number) {
     if (!(hertz >= 0 && hertz <= HERTZ_MAX))
-      throw new TardigradeError("ARGUMENT", `A pulse meter's hertz is 0 to ${HERTZ_MAX}, not ${hertz}.`);
+      throw new TardigradeError("ARGUMENT", `A pulse meter's hertz must be 0 to ${HERTZ_MAX}, not ${hertz}.`);
     const flowed = ((this.leads.out.time.nowNs - this.#sinceNs) * this.#hertz) / SECOND;
     this.#hertz = hertz;
     this.#stop();

@@ -81,7 +81,7 @@ export class Lead {
     if (!Number.isInteger(pin) || pin < 0)
       throw new TardigradeError(
         "ARGUMENT",
-        `A part's pin is a number such as 15, not ${JSON.stringify(pin)}.`,
+        `A part's pin must be a number such as 15, not ${JSON.stringify(pin)}.`,
       );
     this.pin = pin;
     this.hasPullUp = pullUp;
@@ -103,7 +103,7 @@ export class Lead {
     if (this.#wire !== undefined) return this.#wire.time;
     throw new TardigradeError(
       "ARGUMENT",
-      `The part at pin ${this.pin} has no time yet: give it to a board first.`,
+      `The part at pin ${this.pin} has no clock yet. Attach it to a board first.`,
     );
   }
   /** True breaks the wire between this lead and the rest. */

@@ -16,7 +16,7 @@ const CALL_US_MAX = 4_000_000n;
 const ENDLESS =
   "does not end within the four seconds that a device gives it, and would start again and again";
 const INSTEAD =
-  "Nothing waits on a device: leave setup(), and go on in a callback of after(ms, callback) or every(periodMs, callback). now() stands still until then.";
+  "An app must not wait in a loop, because now() does not advance until it returns. Return from setup(), and continue in a callback of after(ms, callback) or every(periodMs, callback).";
 
 export interface ArenaOptions {
   /** The app in the form that can be ended (call-hooks.ts). */
@@ -78,7 +78,7 @@ export async function measureSetup({ watched, listing, names, shown }: ArenaOpti
   if (typeof app.setup !== "function")
     throw new TardigradeError(
       "BUILD_FAILED",
-      `${shown}: setup is no function. Write \`export function setup(): void { … }\``,
+      `${shown}: setup is not a function. Write \`export function setup(): void { … }\``,
     );
   try {
     app.start();
@@ -106,7 +106,7 @@ function trapAdvice(cause: unknown): string {
   const text = (cause as Error).message;
   if (cause instanceof RangeError) return "A function calls itself without end.";
   if (/unreachable/.test(text))
-    return "It comes to a `throw`, to an index outside its array, or to more memory than the board has.";
+    return "The code reaches a `throw`, uses an index outside its array, or needs more memory than the board has.";
   if (/zero/.test(text)) return "A whole number is divided by 0.";
-  return "It uses memory that is not its own: an index outside a StaticArray, or null.";
+  return "The code accesses memory that is not its own, through an index outside a StaticArray or through null.";
 }

@@ -117,7 +117,7 @@ function lateDeclaration(listing: string): readonly string[] {
   const call =
     path.find((name) => name.includes("firmware/sdk/") && !/dispatch|\/call[A-Z]/.test(name)) ?? "";
   return [
-    `${own.slice(1)} calls ${call.split("/").at(-1)}() after setup(), where it does nothing (SETUP_ONLY). Call it in setup(); a callback with nothing to do yet returns at once.`,
+    `${own.slice(1)} calls ${call.split("/").at(-1)}() after setup(), where it does nothing (SETUP_ONLY). Call it in setup(), and let the callback return early while it has nothing to do.`,
   ];
 }
 

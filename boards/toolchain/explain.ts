@@ -25,15 +25,16 @@ const TYPES: Readonly<Record<string, string>> = {
   any: "Name the type: f64 or i32 for a number, bool, a class of your own.",
   unknown: "Name the type: f64 or i32 for a number, bool, a class of your own.",
   never: "A function that does not return has the type void.",
-  undefined: "Use a number or a bool that says whether there is a value; NaN serves for a missing reading.",
+  undefined: "Use a number or a bool that says whether there is a value. For a missing reading, use NaN.",
   object: "Declare a class with typed fields.",
   symbol: "Use a constant number.",
   bigint: "Use i64 or u64.",
   Promise: "Nothing waits on a device: set a timer with after() or every(), or answer in onCommand().",
   Record: "Declare a class with one field a key, or use a StaticArray with constant indices.",
   Partial: "Declare a class with typed fields.",
-  Date: "Use now(): microseconds since boot; wallMs(): milliseconds since 1970; LocalTime: the time of day.",
-  RegExp: "Compare characters yourself; patterns belong on the gateway.",
+  Date: "Use now() for microseconds since boot, wallMs() for milliseconds since 1970, or LocalTime for the time of day.",
+  RegExp:
+    "Regular expressions are not available on a device. Compare characters yourself, or match the pattern on the gateway.",
 };
 
 const name = (diagnostic: Diagnostic): string => /'([^']+)'/.exec(diagnostic.message)?.[1] ?? "";
@@ -104,7 +105,7 @@ const RULES: readonly Rule[] = [
     matches: ({ message }) => /union|'\|'/i.test(message),
     error: "BUILD_TYPE",
     advice: () =>
-      "A variable has one type on a device. Use a number with a meaning of your own, or two variables.",
+      "A variable has one type on a device. Use two variables, or a number whose values stand for the cases.",
   },
   {
     matches: ({ message }) =>
@@ -116,7 +117,7 @@ const RULES: readonly Rule[] = [
     matches: ({ message }) => /exceptions|try|throw/i.test(message),
     error: "BUILD_TYPE",
     advice: () =>
-      "Nothing throws on a device: functions return a status, 0 or a negative error code. reportError() tells the fleet.",
+      "Nothing throws on a device: functions return a status, 0 or a negative error code. Use reportError() to send an error to the gateway.",
   },
   {
     matches: ({ message }) => /not assignable to type|Conversion from type/.test(message),
@@ -154,7 +155,7 @@ function driverAdvice(word: string): string | undefined {
 function importAdvice(path: string): string {
   if (/tardigrade\/.*drivers/.test(path)) {
     const files = drivers().map(({ file }) => file);
-    return `In "tardigrade/firmware/drivers/" are ${files.join(", ")}. docs/guides/write-a-driver.md shows how to write another.`;
+    return `The drivers in "tardigrade/firmware/drivers/" are ${files.join(", ")}. docs/guides/write-a-driver.md shows how to write another.`;
   }
   if (path.includes("node:") || /\b(fs|path|os|http|net|crypto)\b/.test(path)) {
     return 'A device has no Node modules. Pins, ADC, telemetry, shadow and commands come from "tardigrade/firmware".';
@@ -171,13 +172,16 @@ const OUTSIDE: readonly (readonly [prefix: string, advice: string])[] = [
   ["Date.", TYPES.Date as string],
   ["seed", 'Use random() from "tardigrade/firmware": Math.random needs a seed that a device does not have.'],
   ["performance.", "Use exactNow(): microseconds since boot."],
-  ["process.", "A device has no process. What an app needs to know comes through its shadow."],
+  ["process.", "A device has no process. Pass settings to an app through its shadow."],
 ];
 
 /** Advice for an import that is none of the system's. */
 export function outsideAdvice(importName: string): string {
   const row = OUTSIDE.find(([prefix]) => importName.startsWith(prefix));
-  return row?.[1] ?? 'An app calls what "tardigrade/firmware" exports; docs/reference/firmware.md lists it.';
+  return (
+    row?.[1] ??
+    'An app can call only what "tardigrade/firmware" exports; docs/reference/firmware.md lists it.'
+  );
 }
 
 export function explain(diagnostic: Diagnostic): Explained {

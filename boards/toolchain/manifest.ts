@@ -31,7 +31,9 @@ export function readManifest(appPath: string): Manifest {
     return parseManifest(JSON.parse(text), file);
   } catch (cause) {
     if (cause instanceof TardigradeError) throw cause;
-    throw new TardigradeError("BUILD_MANIFEST", `${file} is no JSON: ${(cause as Error).message}`, { cause });
+    throw new TardigradeError("BUILD_MANIFEST", `${file} is not valid JSON: ${(cause as Error).message}`, {
+      cause,
+    });
   }
 }
 

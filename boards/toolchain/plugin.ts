@@ -102,7 +102,7 @@ export async function componentOf(wasm: Uint8Array): Promise<Uint8Array> {
     const names = imports.map(({ module, name }) => `${module}.${name}`).join(", ");
     throw new TardigradeError(
       "BUILD_IMPORT",
-      `A plugin imports nothing, and this one imports ${names}. Clock, random numbers and output are not to be had: take out what uses them.`,
+      `A plugin must not import anything, but this one imports ${names}. Plugins have no clock, random numbers or output, so remove the code that uses them.`,
     );
   }
   const { componentEmbed, componentNew } = await wasmTools();

@@ -60,7 +60,7 @@ const ROWS: readonly Row[] = [
   {
     when: at(/function$/, /^\s*\*/),
     advice:
-      "There are no generators. Keep the state in top-level variables, and go on from it in an every() callback.",
+      "There are no generators. Keep the state in top-level variables, and continue from it in an every() callback.",
   },
   {
     when: at(ANY, /^#\w/),
@@ -140,7 +140,8 @@ const ROWS: readonly Row[] = [
   },
   {
     when: says(/Regular expressions/),
-    advice: "Compare characters yourself; patterns belong on the gateway.",
+    advice:
+      "Regular expressions are not available on a device. Compare characters yourself, or match the pattern on the gateway.",
   },
   {
     when: at(ANY, /^Number\(/),
@@ -151,13 +152,13 @@ const ROWS: readonly Row[] = [
   {
     when: says(/Type '\(.*\) => .*' is not assignable to type '[iuf]\d+'/),
     advice:
-      "A number is expected here, and a function is given. Are the arguments in their order? every(1000, tick) has the period first.",
+      "A number is expected here, but a function is given. Check the order of the arguments: every(1000, tick) has the period first.",
   },
   {
     when: says(/Type '.*' is not assignable to type '\(.*\) => .*'/),
     words: /$/,
     advice:
-      "What is passed must have just this shape, its result included; a function that returns nothing is void.",
+      "The function that you pass must have exactly these parameter and return types; a function that returns nothing is void.",
   },
   {
     when: says(/~lib\/string\/String' is not assignable to type 'i32'/),
@@ -206,7 +207,7 @@ export function nameAdvice(name: string, exported: readonly string[]): string {
   const elsewhere = KNOWN_ELSEWHERE[SAME_AS[name] ?? name];
   if (elsewhere !== undefined) return elsewhere;
   if (exported.includes(name)) return `Import it: import { ${name} } from "tardigrade/firmware";`;
-  return `Is it spelt as where it is declared? What a board does is imported, import { every, line } from "tardigrade/firmware"; docs/reference/firmware.md lists all of it.`;
+  return 'Check that the name is spelt as in its declaration. The board\'s functions must be imported, as in import { every, line } from "tardigrade/firmware"; docs/reference/firmware.md lists them.';
 }
 
 /** What to write instead; undefined for what is none of these. */

@@ -13,11 +13,12 @@ export function checkWear(stored: readonly StoredNumber[], shown: string): void 
   const refuse = (problem: string): never => {
     throw new TardigradeError("BUILD_SIZE", `${shown} ${problem}`, { context: { component: "toolchain" } });
   };
-  if (stored.length > STORED_MAX) refuse(`stores ${stored.length} numbers; a board keeps ${STORED_MAX}.`);
+  if (stored.length > STORED_MAX)
+    refuse(`stores ${stored.length} numbers, but a board can keep only ${STORED_MAX}.`);
   const sum = stored.reduce((writes, { writesADay }) => writes + writesADay, 0);
   if (sum <= STORED_WRITES_A_DAY_MAX) return;
   const each = stored.map(({ name, writesADay }) => `${name} ${writesADay}`).join(", ");
   refuse(
-    `may write to flash ${sum} times a day (${each}); it lasts ten years at ${STORED_WRITES_A_DAY_MAX}. Lower writesADay of stored().`,
+    `may write to flash ${sum} times a day (${each}), but the limit is ${STORED_WRITES_A_DAY_MAX}, at which the flash lasts ten years. Lower writesADay of stored().`,
   );
 }

@@ -209,7 +209,10 @@ export class KvNode {
   remove(id: number): void {
     const { members } = this.#driver.status;
     if (!members.some((member) => member.id === id))
-      throw new TardigradeError("ARGUMENT", `Node ${id} is no member; \`tardi cluster status\` names them.`);
+      throw new TardigradeError(
+        "ARGUMENT",
+        `Node ${id} is not a member; \`tardi cluster status\` lists the members.`,
+      );
     this.#driver.change(members.filter((member) => member.id !== id));
   }
 

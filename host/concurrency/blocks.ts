@@ -29,7 +29,7 @@ export class Pool<S extends Schema> {
     whole("A pool's capacity", capacity, { min: 1, max: 2 ** 26 });
     return needed(
       space.raw.poolBytes(capacity, layoutOf(schema).stride),
-      `A pool has 1 to 2^26 blocks, within 2^31 bytes, not ${capacity}.`,
+      `A pool must have 1 to 2^26 blocks and fit in 2^31 bytes; the capacity ${capacity} does not.`,
     );
   }
 
@@ -106,7 +106,10 @@ export class Stack<S extends Schema> {
 
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema, capacity }: BlocksOptions<S>): number {
     whole("A stack's capacity", capacity, { min: 1, max: 2 ** 26 });
-    const links = needed(space.raw.stackBytes(capacity), `A stack has 1 to 2^26 blocks, not ${capacity}.`);
+    const links = needed(
+      space.raw.stackBytes(capacity),
+      `A stack must have 1 to 2^26 blocks, not ${capacity}.`,
+    );
     return 2 * links + capacity * layoutOf(schema).stride;
   }
 

@@ -43,7 +43,7 @@ export class BytesRing {
     whole("A ring's capacityBytes", capacityBytes, { min: 64, max: 2 ** 30 });
     return needed(
       space.raw.recordsBytes(capacityBytes),
-      `A ring's capacityBytes are a power of two from 64 to 2^30, not ${capacityBytes}.`,
+      `A ring's capacityBytes must be a power of two from 64 to 2^30, not ${capacityBytes}.`,
     );
   }
 
@@ -105,9 +105,13 @@ export class BytesProducer {
     const record = this.#space.raw.recordsReserve(this.#at, length);
     if (record > 0) return this.#space.bytes.subarray(record, record + length);
     if (record !== TOO_LONG) return undefined;
-    throw new TardigradeError("ARGUMENT", `A message of ${length} bytes is longer than half of the ring.`, {
-      context: { component: "lockfree", length },
-    });
+    throw new TardigradeError(
+      "ARGUMENT",
+      `A message of ${length} bytes is longer than half of the ring. Raise capacityBytes, or split the message.`,
+      {
+        context: { component: "lockfree", length },
+      },
+    );
   }
 
   /** Gives the consumer what was reserved. */

@@ -31,7 +31,7 @@ export class Deque {
     whole("A deque's capacity", capacity, { min: 1, max: 2 ** 26 });
     return needed(
       space.raw.dequeBytes(capacity),
-      `A deque's capacity is a power of two up to 2^26, not ${capacity}.`,
+      `A deque's capacity must be a power of two up to 2^26, not ${capacity}.`,
     );
   }
 

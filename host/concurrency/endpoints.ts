@@ -33,7 +33,7 @@ export class Endpoints {
       if ((was & taken) !== 0 && (was & gone) === 0) {
         throw new TardigradeError(
           "ARGUMENT",
-          `Another thread has the ${side}'s end; there is one ${side}. When that thread is gone, call abandon("${side}") first.`,
+          `Another thread is already the ${side}, and there can be only one ${side}. If that thread has ended, call abandon("${side}") first.`,
           { context: { component: "lockfree" } },
         );
       }
@@ -74,7 +74,7 @@ export class Endpoints {
     return this.isGone(side)
       ? new TardigradeError(
           "SHARED_PEER_GONE",
-          `The ${side}'s thread ended without closing; what it had not published or released is lost to it.`,
+          `The ${side}'s thread ended without closing its end. Records that it had not yet published or released may be lost.`,
           { context: { component: "lockfree", side } },
         )
       : new TardigradeError("SHARED_CLOSED", `The ${side} closed.`, {

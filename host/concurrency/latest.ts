@@ -49,7 +49,7 @@ export class Latest<S extends Schema> {
 
   static bytes<S extends Schema>(space: Pick<Space, "raw">, { schema }: LatestOptions<S>): number {
     const { stride } = layoutOf(schema);
-    return needed(space.raw.seqlockBytes(stride / 8), "A value has up to 2^20 bytes.") + LINE;
+    return needed(space.raw.seqlockBytes(stride / 8), "A value can have at most 2^20 bytes.") + LINE;
   }
 
   static create<S extends Schema>(space: Space, options: LatestOptions<S>): Latest<S> {
@@ -93,7 +93,7 @@ export class Latest<S extends Schema> {
     }
     throw new TardigradeError(
       "SHARED_STALLED",
-      `The value was written anew ${ROUNDS} times while it was read; the writer should write less often.`,
+      `The value was overwritten ${ROUNDS} times during one read; the writer should write less often.`,
       { context: { component: "lockfree", bytes: this.#length * 4 } },
     );
   }

@@ -36,7 +36,7 @@ export class SharedMap {
     const [first, last] = tables(options);
     return needed(
       space.raw.mapBytes(first, last),
-      `A map's capacity is 1 to 2^24 keys, and it begins with no more; not ${options.capacity} and ${options.initial ?? 64}.`,
+      `A map's capacity must be 1 to 2^24 keys, and initial must not exceed it. They are ${options.capacity} and ${options.initial ?? 64}.`,
     );
   }
 
@@ -106,7 +106,7 @@ export class SharedMap {
     if (status !== FULL) return status;
     throw new TardigradeError(
       "SHARED_FULL",
-      `The map has seen ${this.capacity} different keys, as many as it holds; make it larger.`,
+      `The map is full: it has seen ${this.capacity} different keys. Raise its capacity.`,
       { context: { component: "lockfree", capacity: this.capacity } },
     );
   }
@@ -129,7 +129,7 @@ function word(value: number): number {
 
 function checked(key: number): number {
   if (Number.isInteger(key) && key >= 0 && key < Number.MAX_SAFE_INTEGER) return key;
-  throw new TardigradeError("ARGUMENT", `A key is a whole number from 0 to 2^53 - 2, not ${key}.`, {
+  throw new TardigradeError("ARGUMENT", `A key must be a whole number from 0 to 2^53 - 2, not ${key}.`, {
     context: { component: "lockfree" },
   });
 }

@@ -47,7 +47,7 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     whole("A queue's capacity", capacity, { min: 2, max: 2 ** 26 });
     return needed(
       space.raw.mpmcBytes(capacity, layoutOf(schema).stride),
-      `A queue's capacity is a power of two, 2 to 2^26, within 2^31 bytes, not ${capacity}.`,
+      `A queue's capacity must be a power of two from 2 to 2^26 and fit in 2^31 bytes; ${capacity} does not.`,
     );
   }
 
@@ -241,7 +241,7 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
 function stalled(): TardigradeError {
   return new TardigradeError(
     "SHARED_STALLED",
-    "The queue was closed while a thread was in the middle of its next record, and that thread does not go on; what is behind it is lost.",
+    "The queue was closed while a thread had not finished writing the next record, and that thread has stalled. The records after it are lost.",
     { context: { component: "lockfree" } },
   );
 }

@@ -48,7 +48,7 @@ export class Ring<S extends Schema> {
     whole("A ring's capacity", capacity, { min: 1, max: 2 ** 30 });
     return needed(
       module.raw.spscBytes(capacity, stride),
-      `A ring's capacity is a power of two up to 2^30, within 2^31 bytes, not ${capacity}.`,
+      `A ring's capacity must be a power of two up to 2^30 and fit in 2^31 bytes; ${capacity} does not.`,
     );
   }
 

@@ -65,7 +65,7 @@ export interface Layout<S extends Schema> {
 export function layoutOf<S extends Schema>(schema: S): Layout<S> {
   const names = Object.keys(schema);
   if (names.length === 0 || names.length > FIELDS_MAX) {
-    throw argument(`A schema has 1 to ${FIELDS_MAX} fields, not ${names.length}.`);
+    throw argument(`A schema must have 1 to ${FIELDS_MAX} fields, not ${names.length}.`);
   }
   let end = 0;
   const offsets = new Map<string, number>();
@@ -78,7 +78,7 @@ export function layoutOf<S extends Schema>(schema: S): Layout<S> {
     end = offset + size;
   }
   const stride = Math.ceil(end / ALIGN_MAX) * ALIGN_MAX;
-  if (stride > BYTES_MAX) throw argument(`A record has at most 2^20 bytes, not ${stride}.`);
+  if (stride > BYTES_MAX) throw argument(`A record can have at most 2^20 bytes, not ${stride}.`);
   return { schema, stride, view: viewClass(schema, offsets) };
 }
 
@@ -104,13 +104,13 @@ function measure(name: string, field: Field): { readonly size: number; readonly 
     const size = SIZES[field];
     if (size === undefined)
       throw argument(
-        `The field "${name}" has the type "${String(field)}"; there are ${Object.keys(SIZES).join(", ")} and { bytes }.`,
+        `The field "${name}" has the unknown type "${String(field)}"; the types are ${Object.keys(SIZES).join(", ")} and { bytes }.`,
       );
     return { size, align: size };
   }
   const { bytes } = field;
   if (!(Number.isInteger(bytes) && bytes > 0 && bytes <= BYTES_MAX)) {
-    throw argument(`The field "${name}" has 1 to 2^20 bytes, not ${bytes}.`);
+    throw argument(`The field "${name}" must have 1 to 2^20 bytes, not ${bytes}.`);
   }
   return { size: bytes, align: 1 };
 }

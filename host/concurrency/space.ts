@@ -104,9 +104,13 @@ export function whole(
   { min, max }: { readonly min: number; readonly max: number },
 ): number {
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw new TardigradeError("ARGUMENT", `${what} is a whole number from ${min} to ${max}, not ${value}.`, {
-    context: { component: "lockfree" },
-  });
+  throw new TardigradeError(
+    "ARGUMENT",
+    `${what} must be a whole number from ${min} to ${max}, not ${value}.`,
+    {
+      context: { component: "lockfree" },
+    },
+  );
 }
 
 /** "Up to so many" as a word; Infinity is as many as there are. */

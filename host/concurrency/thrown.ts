@@ -20,7 +20,13 @@ export function packThrown(error: unknown): Thrown {
       ...(isTardigradeError(error) ? { context: error.context } : {}),
     });
   } catch {
-    return { error: new Error(error instanceof Error ? error.message : "What was thrown cannot be cloned.") };
+    return {
+      error: new Error(
+        error instanceof Error
+          ? error.message
+          : "The thrown value cannot be cloned, so it cannot be passed to another thread.",
+      ),
+    };
   }
 }
 

@@ -40,12 +40,12 @@ export function gaveUp(what: string, { timeoutMs, signal }: WaitOptions): unknow
 
 export function duration(name: string, valueMs: number): number {
   if (typeof valueMs === "number" && valueMs >= 0) return valueMs;
-  throw argument(`${name} is a number of milliseconds from 0, not ${String(valueMs)}.`);
+  throw argument(`${name} must be 0 or more milliseconds, not ${String(valueMs)}.`);
 }
 
 export function oneOf<Word extends string>(name: string, value: Word, words: readonly Word[]): Word {
   if (words.includes(value)) return value;
-  throw argument(`${name} is one of ${words.join(", ")}; not "${String(value)}".`);
+  throw argument(`${name} must be one of ${words.join(", ")}, not "${String(value)}".`);
 }
 
 export function argument(message: string, cause?: unknown): TardigradeError {

@@ -62,8 +62,7 @@ const PLACES = 0xf_fffe;
 function poolFull(): TardigradeError {
   return new TardigradeError(
     "POOL_FULL",
-    `${PLACES.toLocaleString("en")} of these exist, and the core has no place for another: close() what is not needed any more, or keep one for ` +
-      "all calls. What was forgotten gives its place back once the event loop turns.",
+    `${PLACES.toLocaleString("en")} of these objects exist, which is the limit: close() those that you no longer need, or share one between calls. Unreferenced objects are freed only after the event loop has run.`,
     { context: { component: "core" } },
   );
 }

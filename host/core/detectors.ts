@@ -184,7 +184,7 @@ export function createAnomalyMonitor(core: Core, options: AnomalyMonitorOptions 
   const { holdMs = DAY_MS } = options;
   const struct = new Struct(core, raw.anomalyBytes(slots), "monitor");
   const status = raw.anomalyInit(struct.at, periodMs, slots, alpha, z, deviationMin, warmupPeriods, holdMs);
-  struct.check(status, `${SEASONAL_HELP} Its hold is at least 0 ms.`);
+  struct.check(status, `${SEASONAL_HELP} holdMs must be at least 0.`);
   return {
     update: (reading, timeMs) =>
       ALARMS[flagOf(raw.anomalyUpdate(struct.at, timeMs, reading), reading, "monitor")],
@@ -205,7 +205,7 @@ export function createAnomalyMonitor(core: Core, options: AnomalyMonitorOptions 
 }
 
 const SEASONAL_HELP =
-  "A baseline has a period of at least a microsecond a slot, 1 to 1,024 slots, 0 < alpha <= 1, 0 < z <= 1000, deviationMin of at least 0 and 1 to 1,000 periods of warm-up.";
+  "A baseline needs a period of at least a microsecond for each slot, 1 to 1,024 slots, 0 < alpha <= 1, 0 < z <= 1000, deviationMin of at least 0 and 1 to 1,000 periods of warm-up.";
 
 function checked(options: SeasonalOptions, component: string): Required<SeasonalOptions> {
   const {
@@ -228,5 +228,5 @@ function checked(options: SeasonalOptions, component: string): Required<Seasonal
 function flagOf(status: number, reading: number, component: string): number {
   if (status >= 0) return status;
   if (!(Math.abs(Math.fround(reading)) <= READING_MAX)) return 0;
-  throw argument(component, "A reading's time is in milliseconds, from 0 to 285 years.");
+  throw argument(component, "A reading's time must be in milliseconds, from 0 to 285 years.");
 }

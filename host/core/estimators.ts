@@ -64,7 +64,10 @@ export function createSummary(core: Core): Summary {
     merge: (other) => {
       const theirs = summaries.get(other);
       if (theirs?.core !== core)
-        throw argument("summary", "Summaries of the same entry point can be merged.");
+        throw argument(
+          "summary",
+          "Only summaries that were created through the same entry point can be merged.",
+        );
       raw.welfordMerge(struct.at, theirs.at);
     },
     get count() {

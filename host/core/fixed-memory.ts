@@ -24,7 +24,7 @@ export class FixedMemory {
   put(bytes: Uint8Array): number {
     const { scratch, scratchBytes } = this.layout;
     if (bytes.length > scratchBytes)
-      throw new TardigradeError("ARGUMENT", `A message has at most ${scratchBytes} bytes.`);
+      throw new TardigradeError("ARGUMENT", `A message can have at most ${scratchBytes} bytes.`);
     this.bytes.set(bytes, scratch);
     return bytes.length;
   }

@@ -154,5 +154,5 @@ function readVarint(reader: { readonly bytes: Uint8Array; offset: number }): num
 }
 
 function wrong(what: string): Error {
-  return argument("histogram", `These bytes are no histogram: ${what}.`);
+  return argument("histogram", `These bytes are not a histogram: ${what}.`);
 }

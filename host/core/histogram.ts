@@ -52,7 +52,7 @@ const structs = new WeakMap<Histogram, Struct>();
 /** Throws ARGUMENT. Dispose of it, or its memory stays taken. */
 export function createHistogram(core: Core, { bits = BITS_DEFAULT }: HistogramOptions = {}): Histogram {
   const bytes = Number.isInteger(bits) && bits > 0 ? core.raw.histogramBytes(bits) : 0;
-  if (bytes === 0) throw argument("histogram", "A histogram has 1 to 10 bits.");
+  if (bytes === 0) throw argument("histogram", "A histogram must have 1 to 10 bits.");
   const struct = new Struct(core, bytes, "histogram");
   const { raw } = core;
   raw.histogramInit(struct.at, bits);

@@ -46,7 +46,10 @@ export function createHybridClock(
     tick: () => {
       const stamp = BigInt.asUintN(64, raw.clockTick(own.handle, clock.wallMs()));
       if (stamp !== 0n) return stamp;
-      throw new TardigradeError("CLOCK_DRIFT", "The persisted bound is reached; persist a new one first.");
+      throw new TardigradeError(
+        "CLOCK_DRIFT",
+        "The clock has reached its persisted bound; persist a new bound before you ask for more timestamps.",
+      );
     },
     receive: (remote) => {
       // By its own wall clock no stamp is ahead.

@@ -38,7 +38,9 @@ export function createLamportClock(core: Core, { last = 0n }: { readonly last?: 
     receive: (stamp) => {
       if (!isU64(stamp)) throw argument("lamport-clock", "A stamp is from 0 to 2^64 - 1.");
       if (raw.lamportReceive(struct.at, stamp) === 0) return;
-      throw drift("A stamp lies 2^40 ahead of all that were heard of; it is a mistake or an attack.");
+      throw drift(
+        "A received timestamp is more than 2^40 ahead of this clock, so it was rejected as a mistake or an attack.",
+      );
     },
     last: () => u64(raw.lamportLast(struct.at)),
     [Symbol.dispose]: () => struct[Symbol.dispose](),
@@ -89,7 +91,10 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
   const theirs = (other: VectorClock): number => {
     const found = vectors.get(other);
     if (found?.core !== core)
-      throw argument("vector-clock", "The other is no vector clock of this entry point; take its entries.");
+      throw argument(
+        "vector-clock",
+        "The other clock was not created by vectorClock() of this entry point. Create a new clock from its entries.",
+      );
     return found.at;
   };
   const vector: VectorClock = {
@@ -100,7 +105,10 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
     entries: () => vectorEntries(core, struct.at),
     prune: ({ keep, beforeMs }) => {
       if (!Number.isInteger(keep) || keep < 0)
-        throw argument("vector-clock", "As many nodes as are kept: 0 or more.");
+        throw argument(
+          "vector-clock",
+          "keep, the number of nodes to keep, must be a whole number of 0 or more.",
+        );
       return raw.vectorPrune(struct.at, keep, milliseconds(beforeMs));
     },
     [Symbol.dispose]: () => struct[Symbol.dispose](),
@@ -113,7 +121,7 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
 /** Throws ARGUMENT. */
 export function vectorStruct(core: Core, capacity: number): Struct {
   if (!Number.isInteger(capacity) || capacity < 1 || capacity > VECTOR_NODES_MAX) {
-    throw argument("vector-clock", `A vector clock has room for 1 to ${VECTOR_NODES_MAX} nodes.`);
+    throw argument("vector-clock", `A vector clock's capacity must be 1 to ${VECTOR_NODES_MAX} nodes.`);
   }
   const struct = new Struct(core, core.raw.vectorBytes(capacity), "vector-clock");
   core.raw.vectorInit(struct.at, capacity);
@@ -143,7 +151,10 @@ export function vectorEntries({ raw }: Core, at: number): readonly VectorEntry[]
 /** Throws ARGUMENT. */
 export function checkNode(node: bigint): bigint {
   if (node > 0n && node <= U64_MAX) return node;
-  throw argument("vector-clock", "A node's number is from 1 to 2^64 - 1; nodeId() makes one of a name.");
+  throw argument(
+    "vector-clock",
+    "A node's number must be from 1 to 2^64 - 1; nodeId() derives one from a name.",
+  );
 }
 
 export function checkVector(status: number): void {
@@ -158,7 +169,7 @@ export function checkVector(status: number): void {
 /** Throws ARGUMENT. */
 export function milliseconds(ms: number): bigint {
   if (ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return BigInt(Math.floor(ms));
-  throw argument("vector-clock", "A time is in milliseconds, 0 or more.");
+  throw argument("vector-clock", "A time must be 0 or more milliseconds.");
 }
 
 export function u64(value: bigint): bigint {
@@ -182,7 +193,7 @@ const NAME_BYTES_MAX = 1024;
 export function nodeIdOf(core: Core, name: string): bigint {
   const bytes = new TextEncoder().encode(name);
   if (bytes.length === 0 || bytes.length > NAME_BYTES_MAX) {
-    throw argument("vector-clock", `A node's name has 1 to ${NAME_BYTES_MAX} bytes.`);
+    throw argument("vector-clock", `A node's name must have 1 to ${NAME_BYTES_MAX} bytes.`);
   }
   using struct = new Struct(core, bytes.length, "name");
   core.bytes().set(bytes, struct.at);

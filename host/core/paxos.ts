@@ -85,7 +85,10 @@ export class Paxos implements Disposable {
     this.#raw = new WebAssembly.Instance(options.module ?? built).exports as unknown as Exports;
     const scratch = this.#raw.open(id, Number(isFast), entries, payloadBytes, outboxBytes, messageBytes);
     if (scratch === 0 || !(heartbeatMs > 0 && heartbeatMs <= electionMs / 3))
-      throw new TardigradeError("ARGUMENT", "These sizes and times are none that a Paxos node can have.");
+      throw new TardigradeError(
+        "ARGUMENT",
+        "The Paxos node's options are invalid: its id or a buffer size is out of range, or heartbeatMs is not above 0 and at most a third of electionMs.",
+      );
     this.#memory = new FixedMemory(this.#raw.memory, {
       state: this.#raw.state(),
       scratch,
@@ -268,7 +271,10 @@ export class Paxos implements Disposable {
 
   #must(status: number): number {
     if (status >= 0) return status;
-    throw new TardigradeError(codeOfStatus(status), `Paxos node ${this.id} cannot do that now.`);
+    throw new TardigradeError(
+      codeOfStatus(status),
+      `Paxos node ${this.id} rejected the operation; the error code gives the reason.`,
+    );
   }
 }
 

@@ -90,7 +90,10 @@ export class Pbft {
     this.#raw = new WebAssembly.Instance(module ?? built, { host }).exports as unknown as Exports;
     const scratch = this.#raw.open(signer.id, signer.replicas, period, batchBytes);
     if (scratch === 0)
-      throw new TardigradeError("ARGUMENT", "These sizes are none that a replica of PBFT can have.");
+      throw new TardigradeError(
+        "ARGUMENT",
+        "The PBFT replica's options are invalid: its id, the number of replicas, the checkpoint period or batchBytes is out of range.",
+      );
     this.#memory = new FixedMemory(this.#raw.memory, {
       state: this.#raw.state(),
       scratch,
@@ -194,7 +197,11 @@ export class Pbft {
   }
 
   #must(status: number): void {
-    if (status < 0) throw new TardigradeError(codeOfStatus(status), `Replica ${this.id} cannot take that.`);
+    if (status < 0)
+      throw new TardigradeError(
+        codeOfStatus(status),
+        `PBFT replica ${this.id} rejected the operation; the error code gives the reason.`,
+      );
   }
 }
 

@@ -98,12 +98,14 @@ export function createPlacement(core: Core, options: PlacementOptions): Placemen
     },
     owners: (key, wanted) => {
       if (!held.isOpen) throw argument("This placement was disposed of.");
-      if (!Number.isInteger(wanted) || wanted < 1) throw argument("At least one owner is asked for.");
+      if (!Number.isInteger(wanted) || wanted < 1)
+        throw argument("The number of owners to return must be at least 1.");
       const most = Math.min(wanted, count);
       const length = writeKey(key);
       const scores = ranks.at;
       const to = ranks.at + most * 8;
-      if (kind !== "ring" && kind !== "rendezvous") throw argument(`A ${kind} placement has no deputies.`);
+      if (kind !== "ring" && kind !== "rendezvous")
+        throw argument(`A ${kind} placement cannot return more than one owner for a key.`);
       const found =
         kind === "ring"
           ? raw.hashRingOwnersOf(at, keyRegion.at, length, most, to)
@@ -130,15 +132,19 @@ export function migrationPlan(keys: Iterable<string>, before: Placement, after: 
 
 function check({ kind }: PlacementOptions, nodes: readonly Node[]): void {
   if (nodes.length === 0 || nodes.length > NODES_MAX)
-    throw argument(`A placement has 1 to ${NODES_MAX} nodes.`);
+    throw argument(`A placement must have 1 to ${NODES_MAX} nodes.`);
   const seen = new Set<string>();
   for (const { id, weight } of nodes) {
     const bytes = new TextEncoder().encode(id).length;
-    if (bytes === 0 || bytes > KEY_BYTES_MAX) throw argument(`A node's id has 1 to ${KEY_BYTES_MAX} bytes.`);
-    if (seen.has(id)) throw argument(`The node "${id.slice(0, 40)}" stands twice.`);
+    if (bytes === 0 || bytes > KEY_BYTES_MAX)
+      throw argument(`A node's id must have 1 to ${KEY_BYTES_MAX} bytes.`);
+    if (seen.has(id)) throw argument(`The node "${id.slice(0, 40)}" is listed twice.`);
     seen.add(id);
     if (weight === undefined) continue;
-    if (kind === "jump") throw argument("Jump hashing has no weights.");
+    if (kind === "jump")
+      throw argument(
+        "Jump hashing does not support weights. Remove them, or choose another kind of placement.",
+      );
     if (!(weight > 0) || weight > 1e6) throw argument(`The weight of "${id.slice(0, 40)}" must be above 0.`);
   }
 }
@@ -159,8 +165,8 @@ function tableOf(
   if (bytes === 0) {
     throw argument(
       kind === "ring"
-        ? "A ring has 1 to 65,536 points a unit of weight, and 2^20 together."
-        : "The slots of a Maglev table are a prime, at least as many as the nodes, 2^24 at most.",
+        ? "A ring must have 1 to 65,536 points for each unit of weight, and at most 2^20 in total."
+        : "The number of slots in a Maglev table must be a prime, at least the number of nodes, and at most 2^24.",
     );
   }
   const table = takeRegion(core, bytes);
@@ -184,13 +190,13 @@ function keyWriter(core: Core, at: number): (key: string) => number {
   let bytes = core.bytes();
   return (key) => {
     if (bytes.buffer !== core.raw.memory.buffer) bytes = core.bytes();
-    if (key.length > KEY_BYTES_MAX) throw argument(`A key has at most ${KEY_BYTES_MAX} bytes.`);
+    if (key.length > KEY_BYTES_MAX) throw argument(`A key can have at most ${KEY_BYTES_MAX} bytes.`);
     for (let index = 0; index < key.length; index += 1) {
       const unit = key.charCodeAt(index);
       if (unit < 0x80) bytes[at + index] = unit;
       else {
         const { read, written } = encoder.encodeInto(key, bytes.subarray(at, at + KEY_BYTES_MAX));
-        if (read < key.length) throw argument(`A key has at most ${KEY_BYTES_MAX} bytes.`);
+        if (read < key.length) throw argument(`A key can have at most ${KEY_BYTES_MAX} bytes.`);
         return written;
       }
     }

@@ -104,7 +104,11 @@ export class Raft implements Disposable {
     const { outboxBytes = 1 << 21, electionMs = 1000, heartbeatMs = 100, leaseMs = 0 } = options;
     const { raw } = core;
     const bytes = raw.raftBytes(entries, payloadBytes, reads, outboxBytes, messageBytes);
-    if (bytes === 0) throw new TardigradeError("ARGUMENT", "These sizes are none that a Raft node can have.");
+    if (bytes === 0)
+      throw new TardigradeError(
+        "ARGUMENT",
+        "The Raft node's options are invalid: entries, payloadBytes, reads, outboxBytes or messageBytes is out of range.",
+      );
     this.id = id;
     this.#core = core;
     this.#region = takeRegion(core, bytes);
@@ -407,7 +411,10 @@ export class Raft implements Disposable {
   #must(status: number): number {
     if (status >= 0) return status;
     const code = codeOfStatus(status);
-    throw new TardigradeError(code, `Raft node ${this.id} cannot do that now.`);
+    throw new TardigradeError(
+      code,
+      `Raft node ${this.id} rejected the operation; the error code gives the reason.`,
+    );
   }
 }
 

@@ -79,7 +79,7 @@ export class RecoveryLadder {
   constructor(options: LadderOptions) {
     const { nowMs, limit = 5, periodMs = 60_000, overrides = {} } = options;
     if (!Number.isInteger(limit) || limit < 1 || limit > 65_535) throw new RangeError("limit: 1 to 65535");
-    if (!(periodMs > 0)) throw new RangeError("periodMs: more than 0");
+    if (!(periodMs > 0)) throw new RangeError("periodMs must be above 0.");
     this.#nowMs = nowMs;
     this.#limit = limit;
     this.#periodMs = periodMs;

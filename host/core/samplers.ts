@@ -160,7 +160,7 @@ function samplerOf({ raw }: Core, struct: Struct, sample: (high: number, low: nu
 }
 
 const ID_HELP =
-  "A trace id has 32 lower-case hexadecimal digits or 16 bytes, an explicit randomness 14 digits or 7 bytes.";
+  "A trace id must have 32 lower-case hexadecimal digits or 16 bytes. An explicit randomness value must have 14 digits or 7 bytes.";
 
 function pair(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);

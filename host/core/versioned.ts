@@ -64,7 +64,7 @@ export function createVersioned<T>(
 ): Versioned<T> {
   const { raw } = core;
   if (!Number.isInteger(siblings) || siblings < 1 || siblings > SIBLINGS_MAX) {
-    throw argument("versioned", `A versioned value has room for 1 to ${SIBLINGS_MAX} siblings.`);
+    throw argument("versioned", `A versioned value must have room for 1 to ${SIBLINGS_MAX} siblings.`);
   }
   const seen = vectorStruct(core, nodes);
   const dots = new Struct(core, raw.dotsBytes(siblings), "versioned");
@@ -91,7 +91,7 @@ export function createVersioned<T>(
     sync: (other, nowMs = 0) => {
       const theirs = parts.get(other)?.();
       if (theirs?.core !== core)
-        throw argument("versioned", "The other is no versioned value of this entry point.");
+        throw argument("versioned", "The other value was not created by versioned() of this entry point.");
       checkVector(raw.dotsSync(dots.at, seen.at, theirs.dots.at, theirs.seen.at, milliseconds(nowMs)));
       keep((dot) => (values.has(dot) ? values.get(dot) : theirs.values.get(dot)) as T);
     },

@@ -88,7 +88,7 @@ async function openSeams(options: SocketOptions, onForeign: (from: string) => vo
   const { token, host = "127.0.0.1", port = 0, advertise } = options;
   const key = groupKey(token, "gossip 1");
   if (!Number.isInteger(port) || port < 0 || port > 65_535)
-    throw argument("gossip", `port is a whole number from 0 to 65535, not ${port}.`);
+    throw argument("gossip", `port must be a whole number from 0 to 65535, not ${port}.`);
   if (advertise !== undefined) parseAddress(advertise);
   else if (["", "0.0.0.0", "::"].includes(host))
     throw argument(

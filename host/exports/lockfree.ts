@@ -112,7 +112,7 @@ export function attach<Of>(handle: Handle<Of>): Of {
   if (opener !== undefined) return opener.open(handle as Handle<never>) as Of;
   throw new TardigradeError(
     "ARGUMENT",
-    "This is no handle of a shared structure; pass on its `handle` as it is, by postMessage or workerData.",
+    "This is not a handle of a shared structure; pass on its `handle` unchanged, by postMessage or workerData.",
     { context: { component: "lockfree" } },
   );
 }

@@ -83,7 +83,8 @@ export async function openLeaderFollowers<Value>(
 ): Promise<LeaderFollowers<Value>> {
   const ids = idsOf(options, { leader: "number", sync: ["async", "semi-sync", "sync"] });
   const { leader, sync = "semi-sync" } = options;
-  if (!ids.includes(leader)) throw wrong(`leader is one of the members ${ids.join(", ")}, not ${leader}.`);
+  if (!ids.includes(leader))
+    throw wrong(`leader must be one of the members ${ids.join(", ")}, not ${leader}.`);
   if (sync === "semi-sync" && ids.length < 2)
     throw wrong('A member alone has no follower: give sync: "async".');
   return open(options, `leader ${leader}, ${sync}`, (parts) =>
@@ -137,7 +138,7 @@ function idsOf(options: ReplicationOptions, more: object): number[] {
   const ids = Object.keys(members).map(Number);
   if (ids.length === 0 || ids.length > MEMBERS_MAX || ids.some((one) => one === 0 || one !== one >>> 0))
     throw wrong(`members has 1 to ${MEMBERS_MAX} addresses by id, such as { 1: "127.0.0.1:7501" }.`);
-  if (!ids.includes(id)) throw wrong(`id is one of the members ${ids.join(", ")}, not ${id}.`);
+  if (!ids.includes(id)) throw wrong(`id must be one of the members ${ids.join(", ")}, not ${id}.`);
   if (!folder) throw wrong("folder is missing: where this member keeps its copy.");
   checkWhole("timeoutMs", timeoutMs, 3_600_000);
   checkWhole("repairMs", repairMs, 86_400_000);
@@ -203,7 +204,7 @@ async function open<Member extends { close(): Promise<void> }>(
 
 function checkWhole(name: string, value: number, most: number): void {
   if (!Number.isInteger(value) || value < 1 || value > most)
-    throw wrong(`${name} is a whole number from 1 to ${most}, not ${value}.`);
+    throw wrong(`${name} must be a whole number from 1 to ${most}, not ${value}.`);
 }
 
 function wrong(message: string): Error {

@@ -14,7 +14,7 @@ export interface Timed {
  */
 export function evenSteps(points: readonly Timed[], stepMs: number): number[] {
   if (!points.every(({ timeMs }, at) => timeMs >= (points[at - 1]?.timeMs ?? timeMs)))
-    throw argument("steps", "Points need a timeMs each, and come oldest first.");
+    throw argument("steps", "Each point needs a timeMs, and the points must be sorted oldest first.");
   if (!(stepMs > 0 && (points.at(-1)?.timeMs ?? 0) - (points[0]?.timeMs ?? 0) < stepMs * STEPS_MAX))
     throw argument(
       "steps",

@@ -75,7 +75,7 @@ export function tuner<AnyKnob extends Knob>(
 ): Tuner<AnyKnob extends RangeKnob ? number : KnobValue> {
   const { knobs, better, samples = 10 } = options;
   if (!Number.isInteger(samples) || samples < 3)
-    throw argument("tuner", `samples is at least 3, not ${samples}.`);
+    throw argument("tuner", `samples must be at least 3, not ${samples}.`);
   if (better !== "less" && better !== "more") throw argument("tuner", 'better is "less" or "more".');
   const kept: Record<string, KnobValue> = Object.fromEntries(knobs.map(({ name, value }) => [name, value]));
   const moves = movesOf(knobs);
@@ -110,7 +110,7 @@ export function tuner<AnyKnob extends Knob>(
     },
     measure: (figure, isSafe = true) => {
       if (trial === undefined) return undefined;
-      if (!isSafe && isTried()) return end(false, "A guard broke while it was tried.");
+      if (!isSafe && isTried()) return end(false, "A guard's limit was exceeded during the trial.");
       // Nothing is tried on a system that is unwell.
       if (!isSafe) figures = [];
       else if (Number.isFinite(figure)) figures.push(figure);
@@ -122,7 +122,7 @@ export function tuner<AnyKnob extends Knob>(
       const [a, b, c] = [before, tried, after].map((some) => Number(mean(some).toPrecision(3)));
       return end(
         isKept,
-        `It gave ${b}, beside ${a} before and ${c} after: ${isKept ? "" : "not "}better beyond doubt.`,
+        `The trial measured ${b}, compared with ${a} before and ${c} after, which is ${isKept ? "" : "not "}clearly better.`,
       );
     },
   };
@@ -138,7 +138,7 @@ interface Move {
 function movesOf(knobs: readonly Knob[]): Move[] {
   const choices = knobs.filter(hasChoices).flatMap(({ name, value, choices: all }) => {
     if (!all.includes(value))
-      throw argument("tuner", `${name} is ${value}, which is none of its choices ${all.join(", ")}.`);
+      throw argument("tuner", `${name} is ${value}, which is not one of its choices: ${all.join(", ")}.`);
     return [...new Set(all)]
       .filter((choice) => choice !== value)
       .map((choice) => ({ knob: name, to: () => choice }));

@@ -52,17 +52,20 @@ export function admit(
     throw new TardigradeError(
       "UNAUTHORIZED",
       token === undefined
-        ? "This route needs a token of `tardi token add`: send it as `Authorization: Bearer TOKEN`."
+        ? "This route needs a token from `tardi token add`: send it as `Authorization: Bearer TOKEN`."
         : "The token is not valid, has expired or was revoked.",
     );
   // A stranger's page can make a browser call this machine, by the page's own name too (DNS rebinding).
   if (principal === ANONYMOUS && route.host === undefined && !isLoopback(hostOf(request)))
     throw new TardigradeError(
       "REQUEST_INVALID",
-      "A site without users serves localhost, 127.0.0.1, [::1] and the hosts that routes name.",
+      "Without users, the proxy serves only localhost, 127.0.0.1, [::1] and the hosts that its routes name. Use one of those, or add a user.",
     );
   if (byToken === undefined && !reads && isCrossOrigin(request))
-    throw new TardigradeError("FORBIDDEN", "A page of another site may change nothing without a token.");
+    throw new TardigradeError(
+      "FORBIDDEN",
+      "A request from another website needs a token to change anything.",
+    );
   requireRole(principal, role, `${request.method} ${route.path}`);
   return caller;
 }

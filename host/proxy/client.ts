@@ -51,7 +51,10 @@ export async function fetchFrom(
   init: RequestInit = {},
 ): Promise<Response> {
   if (!path.startsWith("/"))
-    throw new TardigradeError("ARGUMENT", `A path begins with a slash, and "${path.slice(0, 60)}" does not.`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `A path must begin with a slash, but "${path.slice(0, 60)}" does not.`,
+    );
   service.hold();
   const answer = new FetchAnswer();
   const abort = (): void => void answer.destroy(init.signal?.reason);

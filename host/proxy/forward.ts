@@ -43,7 +43,10 @@ export async function forward(
 ): Promise<Refusal | undefined> {
   const { bulkhead, rate, settings } = service;
   if (rate !== undefined && rate.tryAcquire() !== 0)
-    return { code: "RATE_LIMITED", message: `The service ${settings.name} is asked too often; try again.` };
+    return {
+      code: "RATE_LIMITED",
+      message: `The service ${settings.name} has reached its rate limit; try again.`,
+    };
   if (bulkhead.tryAcquire() === 0) {
     try {
       return await attempts(parts, service, exchange, options);

@@ -11,11 +11,21 @@ export const PROXY_METRICS: readonly MetricRow[] = [
   {
     name: REQUESTS,
     kind: "counter",
-    help: "Attempts at a service, by outcome: answered, failed (5xx, none or a cut answer) or cancelled.",
+    help: "Attempts to call a service, by outcome: answered, failed (5xx, no response or an incomplete one) or cancelled.",
     labels: ["service", "outcome"],
   },
-  { name: REFUSED, kind: "counter", help: "Errors that the proxy answered itself.", labels: ["code"] },
-  { name: RETRIES, kind: "counter", help: "Attempts after a request's first.", labels: ["service"] },
-  { name: ANSWER, kind: "duration", help: "Until a service's answer began.", labels: ["service"] },
-  { name: TAKEN_BACK, kind: "counter", help: "Canaries that were taken back.", labels: ["service"] },
+  {
+    name: REFUSED,
+    kind: "counter",
+    help: "Error responses that the proxy itself generated.",
+    labels: ["code"],
+  },
+  {
+    name: RETRIES,
+    kind: "counter",
+    help: "Attempts after the first attempt of a request.",
+    labels: ["service"],
+  },
+  { name: ANSWER, kind: "duration", help: "Time until a service's response began.", labels: ["service"] },
+  { name: TAKEN_BACK, kind: "counter", help: "Canaries that were rolled back.", labels: ["service"] },
 ];

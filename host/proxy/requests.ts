@@ -62,7 +62,8 @@ export const serveCaller: Serve = async (parts, request, response, trace) => {
   if (segments === undefined)
     return {
       code: "REQUEST_INVALID",
-      message: "A path begins with a slash, and has no . or .. segment, backslash or encoded slash.",
+      message:
+        "A path must begin with a slash, and must not have a . or .. segment, a backslash or an encoded slash.",
     };
   if (segments[0] === OWN) return serveOwn(parts, request, response, trace);
   const address = request.ip;
@@ -100,9 +101,9 @@ function enter(
   const { headers } = request;
   const host = hostOf(request);
   const route = table.routes.find((one) => one.matches(host, segments, headers));
-  if (route === undefined) return { code: "NOT_FOUND", message: "No route has this host and path." };
+  if (route === undefined) return { code: "NOT_FOUND", message: "No route matches this host and path." };
   if (isWebSocket(request.raw) && streamOf(request) !== null)
-    return { code: "REQUEST_INVALID", message: "A WebSocket's handshake has no body." };
+    return { code: "REQUEST_INVALID", message: "A WebSocket handshake must not have a body." };
   const { user, hasSiteToken } = admit(callers, request, route.settings);
   if (route.limiter?.take(user === undefined ? networkOf(request.ip) : `user ${user}`) === false)
     return { code: "RATE_LIMITED", message: "Too many requests; try again in a second." };
@@ -114,7 +115,7 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
   const { url, headers, method } = request;
   const shown = (request.raw.socket as TLSSocket).getPeerX509Certificate()?.raw;
   if (shown === undefined || !parts.box?.isMember(fingerprintOf(shown)))
-    return { code: "FORBIDDEN", message: "This port is for the boxes of the site." };
+    return { code: "FORBIDDEN", message: "Only the nodes of the site may use this port." };
   const body = isShort(request) ? await heldBody(request.raw) : streamOf(request);
   if (body === undefined) return undefined;
   const service = parts.table.services.get(String(headers[SERVICE_HEADER]));
@@ -127,7 +128,10 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
     trace,
     headers: requestHeaders(headers),
   });
-  let refusal: Refusal | undefined = { code: "BREAKER_OPEN", message: "This box announces no such service." };
+  let refusal: Refusal | undefined = {
+    code: "BREAKER_OPEN",
+    message: "This node announces no such service.",
+  };
   if (service?.settings.announce) {
     service.hold();
     // The box that asks makes the retries: two that both did would multiply them.
@@ -145,7 +149,7 @@ const serveOwn: Serve = async ({ callers, table, metrics }, request, response) =
   admit(callers, request, { path, role: "viewer" });
   if (path === `/${OWN}/metrics`) return send(metrics.contentType, await metrics.metricsText());
   if (path === `/${OWN}/status`) return send("application/json", JSON.stringify(table.status()));
-  return { code: "NOT_FOUND", message: `Below /${OWN} there are status, metrics and healthz.` };
+  return { code: "NOT_FOUND", message: `The only paths below /${OWN} are status, metrics and healthz.` };
 };
 
 function socketOf({ raw }: FastifyRequest): Exchange["socket"] {

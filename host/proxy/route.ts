@@ -175,7 +175,7 @@ export class Route {
 
   #service(name: string): Service {
     const service = this.#services.get(name);
-    if (service === undefined) throw new Error(`A route names the service ${name}, which there is not.`);
+    if (service === undefined) throw new Error(`A route names the service ${name}, which is not defined.`);
     return service;
   }
 }

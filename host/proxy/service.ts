@@ -133,6 +133,9 @@ function boxConnector(box: Box, fingerprint: string, timeout: number): buildConn
       if (shown && fingerprintOf(shown) === fingerprint && box.isMember(fingerprint))
         return done(null, socket);
       socket.destroy();
-      done(Object.assign(new Error("another box answers there"), { code: "NODE_FOREIGN" }), null);
+      done(
+        Object.assign(new Error("a different node answers at that address"), { code: "NODE_FOREIGN" }),
+        null,
+      );
     });
 }

@@ -93,7 +93,9 @@ export async function leaderFollowers<Value>(
         if (outcome.isDone) return;
         row = outcome.row;
       }
-      throw quorumMissed(`Others changed "${key}" first, ${UPDATE_TRIES} times; try again.`);
+      throw quorumMissed(
+        `Other writers changed "${key}" during each of ${UPDATE_TRIES} attempts to update it; try again.`,
+      );
     },
     peek,
     keys: () => rows.keys().filter((key) => peek(key) !== undefined),
@@ -177,7 +179,7 @@ class Member {
     await gather(
       fenced,
       needed,
-      (got) => `${got} of the ${needed} other members that a promotion needs have agreed.`,
+      (got) => `The promotion failed: only ${got} of the ${needed} other members that it needs have agreed.`,
     );
     const now = await this.#stand((own) =>
       compare(own.epoch, epoch) === 0 ? { epoch, isReady: true } : own,
@@ -189,7 +191,7 @@ class Member {
     const { epoch, isReady } = this.standing;
     if (epoch[1] !== this.#parts.id) throw this.#deposed();
     if (!isReady)
-      throw quorumMissed(`The promotion of member ${epoch[1]} has not ended; promote() it again.`);
+      throw quorumMissed(`The promotion of member ${epoch[1]} has not finished; promote() it again.`);
     let isDone = true;
     const changed = await this.#rows.change(key, (own) => {
       if (own !== undefined && compare(own.epoch, epoch) > 0) throw this.#deposed();
@@ -206,7 +208,7 @@ class Member {
     await gather(
       copies,
       this.#needed,
-      (got) => `${got} of the ${this.#needed} followers that "${key}" needs have it.`,
+      (got) => `The write reached only ${got} of the ${this.#needed} followers that "${key}" needs.`,
     );
     if (compare(await this.#learn(epoch), epoch) !== 0) throw this.#deposed();
     return { row, isDone };
@@ -226,7 +228,7 @@ class Member {
       }));
     if (order.json === undefined) return lead();
     if (!this.#tickets.has(ticket))
-      return { refusal: "The leader has started again meanwhile, or is overrun." };
+      return { refusal: "The leader has restarted in the meantime, or is overloaded; try again." };
     const outcome = this.#tickets.get(ticket) ?? lead();
     this.#tickets.set(ticket, outcome);
     return outcome;

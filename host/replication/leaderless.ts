@@ -78,7 +78,8 @@ export async function leaderless<Value>(
     };
     const asked = [...list.slice(0, n).map(counted), ...(sloppy ? list.slice(n).map(standIn) : [])];
     try {
-      const lacking = (got: number) => `${got} of the ${needed} members that "${key}" needs have answered.`;
+      const lacking = (got: number) =>
+        `Only ${got} of the ${needed} members that "${key}" needs have answered.`;
       return { first: await gather(asked, needed, lacking), homes: asked.slice(0, n) };
     } finally {
       isOver = true;

@@ -50,14 +50,17 @@ const VALUE_BYTES_MAX = 16_384;
 
 export function checkKey(key: string): void {
   if (typeof key !== "string" || key === "" || key.length > KEY_CHARS_MAX)
-    throw argument("replication", `A key is a text of 1 to ${KEY_CHARS_MAX} characters.`);
+    throw argument("replication", `A key must be a string of 1 to ${KEY_CHARS_MAX} characters.`);
 }
 
 /** Null stands for no value. Throws ARGUMENT, PAYLOAD_OVERSIZE. */
 export function jsonOf(value: unknown): string | null {
   if (value === undefined) return null;
   if (typeof value === "function" || typeof value === "symbol" || value instanceof Promise)
-    throw argument("replication", "A value is what JSON holds; the function of update() cannot be async.");
+    throw argument(
+      "replication",
+      "A value must be serialisable as JSON, and the function passed to update() cannot be async.",
+    );
   return jsonWithin("A replicated value", value, VALUE_BYTES_MAX);
 }
 

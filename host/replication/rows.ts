@@ -48,7 +48,7 @@ export class Rows<Row> {
     if (this.#texts.size >= KEYS_MAX && !this.#texts.has(key))
       throw new TardigradeError(
         "POOL_FULL",
-        `A member holds ${KEYS_MAX} keys, deleted ones included; use keys again.`,
+        `A member can hold at most ${KEYS_MAX} keys, including deleted ones. Reuse existing keys.`,
       );
   }
 

@@ -157,7 +157,7 @@ function wallMsOf(at: string | Date): number {
   // Without its zone a time would be another on each machine.
   const ms = typeof at !== "string" || /(Z|[+-]\d\d:\d\d)$/.test(at) ? new Date(at).getTime() : Number.NaN;
   if (ms > 0) return ms;
-  throw new TardigradeError("ARGUMENT", `"${at}" is no time with a zone, such as 2026-07-01T06:00+02:00.`);
+  throw new TardigradeError("ARGUMENT", `"${at}" is not a time with a zone, such as 2026-07-01T06:00+02:00.`);
 }
 
 /** A restart is critical after the watchdog or a fault, and not after `reset()`. */

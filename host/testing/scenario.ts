@@ -108,12 +108,12 @@ export async function runScenario(
 function stepOf(item: YamlEntry, wiring: Wiring): Step {
   // Wokwi lets a step have a name.
   const [entry = item, second] = item.entries('"- delay: 1s"').filter(({ name }) => name !== "name");
-  const what = entry === item ? "this step has no verb" : `"${entry.name}" is no verb`;
+  const what = entry === item ? "this step has no verb" : `"${entry.name}" is not a verb`;
   const verb = VERBS.get(entry.name) ?? entry.refuse(`${what}; write one of ${[...VERBS.keys()].join(", ")}`);
   second?.refuse(
     VERBS.has(second.name)
-      ? `a step has one verb; put "- " before ${second.name}`
-      : `${second.name} stands beside ${entry.name}; indent what belongs to it, as in ${entry.name}: ${verb.example}`,
+      ? `a step can have only one verb; put "- " before ${second.name}`
+      : `${second.name} is at the same level as ${entry.name}; indent what belongs to it, as in ${entry.name}: ${verb.example}`,
   );
   return verb.read(entry, wiring);
 }
@@ -122,7 +122,7 @@ function delay(entry: YamlEntry): Step {
   const text = entry.text();
   const ms = parseDuration(text);
   const remedy = commaRemedy(text) || "; write 500ms, 1.5s or 10m";
-  if (!(ms <= DELAY_MS_MAX)) entry.refuse(`"${text}" is no time with a unit, up to 30d${remedy}`);
+  if (!(ms <= DELAY_MS_MAX)) entry.refuse(`"${text}" is not a time with a unit, up to 30d${remedy}`);
   return async ({ clock }) => void (await clock.advance(ms));
 }
 

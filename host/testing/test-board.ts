@@ -70,7 +70,7 @@ export function testBoard(options: {
         ? (circuit.wireAt(pin)?.level ?? board.pins.level(pin))
         : board.pins.level(pin),
     setAnalog: (channel, share) => {
-      if (!(share >= 0 && share <= 1)) refuse(`An analog input is 0 to 1 of full scale, not ${share}.`);
+      if (!(share >= 0 && share <= 1)) refuse(`An analog input must be 0 to 1 of full scale, not ${share}.`);
       analog[index("channel", channel, ADC_CHANNEL_MAX)] = share;
     },
     reset: async () => {

@@ -43,7 +43,10 @@ export class VirtualTime implements TestClock {
   async advance(time: Duration): Promise<void> {
     let leftMs = msOf(time);
     if (this.#isPassing)
-      throw new TardigradeError("ARGUMENT", "Time is passing already: an await is missing before this call.");
+      throw new TardigradeError(
+        "ARGUMENT",
+        "Virtual time is already being advanced: an await is missing before this call.",
+      );
     this.#isPassing = true;
     try {
       for (this.#check(); leftMs > 0; leftMs -= STRETCH_MS) {
@@ -84,5 +87,8 @@ export class VirtualTime implements TestClock {
 function msOf(time: Duration): number {
   const ms = typeof time === "number" ? time : parseDuration(time);
   if (ms >= 0 && Number.isFinite(ms)) return ms;
-  throw new TardigradeError("ARGUMENT", `"${time}" is no time; write milliseconds, or "1.5s", "10m", "24h".`);
+  throw new TardigradeError(
+    "ARGUMENT",
+    `"${time}" is not a duration; write milliseconds, or "1.5s", "10m", "24h".`,
+  );
 }

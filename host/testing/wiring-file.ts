@@ -22,7 +22,7 @@ export function wiringBeside(app: string): Wiring {
 export function pinIn(entry: YamlEntry): number {
   const pin = Number(/^(?:GP|GPIO)?(\d+)$/i.exec(entry.text())?.[1]);
   if (pin <= PIN_MAX) return pin;
-  return entry.refuse(`"${entry.text()}" is no pin; write its GP number, 0 to ${PIN_MAX}`);
+  return entry.refuse(`"${entry.text()}" is not a pin; write its GP number, 0 to ${PIN_MAX}`);
 }
 
 export function valueIn(entry: YamlEntry, control: Control): number {
@@ -32,7 +32,7 @@ export function valueIn(entry: YamlEntry, control: Control): number {
 function wiredPart(entry: YamlEntry): WiredPart {
   const named = entry.entries(PART).find(({ name }) => name === "type");
   const type =
-    named?.oneOf(TYPE_NAMES) ?? entry.refuse(`${entry.name} lacks a type: ${TYPE_NAMES.join(", ")}`);
+    named?.oneOf(TYPE_NAMES) ?? entry.refuse(`${entry.name} needs a type, one of: ${TYPE_NAMES.join(", ")}`);
   const { needs, takes } = PART_TYPES[type];
   const controls = controlsOf({ type });
   const own = [...Object.keys({ ...needs, ...takes }), ...(type === "modbus" ? ["floats"] : [])];

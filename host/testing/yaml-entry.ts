@@ -70,7 +70,7 @@ export class YamlEntry {
       const entry = this.#child(isScalar(key) ? (key.source ?? "") : String(key), value, key);
       // Between braces `value: 21,5` is 21, and a key 5.
       if (value === null && /^\d/.test(entry.name))
-        entry.refuse(`decimals have a point: write .${entry.name} for ,${entry.name}`);
+        entry.refuse(`use a decimal point: write .${entry.name} instead of ,${entry.name}`);
       return entry;
     });
   }
@@ -103,7 +103,7 @@ export class YamlEntry {
     return (
       choices.find((choice) => String(choice) === text) ??
       choices.find((choice) => String(choice).toLowerCase() === text.toLowerCase()) ??
-      this.refuse(`"${shown(text)}" is no ${what}; write one of ${choices.join(", ")}`)
+      this.refuse(`"${shown(text)}" is not a known ${what}; write one of ${choices.join(", ")}`)
     );
   }
 

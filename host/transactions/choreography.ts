@@ -65,7 +65,7 @@ export class SagaService<Data = unknown> implements Endpoint {
     if (state === "forgotten")
       throw new TardigradeError(
         "CLOCK_DRIFT",
-        "Its deadline is before those that are forgotten: set the clock.",
+        "The saga's deadline is older than the records that are still kept. Check this machine's clock.",
       );
     return id;
   }
@@ -159,7 +159,12 @@ export class SagaService<Data = unknown> implements Endpoint {
     }
     if (!entry.isPassed) return this.#step(entry);
     const reply = await tell({ type: "pass", id, branch: branch + 1, deadlineMs, route, previous: result });
-    return reply.state === "forgotten" ? { state: "aborted", reason: "Its time is long over." } : undefined;
+    return reply.state === "forgotten"
+      ? {
+          state: "aborted",
+          reason: "The saga's deadline passed so long ago that the next service has no record of it.",
+        }
+      : undefined;
   }
 
   async #step({ id, branch, deadlineMs, branches, previous }: Entry): Promise<Partial<Entry>> {
@@ -177,7 +182,7 @@ export class SagaService<Data = unknown> implements Endpoint {
     const {
       state,
       result,
-      reason = "the time was over before its turn.",
+      reason = "the deadline passed before this step could start.",
     }: Reply = isInTime()
       ? await runtime
           .retry(() => this.#participant.handle(request), isInTime)

@@ -126,7 +126,10 @@ export class Coordinator {
   async dismiss(id: string): Promise<Transaction> {
     const entry = await this.#known(id);
     if (entry.parked === undefined)
-      throw new TardigradeError("REQUEST_INVALID", `${id} is not parked, and ends by itself.`);
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `Transaction ${id} is not parked, so it cannot be dismissed. It will finish by itself.`,
+      );
     return viewOf(await this.#save(entry, { isEnded: true }));
   }
 
@@ -137,7 +140,10 @@ export class Coordinator {
 
   #begin(transaction: Transaction, decide: (entry: Entry) => Promise<Entry>): Promise<Transaction> {
     if (this.#runs.size >= RUNNING_MAX)
-      throw new TardigradeError("QUEUE_FULL", `${RUNNING_MAX} transactions are under way: see unfinished().`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `${RUNNING_MAX} transactions are in progress, which is the limit: see unfinished().`,
+      );
     const fresh = { ...transaction, nonce: this.#runtime.random.u32() };
     const run = this.#run(fresh.id, async () => {
       const entry = await this.#journal.write(fresh.id, undefined, fresh);
@@ -173,7 +179,7 @@ export class Coordinator {
     if (entry.state !== "running") return entry;
     if (entry.protocol === "saga") return this.#steps(entry);
     if (entry.protocol === "3pc") return this.#terminate(entry);
-    return this.#decide(entry, "aborted", "Its coordinator died before it had decided.");
+    return this.#decide(entry, "aborted", "The coordinator stopped before it had decided the outcome.");
   }
 
   async #steps(from: Entry): Promise<Entry> {
@@ -195,7 +201,10 @@ export class Coordinator {
     let isOver = false;
     const tries: Promise<unknown>[] = [];
     const attempt = async (participant: string, data?: unknown): Promise<unknown> => {
-      if (isOver) throw new Refusal(`${from.id} is decided: await each try within the work.`);
+      if (isOver)
+        throw new Refusal(
+          `Transaction ${from.id} is already decided. Await each try before the work function returns.`,
+        );
       const before = registered;
       const added = before.then((entry) =>
         entry.state === "running"
@@ -221,7 +230,7 @@ export class Coordinator {
     })();
     const late = Promise.withResolvers<string>();
     const stop = this.#runtime.later(from.deadlineMs - this.#runtime.clock.wallMs(), async () =>
-      late.resolve("Its time is over."),
+      late.resolve("The transaction's deadline has passed."),
     );
     const reason = await Promise.race([worked.catch(reasonOf), late.promise]);
     stop();
@@ -274,7 +283,7 @@ export class Coordinator {
     const runtime = this.#runtime;
     const isInTime = runtime.during(deadlineMs - runtime.clock.wallMs());
     try {
-      if (!isInTime()) throw new Refusal("the time was over before its turn.");
+      if (!isInTime()) throw new Refusal("the deadline passed before this step could start.");
       const reply = await runtime.retry(
         () =>
           runtime.call(participant, {
@@ -289,7 +298,8 @@ export class Coordinator {
           }),
         (error) => isInTime() && goesOn?.() !== false && Object(error).code !== "ARGUMENT",
       );
-      if (reply.state !== "prepared") throw new Refusal(reply.reason ?? `it is ${reply.state} there.`);
+      if (reply.state !== "prepared")
+        throw new Refusal(reply.reason ?? `the transaction is already ${reply.state} at that participant.`);
       jsonWithin("A result", reply.result, RESULT_BYTES_MAX);
       return reply;
     } catch (error) {
@@ -297,7 +307,11 @@ export class Coordinator {
     }
   }
 
-  async #decide(from: Entry, state: Decision, reason = "Its participants gave up waiting."): Promise<Entry> {
+  async #decide(
+    from: Entry,
+    state: Decision,
+    reason = "The participants gave up waiting for the decision.",
+  ): Promise<Entry> {
     let entry = from;
     while (entry.state === "running")
       entry = await this.#save(entry, state === "aborted" ? { state, reason } : { state });

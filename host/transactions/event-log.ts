@@ -90,7 +90,10 @@ export class EventLog {
     if (!Array.isArray(given) || given.length === 0 || given.some((event) => typeof event?.type !== "string"))
       throw argument("events", "append() takes a list of one or more { type, data }.");
     if (id !== undefined && ifVersion === undefined)
-      throw argument("events", "An id needs ifVersion: it is looked for there.");
+      throw argument(
+        "events",
+        "The option id needs ifVersion too, because a repeated append is looked for at that version.",
+      );
     const prefix = prefixOf("events", stream);
     const events = given.map(({ type, data }) => ({
       type,
@@ -196,7 +199,7 @@ function prefixOf(kind: string, ...names: readonly string[]): string {
   )
     throw argument(
       "events",
-      "Streams and projections have names of 1 to 160 ASCII letters, or fewer others.",
+      "The name of a stream or projection must have 1 to 160 characters after URL encoding.",
     );
   return `${kind}/${names.map(encodeURIComponent).join("/")}/`;
 }

@@ -56,7 +56,7 @@ export class FolderStore implements Store {
     if (expected === undefined && this.#chars > CHARS_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",
-        `The folder's store holds ${CHARS_MAX >> 20} MB: lower keepMs, or begin another.`,
+        `The folder's store has reached its limit of ${CHARS_MAX >> 20} MB. Lower keepMs, or use another folder.`,
       );
     const written = this.#log
       .durable(this.#log.append(utf8.encode(JSON.stringify([key, value]))))

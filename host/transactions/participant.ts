@@ -95,7 +95,10 @@ export class Participant<Data = unknown> implements Endpoint {
 
   async handle(request: Request): Promise<Reply> {
     if (!isRequest(request) || request.type === "pass" || request.type === "return")
-      throw new TardigradeError("REQUEST_INVALID", "That is no request for a participant of a transaction.");
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        "The request is not a valid message for a participant of a transaction.",
+      );
     return this.#inTurn(request, async (entry) => {
       if (entry === undefined && this.#journal.isForgotten(request)) return { state: "forgotten" };
       if (request.type === "prepare") return replyOf(await this.#prepare(entry, request));
@@ -126,7 +129,10 @@ export class Participant<Data = unknown> implements Endpoint {
   #inTurn<T>(address: Address, work: (entry: Entry | undefined) => Promise<T>): Promise<T> {
     const key = keyOf(address);
     if (this.#waiting >= WAITING_MAX)
-      throw new TardigradeError("QUEUE_FULL", `${WAITING_MAX} requests wait: does a handler hang?`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `${WAITING_MAX} requests are waiting, which is the limit. Check whether a handler hangs.`,
+      );
     this.#waiting += 1;
     const done = (this.#turns.get(key) ?? this.#opened).then(async () => {
       if (this.#runtime.isClosed) throw closed();
@@ -183,7 +189,7 @@ export class Participant<Data = unknown> implements Endpoint {
     if (state !== news.state && (isDecision(state) || (news.state === "committed" && state !== "prepared")))
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `${id} is ${state} here and cannot be ${news.state}: was its id used twice, or a store lost?`,
+        `Transaction ${id} is ${state} at this participant and cannot be ${news.state}. Check whether its id was used twice, or a store was lost.`,
       );
     if (known === undefined) return this.#write(undefined, { id, branch, deadlineMs, ...news });
     // Once abort() has begun, no prepare may come. What is prepared needs no write for that.

@@ -44,7 +44,7 @@ export class Runtime {
     return new Promise((resolve, reject) => {
       if (this.isClosed) throw closed();
       if (send === undefined)
-        throw new TardigradeError("ARGUMENT", "To reach others it needs the option send.");
+        throw new TardigradeError("ARGUMENT", "The option send is needed to reach other participants.");
       const sent = send(participant, request);
       const stop = this.#alarm(callMs, () =>
         reject(new TardigradeError("TIMED_OUT", `${participant} did not answer in ${callMs} ms.`)),
@@ -53,7 +53,10 @@ export class Runtime {
         .then((reply) => {
           if (isDecision(reply?.state) || reply?.state === "prepared" || reply?.state === "forgotten")
             resolve(reply);
-          else reject(new TardigradeError("REQUEST_INVALID", `What ${participant} answered has no state.`));
+          else
+            reject(
+              new TardigradeError("REQUEST_INVALID", `The response of ${participant} has no valid state.`),
+            );
         }, reject)
         .finally(stop);
     });
@@ -114,6 +117,6 @@ export class Runtime {
 export function closed(): TardigradeError {
   return new TardigradeError(
     "LINK_DOWN",
-    "It was closed; what is under way goes on when its store is opened again.",
+    "This coordinator or participant was closed. Unfinished transactions resume when its store is opened again.",
   );
 }

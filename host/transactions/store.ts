@@ -72,6 +72,6 @@ export function jsonWithin(what: string, value: unknown, bytesMax = VALUE_BYTES_
   if (json.length * 3 <= bytesMax || utf8.encode(json).length <= bytesMax) return json;
   throw new TardigradeError(
     "PAYLOAD_OVERSIZE",
-    `${what} has at most ${bytesMax} bytes of JSON; keep large things elsewhere, and name them.`,
+    `${what} can have at most ${bytesMax} bytes of JSON. Store large data elsewhere, and pass a reference to it.`,
   );
 }

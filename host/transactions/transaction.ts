@@ -63,7 +63,7 @@ export function newTransaction(
   if (!ID.test(id)) throw argument("transactions", "An id has 1 to 128 letters, digits and _.:-");
   whole("transactions", "timeoutMs", timeoutMs, { min: 1, max: 366 * 86_400_000 });
   if (protocol !== "tcc" && !(branches?.length > 0))
-    throw argument("transactions", "A transaction needs a participant at least.");
+    throw argument("transactions", "A transaction needs at least one participant.");
   return {
     id,
     protocol,

@@ -284,7 +284,11 @@ export class SimulatedDisk implements Disk {
         folder.put(name, next);
         this.#step(mount);
       }
-      if (isFile(next)) throw new TardigradeError("DISK_IO", `${path} runs through a file.`);
+      if (isFile(next))
+        throw new TardigradeError(
+          "DISK_IO",
+          `The folder ${path} cannot be created, because part of that path is a file.`,
+        );
       folder = next;
     }
   }

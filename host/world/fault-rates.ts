@@ -12,9 +12,12 @@ export function checkRates(rates: FaultRates, armed: readonly string[]): void {
     if (kind !== "all" && !armed.includes(kind))
       throw new TardigradeError(
         "ARGUMENT",
-        `"${kind}" has a rate, and is no fault of this world: ${armed.join(", ") || "it has none"}.`,
+        `A rate is given for "${kind}", which is not an enabled fault of this simulation. Enabled faults: ${armed.join(", ") || "it has none"}.`,
       );
     if (!(everyMs >= EVERY_MS_MIN))
-      throw new TardigradeError("ARGUMENT", `Faults are ${EVERY_MS_MIN} ms apart or more, not ${everyMs}.`);
+      throw new TardigradeError(
+        "ARGUMENT",
+        `Faults must be at least ${EVERY_MS_MIN} ms apart, not ${everyMs}.`,
+      );
   }
 }

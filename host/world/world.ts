@@ -57,14 +57,17 @@ export async function runWorld(core: Core, options: WorldOptions): Promise<Clust
   if (!PROTOCOL_NAMES.includes(consensus))
     throw new TardigradeError(
       "ARGUMENT",
-      `There is no protocol "${consensus}": ${PROTOCOL_NAMES.join(", ")}.`,
+      `There is no protocol "${consensus}". Choose one of: ${PROTOCOL_NAMES.join(", ")}.`,
     );
   if (consensus === "pbft" && nodes !== undefined && nodes !== 4 && nodes !== 7)
     throw new TardigradeError("ARGUMENT", `PBFT needs 3f + 1 nodes: 4 or 7, not ${nodes}.`);
   if (byzantine !== undefined && consensus !== "pbft")
-    throw new TardigradeError("ARGUMENT", "Only PBFT bears Byzantine nodes; choose the consensus pbft.");
+    throw new TardigradeError("ARGUMENT", "Only PBFT tolerates Byzantine nodes; choose the consensus pbft.");
   if (byzantine !== undefined && byzantine !== "none" && !BYZANTINE_KINDS.includes(byzantine))
-    throw new TardigradeError("ARGUMENT", `No node is "${byzantine}": ${BYZANTINE_KINDS.join(", ")}, none.`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `There is no Byzantine behaviour "${byzantine}". Choose one of: ${BYZANTINE_KINDS.join(", ")}, none.`,
+    );
   checkRates(faultEveryMs, armed);
   return runClusterWorld({
     ...{ core, seed, forMs, clients, thinkMs },
@@ -83,10 +86,10 @@ export async function runWorld(core: Core, options: WorldOptions): Promise<Clust
 
 function known(fault: Fault): Fault {
   if (FAULTS.includes(fault)) return fault;
-  throw new TardigradeError("ARGUMENT", `There is no fault "${fault}": ${FAULTS.join(", ")}.`);
+  throw new TardigradeError("ARGUMENT", `There is no fault "${fault}". Choose from: ${FAULTS.join(", ")}.`);
 }
 
 function whole(name: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw new TardigradeError("ARGUMENT", `${name} is a whole number from ${min} to ${max}.`);
+  throw new TardigradeError("ARGUMENT", `${name} must be a whole number from ${min} to ${max}.`);
 }

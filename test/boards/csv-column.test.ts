@@ -40,13 +40,13 @@ test("lines without a number are named, empty ones are none", () => {
 
 describe("a table is refused with line and value", () => {
   test.each([
-    ["a,b\n1,20\n2,2O.5\n", /line 3 has "2O.5" in "b", which is no number/],
-    ['a,b\n1,"1,234"\n', /line 2 has 1,234 in "b", which is 1.234 or 1234/],
+    ["a,b\n1,20\n2,2O.5\n", /line 3 has "2O.5" in "b", which is not a number/],
+    ['a,b\n1,"1,234"\n', /line 2 has 1,234 in "b", which could mean 1.234 or 1234/],
     ["a;b\n1;20.5\n2;20,5\n", /line 2 has 20.5, line 3 has 20,5/],
     ["a,b,b\n1,2,3\n", /has 2 columns "b"/],
     ["a;c\n1;2\n", /has no column "b"; it has a, c/],
     ["", /has no column "b"; it has none/],
-    ["a,b\n1,2\n2,3\n3,4\nTotal,9\n", /line 5 has the sum of "b" above it; remove that line/],
+    ["a,b\n1,2\n2,3\n3,4\nTotal,9\n", /line 5 has the sum of the values above it in "b"; remove that line/],
   ])("%j", (csv, message) => expect(() => readColumn(csv, "b")).toThrow(message));
 });
 

@@ -155,7 +155,7 @@ describe("a battery app at a real gateway", async () => {
 
   test("traps as on a chip when its memory depends on what it finds", async () => {
     await expect(app.start({ parts: { one: probe(1), two: probe(2) } })).rejects.toThrow(
-      /setup\(\) took \d+ bytes, and \d+ in the build/,
+      /setup\(\) took \d+ bytes, but only \d+ during the build/,
     );
   });
 });

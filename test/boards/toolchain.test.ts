@@ -295,7 +295,9 @@ describe("manifest", () => {
       refused("BUILD_MANIFEST", /missing\. Write it/),
     );
     writeFileSync(join(path, "../app.json"), "{");
-    await expect(buildApp({ path, board: "virtual" })).rejects.toEqual(refused("BUILD_MANIFEST", /no JSON/));
+    await expect(buildApp({ path, board: "virtual" })).rejects.toEqual(
+      refused("BUILD_MANIFEST", /not valid JSON/),
+    );
   });
 });
 

@@ -450,8 +450,11 @@ export class VirtualBoard {
     const { name, functions = [] } = this.#image;
     const where = functionIn(cause, functions);
     const problem = `${what}${where && `, in ${where},`} does not return. The watchdog starts the board again`;
-    return new HungApp(`${this.id}: ${name}: ${problem}; a device has one that waits for four seconds.`, {
-      cause,
-    });
+    return new HungApp(
+      `${this.id}: ${name}: ${problem}; on a real device, the watchdog waits four seconds.`,
+      {
+        cause,
+      },
+    );
   }
 }

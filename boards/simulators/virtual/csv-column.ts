@@ -60,7 +60,9 @@ export function columnOf(csv: string | Uint8Array, column: string): Column {
     Math.abs(total - last) < 1e-9 * Math.abs(last) &&
     !/\d/.test(rows[line - 1]?.[0] ?? "")
   )
-    throw wrong(`The CSV's line ${line} has the sum of "${column}" above it; remove that line.`);
+    throw wrong(
+      `The CSV's line ${line} has the sum of the values above it in "${column}"; remove that line.`,
+    );
   return { numbers, missing };
 }
 
@@ -136,7 +138,7 @@ function decimalOf(
   if (delimiter === ";") return ",";
   const [whole, fraction] = doubtful.text.split(",");
   throw wrong(
-    `The CSV's line ${doubtful.line} has ${doubtful.text} in "${column}", which is ${whole}.${fraction} or ${whole}${fraction}: write it with a decimal point, or without the comma.`,
+    `The CSV's line ${doubtful.line} has ${doubtful.text} in "${column}", which could mean ${whole}.${fraction} or ${whole}${fraction}: write it with a decimal point, or without the comma.`,
   );
 }
 
@@ -155,7 +157,7 @@ function numberOf(
   if (isNumber && (!/[.,'’\s]/.test(text.replace(decimal, "")) || grouped.test(text))) return Number(plain);
   if (cells.every((cell) => !/^[+−-]?[\d.,]/.test(cell.text) || /[:/]|\d-\d/.test(cell.text)))
     throw wrong(`The CSV's column "${column}" holds no numbers.`);
-  throw wrong(`The CSV's line ${line} has "${text.slice(0, 40)}" in "${column}", which is no number.`);
+  throw wrong(`The CSV's line ${line} has "${text.slice(0, 40)}" in "${column}", which is not a number.`);
 }
 
 function wrong(message: string): TardigradeError {

@@ -24,6 +24,6 @@ export function trapKindOf(error: unknown): TrapKind | undefined {
 export function checkArena(usedBytes: number, { arenaBytes }: { readonly arenaBytes?: number }): void {
   if (arenaBytes === undefined || usedBytes <= arenaBytes) return;
   throw new WebAssembly.RuntimeError(
-    `memory access out of bounds: setup() took ${usedBytes} bytes, and ${arenaBytes} in the build. Make the same objects whatever a bus, a pin or a stored number says`,
+    `memory access out of bounds: setup() took ${usedBytes} bytes, but only ${arenaBytes} during the build. It must create the same objects regardless of what a bus, a pin or a stored number returns`,
   );
 }

@@ -81,7 +81,9 @@ export async function inspect(app: Inspectable): Promise<Inspection> {
       .map(({ from, to }) => ({ from: from.toSorted(byWords), to }))
       .sort((a, b) => byWords(a.to, b.to)),
     doubts: hasWildWrite
-      ? ["It writes to an address that could not be followed, so nothing in its memory is taken as known."]
+      ? [
+          "The app writes to an address that the analysis could not determine, so all values in its memory are treated as unknown.",
+        ]
       : [],
   };
 }

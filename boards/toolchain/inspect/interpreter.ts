@@ -187,7 +187,7 @@ export class Interpreter {
       if (this.#steps > STEPS_MAX)
         throw new TardigradeError(
           "BUILD_SIZE",
-          `The app has too many ways through it to inspect: ${STEPS_MAX} steps were not enough. Inspect a part of it as an app of its own.`,
+          `The app has too many execution paths to inspect: ${STEPS_MAX} steps were not enough. Inspect a part of it as a separate app.`,
         );
       if (!this.#step(frame, node, state)) return false;
       if ((node.op === "local.get" || node.op === "local.tee") && asksClass(nodes, at + 1)) {

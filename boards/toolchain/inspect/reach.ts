@@ -36,7 +36,7 @@ export function checkIsApp(module: Module): void {
   if (missing !== undefined)
     throw new TardigradeError(
       "ARGUMENT",
-      `That module is no app: it exports no ${missing}(). Name an app.ts, a release, or the app.wasm of \`tardi build --out\`.`,
+      `That module is not an app: it exports no ${missing}(). Name an app.ts, a release, or the app.wasm of \`tardi build --out\`.`,
     );
 }
 

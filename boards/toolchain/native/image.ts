@@ -97,8 +97,8 @@ function checkSize(board: NativeDefinition, { manifest, arenaBytes }: Compilable
   if (flashOver <= 0 && ramOver <= 0) return;
   const what =
     flashOver > 0
-      ? `is ${flashOver} bytes larger than its slot of ${slot.bytes}. See what takes the room with --stats, and drop what is not used.`
-      : `needs ${ramOver} bytes more RAM than the board gives to apps. Its memory takes ${arenaBytes}: smaller arrays, fewer texts.`;
+      ? `is ${flashOver} bytes larger than its slot of ${slot.bytes}. Use --stats to see what takes the space, and remove what you do not need.`
+      : `needs ${ramOver} bytes more RAM than the board gives to apps. Its memory takes ${arenaBytes} bytes. Use smaller arrays or fewer strings.`;
   throw new TardigradeError("BUILD_SIZE", `${manifest.name} ${what}`, {
     context: { component: "toolchain" },
   });

@@ -46,7 +46,10 @@ export function baseRegion(board: NativeDefinition, kind: BaseKind): FlashRegion
 
 export function updateRegions({ name, flash }: NativeDefinition) {
   if (flash.updates !== undefined) return flash.updates;
-  throw new TardigradeError("UPDATE_BOARD", `A ${name} board takes no updates; virtual and pico do.`);
+  throw new TardigradeError(
+    "UPDATE_BOARD",
+    `A ${name} board does not support updates. The boards virtual and pico do.`,
+  );
 }
 
 /** The map of the flash for the C of firmware/port/update. */

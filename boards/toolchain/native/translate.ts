@@ -50,7 +50,10 @@ interface TableEntry {
 }
 
 const broken = (what: string) =>
-  new TardigradeError("BUILD_FAILED", `The C of wasm2c is not what this toolchain knows: ${what}.`);
+  new TardigradeError(
+    "BUILD_FAILED",
+    `This toolchain does not recognise the C code that wasm2c produced: ${what}.`,
+  );
 
 export interface Translated {
   readonly c: string;

@@ -20,7 +20,7 @@ export function updatableBoard(name: string): Updatable {
   if (UPDATABLE_BOARDS.includes(name)) return boardNamed(name) as Updatable;
   throw new TardigradeError(
     "UPDATE_BOARD",
-    `"${name}" is no board that takes updates; ${UPDATABLE_BOARDS.join(" and ")} are.`,
+    `"${name}" is not a board that supports updates. Use ${UPDATABLE_BOARDS.join(" and ")}.`,
   );
 }
 
@@ -54,7 +54,7 @@ export function checkSize(
     if (sizes[`${part}Bytes`] > room[part])
       throw new TardigradeError(
         "UPDATE_SIZE",
-        `The ${part} has ${sizes[`${part}Bytes`]} bytes, and a ${board.name} board room for ${room[part]}. \`tardi build --stats\` shows what takes them.`,
+        `The ${part} has ${sizes[`${part}Bytes`]} bytes, but a ${board.name} board has room for ${room[part]}. \`tardi build --stats\` shows what takes the space.`,
       );
 }
 
@@ -67,12 +67,12 @@ function checkImports({ wasm, manifest }: ReleasedApp): void {
   if (unknown !== undefined)
     throw new TardigradeError(
       "UPDATE_ABI",
-      `${manifest.name} calls ${unknown.name}, which this version's base lacks. Update the gateway first.`,
+      `${manifest.name} calls ${unknown.name}, which the base firmware of this version does not have. Update the gateway first.`,
     );
   const undeclared = usedCapabilities(module).filter((one) => !manifest.capabilities.includes(one));
   if (undeclared.length > 0)
     throw new TardigradeError(
       "BUILD_CAPABILITY",
-      `${manifest.name} uses ${undeclared.join(", ")} without the right to. Add that to the capabilities of app.json.`,
+      `${manifest.name} uses ${undeclared.join(", ")} without permission. Add that to the capabilities of app.json.`,
     );
 }

@@ -141,7 +141,7 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
     boards.map((board) => {
       const envelope = section(`manifest.${board}`);
       const manifest = openManifest(envelope, (signed) => isSignedBy(key, signed));
-      if (manifest.board !== board) throw invalid("a manifest is another board's");
+      if (manifest.board !== board) throw invalid("a manifest is for a different board");
       return [board, { envelope, manifest, carried: section(`carried.${board}`) }];
     }),
   );
@@ -158,7 +158,7 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
 function invalid(problem: string, cause?: unknown): TardigradeError {
   return new TardigradeError(
     "RELEASE_INVALID",
-    `That is no release: ${problem}. \`tardi release\` makes one.`,
+    `That file is not a valid release: ${problem}. \`tardi release\` makes one.`,
     { cause },
   );
 }

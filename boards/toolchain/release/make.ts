@@ -24,11 +24,14 @@ const TRIAL_MS_MAX = 86_400_000;
 export async function makeRelease(app: BuiltApp, options: ReleaseOptions): Promise<Uint8Array<ArrayBuffer>> {
   const { key, sequence, boards = UPDATABLE_BOARDS, settleMs = 10_000, trialMs = 300_000 } = options;
   if (sequence < 1 || sequence >>> 0 !== sequence)
-    throw new TardigradeError("ARGUMENT", `${sequence} is no sequence of a release: 1 to 4294967295.`);
+    throw new TardigradeError(
+      "ARGUMENT",
+      `A release's sequence number must be 1 to 4294967295, not ${sequence}.`,
+    );
   if (!(settleMs >= 0 && settleMs < trialMs && trialMs <= TRIAL_MS_MAX))
     throw new TardigradeError(
       "ARGUMENT",
-      `A trial of ${trialMs / 1000} s will not do: make it longer than the ${settleMs / 1000} s to settle, and a day at most.`,
+      `A trial of ${trialMs / 1000} s is not valid. It must be longer than the settling time of ${settleMs / 1000} s, and at most a day.`,
     );
   const terms = {
     ...{ abi: LIMITS.UPDATE_ABI_VERSION, sequence, isFinal: options.isFinal ? 1 : 0 },

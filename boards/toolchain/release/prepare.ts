@@ -27,7 +27,7 @@ export async function prepareUpdate(
   if (!made.digest.equals(manifest.digest) || REPRODUCED.some((name) => made[name] !== manifest[name]))
     throw new TardigradeError(
       "RELEASE_DIFFERS",
-      `${title} compiles here to another ${board} image than its author signed. Release it again with the gateway's version of tardi.`,
+      `Compiling ${title} here gives a different ${board} image than its author signed. Release it again with the gateway's version of tardi.`,
     );
   return { board, sequence: release.sequence, manifest: envelope, image: made.image };
 }

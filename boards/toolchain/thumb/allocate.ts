@@ -53,7 +53,10 @@ export function allocate(code: Code): Frame {
     }
     spiller.spill(left.map(({ register }) => register));
   }
-  throw new TardigradeError("INTERNAL", `Registers are not allocated after ${ROUNDS_MAX} rounds.`);
+  throw new TardigradeError(
+    "INTERNAL",
+    `The compiler could not allocate registers in ${ROUNDS_MAX} rounds. Split the function into smaller ones.`,
+  );
 }
 
 /** Makes one register of the two ends of a move wherever they are not neighbours, in loops first. */

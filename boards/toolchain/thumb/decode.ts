@@ -85,7 +85,7 @@ export function decode(wasm: Uint8Array<ArrayBuffer>): Module {
   if (!WebAssembly.validate(wasm))
     throw new TardigradeError(
       "BUILD_FAILED",
-      "The app is no valid WebAssembly. Build it again from its source.",
+      "The app is not valid WebAssembly. Build it again from its source.",
     );
   const module: Module = {
     types: [],

@@ -201,5 +201,5 @@ function revisionOf({ header }: Json): number {
 }
 
 function leaseIsOver(): TardigradeError {
-  return new TardigradeError("KV_REFUSED", "The lease is over.", { context: { component: "etcd" } });
+  return new TardigradeError("KV_REFUSED", "The lease has expired.", { context: { component: "etcd" } });
 }

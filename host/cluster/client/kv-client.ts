@@ -172,7 +172,7 @@ export class KvClient {
       if (this.#session === session) this.#session = undefined;
       throw new TardigradeError(
         "KV_SESSION_EXPIRED",
-        "The store no longer knows this client's session; whether the command was applied before is not known.",
+        "The store no longer knows this client's session, so it is unknown whether the command was applied.",
         { context: { component: "kv-client" } },
       );
     } finally {
@@ -213,14 +213,18 @@ function itemsOf({ body }: Answer): Omit<KvRange, "more"> {
 
 function mustBeOk(result: KvResult): KvResult {
   if (result.code === "OK") return result;
-  throw new TardigradeError("KV_REFUSED", `The store did not do what was asked: ${result.code}.`, {
+  throw new TardigradeError("KV_REFUSED", `The store rejected the request: ${result.code}.`, {
     context: { component: "kv-client", reason: result.code },
   });
 }
 
 function must<T>(value: T | undefined): T {
   if (value !== undefined) return value;
-  throw new TardigradeError("PEER_VERSION", "The node's answer cannot be read; update this side.", {
-    context: { component: "kv-client" },
-  });
+  throw new TardigradeError(
+    "PEER_VERSION",
+    "The node's response cannot be read. Update this client to the node's version.",
+    {
+      context: { component: "kv-client" },
+    },
+  );
 }

@@ -336,7 +336,7 @@ export function refusedBy(code: ErrorCode): TardigradeError {
 function timedOut(): TardigradeError {
   return new TardigradeError(
     "TIMED_OUT",
-    "The cluster did not answer in time; whether a command was applied is not known. Look whether a majority of its nodes runs; one that runs PBFT answers only to its client key (--key).",
+    "The cluster did not answer in time, so the command may or may not have been applied. Check that a majority of its nodes is running. A PBFT cluster answers only requests with its client key (--key).",
     { context: { component: "kv-client" } },
   );
 }

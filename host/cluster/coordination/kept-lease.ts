@@ -138,7 +138,7 @@ export class KeptLease implements Lease {
 export function leaseEnded(): TardigradeError {
   return new TardigradeError(
     "TIMED_OUT",
-    "The lease ended before the store had answered; look whether a majority of its nodes runs.",
+    "The lease expired before the store answered. Check that a majority of its nodes is running.",
     { context: { component: "coordination" } },
   );
 }

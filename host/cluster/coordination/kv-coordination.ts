@@ -127,7 +127,7 @@ export class KvCoordination implements Coordination {
 
   async close(): Promise<void> {
     this.#closing.abort(
-      new TardigradeError("LINK_DOWN", "The coordination was closed.", {
+      new TardigradeError("LINK_DOWN", "This coordination client was closed.", {
         context: { component: "coordination" },
       }),
     );
@@ -164,6 +164,6 @@ export class KvCoordination implements Coordination {
   }
   #idOf(lease: Lease): number {
     if (lease instanceof KeptLease) return lease.id;
-    throw argument("coordination", "The lease is one that lease() gave.");
+    throw argument("coordination", "The lease must be one that lease() returned.");
   }
 }

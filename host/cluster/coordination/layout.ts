@@ -36,13 +36,16 @@ export function turnPrefix(turns: string, kind: TurnKind, name: string): string 
 /** The key of a value, or the beginning of some. Throws ARGUMENT. */
 export function withinKey(key: string, bytesMax = KEY_BYTES_MAX): string {
   if (key.isWellFormed() && utf8.encode(key).length <= bytesMax) return key;
-  throw argument("coordination", `A key has ${bytesMax} bytes of UTF-8 at most, with what stands before it.`);
+  throw argument(
+    "coordination",
+    `A key must be valid UTF-8 of at most ${bytesMax} bytes, including its prefix.`,
+  );
 }
 
 /** Throws ARGUMENT. */
 export function withinValue(value: Uint8Array): Uint8Array {
   if (wantedBytes("coordination", "A value", value).length <= VALUE_BYTES_MAX) return value;
-  throw argument("coordination", `A value has ${VALUE_BYTES_MAX} bytes at most.`);
+  throw argument("coordination", `A value can have at most ${VALUE_BYTES_MAX} bytes.`);
 }
 
 /** All keys that begin with the prefix, in the order of their UTF-8. An empty `to` is the end. */
@@ -62,6 +65,6 @@ export function rangeOf(prefix: string): { readonly from: string; readonly to: s
 
 function encoded(what: string, name: string): string {
   if (name === "" || !name.isWellFormed())
-    throw argument("coordination", `${what} is a text that is not empty.`);
+    throw argument("coordination", `${what} must be a non-empty string of valid Unicode.`);
   return encodeURIComponent(name);
 }

@@ -53,7 +53,7 @@ function decodeMark(bytes: Uint8Array): SnapshotMark {
   if (index === undefined || term === undefined) {
     throw new TardigradeError(
       "STATE_CORRUPT",
-      "The mark of the newest snapshot is damaged; remove this node from the cluster, and add it again with an empty folder.",
+      "The marker of the newest snapshot is damaged; remove this node from the cluster, and add it again with an empty folder.",
       { context: { component: "raft", operation: "start" } },
     );
   }
@@ -63,7 +63,7 @@ function decodeMark(bytes: Uint8Array): SnapshotMark {
 function otherSnapshot(index: number, held: number): TardigradeError {
   return new TardigradeError(
     "KV_SNAPSHOT",
-    `The snapshot of entry ${index} holds the state of entry ${held}.`,
+    `The snapshot is inconsistent: it is labelled as entry ${index}, but holds the state of entry ${held}.`,
     {
       context: { component: "raft", operation: "restore" },
     },

@@ -52,10 +52,11 @@ export class Proposals<Results> {
 }
 
 const TEXTS: Partial<Record<ErrorCode, string>> = {
-  RAFT_NOT_LEADER: "This node does not lead; ask the leader.",
-  RAFT_OUTCOME_UNKNOWN: "This node lost its leadership; the command may have been applied or not.",
-  RAFT_STOPPED: "This node has stopped; the command may have been applied or not.",
-  RAFT_NO_LEADER: "No leader is known, or it does not answer; try again after an election time.",
+  RAFT_NOT_LEADER: "This node is not the leader. Send the request to the leader.",
+  RAFT_OUTCOME_UNKNOWN: "This node lost its leadership; the command may or may not have been applied.",
+  RAFT_STOPPED: "This node has stopped; the command may or may not have been applied.",
+  RAFT_NO_LEADER:
+    "No leader is known, or it does not answer. Try again shortly, when a leader has been elected.",
 };
 
 export function refusal(code: ErrorCode, context: Readonly<Record<string, unknown>> = {}): TardigradeError {

@@ -133,7 +133,8 @@ export class Gossip {
    * here. Throws ARGUMENT, POOL_FULL.
    */
   set(key: string, value: string, atMs?: number): void {
-    if (this.#closed !== undefined) throw argument("gossip", "This member has left; open another.");
+    if (this.#closed !== undefined)
+      throw argument("gossip", "This member has left the group. Open a new member to join again.");
     checkText("A value", value, 0);
     const known = this.get(key)?.atMs ?? -1;
     const version = atMs ?? Math.max(Math.floor(this.#seams.clock.wallMs()), known + 1);
@@ -241,10 +242,10 @@ function full(): TardigradeError {
 export function checkText(what: string, value: unknown, bytesMin: number): void {
   const bytes = typeof value === "string" ? utf8.encode(value).length : -1;
   if (bytes < bytesMin || bytes > TEXT_BYTES_MAX)
-    throw argument("gossip", `${what} is a text of ${bytesMin} to ${TEXT_BYTES_MAX} bytes.`);
+    throw argument("gossip", `${what} must be a string of ${bytesMin} to ${TEXT_BYTES_MAX} bytes.`);
 }
 
 function checkWhole(name: string, value: number, least: number, most: number): void {
   if (!Number.isInteger(value) || value < least || value > most)
-    throw argument("gossip", `${name} is a whole number from ${least} to ${most}, not ${value}.`);
+    throw argument("gossip", `${name} must be a whole number from ${least} to ${most}, not ${value}.`);
 }

@@ -110,7 +110,7 @@ export function idAfter(prefix: string, key: string): number | undefined {
 export function corrupt(what: string): TardigradeError {
   return new TardigradeError(
     "STATE_CORRUPT",
-    `The key-value machine's state is damaged: ${what}. Remove it; it comes back from the log or from another replica.`,
+    `The key-value machine's state is damaged: ${what}. Delete that state; it is rebuilt from the log or from another replica.`,
     { context: { component: "kv", operation: "open" } },
   );
 }

@@ -69,7 +69,7 @@ export class KvMachine {
     if (other !== undefined) {
       throw new TardigradeError(
         "CONFIG_INVALID",
-        `The key-value machine's state was written under another limit of ${other}; replicas must agree on it.`,
+        `The key-value machine's state was written with a different limit for ${other}. All replicas must use the same limits.`,
         { context: { component: "kv", operation: "open" } },
       );
     }

@@ -165,18 +165,19 @@ export async function restoreSnapshot(
 
 function readHead(source: Source, { limits, minIndex = 0 }: RestoreOptions): KvMeta {
   const magic = source.take(MAGIC.length);
-  if (!magic.every((byte, index) => byte === MAGIC[index])) throw refused("it does not begin as one");
+  if (!magic.every((byte, index) => byte === MAGIC[index]))
+    throw refused("it does not begin like a snapshot");
   let meta: KvMeta;
   try {
     meta = decodeMeta(source.take(META_BYTES));
   } catch (error) {
     if (isTardigradeError(error) && error.code !== "STATE_CORRUPT") throw error;
-    throw refused("its head is damaged", error);
+    throw refused("its header is damaged", error);
   }
   try {
     kvLimits(meta.limits);
   } catch (error) {
-    throw refused("its limits are none", error);
+    throw refused("its limits are invalid", error);
   }
   if (limits !== undefined && LIMIT_NAMES.some((name) => limits[name] !== meta.limits[name]))
     throw refused("it comes from a machine with other limits");
@@ -206,13 +207,13 @@ function readRows(source: Source, meta: KvMeta, transaction: StateTransaction): 
     const value = source.take(valueBytes);
     const section = key.slice(0, DATA.length);
     if (compareKeys(before, key) >= 0 || !isRow({ section, key, value }, meta.limits))
-      throw refused(`its record ${row} is none`);
+      throw refused(`its record ${row} is invalid`);
     counts[section] = (counts[section] as number) + 1;
     before = key;
     transaction.put(key, value);
   }
   if (counts[DATA] !== meta.keys || counts[LEASED_KEYS] !== meta.leasedKeys || counts[LEASES] !== meta.leases)
-    throw refused("its records are not as many as it says");
+    throw refused("its record count is wrong");
   transaction.put(META, encodeMeta(meta));
 }
 
@@ -298,7 +299,7 @@ function textOf(bytes: Uint8Array): string {
   try {
     return fromUtf8.decode(bytes);
   } catch (error) {
-    throw refused("a key of it is no text", error);
+    throw refused("one of its keys is not valid text", error);
   }
 }
 

@@ -107,7 +107,7 @@ export class Watcher implements AsyncIterable<KvEvent> {
         if (this.#ended !== undefined) {
           throw new TardigradeError(
             this.#ended,
-            `The watch ended; go on from revision ${this.#nextRevision}.`,
+            `The watch ended. Start a new watch from revision ${this.#nextRevision}.`,
             { context: { component: "kv", operation: "watch" } },
           );
         }
@@ -209,9 +209,13 @@ export class Watchers {
       );
     }
     if (this.#count >= this.#limits.watchers) {
-      throw new TardigradeError("KV_WATCHERS_FULL", `There are ${this.#limits.watchers} watchers already.`, {
-        context,
-      });
+      throw new TardigradeError(
+        "KV_WATCHERS_FULL",
+        `There are ${this.#limits.watchers} watchers already, which is the limit. Cancel one first.`,
+        {
+          context,
+        },
+      );
     }
     const home = this.#homeOf(options);
     const onClose = (ended: Watcher): void => {

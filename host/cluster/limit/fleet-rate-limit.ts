@@ -159,7 +159,10 @@ class SharedRateLimit implements FleetRateLimit {
       whole(this.name, "maxWaitMs", options.maxWaitMs, { min: 1, max: 3_600_000 });
     const keyBytes = new TextEncoder().encode(options.key).length;
     if (keyBytes < 1 || keyBytes > KEY_BYTES_MAX)
-      throw argument(this.name, `The key of the account has 1 to ${KEY_BYTES_MAX} bytes, not ${keyBytes}.`);
+      throw argument(
+        this.name,
+        `The rate limit's key must have 1 to ${KEY_BYTES_MAX} bytes, not ${keyBytes}.`,
+      );
     this.#seams = seams;
     this.#options = options;
     this.#limits = { limit, burst, periodUs: periodMs * US_PER_MS };

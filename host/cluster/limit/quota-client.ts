@@ -177,7 +177,7 @@ export class QuotaClient {
     if (this.#nowMs >= untilMs) {
       throw new TardigradeError(
         "TIMED_OUT",
-        `The store answers after ${Math.round(this.#nowMs - sentMs)} ms, when a batch of ${batchMs} ms has lapsed; give batchMs several times what an answer takes.`,
+        `The store took ${Math.round(this.#nowMs - sentMs)} ms to answer, by which time the batch of ${batchMs} ms had expired. Set batchMs to several times the store's response time.`,
         { context: { component: name } },
       );
     }
@@ -191,7 +191,7 @@ export class QuotaClient {
     if (quota === undefined) {
       throw new TardigradeError(
         "FORMAT_VERSION",
-        `What stands under ${key} is no account of a rate limit that this version reads; give the limit another key.`,
+        `The value at ${key} is not a rate limit's state that this version can read; give the limit another key.`,
         { context: { component: name } },
       );
     }

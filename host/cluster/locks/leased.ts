@@ -44,7 +44,7 @@ export class Leases {
 
   async hold({ take, renew, giveBack }: Claim, ttlMs: number): Promise<Lock> {
     const keepAlive = async (): Promise<void> => {
-      if (!(await renew())) throw new TardigradeError("KV_REFUSED", "The lock is gone.");
+      if (!(await renew())) throw new TardigradeError("KV_REFUSED", "The lock was lost.");
     };
     const { clock, random } = this.#seams;
     const store = { grantLease: take, keepAlive, revokeLease: giveBack };

@@ -36,7 +36,7 @@ export class Locks {
   async acquire(name: string, options: WaitOptions = {}): Promise<HeldLock> {
     checkOptions("locks", options, OPTIONS);
     if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX || !name.isWellFormed())
-      throw argument("locks", `A lock's name is a text of 1 to ${NAME_CHARS_MAX} characters.`);
+      throw argument("locks", `A lock's name must be a string of 1 to ${NAME_CHARS_MAX} characters.`);
     return new Held(name, await this.#source.lock(name, options), this.#held);
   }
 
@@ -97,6 +97,6 @@ class Held implements HeldLock {
 }
 
 function lost(name: string): TardigradeError {
-  const message = `The lock "${name}" is no longer held: another may have it. Stop, and acquire it again.`;
+  const message = `The lock "${name}" is no longer held, and another process may have it. Stop the work, and acquire the lock again.`;
   return new TardigradeError("LOCK_LOST", message, { context: { component: "locks" } });
 }

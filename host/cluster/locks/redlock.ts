@@ -83,7 +83,9 @@ export class Redlock implements LockSource {
         votes = await ask((server) => server.raise(name, owner, token));
       if (this.#isWon(votes)) return token;
       void giveBack();
-      throw votes.no > 0 ? new TardigradeError("KV_REFUSED", "Another holds it.") : this.#unreachable(votes);
+      throw votes.no > 0
+        ? new TardigradeError("KV_REFUSED", "Another process holds the lock.")
+        : this.#unreachable(votes);
     };
     const renew = async (): Promise<boolean> => {
       const votes = await ask((server) => server.renew(name, owner, ttlMs));

@@ -170,6 +170,6 @@ const codeOf = (error: unknown): unknown => Object(error).code;
 const isGone = (error: unknown): boolean => codeOf(error) === NO_NODE || codeOf(error) === SESSION_EXPIRED;
 
 function ended(cause?: unknown): TardigradeError {
-  const message = `ZooKeeper ${cause === undefined ? "did not answer, or the session ended" : `says ${cause}`}; look whether a majority of its servers runs.`;
+  const message = `ZooKeeper ${cause === undefined ? "did not answer, or the session ended" : `says ${cause}`}; check that a majority of its servers is running.`;
   return new TardigradeError("TIMED_OUT", message, { cause, context: { component: "locks" } });
 }

@@ -115,12 +115,16 @@ export function lineOf(stream: ByteStream, clock: Clock): Promise<string> {
       const end = text.indexOf("\n");
       if (end >= 0) resolve(text.slice(0, end));
       else if (text.length > LINE_BYTES_MAX)
-        reject(new TardigradeError("FRAME_OVERSIZE", "The line has no end."));
+        reject(new TardigradeError("FRAME_OVERSIZE", "The other node's handshake is too long."));
     }),
-    stream.onClose(() => reject(new TardigradeError("LINK_DOWN", "The other box ended the connection."))),
-    clock.alarm(ANSWER_MS, () => reject(new TardigradeError("TIMED_OUT", "The other box does not answer.")), {
-      background: true,
-    }),
+    stream.onClose(() => reject(new TardigradeError("LINK_DOWN", "The other node closed the connection."))),
+    clock.alarm(
+      ANSWER_MS,
+      () => reject(new TardigradeError("TIMED_OUT", "The other node does not answer.")),
+      {
+        background: true,
+      },
+    ),
   ];
   return promise.finally(() => {
     for (const dispose of disposers) dispose();

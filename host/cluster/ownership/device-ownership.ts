@@ -99,10 +99,10 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     const { prefix = "ownership", id, weight = 1 } = options;
     const { leaseMs = 10_000, clockShare = 0.05, lookMs = 500, renewals = 4 } = options;
     if (!isMemberId(id))
-      throw argument(name, "A gateway's id has 1 to 63 letters, digits, dots, underscores and dashes.");
+      throw argument(name, "A gateway's id must have 1 to 63 letters, digits, dots, underscores and dashes.");
     if (prefix.length < 1 || prefix.length > PREFIX_CHARS_MAX || prefix.startsWith("$"))
       throw argument(name, `The prefix has 1 to ${PREFIX_CHARS_MAX} characters, and does not begin with $.`);
-    if (!isWeight(weight)) throw argument(name, `The weight is above 0, and ${WEIGHT_MAX} at most.`);
+    if (!isWeight(weight)) throw argument(name, `The weight must be above 0 and at most ${WEIGHT_MAX}.`);
     if (!(clockShare >= 0.001 && clockShare <= 0.5)) throw argument(name, "clockShare is from 0.001 to 0.5.");
     whole(name, "leaseMs", leaseMs, { min: 1_000, max: 600_000 });
     whole(name, "lookMs", lookMs, { min: 20, max: 60_000 });

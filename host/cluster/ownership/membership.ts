@@ -211,7 +211,7 @@ function isLocal(value: unknown): value is readonly string[] {
 function unreadable(key: string): TardigradeError {
   return new TardigradeError(
     "FORMAT_VERSION",
-    `What stands under ${key} cannot be read; update this program, or delete the key if nothing of yours wrote it.`,
+    `The value at ${key} cannot be read; update this program, or delete the key if none of your programs wrote it.`,
     { context: { component: "ownership", key: key.slice(0, 80) } },
   );
 }

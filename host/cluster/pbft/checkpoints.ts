@@ -58,7 +58,10 @@ export class Checkpoints {
   async restore(checkpoint: Checkpoint, chunks: readonly Uint8Array[]): Promise<void> {
     const { machine, signer } = this.#parts;
     if (!signer.hash(chunks).every((byte, at) => byte === checkpoint.digest[at]))
-      throw new TardigradeError("KV_SNAPSHOT", "A peer has sent another state than the nodes have signed.");
+      throw new TardigradeError(
+        "KV_SNAPSHOT",
+        "A peer sent a state that differs from the one that the nodes signed.",
+      );
     const old = this.#held();
     await machine.restore(chunks, (transaction) => replace(transaction, old, checkpoint, chunks));
     this.#newest = checkpoint.sequence;

@@ -61,11 +61,14 @@ export class QuorumRequests {
   constructor(options: QuorumOptions) {
     const { signer, endpoints, silenceMs = 2_000 } = options;
     if (signer.id !== CLIENT)
-      throw new TardigradeError("ARGUMENT", `This is the key of node ${signer.id}; clients take client.key.`);
+      throw new TardigradeError(
+        "ARGUMENT",
+        `This is the key of node ${signer.id}. Clients must use client.key.`,
+      );
     if (new Set(endpoints).size < signer.replicas)
       throw new TardigradeError(
         "ARGUMENT",
-        `With PBFT a client asks all ${signer.replicas} nodes, and ${new Set(endpoints).size} are named; name the endpoint of each.`,
+        `With PBFT a client must contact all ${signer.replicas} nodes, but only ${new Set(endpoints).size} are named. Give the endpoint of each node.`,
       );
     this.#options = options;
     this.#needed = weakQuorum(signer);
@@ -82,7 +85,8 @@ export class QuorumRequests {
     if (this.#isClosed) return Promise.reject(closedError());
     if (bytes[4] === KIND.change) return Promise.reject(new TardigradeError("ARGUMENT", FIXED_MEMBERS));
     if (bytes[4] === KIND.snapshot) {
-      const text = "With PBFT a snapshot would be one node's word; read the keys as a range instead.";
+      const text =
+        "Snapshots are not available with PBFT, because a single node cannot be trusted; read the keys as a range instead.";
       return Promise.reject(new TardigradeError("ARGUMENT", text));
     }
     if (onPart !== undefined) return this.#watch(bytes, onPart);

@@ -141,7 +141,7 @@ class PbftReplica implements Replica {
   async #restore(slot: number, chunks: readonly Uint8Array[]): Promise<void> {
     const wanted = this.#transfer?.wanted;
     if (wanted?.sequence !== slot)
-      throw new TardigradeError("KV_SNAPSHOT", "The state that came is not wanted any more.");
+      throw new TardigradeError("KV_SNAPSHOT", "The state that a peer sent is no longer needed.");
     await this.#checkpoints.restore(wanted, chunks);
     this.#replies.forgetWaiting();
   }

@@ -290,7 +290,7 @@ class SegmentRaftLog implements RaftLog {
       }
       if (walk.at - entryFrom + RECORD_HEADER_BYTES > this.#log.recordBytesMax)
         throw oversize(
-          `Entry ${index} of ${walk.payloadBytes} bytes is more than a segment takes; split it.`,
+          `Entry ${index} of ${walk.payloadBytes} bytes does not fit in a log segment; split it.`,
         );
       entryFrom = walk.at;
       index += 1;
@@ -306,7 +306,9 @@ class SegmentRaftLog implements RaftLog {
     const takes = runBytes + this.#cuts.length * (RECORD_HEADER_BYTES + SEGMENT_LOG_HEADER_BYTES);
     const max = this.#log.pendingBytesMax;
     if (takes > max)
-      throw oversize(`A save of ${takes} bytes is above the ${max} that may wait; save less at once.`);
+      throw oversize(
+        `A save of ${takes} bytes exceeds the ${max} bytes that may wait for the disk; save less at once.`,
+      );
     if (this.#log.pendingBytes + takes > max) {
       throw new TardigradeError(
         "QUEUE_FULL",

@@ -99,7 +99,10 @@ export class KvClientSession {
 
   #dispatch(asked: Asked, request: Uint8Array): void {
     if (this.#node.replica !== undefined && !OF_REPLICAS.has(asked.kind))
-      throw new TardigradeError("FORBIDDEN", "With PBFT no single node is asked that.");
+      throw new TardigradeError(
+        "FORBIDDEN",
+        "This request is not available with PBFT, because a single node cannot be trusted to answer it.",
+      );
     switch (asked.kind) {
       case KIND.hello:
         this.#hello(asked, request);
@@ -130,7 +133,10 @@ export class KvClientSession {
         void this.#snapshot(asked);
         return;
       default:
-        throw new TardigradeError("ARGUMENT", `Requests have no kind ${asked.kind}; update this node.`);
+        throw new TardigradeError(
+          "ARGUMENT",
+          `This node does not know the request type ${asked.kind}; update this node.`,
+        );
     }
   }
 
@@ -139,7 +145,13 @@ export class KvClientSession {
       request.length < REQUEST_HEAD_BYTES + 2 ||
       u16At(request, REQUEST_HEAD_BYTES) !== CLIENT_PROTOCOL_VERSION
     ) {
-      this.#refuse(asked, new TardigradeError("PEER_VERSION", "The client speaks another version."));
+      this.#refuse(
+        asked,
+        new TardigradeError(
+          "PEER_VERSION",
+          "The client uses a different protocol version. Use the same version for client and node.",
+        ),
+      );
       this.#client.end("PEER_VERSION");
       return;
     }
@@ -203,7 +215,7 @@ export class KvClientSession {
 
   #watch(asked: Asked, request: Uint8Array): void {
     const range = decodeRange(request);
-    if (range === undefined) throw invalid("the watch is none");
+    if (range === undefined) throw invalid("the watch's range is invalid");
     if (this.#watches.size >= CLIENT_WATCHES_MAX || this.#watches.has(asked.id))
       throw new TardigradeError("KV_WATCHERS_FULL", `A client has at most ${CLIENT_WATCHES_MAX} watches.`);
     const watcher = this.#node.watch({
@@ -332,18 +344,19 @@ function parseChange(json: string | undefined): Change {
   try {
     value = JSON.parse(json ?? "") as Record<string, unknown>;
   } catch {
-    throw invalid("the change is no JSON");
+    throw invalid("the change is not valid JSON");
   }
   const { do: what, id } = value;
   if (typeof id !== "number" || id !== id >>> 0 || id === 0)
-    throw invalid("a node's id is from 1 to 2^32 - 1");
+    throw invalid("a node's id must be from 1 to 2^32 - 1");
   if (what === "remove") return { do: "remove", id };
   if (what === "transfer") return { do: "transfer", id };
   const role = ROLES.find((known) => known === value.role);
-  if (what !== "add" || role === undefined) throw invalid("a change adds, removes or transfers");
+  if (what !== "add" || role === undefined)
+    throw invalid("a change must add a node, remove a node or transfer leadership");
   const addresses = value.addresses as { peer?: unknown; client?: unknown } | undefined;
   if (addresses === undefined) return { do: "add", id, role };
   const { peer, client } = addresses;
-  if (typeof peer !== "string" || typeof client !== "string") throw invalid("addresses are texts");
+  if (typeof peer !== "string" || typeof client !== "string") throw invalid("addresses must be strings");
   return { do: "add", id, role, addresses: { peer, client } };
 }

@@ -14,14 +14,15 @@ export type Read = (machine: KvMachine) => { readonly body: Uint8Array; readonly
 export function readOf(request: Uint8Array): Read {
   if (request[4] === KIND.get) {
     const key = textOf(request.subarray(REQUEST_HEAD_BYTES));
-    if (key === undefined) throw invalid("the key is no UTF-8");
+    if (key === undefined) throw invalid("the key is not valid UTF-8");
     return (machine) => {
       const item = machine.get(key);
       return { body: encodeItems(machine.revision, item === undefined ? [] : [item]) };
     };
   }
   const range = request[4] === KIND.range ? decodeRange(request) : undefined;
-  if (range === undefined || range.limit > READ_KEYS_MAX) throw invalid("the range is none");
+  if (range === undefined || range.limit > READ_KEYS_MAX)
+    throw invalid("the range is invalid or its limit is too high");
   const { from, to, reverse, limit } = range;
   return (machine) => {
     const { items, revision, more } = machine.range({ from, to, reverse, limit: limit || READ_KEYS_MAX });
@@ -50,5 +51,5 @@ export function invalid(what: string): TardigradeError {
 }
 
 function reserved(what: string): TardigradeError {
-  return new TardigradeError("KV_RESERVED", `The command is not a client's to give: ${what}.`);
+  return new TardigradeError("KV_RESERVED", `Clients may not send this command: ${what}.`);
 }

@@ -13,7 +13,7 @@ export function mustBeSafe({ isProven = false }: Network, host: string): void {
   if (isProven || isLoopback(host)) return;
   throw new TardigradeError(
     "PEER_LOOPBACK",
-    `Nodes that do not prove who they are cannot listen on ${host}: give 127.0.0.1 or ::1, or join the boxes by \`tardi cluster invite\`.`,
+    `Nodes without authentication cannot listen on ${host}. Use 127.0.0.1 or ::1, or join the nodes with \`tardi cluster invite\`.`,
     { context: { component: "transport", operation: "listen", host } },
   );
 }

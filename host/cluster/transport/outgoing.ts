@@ -278,11 +278,11 @@ export class OutgoingLink {
 /** Throws what send() of a transport throws for a message that no frame takes. */
 export function checkMessage(message: Uint8Array, frameBytesMax: number): void {
   if (message.length === 0)
-    throw new TardigradeError("ARGUMENT", "A message between nodes has at least one byte.");
+    throw new TardigradeError("ARGUMENT", "A message between nodes must have at least one byte.");
   if (message.length <= frameBytesMax) return;
   throw new TardigradeError(
     "FRAME_OVERSIZE",
-    `A message of ${message.length} bytes is longer than the ${frameBytesMax} of a frame; send it in parts.`,
+    `A message of ${message.length} bytes is longer than the ${frameBytesMax} bytes that fit in a frame; send it in parts.`,
     { context: { component: "transport", operation: "send" } },
   );
 }

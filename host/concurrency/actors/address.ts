@@ -51,7 +51,11 @@ export class Death {
 }
 
 export function stoppedError(name: string, cause?: unknown): TardigradeError {
-  return new TardigradeError("SHARED_CLOSED", `The actor "${name}" has stopped; watch it to learn of that.`, {
-    cause,
-  });
+  return new TardigradeError(
+    "SHARED_CLOSED",
+    `The actor "${name}" has stopped. Use watch() to be notified when an actor stops.`,
+    {
+      cause,
+    },
+  );
 }

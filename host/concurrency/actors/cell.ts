@@ -21,7 +21,7 @@ export type CellOptions = SpawnOptions & { readonly home?: Ref };
 
 export function spawner(runtime: Runtime, supervisor: Supervisor): Parent["spawn"] {
   const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: CellOptions = {}): unknown => {
-    if (typeof actor !== "function") throw argument("An actor is a function that returns its handlers.");
+    if (typeof actor !== "function") throw argument("An actor must be a function that returns its handlers.");
     const cell = new Cell(runtime, supervisor, { actor, args, options });
     supervisor.add(cell);
     return cell;

@@ -77,7 +77,10 @@ export function connectActors(socket: Socket, options: ConnectionOptions = {}): 
       read(bytes);
     } catch (cause) {
       void end(
-        new Error("the peer speaks something else; call connectActors() there, on the same Node.", { cause }),
+        new Error(
+          "the peer uses another protocol; call connectActors() there, with the same version of Node.",
+          { cause },
+        ),
       );
     }
   });
@@ -119,5 +122,5 @@ function deframer(onBody: (body: Uint8Array) => void): (bytes: Uint8Array) => vo
 
 function bounded(length: number): number {
   if (length <= FRAME_BYTES_MAX) return length;
-  throw new RangeError(`a message has ${FRAME_BYTES_MAX} bytes at most, not ${length}; split it.`);
+  throw new RangeError(`a message can have at most ${FRAME_BYTES_MAX} bytes, not ${length}; split it.`);
 }

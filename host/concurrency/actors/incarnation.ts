@@ -51,7 +51,7 @@ export class Incarnation {
         return () => cancel();
       },
       watch: (ref, call) => {
-        if (!isAddress(ref)) throw argument("watch() takes a reference that spawn() gave.");
+        if (!isAddress(ref)) throw argument("watch() needs a reference that spawn() returned.");
         return this.#once(
           (fire) => ref[DEATH].watch(fire),
           () => call(ref[DEATH].failure),

@@ -51,7 +51,10 @@ export class Supervisor {
         `"${child.name}" cannot start, since its parent has stopped.`,
       );
     if (this.#children.size >= CHILDREN_MAX)
-      throw new TardigradeError("QUEUE_FULL", `A parent has ${CHILDREN_MAX} children at most; stop some.`);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `A parent can have at most ${CHILDREN_MAX} children; stop some.`,
+      );
     this.#children.add(child);
     child.start();
   }

@@ -168,7 +168,10 @@ class AnyChannel<Value> implements Channel<Value> {
     const wasOpen =
       own instanceof LocalQueues ? own.close() : own.group.atomically((queues) => queues.close(own.place));
     if (!wasOpen)
-      throw new TardigradeError("SHARED_CLOSED", "Close of a closed channel; let one sender close it.");
+      throw new TardigradeError(
+        "SHARED_CLOSED",
+        "The channel is already closed; let only one sender close it.",
+      );
   }
 }
 
@@ -180,5 +183,5 @@ async function perform(operation: Operation, options: WaitOptions | undefined): 
 }
 
 function undefinedValue(): TardigradeError {
-  return argument("undefined is what a closed channel gives, so it cannot be sent; send null.");
+  return argument("undefined cannot be sent, because it signals a closed channel; send null.");
 }

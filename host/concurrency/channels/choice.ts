@@ -44,7 +44,7 @@ export class Choice {
       this.#group ??= group;
       if (group !== this.#group)
         throw argument(
-          "The shared channels of a select come from one sharedChannels() or attach(); declare them together.",
+          "All shared channels of a select must come from one sharedChannels() or attach(); declare them together.",
         );
       this.#offers.push({
         index,
@@ -110,7 +110,10 @@ export class Choice {
 export function resultOf({ value }: Operation, { passed }: Chosen): unknown {
   if (value === undefined) return passed;
   if (passed !== undefined) return undefined;
-  throw new TardigradeError("SHARED_CLOSED", "Send on a closed channel; close it after the last send.");
+  throw new TardigradeError(
+    "SHARED_CLOSED",
+    "Cannot send on a closed channel; close it only after the last send.",
+  );
 }
 
 function isReadyHere({ queues, value }: Operation): boolean {

@@ -49,7 +49,7 @@ export class LocalQueues {
     if (this.#senders.size + this.#receivers.size >= WAITERS_MAX)
       throw new TardigradeError(
         "QUEUE_FULL",
-        `${WAITERS_MAX} sends and receives wait on this channel; await them.`,
+        `${WAITERS_MAX} sends and receives are waiting on this channel, which is the limit; await some first.`,
       );
   }
 

@@ -44,7 +44,9 @@ function shuffled(cases: Cases, reserved: string): readonly Named[] {
   const operations: Named[] = [];
   for (const [name, one] of Object.entries(cases)) {
     if (name === reserved)
-      throw argument(`"${name}" is the answer when no case goes ahead; rename that case.`);
+      throw argument(
+        `The name "${name}" is reserved for the result when no case is ready; rename that case.`,
+      );
     if (one === undefined) continue;
     if (one?.queues === undefined)
       throw argument(

@@ -224,7 +224,7 @@ export class SharedQueues {
     if (used === waitersMax)
       throw new TardigradeError(
         "QUEUE_FULL",
-        `${waitersMax} sends and receives wait on these channels; await them, or raise waitersMax.`,
+        `${waitersMax} sends and receives are waiting on these channels, which is the limit; await them, or raise waitersMax.`,
       );
     cells.write(USED, used + 1);
     return nodesAt + used * nodeCells;

@@ -31,8 +31,8 @@ export interface EngineOptions {
 }
 
 /** What run() gives when the body called retry(). */
-export const RETRY = Symbol("The transaction waits; do not catch this.");
-const CONFLICT = Symbol("The transaction runs again; do not catch this.");
+export const RETRY = Symbol("This exception makes the transaction wait; do not catch it.");
+const CONFLICT = Symbol("This exception restarts the transaction; do not catch it.");
 
 export class Engine implements Cells {
   readonly #options: EngineOptions;
@@ -57,7 +57,8 @@ export class Engine implements Cells {
 
   /** Runs the body until it commits, retries or throws. */
   run<Given, Result>(body: (given: Given) => Result, given: Given): Result | typeof RETRY {
-    if (this.#isOpen) throw argument("A transaction is under way; pass it on instead of beginning another.");
+    if (this.#isOpen)
+      throw argument("A transaction is already in progress; pass it on instead of beginning another.");
     this.#isOpen = true;
     this.#setbacks = 0;
     try {
@@ -116,7 +117,10 @@ export class Engine implements Cells {
   /** Right after a run: a test of whether what it read may have changed. */
   watch(): () => boolean {
     const { count } = this.#reads;
-    if (count === 0) throw argument("retry() before any get() would wait for ever; read what it waits for.");
+    if (count === 0)
+      throw argument(
+        "retry() before any get() would wait for ever. First read the variables that the transaction waits for.",
+      );
     const reads = {
       count,
       cells: this.#reads.cells.slice(0, count),
@@ -150,7 +154,7 @@ export class Engine implements Cells {
     const at = this.#at;
     const { writesMax, thread } = this.#options;
     if (count > writesMax)
-      throw argument(`A transaction writes ${writesMax} cells at most, not ${count}; split it.`);
+      throw argument(`A transaction can write at most ${writesMax} cells, not ${count}; split it.`);
     do {
       while (this.#ticket === undefined && raw.stmIsReserved(at)) this.#holdBack();
       const log = raw.stmTakeLog(at, thread, count);

@@ -45,7 +45,7 @@ export class Region<Layout> {
   constructor(kind: string, handle: Handle) {
     if (handle?.kind !== kind || !(handle.memory instanceof WebAssembly.Memory))
       throw argument(
-        `This is no handle of shared ${kind}; pass on their \`handle\` as it is, by postMessage or workerData.`,
+        `This is not a handle of shared ${kind}; pass on their \`handle\` unchanged, by postMessage or workerData.`,
       );
     const { cells, writesMax, turnMs, layout } = handle.detail as Detail<Layout>;
     this.layout = layout;

@@ -184,7 +184,7 @@ class TypedTransaction implements Transaction {
   #own(variable: unknown): Bound {
     if ((variable as Bound | undefined)?.engine === this.#engine) return variable as Bound;
     throw argument(
-      "This is none of the `variables` beside this atomically(); declare together what changes together.",
+      "This variable does not belong to this atomically(). Declare variables that change together in the same call.",
     );
   }
 }

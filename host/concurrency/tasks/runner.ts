@@ -212,7 +212,7 @@ class RunningTask implements Task {
   }
 
   progress(value: number): void {
-    if (!Number.isFinite(value)) throw argument(`Progress is a finite number, not ${String(value)}.`);
+    if (!Number.isFinite(value)) throw argument(`Progress must be a finite number, not ${String(value)}.`);
     const { raw, at } = this.#runner.slots;
     if (!this.isOver) raw.taskReport(at, this.slot, value);
   }

@@ -32,7 +32,7 @@ export class Job {
 export function checkFork({ idempotent, transfer }: ForkOptions): void {
   if (idempotent && transfer !== undefined)
     throw argument(
-      "A transferred input dies with its thread, so the task cannot run again; copy or share it.",
+      "A task with transferred input cannot be idempotent, because the input is lost if its thread dies; copy or share the input.",
     );
 }
 
@@ -142,7 +142,7 @@ export class Submitter {
     if (job.options.idempotent && job.crashes < ATTEMPTS_MAX) return this.submit(job);
     const message = job.options.idempotent
       ? `${ATTEMPTS_MAX} threads died while they ran the task "${job.name}"; it is not tried again.`
-      : `The thread died while it ran the task "${job.name}". If it may run twice, say idempotent: true.`;
+      : `The thread died while it ran the task "${job.name}". If the task can safely run twice, set idempotent: true to retry it.`;
     job.reject(new TardigradeError("SHARED_PEER_GONE", message, { cause: this.crashCause }));
   }
 

@@ -113,7 +113,7 @@ export function settingsOf(options: CircuitBreakerOptions, name: string): Settin
     throw argument(name, "A window needs a failureRate or a slowCallRate.");
   }
   if (windowMs !== undefined && options.windowCalls !== undefined) {
-    throw argument(name, "The window is windowCalls or windowMs, not both.");
+    throw argument(name, "Give either windowCalls or windowMs, not both.");
   }
   if (slowCallRate !== undefined && !(slowCallMs !== undefined && slowCallMs > 0)) {
     throw argument(name, "A slowCallRate needs a slowCallMs above 0.");

@@ -225,7 +225,7 @@ class QueueBulkhead implements Bulkhead {
     if (!this.#isOpen) throw closedError(this.name);
     const { priority } = call;
     if (!(priority >= 0 && priority < PRIORITIES && Number.isInteger(priority)))
-      throw argument(this.name, `A priority is 0, 1, 2 or 3, not ${priority}.`);
+      throw argument(this.name, `A priority must be 0, 1, 2 or 3, not ${priority}.`);
     const ticket = this.#nextTicket();
     const place = this.#raw.bulkheadEnter(this.#handle, priority, ticket);
     if (place === 0) return this.#perform(work, call);
@@ -289,9 +289,13 @@ class QueueBulkhead implements Bulkhead {
     if (this.#reporter.isHeard)
       within(waiting.context, () => this.#reporter.tell("shed", { priority }, "shed"));
     waiting.fail(
-      new TardigradeError("LOAD_SHED", "The call gave up its place in the queue to a more important one.", {
-        context: { component: this.name, priority },
-      }),
+      new TardigradeError(
+        "LOAD_SHED",
+        "The call was dropped from the full queue to make room for a call of higher priority.",
+        {
+          context: { component: this.name, priority },
+        },
+      ),
     );
   }
 

@@ -159,7 +159,7 @@ export function scopeOf(options: ExecuteOptions | undefined, first: About = FIRS
   if (options === undefined) return new CallScope(undefined, undefined, first);
   const { signal, priority = 0 } = options;
   if ("aborted" in options || (signal !== undefined && typeof signal?.aborted !== "boolean"))
-    throw new TardigradeError("ARGUMENT", "A signal is given as { signal }: execute(work, { signal }).");
+    throw new TardigradeError("ARGUMENT", "Pass the signal in an object: execute(work, { signal }).");
   return new CallScope(undefined, signal, priority === 0 ? first : { ...first, priority });
 }
 

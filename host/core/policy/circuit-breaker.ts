@@ -366,7 +366,7 @@ class Breaker implements CircuitBreaker {
     if (status === THROTTLED) {
       return new TardigradeError(
         "THROTTLED",
-        "Most calls of late were not accepted, so this one was not made; try again later.",
+        "The call was throttled because most recent calls were rejected; try again later.",
         { context: { component: this.name } },
       );
     }

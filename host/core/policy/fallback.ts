@@ -115,7 +115,11 @@ class ChainFallback implements Fallback {
     this.#fallbackIf = options.fallbackIf ?? (() => true);
     this.#rethrow = options.rethrow ?? false;
     const chain = "chain" in options ? options.chain : [options];
-    if (chain.length === 0) throw argument(this.name, "A fallback needs something to fall back on.");
+    if (chain.length === 0)
+      throw argument(
+        this.name,
+        "A fallback needs a value, a function or the last good result to fall back on.",
+      );
     this.#steps = chain.map((step) => {
       if ("value" in step || ("call" in step && typeof step.call === "function")) return step;
       if (!("lastGoodMs" in step))

@@ -34,7 +34,7 @@ export class Latency {
     const share = milli(component, "adaptive.quantile", quantile, { min: 0.001, max: 0.999 });
     const handle = checkHandle(
       core.raw.latencyCreate(share),
-      "The latency's quantile could not be followed.",
+      "The tracker of the latency's quantile could not be created.",
     );
     this.#core = core;
     this.#handle = handle;

@@ -37,7 +37,7 @@ export function checkOptions(component: string, options: unknown, kinds: object,
     if (value === undefined || kind === "any") continue;
     if (typeof kind !== "string") {
       if (!kind.includes(value as string))
-        throw argument(component, `${path} is one of ${kind.join(", ")}, not ${shown(value)}.`);
+        throw argument(component, `${path} must be one of ${kind.join(", ")}, not ${shown(value)}.`);
     } else if (typeof value !== kind || value === null) {
       throw argument(component, `${path} must be ${article(kind)}, not ${shown(value)}.`);
     }

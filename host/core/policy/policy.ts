@@ -186,5 +186,5 @@ export function milli(
 ): number {
   const thousandths = Math.round(value * 1000);
   if (value >= range.min && value <= range.max) return thousandths;
-  throw argument(component, `${option} must lie within ${range.min} and ${range.max}, not at ${value}.`);
+  throw argument(component, `${option} must be between ${range.min} and ${range.max}, not ${value}.`);
 }

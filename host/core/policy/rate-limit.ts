@@ -297,11 +297,11 @@ function check(name: string, options: RateLimitOptions): void {
     );
   }
   if (algorithm === "sliding-log" && limit > LOG_LIMIT_MAX) {
-    throw argument(name, `A sliding log remembers each call: its limit is ${LOG_LIMIT_MAX} at most.`);
+    throw argument(name, `A sliding log remembers each call, so its limit can be at most ${LOG_LIMIT_MAX}.`);
   }
   if (maxWaitMs === undefined) return;
   if (KINDS[algorithm] !== OF_QUEUES)
-    throw argument(name, `A ${algorithm} has no queue to wait in; gcra and leaky-bucket have.`);
+    throw argument(name, `A ${algorithm} cannot queue calls. Use gcra or leaky-bucket for that.`);
   if (!(maxWaitMs > 0 && maxWaitMs <= PERIOD_MS_MAX))
     throw argument(name, `maxWaitMs must be above 0 and at most ${PERIOD_MS_MAX}.`);
 }

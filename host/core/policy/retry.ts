@@ -297,7 +297,7 @@ function exhausted(component: string, attempts: number, cause: unknown): Tardigr
 function overBudget(component: string, attempts: number, cause: unknown): TardigradeError {
   return new TardigradeError(
     "RETRY_BUDGET",
-    `Retries have used up their share of the calls; after ${attempts} attempts: ${reasonOf(cause)}`,
+    `The retry budget is used up. After ${attempts} attempts, the last error was: ${reasonOf(cause)}`,
     { cause, context: { component, attempts } },
   );
 }

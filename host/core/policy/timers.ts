@@ -114,7 +114,7 @@ export class PolicyTimers {
     const larger = takeRegion(this.#core, raw.wheelBytes(this.#capacity * 2));
     checkHandle(
       raw.wheelGrow(this.#wheel, this.#capacity * 2, larger.at) + 1,
-      "So many timers cannot run at once.",
+      "Too many timers are running at once.",
     );
     giveRegion(this.#core, this.#memory[0]);
     this.#memory[0] = larger;

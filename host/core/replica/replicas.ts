@@ -147,7 +147,7 @@ function stateOf(kind: keyof typeof KINDS, node: string): State {
     },
     merge: (bytes) => {
       if (wantedBytes("replica", "A state", bytes)[0] !== KINDS[kind])
-        throw refused(`These bytes are no state of a ${kind}.`);
+        throw refused(`These bytes are not the state of a ${kind}.`);
       const merged = merge(table, bytes.subarray(1));
       read = checkedCells(merged);
       table = merged;
@@ -173,7 +173,7 @@ function checkedCells(table: Uint8Array): ReadonlyMap<string, readonly Cell[]> {
     for (const cells of keys.values()) siblingsOf(cells);
     return keys;
   } catch {
-    throw refused("These bytes are no state of a replica: a key or value is damaged.");
+    throw refused("These bytes are not the state of a replica: a key or value is damaged.");
   }
 }
 

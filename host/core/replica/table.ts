@@ -95,16 +95,16 @@ function call(name: Operation | "tableMerge", table: Table, other: Uint8Array): 
   bytes.set(table, TABLE_HEAD_BYTES);
   view.setUint32(second, other.length, true);
   bytes.set(other, second + TABLE_HEAD_BYTES);
-  if (loaded.tableCheck(second) < 0) throw refused("These bytes are no state of a replica.");
+  if (loaded.tableCheck(second) < 0) throw refused("These bytes are not the state of a replica.");
   const status = loaded[name](out, capacity, 0, name === "tableMerge" ? second : second + TABLE_HEAD_BYTES);
   if (status === -ERRORS.POOL_FULL.number) throw full();
-  if (status < 0) throw refused("A replica counts up to 2^53 - 1.");
+  if (status < 0) throw refused("A replica's counter cannot exceed 2^53 - 1.");
   return bytes.slice(out + TABLE_HEAD_BYTES, out + TABLE_HEAD_BYTES + view.getUint32(out, true));
 }
 
 function encodeCell({ key = "", node = "", counter = 0, value = "" }: Partial<Cell>): Uint8Array {
   if (!Number.isSafeInteger(counter) || counter < 0)
-    throw refused(`${counter} is no whole number from 0 to 2^53 - 1.`);
+    throw refused(`${counter} is not a whole number from 0 to 2^53 - 1.`);
   const keyBytes = utf8("A key", key, NAME_BYTES_MAX);
   const nodeBytes = utf8("A node's name", node, NAME_BYTES_MAX);
   const valueBytes = utf8("A value's JSON", value, VALUE_BYTES_MAX);
@@ -122,11 +122,11 @@ function encodeCell({ key = "", node = "", counter = 0, value = "" }: Partial<Ce
 function utf8(what: string, text: string, bytesMax: number): Uint8Array {
   const bytes = typeof text === "string" && text.isWellFormed() ? encoder.encode(text) : undefined;
   if (bytes !== undefined && bytes.length <= bytesMax) return bytes;
-  throw refused(`${what} is a text of at most ${bytesMax} bytes of UTF-8.`);
+  throw refused(`${what} must be a string of at most ${bytesMax} bytes of UTF-8.`);
 }
 
 function full(): TardigradeError {
-  return new TardigradeError("POOL_FULL", "The state of a replica has at most 16 MiB.", {
+  return new TardigradeError("POOL_FULL", "The state of a replica cannot exceed 16 MiB.", {
     context: { component: "replica" },
   });
 }

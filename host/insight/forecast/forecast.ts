@@ -142,11 +142,12 @@ function check(values: readonly number[], { horizon, season, level }: Required<F
   if (!Array.isArray(values) || values.length < VALUES_MIN)
     fail(`A forecast needs an array of at least ${VALUES_MIN} values.`);
   const hole = values.findIndex((value) => !Number.isFinite(value));
-  if (hole >= 0) fail(`Value ${hole} is no finite number; fill gaps first, since steps must be even.`);
+  if (hole >= 0)
+    fail(`Value ${hole} is not a finite number; fill gaps first, since the values must be evenly spaced.`);
   for (const [name, size] of Object.entries({ horizon, season }))
     if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
-      fail(`${name} is a whole number from 1 to ${SIZE_MAX}, not ${size}.`);
-  if (!(level >= 0.5 && level <= 0.95)) fail(`level is from 0.5 to 0.95, not ${level}.`);
+      fail(`${name} must be a whole number from 1 to ${SIZE_MAX}, not ${size}.`);
+  if (!(level >= 0.5 && level <= 0.95)) fail(`level must be from 0.5 to 0.95, not ${level}.`);
 }
 
 export interface Crossing {

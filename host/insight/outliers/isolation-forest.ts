@@ -41,9 +41,9 @@ export function isolationForest(points: readonly Point[], options: ForestOptions
   const { trees: count = 100, sample = 256, share = 0.01, seed = 1 } = options;
   const features = checkPoints(points, share);
   if (!Number.isInteger(count) || count < 1 || count > 1000)
-    throw argument("outliers", `trees is 1 to 1000, not ${count}.`);
+    throw argument("outliers", `trees must be 1 to 1000, not ${count}.`);
   if (!Number.isInteger(sample) || sample < 16 || sample > 256)
-    throw argument("outliers", `sample is 16 to 256, not ${sample}.`);
+    throw argument("outliers", `sample must be 16 to 256, not ${sample}.`);
   const unit = dice(seed);
   const size = Math.min(sample, points.length);
   const depth = Math.ceil(Math.log2(size));

@@ -19,10 +19,10 @@ export function checkPoints(points: readonly Point[], share: number): number {
   if (!Array.isArray(points) || points.length < POINTS_MIN)
     throw argument("outliers", `Learning needs an array of at least ${POINTS_MIN} points.`);
   if (!(share > 0 && share <= 0.5))
-    throw argument("outliers", `share is above 0 and at most 0.5, not ${share}.`);
+    throw argument("outliers", `share must be above 0 and at most 0.5, not ${share}.`);
   const features = points[0]?.length ?? 0;
   if (!(features >= 1 && features <= FEATURES_MAX))
-    throw argument("outliers", `A point is an array of 1 to ${FEATURES_MAX} numbers.`);
+    throw argument("outliers", `A point must be an array of 1 to ${FEATURES_MAX} numbers.`);
   for (const point of points) checkPoint(point, features);
   return features;
 }

@@ -106,7 +106,9 @@ export class SimulatedGateway {
     disk.syncMs = syncMs;
     disk.onCrash = () => {
       if (disk === this.disk)
-        this.#options.onEnd(new SimulatedCrash("It died in the middle of an operation."));
+        this.#options.onEnd(
+          new SimulatedCrash("The simulated gateway crashed in the middle of an operation."),
+        );
     };
     return disk;
   }

@@ -107,9 +107,12 @@ export async function runSiteWorld(options: SiteWorldOptions): Promise<SiteWorld
       `${wired} serial boards and Picos are more than the site's ${options.boards} boards.`,
     );
   if (options.copies === true && options.gateways < 2)
-    throw new TardigradeError("ARGUMENT", "Copies need two gateways at least.");
+    throw new TardigradeError("ARGUMENT", "Replication (copies) needs at least two gateways.");
   if (options.ownBrokers === true ? options.copies !== true : (options.meters ?? 0) > 0)
-    throw new TardigradeError("ARGUMENT", "Third-party devices need own brokers, and those need copies.");
+    throw new TardigradeError(
+      "ARGUMENT",
+      "Third-party devices (meters) need a broker on each gateway (ownBrokers), and that needs replication (copies).",
+    );
   return new SiteWorld(options).run();
 }
 

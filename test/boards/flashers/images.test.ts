@@ -28,7 +28,7 @@ describe.concurrent("ESP32", () => {
   });
 
   test.each([
-    ["take the one for the ESP32-C3", 9, 0, false],
+    ["Use the image for the ESP32-C3", 9, 0, false],
     ["this board's 4MB of flash", CHIP_ID, 0x3ff000, false],
     ["does not hold what was written", CHIP_ID, 0, true],
   ])("%s", async (message, chip, address, isWorn) => {
@@ -40,7 +40,7 @@ describe.concurrent("ESP32", () => {
   test("an address follows from the partition table, and is never guessed", () => {
     expect(espImage(merged().subarray(0x1000), undefined).address).toBe(0x1000);
     expect(() => espImage(merged().subarray(0, 500), undefined)).toThrow("give --address");
-    expect(() => espImage(merged(), 10_000)).toThrow("no multiple of 0x1000");
+    expect(() => espImage(merged(), 10_000)).toThrow("not a multiple of 0x1000");
   });
 });
 
@@ -62,9 +62,9 @@ describe("UF2", () => {
   });
 
   test("what the boot ROM would drop in silence is refused", () => {
-    expect(() => checkUf2(pico2, RP2040)).toThrow("take the one for the RP2040");
+    expect(() => checkUf2(pico2, RP2040)).toThrow("Use the image for the RP2040");
     expect(() => checkUf2(pico2.subarray(0, -1), RP2350)).toThrow("1 of its 2 blocks");
-    expect(() => checkUf2(Buffer.from("<html>".repeat(200)), RP2350)).toThrow("no UF2 image");
+    expect(() => checkUf2(Buffer.from("<html>".repeat(200)), RP2350)).toThrow("not a UF2 image");
   });
 });
 

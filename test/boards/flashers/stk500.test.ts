@@ -89,12 +89,12 @@ test.concurrent("a bit that the cable flips is found by reading back", async () 
 test.concurrent("an old Nano is found at its own rate, and its larger boot loader is spared", async () => {
   const { answer } = board();
   const nano = (bytes: Uint8Array, rate: number) => (rate === 57_600 ? answer(bytes) : Uint8Array.of(0));
-  await expect(flashed(nano, new Uint8Array(31_000))).rejects.toThrow("the boot loader leaves 30720");
+  await expect(flashed(nano, new Uint8Array(31_000))).rejects.toThrow("the boot loader leaves only 30720");
 });
 
 test.concurrent("another chip is not written to, though a late answer comes before its signature", async () => {
   const mega168 = ([command]: Uint8Array) => Buffer.from(command === 0x75 ? "1410141e940610" : "1410", "hex");
-  await expect(flashed(mega168)).rejects.toThrow("no ATmega328 (signature 1e9406)");
+  await expect(flashed(mega168)).rejects.toThrow("not an ATmega328 (signature 1e9406)");
 });
 
 test.concurrent("silence gets a remedy", async () => {

@@ -74,7 +74,7 @@ test("source, image and release give the same answer", async () => {
 
 test.each([
   ["text", Buffer.from("hello"), /not WebAssembly/],
-  ["another module", Buffer.from("0061736d01000000", "hex"), /no app/],
+  ["another module", Buffer.from("0061736d01000000", "hex"), /not an app/],
   ["a changed release", flipped(release, release.length - 1), /changed after it was signed/],
 ])("%s is refused", async (_, bytes, message) => {
   await expect(inspectCommand({ app: fileOf("bad.wasm", bytes) }, {})).rejects.toThrow(message);

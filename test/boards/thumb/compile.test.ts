@@ -94,5 +94,5 @@ test("what no board has is refused by name", () => {
     /imports tardi_tea/,
   );
   expect(() => compiled("(local v128) (local.get 0)")).toThrow(/vectors/);
-  expect(() => compiled("(i64.const 0)")).toThrow(/no valid WebAssembly/);
+  expect(() => compiled("(i64.const 0)")).toThrow(/not valid WebAssembly/);
 });

@@ -117,7 +117,7 @@ describe("Intel HEX", () => {
     ["a wrong length", `:0400300002337A1E\n${END}`, /Line 1 .*length/],
     ["other text", `hello\n${END}`, /Line 1 .*no record/],
     ["data beyond the flash", `:01000000AA55\n:0101FF00AA55\n${END}`, /Line 2 .*beyond 256/],
-    ["a file that was cut", ":0300300002337A1E", /was cut/],
+    ["a file that was cut", ":0300300002337A1E", /is incomplete/],
   ])("refuses %s", (_what, text, message) => {
     expect(() => parseIntelHex(text, 256)).toThrow(message);
   });

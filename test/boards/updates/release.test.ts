@@ -86,7 +86,7 @@ test("key new, build --trust and release agree on the key; no key is overwritten
   await releaseCommand(APP, options);
   const world = await UpdateWorld.withPico({ flash: readFileSync(join(folder, "flash.bin")) });
   expect(world.firmware?.keyId).toBe(keyIdOf(readRelease(readFileSync(out)).key));
-  await expect(releaseCommand(APP, { ...options, trial: 5 })).rejects.toThrow(/make it longer/);
+  await expect(releaseCommand(APP, { ...options, trial: 5 })).rejects.toThrow(/must be longer/);
   await expect(buildCommand(APP, { board: "posix", trust })).rejects.toMatchObject({ code: "UPDATE_BOARD" });
   expect(() => readSigningKey(trust)).toThrow(/no private/);
   writeFileSync(trust, generateKeyPairSync("x25519").publicKey.export({ type: "spki", format: "pem" }));

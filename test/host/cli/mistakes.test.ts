@@ -61,7 +61,7 @@ test.each([
   ["command pump", /Usage: tardi command <device> <name> \[args\.\.\.\]/],
   ["command pump water 5", /"5" is not name=value, for example seconds=5/],
   ["command pump water seconds = 5", /Leave out the spaces around =/],
-  ["command Pump water", /use 1 to 31 of a-z, 0-9 and -/],
+  ["command Pump water", /use 1 to 31 characters from a-z, 0-9 and -/],
   ["command pump water --timeout soon", /such as 30, 30s, 10m/],
   ["devices --url 127.0.0.1:PORT", /mqtt:\/\/127\.0\.0\.1:\d+: nothing listens there.*`tardi gateway run`/],
   ["shadow set pump fanOnC:27", /fanOnC=27\.5/],

@@ -30,5 +30,5 @@ test("a cluster to which nothing happened says so", async () => {
 
 test("a decimal comma and an unknown kind are refused", async () => {
   expect(() => faultRates("1,5h")).toThrow("1.5h");
-  await expect(world("--fault-every rust=1h")).rejects.toThrow('"rust" has a rate');
+  await expect(world("--fault-every rust=1h")).rejects.toThrow('A rate is given for "rust"');
 });

@@ -49,8 +49,10 @@ describe("mistakes are told with their remedy", () => {
 
   test("of a client", () => {
     const endpoints = ["a:1", "b:1", "c:1", "d:1"];
-    expect(() => openCluster({ endpoints, key: keyOf("node-1") })).toThrow("clients take client.key");
-    expect(() => openCluster({ endpoints: ["a:1"], key: keyOf("client") })).toThrow("asks all 4 nodes");
+    expect(() => openCluster({ endpoints, key: keyOf("node-1") })).toThrow("Clients must use client.key");
+    expect(() => openCluster({ endpoints: ["a:1"], key: keyOf("client") })).toThrow(
+      "must contact all 4 nodes",
+    );
   });
 
   test("keys are private, and never written over", () => {

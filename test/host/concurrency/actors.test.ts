@@ -211,7 +211,7 @@ test("a peer reaches what is offered only, and learns of the connection's end", 
   expect([await meter.stopped, meter.tell("add", 1)]).toEqual([code("SHARED_PEER_GONE"), false]);
 });
 
-test.each(["silent", "speaks something else"])("a peer is given up: %s", async (why) => {
+test.each(["silent", "uses another protocol"])("a peer is given up: %s", async (why) => {
   const [[near, far], clock] = [await sockets(), new ManualClock()];
   const asked = connectActors(near, { clock, silenceMs: 3000 }).lookup("any").catch(String);
   far.on("error", () => undefined);

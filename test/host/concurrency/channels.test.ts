@@ -119,7 +119,7 @@ test("misuse is told with its remedy", async () => {
   );
   await expect(select({ a: channel().receive() as never })).rejects.toThrow("receiving()");
   await expect(select({ timeout: undefined })).rejects.toThrow("rename");
-  expect(() => attach(undefined as never)).toThrow("no handle");
+  expect(() => attach(undefined as never)).toThrow("not a handle");
 });
 
 test("waiters are bounded, their room is used again, and an exit closes what was named", async () => {

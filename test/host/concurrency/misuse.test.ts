@@ -72,7 +72,7 @@ describe("a field takes what fits", () => {
 
 test("a text is no bytes", () => {
   const text = "hello" as unknown as Uint8Array;
-  const told = /must be a Uint8Array, not a string\. Of a text, new TextEncoder/;
+  const told = /must be a Uint8Array, not a string\. To convert a string, use new TextEncoder/;
   expect(() => bytesRing({ capacityBytes: 64 }).producer().tryPush(text)).toThrow(told);
   const record = ring({ schema: { name: { bytes: 8 } }, capacity: 2 }).producer();
   expect(() => record.tryPush({ name: text })).toThrow(told);

@@ -105,7 +105,7 @@ describe("a ring of records", () => {
   test("an end belongs to one thread; waiting has a limit; an exception leaves the record", () => {
     const one = ring({ schema: PAIR, capacity: 2 });
     const producer = one.producer();
-    expect(() => one.producer()).toThrow(/there is one producer.*abandon/);
+    expect(() => one.producer()).toThrow(/can be only one producer.*abandon/);
     expect(() => attach(one.handle).producer()).toThrow(/one producer/);
     const consumer = one.consumer();
     expect(consumer.shiftSync(() => {}, 5)).toBe(false);
@@ -265,7 +265,7 @@ test("options and handles that are none", () => {
   expect(() => ring({ schema: { x: "u24" as "u8" }, capacity: 4 })).toThrow(/"u24".*u8, i8/);
   expect(() => ring({ schema: { x: { bytes: 0 } }, capacity: 4 })).toThrow(/1 to 2\^20 bytes/);
   expect(() => bytesRing({ capacityBytes: 32 })).toThrow(/whole number from 64/);
-  expect(() => attach({ kind: "ring" } as never)).toThrow(/no handle/);
+  expect(() => attach({ kind: "ring" } as never)).toThrow(/not a handle/);
   const { handle } = ring({ schema: PAIR, capacity: 4 });
   for (const wrong of [
     { kind: "tree" },
@@ -275,12 +275,12 @@ test("options and handles that are none", () => {
     { at: 64 },
     { at: 130 },
   ])
-    expect(() => attach({ ...handle, ...wrong } as never)).toThrow(/no handle/);
+    expect(() => attach({ ...handle, ...wrong } as never)).toThrow(/not a handle/);
   expect(() =>
     bytesRing({ capacityBytes: 64 })
       .producer()
       .reserve(2 ** 32 + 4),
-  ).toThrow(/length is a whole number/);
+  ).toThrow(/length must be a whole number/);
 });
 
 test("the example of the reference runs", async () => {

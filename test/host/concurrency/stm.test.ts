@@ -114,11 +114,11 @@ test("misuse is told with its remedy, and writes nothing", () => {
   expect(() => run(() => run(() => 0))).toThrow("pass it on");
   expect(() => run((tx) => tx).get(a)).toThrow("is over");
   expect(() => run((tx) => tx.retry())).toThrow("for ever");
-  expect(() => run((tx) => tx.get(pair().a))).toThrow("declare together");
+  expect(() => run((tx) => tx.get(pair().a))).toThrow("Declare variables that change together");
   // @ts-expect-error: a number is wanted
   expect(() => run((tx) => tx.set(a, "1"))).toThrow('"a" holds a number');
   expect(() => sharedVariables({ text: "x" as never })).toThrow("cloned()");
-  expect(() => attach({} as never)).toThrow("no handle");
+  expect(() => attach({} as never)).toThrow("not a handle");
   expect(both()).toEqual([0, 0]);
 });
 

@@ -94,7 +94,7 @@ describe("a queue", () => {
     );
     one.close();
     await expect(waiting).rejects.toMatchObject({ code: "SHARED_STALLED" });
-    expect(() => one.shiftSync(() => {})).toThrow(/in the middle/);
+    expect(() => one.shiftSync(() => {})).toThrow(/had not finished writing/);
     const reading = (async () => {
       for await (const _ of one);
     })();
@@ -353,9 +353,9 @@ describe("a map", () => {
     expect(one.get(2 ** 53 - 2)).toBeUndefined();
     expect(() => one.get(-1)).toThrow(/whole number/);
     expect(() => one.get(2 ** 53)).toThrow(/whole number/);
-    expect(() => one.set(1, 1.5)).toThrow(/value is a whole number/);
-    expect(() => one.compareAndSet(1, -1, 2)).toThrow(/value is a whole number/);
-    expect(() => map({ capacity: 2 ** 25 })).toThrow(/capacity is a whole number from 1 to 16777216/);
+    expect(() => one.set(1, 1.5)).toThrow(/value must be a whole number/);
+    expect(() => one.compareAndSet(1, -1, 2)).toThrow(/value must be a whole number/);
+    expect(() => map({ capacity: 2 ** 25 })).toThrow(/capacity must be a whole number from 1 to 16777216/);
   });
 
   test("keys that are there all the time are met by every walk, while it grows", async () => {

@@ -42,7 +42,7 @@ describe("the hybrid clock", () => {
     const bound = clock.reserve(50);
     clock.boundPersisted(bound);
     wall.nowMs = 2000;
-    expect(() => clock.tick()).toThrow("persist a new one");
+    expect(() => clock.tick()).toThrow("persist a new bound");
     const next = createHybridClock(core, wall, { floor: bound });
     wall.nowMs = 0;
     expect(next.tick()).toBe(bound + 1n);

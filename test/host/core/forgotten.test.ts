@@ -80,5 +80,5 @@ test("a retry holds nothing in the core, even where the event loop never turns",
 
 test("a pool that is full says so", () => {
   const full = () => checkHandle(-ERRORS.POOL_FULL.number, "An option is out of range.");
-  expect(full).toThrow(/^1,048,574 of these exist.*close\(\)/);
+  expect(full).toThrow(/^1,048,574 of these objects exist.*close\(\)/);
 });

@@ -171,12 +171,12 @@ test("keys of any letters, by their UTF-8", () => {
 
 test.each([
   ["no node", { kind: "ring", nodes: [] }, /1 to 4096 nodes/],
-  ["a node twice", { kind: "ring", nodes: [{ id: "a" }, { id: "a" }] }, /stands twice/],
+  ["a node twice", { kind: "ring", nodes: [{ id: "a" }, { id: "a" }] }, /listed twice/],
   ["no name", { kind: "ring", nodes: [{ id: "" }] }, /1 to 1024 bytes/],
   ["no weight", { kind: "ring", nodes: [{ id: "a", weight: 0 }] }, /above 0/],
-  ["weights for jump", { kind: "jump", nodes: [{ id: "a", weight: 2 }] }, /no weights/],
-  ["slots that are no prime", { kind: "maglev", nodes: [{ id: "a" }], slots: 100 }, /are a prime/],
-  ["half a point", { kind: "ring", nodes: [{ id: "a" }], points: 0.5 }, /points a unit/],
+  ["weights for jump", { kind: "jump", nodes: [{ id: "a", weight: 2 }] }, /does not support weights/],
+  ["slots that are no prime", { kind: "maglev", nodes: [{ id: "a" }], slots: 100 }, /must be a prime/],
+  ["half a point", { kind: "ring", nodes: [{ id: "a" }], points: 0.5 }, /points for each unit/],
 ] as const)("refuses %s", (_what, options, message) => {
   expect(() => createPlacement(core, options as PlacementOptions)).toThrow(message);
 });
@@ -192,7 +192,7 @@ test("memory is used again, and a placement that was disposed of says so", () =>
   expect(() => gone.owner("x")).toThrow(/disposed/);
   expect(() => gone.owners("x", 1)).toThrow(/disposed/);
   using jump = placed("jump", named(2));
-  expect(() => jump.owners("x", 2)).toThrow(/no deputies/);
+  expect(() => jump.owners("x", 2)).toThrow(/cannot return more than one owner/);
   using ring = placed("ring", named(2));
-  expect(() => ring.owners("x", 0)).toThrow(/At least one/);
+  expect(() => ring.owners("x", 0)).toThrow(/must be at least 1/);
 });

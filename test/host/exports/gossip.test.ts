@@ -39,11 +39,11 @@ test("wrong options and facts are refused with their remedy", async () => {
   const gossip = await member({ name: "a" });
   for (const [options, message] of [
     [{ token: "short" }, /openssl rand/],
-    [{ name: "" }, /name is a text of 1 to 128/],
+    [{ name: "" }, /name must be a string of 1 to 128/],
     [{ seeds: ["barn"] }, /write it as/],
     [{ seed: [] }, /did you mean seeds/],
     [{ host: "0.0.0.0" }, /or advertise/],
-    [{ periodMs: 0.5 }, /periodMs is a whole number/],
+    [{ periodMs: 0.5 }, /periodMs must be a whole number/],
     [{ port: Number(gossip.address.split(":")[1]) }, /Another process listens/],
   ] as const)
     await expect(member({ name: "b", ...options })).rejects.toThrow(message);

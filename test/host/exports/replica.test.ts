@@ -179,7 +179,7 @@ test("damaged bytes are refused and change nothing, or leave a state that can be
       expect(map.entries().size).toBeLessThanOrEqual(KEYS.length);
     }
   expect(() => source.merge(Uint8Array.of(...whole, ...whole.slice(1)))).toThrow(ARGUMENT);
-  expect(() => replicatedSet({ node: "b" }).merge(whole)).toThrow(/no state of a set/);
+  expect(() => replicatedSet({ node: "b" }).merge(whole)).toThrow(/not the state of a set/);
 });
 
 test("what is out of range is refused", () => {

@@ -88,15 +88,15 @@ test("wrong options are refused with their remedy", async () => {
   const { of } = await rig(2);
   await (await openMultiLeader(of(1))).close();
   for (const [options, message] of [
-    [{ id: 3 }, /id is one of the members 1, 2/],
+    [{ id: 3 }, /id must be one of the members 1, 2/],
     [{ members: ["127.0.0.1:1"] }, /addresses by id/],
     [{ members: { 1: "barn" } }, /write it as/],
     [{ members: { 1: "barn.invalid:1" } }, /need a token/],
     [{ token: "short" }, /openssl rand/],
-    [{ w: 3 }, /w is a whole number from 1 to 2/],
+    [{ w: 3 }, /w must be a whole number from 1 to 2/],
     [{ slopy: true }, /did you mean sloppy/],
     [{}, /is of member 1 \(several leaders/],
   ] as const)
     await expect(openLeaderless({ ...of(1), ...options })).rejects.toThrow(message);
-  await expect(openLeaderFollowers({ ...of(2), leader: 7 })).rejects.toThrow(/leader is one of/);
+  await expect(openLeaderFollowers({ ...of(2), leader: 7 })).rejects.toThrow(/leader must be one of/);
 });

@@ -101,7 +101,10 @@ describe("a histogram", () => {
         try {
           told = histogramFromBytes(changed);
         } catch (error) {
-          expect(error).toMatchObject({ code: "ARGUMENT", message: expect.stringContaining("no histogram") });
+          expect(error).toMatchObject({
+            code: "ARGUMENT",
+            message: expect.stringContaining("not a histogram"),
+          });
           return;
         }
         // What passes is a histogram that could have been.

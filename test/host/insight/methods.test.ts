@@ -211,7 +211,7 @@ describe("a tuner", () => {
     expect(tuning.kept).toEqual({ a: 25, way: "best" });
     expect(() =>
       tuner({ knobs: [{ name: "way", value: "x", choices: ["y", "z"] }], better: "more" }),
-    ).toThrow("way is x, which is none of its choices y, z.");
+    ).toThrow("way is x, which is not one of its choices: y, z.");
   });
 
   test("takes neither noise nor a drift for merit", () => {

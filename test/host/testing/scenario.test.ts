@@ -23,22 +23,22 @@ function saved(name: string, text: string, encoding: BufferEncoding = "utf8"): s
 const FLOW = "set-control:\n    part-id: flow\n    control: frequency\n    value:";
 
 test.each([
-  ["dealy: 1s", /:2: "dealy" is no verb; write one of delay, /],
-  ["delay: 500", /:2: "500" is no time with a unit/],
+  ["dealy: 1s", /:2: "dealy" is not a verb; write one of delay, /],
+  ["delay: 500", /:2: "500" is not a time with a unit/],
   ["delay: 1,5s", /:2: .*write 1\.5s/],
   ["delay 1s", /:2: .*such as "- delay: 1s"/],
-  ["delay: 1s\n  wait-serial: x", /:3: a step has one verb/],
+  ["delay: 1s\n  wait-serial: x", /:3: a step can have only one verb/],
   ["set-control:\n  part-id: flow", /:3: .*indent/],
   ["set-control:\n\tpart-id: flow", /:3: a tab/],
   [`${FLOW} 7,5`, /:5: .*write 7\.5\./],
   [`${FLOW} 1,500`, /:5: .*write 1\.500 or 1500/],
   [`${FLOW} 7 Hz`, /:5: .*leave out the unit/],
   [FLOW, /:5: value needs one value/],
-  ["set-control: { part-id: flow, control: frequency, value: 7,5 }", /:2: decimals have a point/],
+  ["set-control: { part-id: flow, control: frequency, value: 7,5 }", /:2: use a decimal point/],
   ["set-control: { part-id: btn1, control: pressed, value: 1 }", /:2: .*one of pump, float, flow/],
   ["set-control: { part-id: float, control: down, value: 1 }", /:2: .*one of pressed/],
   ["expect-pin: { pin: 7 }", /:2: expect-pin lacks value/],
-  ["expect-pin: { pin: 40, value: 1 }", /:2: "40" is no pin/],
+  ["expect-pin: { pin: 40, value: 1 }", /:2: "40" is not a pin/],
   ["wait-serial: #ff8000", /:2: .*quote a text/],
   ["wait-serial: Temp: 21", /:2: .*quote a text/],
   ["write-serial: hello", /:2: nothing is wired to a UART/],
@@ -52,10 +52,10 @@ test.each(["", "name: nothing", "steps: []"])("%j does not pass for having no st
 });
 
 test.each([
-  ["{ type: bmp280 }", /:2: "bmp280" is no type; write one of .*bme280, /],
+  ["{ type: bmp280 }", /:2: "bmp280" is not a known type; write one of .*bme280, /],
   ["{ type: bme280, sda: 4 }", /:2: one lacks scl/],
   ["{ type: button, pin: 4, bounce: 3 }", /:2: one has no key "bounce"; it takes .*bounceMs/],
-  ["{ type: ds18b20, pin: 4, temperature: 19,5 }", /:2: decimals have a point/],
+  ["{ type: ds18b20, pin: 4, temperature: 19,5 }", /:2: use a decimal point/],
 ])("the part %s is refused", (part, message) => {
   expect(() => wiringBeside(saved("wiring.yaml", `parts:\n  one: ${part}`))).toThrow(message);
 });

@@ -84,7 +84,7 @@ test("one transaction reaches participants in the process, over HTTP and over MQ
     "aborted",
   ]);
   await expect(tx.overHttp()(url, {} as never)).rejects.toThrow("same token");
-  await expect(http(url, { type: "decide" } as never)).rejects.toThrow("no request");
+  await expect(http(url, { type: "decide" } as never)).rejects.toThrow("not a valid message");
   await expect(coordinator.saga(branches, { data: "x".repeat(60_000) })).rejects.toMatchObject({
     code: "PAYLOAD_OVERSIZE",
   });

@@ -49,7 +49,7 @@ export class MemorySite {
   }
   put(key: string, value: Uint8Array, lease = 0): number {
     if (lease !== 0 && !this.#leases.has(lease))
-      throw new TardigradeError("KV_REFUSED", "The lease is over.");
+      throw new TardigradeError("KV_REFUSED", "The lease has expired.");
     this.revision += 1;
     const entry = { key, value: value.slice(), revision: this.revision };
     this.#rows.set(key, { ...entry, lease });
@@ -75,7 +75,7 @@ export class MemorySite {
   }
   keepAlive(id: number): void {
     const lease = this.#leases.get(id);
-    if (lease === undefined) throw new TardigradeError("KV_REFUSED", "The lease is over.");
+    if (lease === undefined) throw new TardigradeError("KV_REFUSED", "The lease has expired.");
     lease.end();
     lease.end = this.#endLater(id, lease.ttlMs);
   }
@@ -182,7 +182,7 @@ export class MemoryCoordination implements Coordination {
       for (;;) {
         const first = await this.#ask((site) => firstOf(site.list(prefix)));
         signal?.throwIfAborted();
-        if (!this.#isOpen) throw new TardigradeError("LINK_DOWN", "The coordination was closed.");
+        if (!this.#isOpen) throw new TardigradeError("LINK_DOWN", "This coordination client was closed.");
         if (!lease.isHeld) throw leaseEnded();
         if (first?.revision === token) break;
         await this.#pause(AGAIN_MS);

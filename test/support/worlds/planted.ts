@@ -137,8 +137,8 @@ export const FAMILIES = {
     ),
     coordinator(
       "a new coordinator commits what was not decided",
-      '"aborted", "Its coordinator',
-      '"committed", "Its coordinator',
+      '"aborted", "The coordinator stopped',
+      '"committed", "The coordinator stopped',
     ),
     coordinator("TCC: a try that failed unheard is confirmed", "await Promise.all(tries);"),
     coordinator("saga: a step that timed out is not compensated", "let step = done;", "let step = done - 1;"),

@@ -308,7 +308,7 @@ describe("a store that does not answer", () => {
       failure = error;
     });
     await drive(clock, limit, 5, 10_000);
-    expect(failure).toMatchObject({ code: "TIMED_OUT", message: expect.stringContaining("give batchMs") });
+    expect(failure).toMatchObject({ code: "TIMED_OUT", message: expect.stringContaining("Set batchMs") });
     expect(store.puts).toBeLessThan(20);
   });
   test("something else under the key is told", async () => {

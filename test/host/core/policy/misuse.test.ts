@@ -27,7 +27,7 @@ describe("says what is wrong with its options", () => {
     [
       loose(retry),
       { jitter: "half" },
-      'jitter is one of none, full, equal, decorrelated, not the text "half".',
+      'jitter must be one of none, full, equal, decorrelated, not the text "half".',
     ],
     [loose(retry), 3, "Options are an object such as { attempts: … }, not 3."],
     [loose(timeout), {}, "A timeout has `ms` or `adaptive`, one of them: timeout({ ms: 2000 })."],
@@ -61,7 +61,7 @@ test("statistics, samplers, clocks and placements say so too", () => {
     [histogram, { bit: 5 }, "There is no option bit; did you mean bits?"],
     [rateSampler, { limit: 5, period: 5 }, "There is no option period; did you mean periodMs?"],
     [hybridClock, { driftMs: 5 }, "There is no option driftMs; there are"],
-    [placement, { kind: "rings", nodes }, "kind is one of ring, maglev, rendezvous, jump"],
+    [placement, { kind: "rings", nodes }, "kind must be one of ring, maglev, rendezvous, jump"],
   ];
   for (const [make, options, message] of cases) expect(() => loose(make)(options)).toThrow(message);
 });
