@@ -39,7 +39,10 @@ export interface ShadowWriterOptions {
 export class ShadowWriter {
   readonly #options: ShadowWriterOptions;
   readonly #writes: Write[] = [];
-  /** Devices that were written to in a site of the first version, where a whole shadow replaces another. */
+  /**
+   * Devices that were written to in a site of the first version, or at a restored gateway that ran alone.
+   * There a whole shadow replaces another.
+   */
   readonly #whole = new Set<string>();
   readonly #conflicts = new Set<string>();
   #isStopped = false;
@@ -106,7 +109,7 @@ export class ShadowWriter {
     for (const before of this.#writes)
       if (before.device === device && before.key === key)
         before.isReplaced ||= before.gateway === gateway || known.includes(before.value);
-    if (host.copies?.siteVersion === FIRST_VERSION) this.#whole.add(device);
+    if ((host.copies?.siteVersion ?? FIRST_VERSION) === FIRST_VERSION) this.#whole.add(device);
     const write: Write = { device, key, gateway, value, isAcknowledged: false, isReplaced: false };
     this.#writes.push(write);
     note(`shadow: ${device} ${key}=${value ?? ""} at ${gateway}`);
