@@ -256,7 +256,7 @@ test("a setting is tuned within its bounds, and each trial says why it stays or 
     from: 500,
     to: 700,
     isKept: false,
-    why: expect.stringMatching(/gave 85\.\d, beside 65\.\d before/),
+    why: expect.stringMatching(/measured 85\.\d, compared with 65\.\d before/),
   });
 });
 
