@@ -1,5 +1,6 @@
 /**
- * The link through a module with Espressif's ESP-AT firmware, 2.2 or later, at UART0. One command at a time:
+ * The link through a module with Espressif's ESP-AT firmware at UART0. It needs ESP-AT 2.4.0.0 or later on an
+ * ESP32 or ESP32-C3, and 2.2.0.0 or later on an ESP8266. One command at a time:
  *
  *   FLUSH ► RESTART ► NO_ECHO ► NO_STORE ► STATION ► JOIN ► CLOSE ► JOINED ► KEY ► TLS ► ONLINE ◄──────┐
  *     ▲                                               ▲      ▲        └────► TCP ─────────┘ └► ASK ► SEND
