@@ -32,7 +32,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       initContainers:
         - name: first-user
-          image: registry.example.com/tardigrade:0.1.0
+          image: registry.example.com/tardigrade:0.2.0
           command:
             - sh
             - -c
@@ -46,7 +46,7 @@ spec:
             - { name: secret, mountPath: /secret }
       containers:
         - name: gateway
-          image: registry.example.com/tardigrade:0.1.0
+          image: registry.example.com/tardigrade:0.2.0
           securityContext: *confined
           resources:
             requests: { cpu: 100m, memory: 160Mi }
