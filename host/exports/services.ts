@@ -54,7 +54,7 @@ export async function openService({ data, name, policies }: ServiceOptions): Pro
   if (membership === undefined)
     throw new TardigradeError(
       "ARGUMENT",
-      `${data} is not the data folder of a box of a site: name the gateway's, after \`tardi cluster invite\` or \`join\`.`,
+      `${data} is not the data folder of a node of a site. Pass the data folder of a gateway that has run \`tardi cluster invite\` or \`tardi cluster join\`.`,
     );
   const base = { core: openCore(readCoreBytes()), clock: systemClock(), logger: silentLogger };
   const site = await openSite(data, membership, base);

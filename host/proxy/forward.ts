@@ -130,6 +130,6 @@ function record({ meter }: ProxyParts, service: string, { outcome, tookMs }: Res
 }
 
 function noInstance({ settings, instances }: Service): Refusal {
-  const why = instances.length === 0 ? "has no urls, and no box announces it" : "fails and is left alone";
+  const why = instances.length === 0 ? "has no urls, and no node announces it" : "fails and is left alone";
   return { code: "BREAKER_OPEN", message: `The service ${settings.name} ${why}; try again.` };
 }

@@ -105,7 +105,8 @@ export class Mesh implements Relay {
       },
       onClose: (error) => {
         this.#accepted.delete(wire);
-        if (error !== undefined) logger.warn("a box's broker sent what cannot be read", { error });
+        if (error !== undefined)
+          logger.warn("the broker of another node sent data that cannot be read", { error });
       },
     });
     this.#accepted.add(wire);

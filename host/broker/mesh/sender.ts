@@ -108,7 +108,9 @@ export class Sender {
     this.#wire?.tick();
     this.#silentTicks += 1;
     if (this.#silentTicks === AWAY_TICKS) {
-      logger.warn("the broker of a box does not answer; see that it runs, with mqtt.mode embedded", { box });
+      logger.warn("the broker of another node does not answer; check that it runs with mqtt.mode embedded", {
+        box,
+      });
       for (const queued of this.#queue.values()) stopWaiting(queued);
       onAway();
     }
@@ -152,7 +154,7 @@ export class Sender {
     if (frame[0] === "want") for (const topic of frame[1]) this.mark(topic);
     if (this.isUp) return;
     this.isUp = true;
-    logger.info("the broker is linked to that of a box", { box });
+    logger.info("the broker is now linked to the broker of another node", { box });
     this.#pump();
   }
 

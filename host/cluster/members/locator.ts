@@ -98,7 +98,7 @@ export class Locator {
     if (!this.#missing.delete(fingerprint) && address !== member.address) return;
     if (address === this.#whereIs(member) || fingerprint === this.#options.self.fingerprint) return;
     this.#found.set(fingerprint, { recorded: member.address, address });
-    logger.info("a box was found at another address", { box: member.gateway, address });
+    logger.info("a node was found at another address", { box: member.gateway, address });
     onMoved({ fingerprint, address });
   }
 }

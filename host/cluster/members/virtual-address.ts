@@ -77,10 +77,13 @@ async function succeeds(
     return true;
   } catch (error) {
     if (signal?.aborted !== true)
-      logger.error("virtualAddress.hook failed, so this box does not hold the address; try it by hand", {
-        event,
-        error: String(error),
-      });
+      logger.error(
+        "virtualAddress.hook failed, so this node does not hold the address; run the hook by hand",
+        {
+          event,
+          error: String(error),
+        },
+      );
     return false;
   }
 }

@@ -336,7 +336,7 @@ export class Copies implements Cover {
         if (isTardigradeError(error) && error.code === "QUEUE_FULL") return;
         this.#parts.monitor.report("LOG_CORRUPT", {
           component: "copies",
-          message: `What ${peer.gateway} sent is no record: ${error instanceof Error ? error.message : error}`,
+          message: `Node ${peer.gateway} sent a log record that cannot be read: ${error instanceof Error ? error.message : error}`,
         });
         return;
       }
@@ -413,7 +413,7 @@ export class Copies implements Cover {
     monitor.raise(ALERT, {
       code: "ONE_COPY",
       message:
-        "No other gateway of the site keeps copies now: what devices say is on this disk alone. Look after the others.",
+        "No other node keeps a replica now, so new readings are stored only on this node's disk. Check the other nodes and the network.",
     });
     appender.covered();
     this.#mirrors.look();

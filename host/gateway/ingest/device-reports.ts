@@ -6,7 +6,7 @@ import type { Gap } from "./record.ts";
 import { chipIdOf, isOtherBoard, type Session } from "./session.ts";
 
 export function driftReport(device: string, aheadMs: number): Report {
-  const message = `${device} stamps ${aheadMs} ms ahead of this gateway's clock; its messages are kept, its stamps do not count. Was the gateway's clock set back, or did the device come from another gateway, time mends it; else restart the device, which then asks for the time.`;
+  const message = `The timestamps of ${device} are ${aheadMs} ms ahead of this gateway's clock. The gateway stores its messages but ignores those timestamps. If the gateway's clock was set back, or the device came from another gateway, this ends by itself. Otherwise, restart the device so that it asks for the time again.`;
   return { component: "ingest", device, message, context: { aheadMs } };
 }
 
@@ -22,9 +22,9 @@ export function replacedReport(
 ): readonly [code: ErrorCode, device: string, message: string] {
   const { device, chipId, helloBoot } = session;
   if (isOtherBoard(session, hello)) {
-    const message = `Another board is ${device} now: chip ${chipIdOf(hello)} after ${chipId}. The name's history goes on with it.`;
+    const message = `A different board now uses the name ${device}: chip ${chipIdOf(hello)} replaced chip ${chipId}. Its readings are added to the same history.`;
     return ["BOARD_REPLACED", device, message];
   }
-  const message = `${device} counts boots anew (${hello.boot} after ${helloBoot}); it is taken as a new device.`;
+  const message = `The boot counter of ${device} went back from ${helloBoot} to ${hello.boot}, probably because its flash was erased. The gateway treats it as a new device.`;
   return ["BOOT_STALE", device, message];
 }

@@ -77,7 +77,7 @@ export class Ingest {
   receive(device: string, payload: Uint8Array): void {
     this.#lookAtSleep();
     if (payload.length > LIMITS.MESSAGE_BYTES_MAX) {
-      const message = `${device} sent ${payload.length} bytes; a message has at most ${LIMITS.MESSAGE_BYTES_MAX}.`;
+      const message = `${device} sent ${payload.length} bytes, but the limit for one message is ${LIMITS.MESSAGE_BYTES_MAX}.`;
       return this.#refuse("PAYLOAD_OVERSIZE", device, message);
     }
     const decoded = decodeMessage(payload);
@@ -93,7 +93,7 @@ export class Ingest {
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
     if (isTaken(message, "greeting")) return this.#hello(device, message, payload);
-    this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway sends.`);
+    this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway may send.`);
   }
 
   /** The wall clock was set: devices are told at their next acknowledgement. */
@@ -162,7 +162,7 @@ export class Ingest {
         this.#report(
           "BOOT_STALE",
           device,
-          `${device} sent a message of boot ${message.boot}, which is over.`,
+          `${device} sent a message from an earlier boot (${message.boot}), which has already ended.`,
         );
         return this.#duplicate(session, message);
       case "overlap":
@@ -176,7 +176,7 @@ export class Ingest {
         this.#report("SESSION_UNKNOWN", device, `${device} sent a message before its hello.`);
         return this.#requests.hello(session, "SESSION_UNKNOWN");
       case "invalid":
-        this.#refuse("CBOR_RANGE", device, `${device} sent sequence numbers that make no sense.`);
+        this.#refuse("CBOR_RANGE", device, `${device} sent a message with invalid sequence numbers.`);
     }
   }
 
@@ -224,7 +224,7 @@ export class Ingest {
     this.#report(
       "MESSAGE_KIND",
       session.device,
-      `${session.device} sent a message of kind ${message.number} that this version does not understand; it is stored as it came. Update the gateway.`,
+      `${session.device} sent a message of kind ${message.number} that this version does not understand. The message is stored unchanged. Update the gateway.`,
     );
   }
 
@@ -240,7 +240,7 @@ export class Ingest {
     this.#report(
       "DROP_OVERLAP",
       device,
-      `${device} dropped ${drop.from} to ${drop.seq} of boot ${drop.boot}, of which those before ${from} are stored.`,
+      `${device} dropped messages ${drop.from} to ${drop.seq} of boot ${drop.boot}. The gateway had already stored those before ${from}.`,
     );
     const gap = { boot: drop.boot, from, toBoot: drop.boot, to: drop.seq, reason: "drop-overlap" } as const;
     if (this.#append(session, { type: "gap", gap })) advance(session, drop);
@@ -310,7 +310,7 @@ export class Ingest {
     const copied = isCurrent ? undefined : known;
     session = copied?.session ?? session;
     if (session === undefined && this.#held() >= this.#options.devicesMax) {
-      const message = `${device} is one too many: the gateway holds ${this.#options.devicesMax} devices.`;
+      const message = `${device} was refused, because the gateway already has its maximum of ${this.#options.devicesMax} devices. Remove devices that you no longer use.`;
       this.#refuse("DEVICE_LIMIT", device, message);
       return this.#welcome(newSession(device), hello, "DEVICE_LIMIT");
     }
@@ -321,7 +321,7 @@ export class Ingest {
     const shared = { wallMs, ...(known && { silentMs: known.silentMs }), ...copied };
     const verdict = judgeHello(session, hello, this.#options.isShared() ? shared : undefined);
     if (verdict.kind === "refuse") {
-      const message = `${device} speaks protocol ${hello.major}.${hello.minor}; update the older side.`;
+      const message = `${device} uses protocol version ${hello.major}.${hello.minor}, which this gateway does not support. Update the device or the gateway, whichever is older.`;
       this.#refuse("PROTOCOL_VERSION", device, message);
       return this.#welcome(session, hello, "PROTOCOL_VERSION");
     }
@@ -388,7 +388,7 @@ export class Ingest {
       this.#refuse(
         "DEVICE_LIMIT",
         device,
-        `${device} is one too many: the gateway holds ${devicesMax} devices.`,
+        `${device} was refused, because the gateway already has its maximum of ${devicesMax} devices. Remove devices that you no longer use.`,
       );
       return this.#welcome(newSession(device), hello, "DEVICE_LIMIT");
     }

@@ -160,7 +160,10 @@ export class LogAppender {
 
   #mustHaveRoom(): void {
     if (this.hold || this.#tail.length + this.#uncovered.length >= ENTRIES_MAX)
-      throw new TardigradeError("QUEUE_FULL", "The log's readers or its disk are behind; try again soon.");
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        "The gateway cannot write or process its log fast enough. Try again soon.",
+      );
   }
 
   #append(

@@ -298,7 +298,7 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
   if (bytes[0] !== RECORD_VERSION && bytes[0] !== COPY_VERSION) {
     throw new TardigradeError(
       "FORMAT_VERSION",
-      `A log record has version ${bytes[0]}, this program reads ${RECORD_VERSION} and ${COPY_VERSION}; start the version that wrote it.`,
+      `A log record has version ${bytes[0]}, but this program reads only versions ${RECORD_VERSION} and ${COPY_VERSION}. Start the version of Tardigrade that wrote it.`,
     );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -313,7 +313,7 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
   } catch (cause) {
     throw new TardigradeError(
       "LOG_CORRUPT",
-      "A record of the log does not parse although its checksum holds; report it with the log.",
+      "A log record cannot be read although its checksum is correct. Report this as a bug, and include the log.",
       { cause, context: { component: "record", type: bytes[1] } },
     );
   }

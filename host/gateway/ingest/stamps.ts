@@ -110,7 +110,7 @@ export class DurableStamps implements Stamps {
     }
     throw new TardigradeError(
       "QUEUE_FULL",
-      "The bound of the gateway's stamps is not on disk yet; try again soon.",
+      "The gateway has not yet saved the state of its clock to disk. Try again soon.",
     );
   }
 
@@ -247,7 +247,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
     if (view.getUint32(4, true) !== VERSION) {
       throw new TardigradeError(
         "FORMAT_VERSION",
-        `${PATH} was written by another version; start the version that wrote it, or remove the file and let stamps begin at the wall clock.`,
+        `${PATH} was written by another version of Tardigrade. Start that version, or remove the file so that timestamps start again from the system clock.`,
         { context: { component: "stamps", version: view.getUint32(4, true) } },
       );
     }
@@ -265,7 +265,11 @@ export function wallStampClock(clock: Clock, floor = 0n): StampClock {
   return {
     tick: () => {
       const stamp = higher(last + 1n, wallStamp());
-      if (stamp > bound) throw new TardigradeError("CLOCK_DRIFT", "The persisted bound is reached.");
+      if (stamp > bound)
+        throw new TardigradeError(
+          "CLOCK_DRIFT",
+          "The timestamp is beyond the limit that the gateway has saved to disk.",
+        );
       last = stamp;
       return stamp;
     },

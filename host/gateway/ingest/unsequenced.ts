@@ -40,7 +40,7 @@ const HANDLERS: Handlers = {
   },
   shadow: ({ reported, monitor }, device, { role, version, entries }) => {
     if (role !== 1) {
-      const message = `${device} sent a desired shadow; only a gateway does.`;
+      const message = `${device} sent a desired state, which only a gateway may send.`;
       monitor.report("SHADOW_INVALID", { component: "ingest", device, message });
       return false;
     }

@@ -23,7 +23,7 @@ export function appliedEnd(state: StateStore): number {
 export function foreignState(cause: unknown): TardigradeError {
   return new TardigradeError(
     "STATE_CORRUPT",
-    "The state store holds what no gateway wrote; remove its file, it is rebuilt from the log.",
+    "The state store contains data that the gateway cannot read. Remove its file, and the gateway rebuilds it from the log.",
     { cause },
   );
 }

@@ -67,7 +67,7 @@ export class Histograms {
     const { histogramMetric, histogram: bytes } = message;
     if (bytes === undefined && histogramMetric === undefined) return undefined;
     if (bytes === undefined || histogramMetric === undefined)
-      return "A histogram and its metric go together.";
+      return "A histogram and its metric must be given together.";
     let added: HistogramParts;
     try {
       added = coarsened(readHistogram(bytes), KEPT_BITS);

@@ -12,7 +12,16 @@ const SENDERS_MAX = 32;
 const OTHERS = "other senders";
 /** An alert ends when nothing of its sender was discarded for this long. */
 export const DISCARD_ALERT_MS = 3_600_000;
+/**
+ * A plugin that keeps failing gets an alert of its own, which lists its discards. They wait for that alert,
+ * and end with it.
+ */
+const OF_PLUGIN = { waitMs: 30_000, alertMs: 300_000 };
+const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
+
+/** Returns the plugin, as "plugin NAME", whose failure caused the discards of the condition `id`. */
+export const failedPluginOf = (id: string): string | undefined => /^discarded by (plugin \S+) /.exec(id)?.[1];
 
 export interface Discard {
   /** The device, or the topic of a message that could not be traced to one. */
@@ -21,10 +30,15 @@ export interface Discard {
   readonly unit: "reading" | "message";
   /** Whole sentences that name the cause and the remedy. */
   readonly reason: string;
+  /** The plugin that failed to decode the message, as "plugin NAME". */
+  readonly plugin?: string | undefined;
 }
 
 interface Tally {
+  readonly name: string;
   readonly device: string | undefined;
+  readonly times: typeof OF_PLUGIN;
+  readonly firstMs: number;
   readonly counts: { reading: number; message: number };
   reason: string;
   lastMs: number;
@@ -41,12 +55,16 @@ export class Discards {
     this.#monitor = monitor;
   }
 
-  add({ sender, count, unit, reason }: Discard): void {
+  add({ sender, count, unit, reason, plugin }: Discard): void {
     const own = "device" in sender ? sender.device : `the topic ${JSON.stringify(sender.topic.slice(0, 80))}`;
-    const name = this.#tallies.has(own) || this.#tallies.size < SENDERS_MAX ? own : OTHERS;
+    const idOf = (name: string): string => `discarded ${plugin === undefined ? "" : `by ${plugin} `}${name}`;
+    const name = this.#tallies.has(idOf(own)) || this.#tallies.size < SENDERS_MAX ? own : OTHERS;
     const device = "device" in sender && name === own ? sender.device : undefined;
-    const tally = this.#tallies.get(name) ?? {
+    const tally = this.#tallies.get(idOf(name)) ?? {
+      name,
       device,
+      times: plugin === undefined ? OF_GATEWAY : OF_PLUGIN,
+      firstMs: this.#clock.monotonicMs(),
       counts: { reading: 0, message: 0 },
       reason,
       lastMs: 0,
@@ -54,7 +72,7 @@ export class Discards {
     tally.counts[unit] += count;
     tally.reason = name === own ? reason : `The last came from ${own}. ${reason}`;
     tally.lastMs = this.#clock.monotonicMs();
-    this.#tallies.set(name, tally);
+    this.#tallies.set(idOf(name), tally);
     this.#stop ??= every(TICK_MS, this.#clock, () => this.#tick());
   }
 
@@ -64,10 +82,10 @@ export class Discards {
 
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [name, { device, counts, reason, lastMs }] of this.#tallies) {
-      const id = `discarded ${name}`;
-      if (nowMs - lastMs > DISCARD_ALERT_MS) {
-        this.#tallies.delete(name);
+    for (const [id, { name, device, times, counts, reason, firstMs, lastMs }] of this.#tallies) {
+      if (nowMs - firstMs < times.waitMs) continue;
+      if (nowMs - lastMs > times.alertMs) {
+        this.#tallies.delete(id);
         this.#monitor.clear(id);
         continue;
       }

@@ -85,7 +85,9 @@ describe("up", () => {
     expect(drift()?.last[0]).toMatchObject({
       device: "pot",
       context: { aheadMs: 20_000 },
-      message: expect.stringMatching(/^pot stamps 20000 ms ahead .* messages are kept.*restart the device/),
+      message: expect.stringMatching(
+        /^The timestamps of pot are 20000 ms ahead .* stores its messages.*restart the device/,
+      ),
     });
     // The same again: stored once, counted once.
     device.raw({

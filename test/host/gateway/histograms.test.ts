@@ -202,7 +202,7 @@ describe("bounds and state", () => {
     expect(histograms.ofDevice("one")).toMatchObject([{ count: 5, perSecond: 2 }]);
     expect(histograms.apply(row, report(4_000_000, []), { offset: 4 })).toBeUndefined();
     const { histogramMetric: _, ...without } = report(5_000_000, [1]);
-    expect(histograms.apply(row, without, { offset: 5 })).toMatch(/go together/);
+    expect(histograms.apply(row, without, { offset: 5 })).toMatch(/must be given together/);
     expect(histograms.ofDevice("one")).toMatchObject([{ count: 5, lastMs: 3000 }]);
   });
 

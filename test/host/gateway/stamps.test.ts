@@ -141,7 +141,7 @@ describe.each([
     world.clock.setWallMs(world.clock.wallMs() + HOUR_MS);
     expect(() => stamps.next()).toThrow(expect.objectContaining({ code: "QUEUE_FULL" }));
     await world.clock.advance(10);
-    expect(() => stamps.next()).toThrow(/not on disk yet/);
+    expect(() => stamps.next()).toThrow(/not yet saved the state of its clock/);
     await world.clock.advance(30);
     expect(ms(stamps.next())).toBe(world.clock.wallMs());
   });

@@ -70,7 +70,7 @@ test("a POST crosses to the box whose service lives, and tells who called", asyn
     await box(barn, [live.url]),
   ];
   dead.close();
-  expect((await ask(door, "/")).text).toContain("no box announces it");
+  expect((await ask(door, "/")).text).toContain("no node announces it");
   door.table.found(new Map([["it", sidecars]]));
   for (const body of ["a", "b"])
     expect((await ask(door, "/x", { method: "POST", body })).text).toBe("served");

@@ -41,5 +41,5 @@ assert.match(
   /^reading .* from one of \[ 'https:.*:7400' \]/s,
 );
 sidecar.kill("SIGKILL");
-await step("barn is forgotten", async () => (await door("/")).includes("no box announces it"));
+await step("barn is forgotten", async () => (await door("/")).includes("no node announces it"));
 process.exit(0);

@@ -117,8 +117,9 @@ export const KINDS = {
   },
   CLOCK_OFF: {
     severity: "warning",
-    when: "a node's clock differs from the other nodes' clocks by more than a minute",
-    cause: "The node probably cannot reach a time server, so its readings may get wrong timestamps.",
+    when: "a node's clock differs from the other nodes' clocks by more than 5 s (a minute if nodes keep no replicas)",
+    cause:
+      "The node probably cannot reach a time server. If most nodes agree on the time, it uses theirs for its readings.",
     advice: "Check `timedatectl` on that node.",
   },
   CLOCK_DRIFT: {

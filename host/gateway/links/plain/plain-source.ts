@@ -169,7 +169,8 @@ export class PlainSource implements ProxySource {
     else this.#caught(decoder, error);
     const device = isTardigradeError(error) ? error.context?.device : undefined;
     const sender = typeof device === "string" ? { device } : { topic };
-    if (!retain) this.#host.discards.add({ sender, count: 1, unit: "message", reason: message });
+    const plugin = /^(PLUGIN_|BREAKER_OPEN)/.test(code) ? decoder.component : undefined;
+    if (!retain) this.#host.discards.add({ sender, count: 1, unit: "message", reason: message, plugin });
   }
 
   #queueOf(decoder: Decoder): DecodeQueue {

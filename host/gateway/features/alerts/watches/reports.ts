@@ -4,6 +4,7 @@
 import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
 import type { AlertView } from "../../../alert-service.ts";
 import type { Report } from "../../../ports.ts";
+import { failedPluginOf } from "../../../storing/discards.ts";
 import { KINDS } from "../kinds.ts";
 import { type Finding, nameOf } from "./findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
@@ -13,7 +14,7 @@ const AGAIN_MS = 30_000;
 /** A run of errors is over after so long without one. */
 const RUN_MS = 5 * MINUTE_MS;
 const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
-/** Conditions that name a device are those of its port. */
+/** Conditions that name a device are about its port, except those about discarded readings. */
 const OF_PORT = {
   cause: "The cable is unplugged, the board is off, or another program is using the port.",
   advice: "Check the cable; `tardi ports` lists what is plugged in.",
@@ -53,10 +54,12 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const message = whole.slice(0, MESSAGE_CHARS_MAX);
     const [summary = "", ...rest] = message.split(/\.(?: |$)/);
     const advice = rest.join(". ").trim() || (code in KINDS ? "" : ERRORS[code as ErrorCode].help);
+    const plugin = failedPluginOf(id);
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
-      ...(device && { device, ...OF_PORT }),
+      ...(device && { device, ...(code !== "READINGS_DISCARDED" && OF_PORT) }),
+      ...(plugin !== undefined && { follows: [findings.own(plugin)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     };
     if (isOfSite) findings.ofSite(id, finding);
