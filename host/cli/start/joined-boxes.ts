@@ -2,8 +2,9 @@
  * Gateways with a broker each, made a site by the commands that a user runs: `cluster invite`, `join`, and
  * `remove` for one that lost its disk. All of it stays on loopback.
  */
-import { execFile } from "node:child_process";
-import { promisify } from "node:util";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { votersOf } from "../../cluster/members/voters.ts";
 import type { Clock } from "../../io/seams.ts";
@@ -56,5 +57,9 @@ function placeOf({ name, memberPort }: LocalBox): string[] {
 
 async function cluster({ folder }: LocalBox, args: readonly string[]): Promise<string> {
   const command = [process.argv[1] as string, "cluster", ...args];
-  return (await promisify(execFile)(process.execPath, command, { cwd: folder })).stdout;
+  // The command gets a process group of its own, so that it finishes when the user presses Ctrl-C.
+  const child = spawn(process.execPath, command, { cwd: folder, detached: true, windowsHide: true });
+  const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "close")]);
+  if (child.exitCode === 0) return output;
+  throw new TardigradeError("INTERNAL", `\`tardi cluster ${args[0]}\` failed in ${folder}: ${errors.trim()}`);
 }
