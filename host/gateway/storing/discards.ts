@@ -16,7 +16,7 @@ export const DISCARD_ALERT_MS = 3_600_000;
  * A plugin that keeps failing gets an alert of its own, which lists its discards. They wait for that alert,
  * and end with it.
  */
-const OF_PLUGIN = { waitMs: 30_000, alertMs: 300_000 };
+const OF_PLUGIN = { waitMs: 180_000, alertMs: 300_000 };
 const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
 

@@ -207,7 +207,7 @@ export const FAULTS: readonly DrillFault[] = [
   fault(
     "clock off",
     "CLOCK_OFF",
-    "cellar is 10 min behind",
+    "cellar is about 10 minutes behind",
     [5, 5],
     lasting(({ boxes }, is) => boxes.cellar.clock.jumpWall(is ? -600_000 : 600_000)),
   ),
