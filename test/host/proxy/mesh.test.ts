@@ -137,7 +137,7 @@ test("a WebSocket crosses to another box, and brings what follows its caller's e
 });
 
 test("a program is told what is wrong with its folder or its policies", async () => {
-  await expect(openService({ data: ROOT, name: "it" })).rejects.toThrow("not the data folder of a box");
+  await expect(openService({ data: ROOT, name: "it" })).rejects.toThrow("not the data folder of a node");
   await expect(openService({ data: ROOT, name: "it", policies: { attempts: 9 } })).rejects.toThrow(
     "attempts",
   );
