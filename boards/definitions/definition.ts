@@ -103,24 +103,24 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
   const object = (of: Json, key: string): Json => {
     const found = of[key];
     if (typeof found !== "object" || found === null || Array.isArray(found))
-      throw wrong(`"${key}" is no object`);
+      throw wrong(`"${key}" must be an object`);
     return found as Json;
   };
   const number = (of: Json, key: string): number => {
     const found = of[key];
     const parsed = typeof found === "string" && /^0x[0-9a-f]+$/.test(found) ? Number(found) : found;
     if (typeof parsed !== "number" || !Number.isSafeInteger(parsed) || parsed < 0)
-      throw wrong(`"${key}" is no whole number`);
+      throw wrong(`"${key}" must be a whole number, 0 or more`);
     return parsed;
   };
   const list = (of: Json, key: string): readonly Json[] => {
     const found = of[key];
-    if (!Array.isArray(found)) throw wrong(`"${key}" is no list`);
+    if (!Array.isArray(found)) throw wrong(`"${key}" must be a list`);
     return found as readonly Json[];
   };
   const text = (of: Json, key: string): string => {
     const found = of[key];
-    if (typeof found !== "string" || found === "") throw wrong(`"${key}" is no text`);
+    if (typeof found !== "string" || found === "") throw wrong(`"${key}" must be a string that is not empty`);
     return found;
   };
   const area = (of: Json): FlashRegion => ({ offset: number(of, "offset"), bytes: number(of, "bytes") });
@@ -139,11 +139,11 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     retainedBytes: number(top, "retainedBytes"),
   };
   if (common.retainedBytes < 4096 || common.retainedBytes % 8 !== 0)
-    throw wrong(`"retainedBytes" must be a multiple of 8 from 4096 on`);
+    throw wrong(`"retainedBytes" must be a multiple of 8, and at least 4096`);
   const kind = text(top, "kind");
   if (kind === "virtual") return { ...common, kind };
   if (kind === "hosted") return { ...common, kind, journalBytes: number(top, "journalBytes") };
-  if (kind !== "native") throw wrong(`"kind" is virtual, hosted or native, not "${kind}"`);
+  if (kind !== "native") throw wrong(`"kind" must be virtual, hosted or native, not "${kind}"`);
   const flash = object(top, "flash");
   const ram = object(top, "ram");
   const definition: NativeDefinition = {
@@ -192,13 +192,14 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     ...(wifi ? [wifi] : []),
   ];
   if (inFlash.some(({ offset, bytes }) => offset % SECTOR !== 0 || bytes % SECTOR !== 0 || bytes === 0))
-    throw wrong(`flash areas begin and end at multiples of ${SECTOR}`);
-  if (overlap(inFlash, definition.flash.bytes)) throw wrong("flash areas overlap, or leave the flash");
+    throw wrong(`flash areas must begin and end at multiples of ${SECTOR}`);
+  if (overlap(inFlash, definition.flash.bytes))
+    throw wrong("flash areas overlap, or extend beyond the flash");
   if (overlap([definition.ram.base, definition.ram.app], definition.ram.bytes))
-    throw wrong("RAM areas overlap, or leave the RAM");
-  if (journal.bytes < 2 * SECTOR) throw wrong("a journal takes two sectors at least");
+    throw wrong("RAM areas overlap, or extend beyond the RAM");
+  if (journal.bytes < 2 * SECTOR) throw wrong("the journal needs at least two sectors");
   if (definition.stackReserveBytes >= definition.stackBytes)
-    throw wrong("nothing of the stack is left to the app");
+    throw wrong("no stack space is left for the app");
   return definition;
 }
 

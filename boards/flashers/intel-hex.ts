@@ -49,11 +49,11 @@ export function parseIntelHex(text: string, bytes: number): Uint8Array<ArrayBuff
 }
 
 function recordOf(line: string, number: number): Uint8Array {
-  if (!/^:(?:[0-9a-fA-F]{2}){5,260}$/.test(line)) throw wrong(number, "is no record");
+  if (!/^:(?:[0-9a-fA-F]{2}){5,260}$/.test(line)) throw wrong(number, "is not a valid record");
   const record = Uint8Array.from({ length: (line.length - 1) / 2 }, (_, at) =>
     Number.parseInt(line.slice(1 + at * 2, 3 + at * 2), 16),
   );
-  if (record.length !== (record[0] as number) + 5) throw wrong(number, "has another length than it says");
+  if (record.length !== (record[0] as number) + 5) throw wrong(number, "does not match its length field");
   if ((record.reduce((sum, byte) => sum + byte, 0) & 0xff) !== 0) throw wrong(number, "has a wrong checksum");
   return record;
 }

@@ -43,11 +43,11 @@ export function parseManifest(value: unknown, file: string): Manifest {
   if (typeof value !== "object" || value === null || Array.isArray(value)) throw wrong("must be an object");
   const fields = value as Record<string, unknown>;
   for (const key of Object.keys(fields)) {
-    if (!KEYS.includes(key)) throw wrong(`"${key}" is no key of a manifest; the keys are ${KEYS.join(", ")}`);
+    if (!KEYS.includes(key)) throw wrong(`"${key}" is not a manifest key; the keys are ${KEYS.join(", ")}`);
   }
   const { name, version, capabilities } = fields;
   if (typeof name !== "string" || !NAME.test(name) || name.length > LIMITS.NAME_BYTES_MAX) {
-    throw wrong(`"name" must be 1 to ${LIMITS.NAME_BYTES_MAX} of a-z, 0-9 and -`);
+    throw wrong(`"name" must be 1 to ${LIMITS.NAME_BYTES_MAX} characters from a-z, 0-9 and -`);
   }
   if (typeof version !== "string" || !VERSION.test(version) || version.length > LIMITS.NAME_BYTES_MAX) {
     throw wrong(`"version" must be like 1.0.0`);
@@ -56,7 +56,7 @@ export function parseManifest(value: unknown, file: string): Manifest {
   for (const capability of capabilities) {
     if (typeof capability !== "string" || !(capability in CAPABILITIES)) {
       throw wrong(
-        `"${String(capability)}" is no capability; they are ${Object.keys(CAPABILITIES).join(", ")}`,
+        `"${String(capability)}" is not a capability; the capabilities are ${Object.keys(CAPABILITIES).join(", ")}`,
       );
     }
   }

@@ -14,7 +14,7 @@ const WORDS: Readonly<Record<TrapKind, string>> = {
   "integer-overflow": "a quotient too large for its type",
   "divide-by-zero": "division by zero",
   "invalid-conversion": "a number that does not fit its integer type",
-  "call-indirect": "a call of something that is no such function",
+  "call-indirect": "an indirect call to a missing function, or to one of the wrong type",
   stack: "stack overflow",
 };
 /** Functions that are named; a recursion has thousands. */

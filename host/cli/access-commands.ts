@@ -26,7 +26,7 @@ import { systemSecrets } from "../io/secrets.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "./access-setup.ts";
 import { auditCommand } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
-import { age, note, print, printJson, table } from "./output.ts";
+import { age, counted, note, print, printJson, table } from "./output.ts";
 import { readMembership } from "./site/membership-file.ts";
 
 const DAY_MS = 86_400_000;
@@ -191,8 +191,8 @@ export function accessShow(options: AccessOptions): void {
     table(
       ["interface", "state", "credentials"],
       [
-        ["HTTP", state("http"), `${users.length} users, ${tokens.length} tokens`],
-        ["MQTT", state("mqtt"), `${users.length} users, ${devices.length} devices`],
+        ["HTTP", state("http"), `${counted(users.length, "user")}, ${counted(tokens.length, "token")}`],
+        ["MQTT", state("mqtt"), `${counted(users.length, "user")}, ${counted(devices.length, "device")}`],
       ],
     ),
   );
@@ -205,8 +205,8 @@ export async function accessOpen(options: AccessOptions): Promise<void> {
   if (users.length + tokens.length + devices.length > 0) {
     throw new TardigradeError(
       "REQUEST_INVALID",
-      `Authentication stays on, because ${users.length} users, ${tokens.length} tokens and ` +
-        `${devices.length} devices can still log in; revoke them first.`,
+      `Authentication stays on, because ${counted(users.length, "user")}, ${counted(tokens.length, "token")} and ` +
+        `${counted(devices.length, "device")} can still log in; revoke them first.`,
     );
   }
   await noteAuthentication(options.data, { http: "off", mqtt: "off" });

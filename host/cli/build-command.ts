@@ -105,7 +105,7 @@ async function buildRaftCommand(
   if (definition.kind !== "native" || definition.port !== "rp2040")
     throw new TardigradeError(
       "BUILD_BOARD",
-      `${definition.title} cannot connect to peer boards, which --raft needs; use --board pico.`,
+      `The board "${definition.name}" cannot connect to peer boards, which --raft needs; use --board pico.`,
     );
   const { buildRaft } = await import("../../boards/toolchain/native/raft-image.ts");
   const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");

@@ -146,7 +146,9 @@ export async function clusterRunCommand(
   endWithStarter();
   tierUpEarly();
   const { id, nodes, data, announce } = options;
-  const line = announce ? undefined : progress(`Node ${id} of cluster ${options.cluster} (${data})`);
+  const line = announce
+    ? undefined
+    : progress(`Node ${id} of cluster ${options.cluster} (${data})`, { isLogging: true });
   const logger = createLogger({ level: options.logLevel, clock: systemClock(), base: { node: id } });
   const running = await openClusterNode({ ...options, logger }).catch((error: unknown) => {
     endWithin(0, 1);

@@ -87,7 +87,9 @@ async function serve(
 ): Promise<number | "again"> {
   const { config, source } = await settings.begin();
   // Whoever wants the announcement says in its own words that it waits.
-  const line = options.announce ? undefined : progress(`Gateway of site ${config.site} (${source})`);
+  const line = options.announce
+    ? undefined
+    : progress(`Gateway of site ${config.site} (${source})`, { isLogging: true });
   const wasAlone = !isMember(config.data);
   // Told to end, a trial is repeated at the next start instead of being held against the version.
   if (settings.isTrying) signal.listen();

@@ -44,8 +44,14 @@ export const yellow = colour(33);
 export const dim = colour(2);
 export const bold = colour(1);
 
-/** A line on standard error that says what takes time; `done` closes it. */
-export function progress(text: string): {
+/**
+ * Shows a line on standard error that says what takes time; `done` closes it. Set `isLogging` if log lines are
+ * written meanwhile. The line is then ended at once, so that no log line is appended to it.
+ */
+export function progress(
+  text: string,
+  { isLogging = false } = {},
+): {
   update(detail: string): void;
   done(detail?: string): void;
   /** Instead of done(), where what follows says it all. */
@@ -53,7 +59,7 @@ export function progress(text: string): {
 } {
   const tty = process.stderr.isTTY;
   const draw = (detail: string) => rewriteLine(`${text}${detail ? ` ${dim(detail)}` : ""}`);
-  if (tty) draw("");
+  if (tty && !isLogging) draw("");
   else toStderr(`${text}\n`);
   return {
     update(detail) {
@@ -67,6 +73,11 @@ export function progress(text: string): {
       if (tty) rewriteLine("");
     },
   };
+}
+
+/** Returns the count with its noun: `1 row`, `2 rows`. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 export function note(text: string): void {

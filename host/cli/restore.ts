@@ -15,7 +15,7 @@ import { baseOfName } from "../store/segment.ts";
 import { readAccess } from "./access-setup.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
 import { RESTORING, setMark } from "./folder-marks.ts";
-import { note, print, printJson, progress } from "./output.ts";
+import { counted, note, print, printJson, progress } from "./output.ts";
 import { keepPrivate } from "./private-files.ts";
 import { takeNewerCredentials } from "./service/backup-credentials.ts";
 
@@ -56,7 +56,10 @@ export async function restoreCommand(backup: string, data: string, json: boolean
   await rm(work, { recursive: true });
   line?.done();
   if (json) printJson({ data: resolve(data) });
-  else print(`${data} is restored. Start the gateway on it with \`tardi gateway run\`.`);
+  else
+    print(
+      `The backup is restored into the folder "${data}". Start the gateway on it with \`tardi gateway run\`.`,
+    );
   if (hasNewerCredentials)
     note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
   else warnOfCredentials(data);
@@ -141,8 +144,8 @@ function warnOfCredentials(data: string): void {
   const { users = [], tokens = [], devices = [] } = readAccess(data) ?? {};
   if (users.length + tokens.length + devices.length === 0) return;
   note(
-    `The backup contains the credentials from when it was made: ${users.length} users, ` +
-      `${tokens.length} tokens and ${devices.length} devices. If you have revoked one since, revoke it ` +
+    `The backup contains the credentials from when it was made: ${counted(users.length, "user")}, ` +
+      `${counted(tokens.length, "token")} and ${counted(devices.length, "device")}. If you have revoked one since, revoke it ` +
       "again before you start the gateway. A folder that joins a site gets the site's credentials " +
       "instead.",
   );

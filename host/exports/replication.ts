@@ -183,7 +183,7 @@ async function open<Member extends { close(): Promise<void> }>(
       meter: {
         count: (_, labels) => {
           if (labels?.code === "CLUSTER_FOREIGN")
-            tellOnce("CLUSTER_FOREIGN", `Another member has other options than this one: ${group}.`);
+            tellOnce("CLUSTER_FOREIGN", `Another member has different options from this one: ${group}.`);
         },
         gauge: () => undefined,
         duration: () => undefined,

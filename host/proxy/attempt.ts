@@ -33,7 +33,7 @@ export interface AttemptOptions {
   readonly isDropped: (status: number, headers: IncomingHttpHeaders) => boolean;
 }
 
-const GIVEN_UP = new Error("the proxy gave the request up");
+const GIVEN_UP = new Error("the proxy cancelled the request");
 
 /** Whether a status says that the instance cannot serve, and not that this one request went wrong. */
 export function isUnavailable(status: number): boolean {
@@ -123,7 +123,7 @@ class Attempt implements Dispatcher.DispatchHandler {
     if (instance.fingerprint !== undefined && headers[UNSENT_HEADER] && isHeld(exchange))
       exchange.isSent = this.#wasSent;
     if (exchange.method !== "HEAD" && Number(headers["content-length"]) > this.#bytesLeft)
-      this.#fail("CONNECTION_FAILED", "sends more than its answerKbMax");
+      this.#fail("CONNECTION_FAILED", "sent a response that is larger than its answerKbMax");
     else if (status >= 500 && isDropped(status, headers))
       this.#fail("CONNECTION_FAILED", `answered ${status}`);
     else {
@@ -140,7 +140,8 @@ class Attempt implements Dispatcher.DispatchHandler {
     const { exchange, settings } = this.#options;
     const { response } = exchange;
     this.#bytesLeft -= chunk.length;
-    if (this.#bytesLeft < 0) this.#fail("CONNECTION_FAILED", "sends more than its answerKbMax");
+    if (this.#bytesLeft < 0)
+      this.#fail("CONNECTION_FAILED", "sent a response that is larger than its answerKbMax");
     else if (response?.write(chunk) === false && !controller.paused) {
       controller.pause();
       this.#awaitCaller(settings.idleMs);

@@ -130,6 +130,9 @@ function record({ meter }: ProxyParts, service: string, { outcome, tookMs }: Res
 }
 
 function noInstance({ settings, instances }: Service): Refusal {
-  const why = instances.length === 0 ? "has no urls, and no node announces it" : "fails and is left alone";
+  const why =
+    instances.length === 0
+      ? "has no urls, and no node announces it"
+      : "keeps failing, so the proxy has paused requests to it";
   return { code: "BREAKER_OPEN", message: `The service ${settings.name} ${why}; try again.` };
 }

@@ -166,7 +166,7 @@ export class Route {
     if (reason === undefined || this.takenBack !== undefined) return;
     this.#verdicts.set(key, reason);
     this.#parts.meter.count(TAKEN_BACK, { service });
-    this.#parts.logger.warn("a canary is taken back", { service, path: this.settings.path, reason });
+    this.#parts.logger.warn("a canary was rolled back", { service, path: this.settings.path, reason });
   }
 
   #percent(): number {

@@ -108,7 +108,8 @@ export class Service {
     });
     const breaker = createCircuitBreaker(this.#parts, { consecutiveFailures: failures, openMs });
     breaker.on("stateChange", ({ from, to }) => {
-      if (from === "closed") logger.warn("an instance fails and is left alone", { service: name, url });
+      if (from === "closed")
+        logger.warn("an instance keeps failing, so requests to it are paused", { service: name, url });
       if (to === "closed") logger.info("an instance answers again", { service: name, url });
     });
     return { ...address, pool, breaker, inFlight: 0 };

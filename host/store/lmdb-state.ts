@@ -220,15 +220,19 @@ async function failureOf(error: unknown): Promise<TardigradeError> {
   const commitError = (error as { commitError?: Promise<unknown> }).commitError;
   const cause = (await Promise.resolve(commitError).catch((reason: unknown) => reason)) ?? error;
   if (FULL.includes((cause as { code?: number }).code ?? 0)) return full(cause);
-  return new TardigradeError("DISK_IO", `The state cannot be written: ${(cause as Error).message}`, {
+  return new TardigradeError("DISK_IO", `The state database cannot be written: ${(cause as Error).message}`, {
     ...{ cause, context: COMMIT },
   });
 }
 
 function full(cause?: unknown): TardigradeError {
-  return new TardigradeError("DISK_FULL", "The state cannot be written, the disk is full; free space.", {
-    ...{ cause, context: COMMIT },
-  });
+  return new TardigradeError(
+    "DISK_FULL",
+    "The state database cannot be written because the disk is full. Free some disk space.",
+    {
+      ...{ cause, context: COMMIT },
+    },
+  );
 }
 
 function compareBytes(a: Uint8Array, b: Uint8Array): number {

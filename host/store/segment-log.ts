@@ -42,7 +42,7 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<Segmen
       const names = segmentNames(await disk.list(folder));
       recovered = await recover(disk, folder, { names, syncedEnd, onDamage });
     }
-    if (recovered === undefined) throw new Error("a segment that was just made is gone");
+    if (recovered === undefined) throw new Error("a log segment disappeared right after it was created");
     const log = new LogWriter(options, recovered, lock);
     if (recovered.tornBytes > 0) {
       options.meter?.count("log_torn_bytes", {}, recovered.tornBytes);

@@ -71,12 +71,12 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array<ArrayBuff
 
 /** Reads a header; throws LOG_CORRUPT, or FORMAT_VERSION for a whole header of another format. */
 export function decodeSegmentHeader(bytes: Uint8Array, name: string): SegmentHeader {
-  if (bytes.length < SEGMENT_HEADER_BYTES) throw corrupt(name, 0, "its header is truncated");
+  if (bytes.length < SEGMENT_HEADER_BYTES) throw corrupt(name, 0, "the file's header is truncated");
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== SEGMENT_MAGIC)
-    throw corrupt(name, 0, "it does not begin with a segment header");
+    throw corrupt(name, 0, "the file does not begin with a segment header");
   if (view.getUint32(28, true) !== crc32(bytes.subarray(0, 28)))
-    throw corrupt(name, 0, "its header is damaged");
+    throw corrupt(name, 0, "the checksum of the file's header does not match");
   const format = view.getUint32(4, true);
   if (format !== SEGMENT_FORMAT) {
     throw new TardigradeError(

@@ -58,7 +58,7 @@ export class SpareSegment {
     this.prepare(header);
     const prepared = this.#prepared as Prepared;
     if (prepared.header.base !== header.base)
-      throw new Error(`the spare was prepared for offset ${prepared.header.base}`);
+      throw new Error(`the spare log segment was prepared for offset ${prepared.header.base}`);
     const file = await prepared.file;
     this.#prepared = undefined;
     return file;

@@ -61,7 +61,10 @@ export class Journal<T extends { readonly deadlineMs: number }> {
           : this.#store.get(`${this.#name}/${key}`),
       isPassing,
     );
-    if (stored === undefined) throw new RangeError(`The record ${key} has ended and was removed meanwhile.`);
+    if (stored === undefined)
+      throw new RangeError(
+        `Cannot update the journal record ${key}: its transaction has already finished, and the record was deleted.`,
+      );
     return stored === json ? next : JSON.parse(stored);
   }
 

@@ -281,11 +281,11 @@ describe("manifest", () => {
   const good = { name: "a", version: "1.0.0", capabilities: ["log"] };
   test.each([
     [[], /an object/],
-    [{ ...good, extra: 1 }, /"extra" is no key.*name, version, capabilities/],
+    [{ ...good, extra: 1 }, /"extra" is not a manifest key.*name, version, capabilities/],
     [{ ...good, name: "A b" }, /"name" must be/],
     [{ ...good, version: "one" }, /like 1\.0\.0/],
     [{ ...good, capabilities: "log" }, /must be a list/],
-    [{ ...good, capabilities: ["fly"] }, /"fly" is no capability; they are telemetry/],
+    [{ ...good, capabilities: ["fly"] }, /"fly" is not a capability; the capabilities are telemetry/],
   ])("%j is refused", (value, words) => {
     expect(() => parseManifest(value, "app.json")).toThrow(refused("BUILD_MANIFEST", words));
   });

@@ -210,7 +210,10 @@ test("each box finds the line of the box that heard a device, and a device's lin
     await expect
       .poll(() => search(port, "type=gateway&level=warning&device=valve-0&text=cbor_type"), POLL)
       .toMatchObject([
-        { name: expect.stringMatching(/^(attic|barn)$/), text: expect.stringContaining("is no message") },
+        {
+          name: expect.stringMatching(/^(attic|barn)$/),
+          text: expect.stringContaining("is not a valid message"),
+        },
       ]);
     expect(await search(port, `text=${traceId}`)).toMatchObject([{ text: "valve stuck", trace: traceId }]);
   }

@@ -131,7 +131,7 @@ export function installCore(chip: RP2040, violations: Violations): (address: num
     known = from;
     exceptionEntry(number);
     known = undefined;
-    if (!(core.PC & THUMB)) report(`vector ${number} is no Thumb address`, from, core.PC);
+    if (!(core.PC & THUMB)) report(`vector ${number} is not a Thumb address`, from, core.PC);
     core.PC = (core.PC & ~THUMB) >>> 0;
   };
 

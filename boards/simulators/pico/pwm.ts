@@ -245,7 +245,10 @@ export class Pwm {
   }
   #write(slice: number, register: number, value: number): void {
     if (register === CSR && value & ~CSR_MODELLED)
-      this.#violations.report("unmodelled", "PWM counting by an input, or a phase step");
+      this.#violations.report(
+        "unmodelled",
+        "the emulator does not support PWM that counts on an input pin, or PWM phase advance and retard",
+      );
     this.registers.set(slice * SLICE_BYTES + register, value);
   }
 }

@@ -198,7 +198,10 @@ export class Xip {
   #check(): void {
     const divider = this.ssi.get(BAUDR);
     if (!this.#reads) {
-      this.#violations.report("unmodelled", "SSI set up for another read than 03h, 24 bits, 32-bit frames");
+      this.#violations.report(
+        "unmodelled",
+        "the emulator supports only SSI reads with command 03h, 24-bit addresses and 32-bit frames",
+      );
     } else if (divider < 2 || divider % 2 !== 0)
       this.#violations.report("xip", `SSI BAUDR ${divider} is not an even divider`);
     else if (this.#systemHz() / divider > READ_HZ_MAX)

@@ -25,7 +25,10 @@ export function publicKeyPem(publicKey: string): string {
 }
 
 export function signingKey(pem: string, shown = "That"): SigningKey {
-  const key = parsed(() => createPrivateKey(pem), `${shown} is no private Ed25519 key without a passphrase`);
+  const key = parsed(
+    () => createPrivateKey(pem),
+    `${shown} is not a private Ed25519 key without a passphrase`,
+  );
   return { publicKey: digitsOf(key), sign: (bytes) => sign(null, bytes, key) };
 }
 
@@ -40,7 +43,7 @@ export function readPublicKey(pathOrDigits: string): string {
 
 export function readPublicKeyFile(path: string): string {
   const pem = keyText(path);
-  return digitsOf(parsed(() => createPublicKey(pem), `${path} is no Ed25519 key`));
+  return digitsOf(parsed(() => createPublicKey(pem), `${path} is not an Ed25519 key`));
 }
 
 export function isSignedBy(

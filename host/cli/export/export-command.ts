@@ -9,7 +9,7 @@ import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { type HistoryQuery, TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries, type Series } from "../../store/history/series.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
-import { print, printJson, progress } from "../output.ts";
+import { counted, print, printJson, progress } from "../output.ts";
 import { DATABASE, guardReading } from "../state-setup.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
 import type * as tasks from "./export-tasks.ts";
@@ -42,7 +42,7 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
     yield TEXT_FORMATS[format].header(resolution);
     for await (const page of pagesOf(queries, { path, resolution, format }, threads)) {
       rows += page.rows;
-      line?.update(`${rows} rows`);
+      line?.update(counted(rows, "row"));
       yield page.text;
     }
     mustBeUndisturbed();
@@ -54,7 +54,7 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
   });
   line?.clear();
   if (options.json) printJson({ file, series: queries.length, rows });
-  else print(`Wrote ${rows} rows of ${queries.length} series to ${file}.`);
+  else print(`Wrote ${counted(rows, "row")} of ${queries.length} series to ${file}.`);
 }
 
 function chosen(all: readonly Series[], options: ExportOptions): readonly Series[] {

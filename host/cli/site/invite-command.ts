@@ -59,7 +59,9 @@ export async function inviteCommand(options: BoxOptions & { readonly json?: bool
     const command = `tardi cluster join ${invitation}`;
     if (options.json) printJson({ invitation, command });
     else {
-      note("Run this on the new machine, in an empty folder, within a day:\n");
+      note(
+        "Run this on the new node within a day. Its folder can be empty, or contain only tardigrade.yaml:\n",
+      );
       print(command);
     }
   } finally {

@@ -63,7 +63,10 @@ export async function takeUp(line: string, options: BoxOptions, isWitness = fals
   const { name: gateway = ownName(), port = MEMBER_PORT, host } = options;
   const { devices, hasOldCredentials } = await examineFolder(data);
   if (JSON.stringify(devices).length > DEVICES_CHARS_MAX)
-    throw unmergeable(data, `It has ${devices.length} third-party devices, more than the site can check.`);
+    throw unmergeable(
+      data,
+      `The folder has data of ${devices.length} third-party devices, which is too many to compare with the site's data.`,
+    );
   if (isMember(data)) {
     // From here on the folder is like a restored backup of the node, also if the join fails.
     setMark(data, "restored");
@@ -142,7 +145,9 @@ function textOf({ alerts, ...rest }: Admission["settings"]): string {
 /** A configuration that is there stays as it is. */
 function configure({ settings }: Admission, path: string = CONFIG): void {
   if (existsSync(path)) {
-    note(`${path} was not changed. The site's nodes have these settings:\n${stringify(settings)}`);
+    note(
+      `${path} was not changed, and this node uses it. For comparison, these are the settings of the other nodes (ports may differ):\n${stringify(settings)}`,
+    );
     return;
   }
   writeFileSync(path, textOf(settings), { mode: 0o600, flag: "wx" });

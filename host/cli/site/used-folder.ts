@@ -47,14 +47,14 @@ export async function examineFolder(data: string): Promise<UsedFolder> {
   const isRestored = hasMark(data, "restored");
   if (!wasInSite) return { devices: [...devices], hasOldCredentials: isRestored || isMember(data) };
   if (hasMark(data, "ran-alone") || !(isRestored || isMember(data)))
-    throw unmergeable(data, "It has been part of a site, and has left it since.");
+    throw unmergeable(data, "The folder belonged to a node that has since left its site.");
   return { devices: [], hasOldCredentials: true };
 }
 
 export function unmergeable(data: string, reason: string): TardigradeError {
   return new TardigradeError(
     "REQUEST_INVALID",
-    `The data in ${data} cannot be merged into the site. ${reason} Stop its gateway (if it was killed, start it once more first, so that its history is complete), rename the folder to ${data}.old, ` +
+    `The data in ${data} cannot be merged into the site. ${reason} Stop the folder's gateway (if it was killed, start it once more first, so that its history is complete), rename the folder to ${data}.old, ` +
       `and run this command again; the invitation is still good. \`tardi export old.csv --data ${data}.old\` reads the old readings.`,
   );
 }

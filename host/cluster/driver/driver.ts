@@ -222,7 +222,7 @@ export class ConsensusDriver<Results> {
         this.#applier.snapshots.take(message);
     } catch (error) {
       // Counted by Raft; what one peer sends must not stop what the others do.
-      this.#options.logger?.debug("a message of a peer was none of Raft's", { peer: from, error });
+      this.#options.logger?.debug("a peer sent an invalid Raft message", { peer: from, error });
     }
     if (kind === "answer") this.#wake();
     else this.#wakeToSend();

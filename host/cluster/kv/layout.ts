@@ -84,10 +84,10 @@ export function decodeMeta(bytes: Uint8Array): KvMeta {
       { context: { component: "kv", operation: "open" } },
     );
   }
-  if (bytes.length !== META_BYTES) throw corrupt("its own record has a wrong length");
+  if (bytes.length !== META_BYTES) throw corrupt("the metadata record has the wrong length");
   const number = (at: number): number => {
     const value = u53At(bytes, at);
-    if (value === BEYOND_U53) throw corrupt("its own record holds an impossible number");
+    if (value === BEYOND_U53) throw corrupt("the metadata record contains a number that is out of range");
     return value;
   };
   const read = <Name extends string>(names: readonly Name[], from: number) =>

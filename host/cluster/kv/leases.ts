@@ -134,7 +134,7 @@ export class Leases {
     for (const [key, bytes] of reader.range({ from: LEASES, to: LEASES_END })) {
       const id = idAfter(LEASES, key);
       const lease = id === undefined ? undefined : decode(id, bytes);
-      if (lease === undefined) throw corrupt("a lease's record is no lease");
+      if (lease === undefined) throw corrupt("a lease record cannot be decoded");
       this.#leases.set(lease.id, lease);
       if (lease.expiryMs === WAITING) this.#waiting.push(lease);
       else if (lease.expiryMs < this.#nextExpiryMs) this.#nextExpiryMs = lease.expiryMs;

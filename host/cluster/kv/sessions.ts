@@ -155,7 +155,7 @@ export class Sessions {
     for (const [key, bytes] of reader.range({ from: SESSIONS, to: SESSIONS_END })) {
       const id = idAfter(SESSIONS, key);
       const session = id === undefined ? undefined : decode(id, bytes, this.#limits);
-      if (session === undefined) throw corrupt("a session's record is no session");
+      if (session === undefined) throw corrupt("a session record cannot be decoded");
       this.#sessions.set(session.id, session);
     }
   }

@@ -180,7 +180,7 @@ function readHead(source: Source, { limits, minIndex = 0 }: RestoreOptions): KvM
     throw refused("its limits are invalid", error);
   }
   if (limits !== undefined && LIMIT_NAMES.some((name) => limits[name] !== meta.limits[name]))
-    throw refused("it comes from a machine with other limits");
+    throw refused("it comes from a store with different limits");
   if (meta.appliedIndex < minIndex) throw refused(`it ends at ${meta.appliedIndex}, before ${minIndex}`);
   return meta;
 }

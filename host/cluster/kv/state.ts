@@ -94,9 +94,10 @@ export class KvState {
     this.#leasedKeys = meta?.leasedKeys ?? 0;
     this.#leases.load(reader);
     this.#sessions.load(reader);
-    if (this.#leases.count !== (meta?.leases ?? 0)) throw corrupt("it counts other leases than there are");
+    if (this.#leases.count !== (meta?.leases ?? 0))
+      throw corrupt("the number of leases does not match the metadata record");
     if (this.#sessions.count !== (meta?.sessions ?? 0))
-      throw corrupt("it counts other sessions than there are");
+      throw corrupt("the number of sessions does not match the metadata record");
   }
 
   /** Writes what the commands since the last time changed in memory. */
@@ -285,7 +286,7 @@ export class KvState {
     for (const [attached] of [...work.transaction.range({ from, to })]) {
       const key = attached.slice(from.length);
       const record = work.transaction.get(DATA + key);
-      if (record === undefined) throw corrupt("a lease has a key that is not there");
+      if (record === undefined) throw corrupt("a lease refers to a key that does not exist");
       this.#remove(key, record, work);
     }
   }
@@ -302,7 +303,7 @@ export class KvState {
     transaction.delete(`${LEASED_KEYS}${idText(leaseId)}/${key}`);
     this.#leasedKeys -= 1;
     const lease = this.#leases.get(leaseId);
-    if (lease === undefined) throw corrupt("a key has a lease that is not there");
+    if (lease === undefined) throw corrupt("a key refers to a lease that does not exist");
     lease.keys -= 1;
     this.#leases.touch(lease);
   }

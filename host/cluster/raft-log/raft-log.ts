@@ -217,7 +217,7 @@ class SegmentRaftLog implements RaftLog {
     const { index, term } = snapshot;
     if (index <= this.#snapshotIndex) return this.#token;
     if (!(index <= this.#lastIndex))
-      throw argument("compact", `index ${index} is above the last entry's, ${this.#lastIndex}`);
+      throw argument("compact", `index ${index} is beyond the last entry, ${this.#lastIndex}`);
     if (!(term >= this.#snapshotTerm && term <= this.#lastTerm))
       throw argument("compact", `term ${term} cannot be that of entry ${index}`);
     const offset = this.#appendSnapshot("compact", this.#state, snapshot);
@@ -233,7 +233,10 @@ class SegmentRaftLog implements RaftLog {
     if (!(Number.isSafeInteger(index) && index >= this.#snapshotIndex))
       throw argument("reset", `index ${index} is below the snapshot at ${this.#snapshotIndex}`);
     if (!(Number.isSafeInteger(term) && term >= this.#snapshotTerm && term <= state.term))
-      throw argument("reset", `term ${term} is above the node's, or below the last snapshot's`);
+      throw argument(
+        "reset",
+        `term ${term} is higher than the node's term, or lower than the last snapshot's term`,
+      );
     const offset = this.#appendSnapshot("reset", state, snapshot);
     this.#state = { term: state.term, vote: state.vote };
     this.#lastIndex = index;
@@ -261,7 +264,7 @@ class SegmentRaftLog implements RaftLog {
   #checkState({ term, vote }: HardState): void {
     if (!(Number.isSafeInteger(term) && term >= this.#state.term))
       throw argument("save", `the term goes from ${this.#state.term} to ${term}`);
-    if (vote !== vote >>> 0) throw argument("save", `vote ${vote} is no node id`);
+    if (vote !== vote >>> 0) throw argument("save", `vote ${vote} is not a valid node id`);
   }
 
   /** Fills in #cuts; returns the last entry's term. */
@@ -282,7 +285,8 @@ class SegmentRaftLog implements RaftLog {
     let entryFrom = 0;
     let index = firstIndex;
     while (walk.next()) {
-      if (walk.term < term) throw argument("save", `the term of entry ${index} goes back`);
+      if (walk.term < term)
+        throw argument("save", `entry ${index} has a lower term than the entry before it`);
       term = walk.term;
       if (walk.at - recordFrom > this.#runBytesMax && entryFrom > recordFrom) {
         cuts.push({ end: entryFrom, nextIndex: index });
@@ -296,7 +300,7 @@ class SegmentRaftLog implements RaftLog {
       index += 1;
     }
     if (!walk.whole) throw argument("save", `entry ${index} is cut off or damaged`);
-    if (term > state.term) throw argument("save", `entry ${index - 1} has a term above the node's`);
+    if (term > state.term) throw argument("save", `entry ${index - 1} has a higher term than the node`);
     cuts.push({ end: run.length, nextIndex: index });
     return term;
   }
@@ -312,7 +316,7 @@ class SegmentRaftLog implements RaftLog {
     if (this.#log.pendingBytes + takes > max) {
       throw new TardigradeError(
         "QUEUE_FULL",
-        "The Raft log has too much waiting for the disk; try again when some of it is durable.",
+        "Too much data is waiting to be written to the Raft log; try again shortly.",
         { context: { component: "raft-log", operation: "save" } },
       );
     }
@@ -333,7 +337,10 @@ class SegmentRaftLog implements RaftLog {
   #appendSnapshot(kind: "compact" | "reset", state: HardState, snapshot: SnapshotMark): number {
     const bytes = snapshot.configuration.length;
     if (bytes > CONFIGURATION_BYTES_MAX)
-      throw argument(kind, `a configuration of ${bytes} bytes is above ${CONFIGURATION_BYTES_MAX}`);
+      throw argument(
+        kind,
+        `a configuration of ${bytes} bytes exceeds the limit of ${CONFIGURATION_BYTES_MAX}`,
+      );
     const offset = this.#log.append(encodeSnapshotRecord(kind, state, snapshot));
     this.#token = offset + 1;
     this.#snapshotIndex = snapshot.index;
@@ -355,7 +362,7 @@ class SegmentRaftLog implements RaftLog {
     try {
       await this.#log.removeBefore(floor);
     } catch (error) {
-      this.#logger?.warn("segments of the Raft log could not be removed; it is tried again later", {
+      this.#logger?.warn("segments of the Raft log could not be removed; the node will try again later", {
         error: error instanceof Error ? error.message : String(error),
       });
     }

@@ -70,21 +70,21 @@ export function encodeSnapshotRecord(
 
 /** What is wrong with the bytes, as a text, or the record; runs and configurations are views of the bytes. */
 export function decodeRecord(bytes: Uint8Array): LogRecord | string {
-  if (bytes.length < RECORD_HEADER_BYTES) return "it is too short for a record of Raft";
+  if (bytes.length < RECORD_HEADER_BYTES) return "the record is shorter than a Raft record header";
   const view = viewOf(bytes);
   const term = getU64(view, 8);
   const index = getU64(view, 16);
   if (term === undefined || index === undefined || view.getUint16(2, true) !== 0)
-    return "it is no record of Raft";
+    return "the record is not a Raft record";
   const state = { term, vote: view.getUint32(4, true) };
   const kind = bytes[0];
   if (kind === KIND.save)
     return { kind: "save", state, firstIndex: index, run: bytes.subarray(RECORD_HEADER_BYTES) };
-  if (kind !== KIND.compact && kind !== KIND.reset) return `records of Raft have no kind ${kind}`;
-  if (bytes.length < SNAPSHOT_HEADER_BYTES) return "it is too short for a snapshot's mark";
+  if (kind !== KIND.compact && kind !== KIND.reset) return `the record has the unknown kind ${kind}`;
+  if (bytes.length < SNAPSHOT_HEADER_BYTES) return "the snapshot record is truncated";
   const snapshotTerm = getU64(view, 24);
   if (snapshotTerm === undefined || view.getUint32(32, true) !== bytes.length - SNAPSHOT_HEADER_BYTES)
-    return "its configuration has another length";
+    return "the configuration in the snapshot record has the wrong length";
   const configuration = bytes.subarray(SNAPSHOT_HEADER_BYTES);
   return {
     kind: kind === KIND.compact ? "compact" : "reset",

@@ -78,7 +78,8 @@ class Replay {
     if (format !== undefined && format !== RECORD_FORMAT) throw otherFormat(offset, format);
     const record = decodeRecord(bytes);
     if (typeof record === "string") throw corrupt(offset, record);
-    if (record.state.term < this.#state.term) throw corrupt(offset, "the term goes back");
+    if (record.state.term < this.#state.term)
+      throw corrupt(offset, "the record has a lower term than the record before it");
     this.#state = record.state;
     if (record.kind === "save") this.#save(offset, record.firstIndex, record.run);
     else if (record.kind === "compact") this.#compact(offset, record.snapshot);
@@ -91,7 +92,7 @@ class Replay {
     const pieces = this.#pieces;
     const base = snapshot?.index ?? 0;
     if (snapshot === undefined && log.start > 0)
-      throw corrupt(log.start, "the records before are missing, and none says that they were compacted");
+      throw corrupt(log.start, "earlier records are missing, although the log was not compacted");
     const missing = (pieces[0]?.first ?? base + 1) - base - 1;
     if (missing > 0)
       throw corrupt(this.#snapshotOffset, `${missing} entries after index ${base} are missing`);
@@ -123,12 +124,11 @@ class Replay {
     walk.begin(viewOf(run), { from: 0, to: run.length });
     while (walk.next()) {
       last += 1;
-      if (walk.term < term)
-        throw corrupt(offset, `the term of entry ${last} is below that of the one before`);
+      if (walk.term < term) throw corrupt(offset, `entry ${last} has a lower term than the entry before it`);
       term = walk.term;
     }
     if (!walk.whole) throw corrupt(offset, `entry ${last + 1} is cut off`);
-    if (term > this.#state.term) throw corrupt(offset, `entry ${last} has a term above the node's`);
+    if (term > this.#state.term) throw corrupt(offset, `entry ${last} has a higher term than the node`);
     this.#pieces.push({ first, last, lastTerm: term, run });
     this.#spans.add(offset, first, last);
   }
@@ -161,7 +161,7 @@ class Replay {
     const before = this.#snapshot;
     if (before !== undefined && (index < before.index || term < before.term))
       throw corrupt(offset, `a snapshot at ${index} follows one at ${before.index}`);
-    if (term > this.#state.term) throw corrupt(offset, "a snapshot has a term above the node's");
+    if (term > this.#state.term) throw corrupt(offset, "a snapshot has a higher term than the node");
   }
 
   /** Undefined where removed segments may have held more. */
@@ -199,7 +199,10 @@ class Replay {
     if (holder.first > index) return;
     const found = this.#find(holder, index);
     if (found.term !== term)
-      throw corrupt(offset, `the snapshot has term ${term} at ${index}, the entry ${found.term}`);
+      throw corrupt(
+        offset,
+        `the snapshot has term ${term} at index ${index}, but the entry there has term ${found.term}`,
+      );
     if (holder.last === index) pieces.splice(0, piece + 1);
     else pieces.splice(0, piece + 1, { ...holder, first: index + 1, run: holder.run.subarray(found.at) });
   }

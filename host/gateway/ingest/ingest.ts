@@ -86,7 +86,7 @@ export class Ingest {
     const session = this.sessions.get(device);
     if (later !== undefined && session !== undefined) return this.#later(session, later, payload);
     if (!decoded.ok) {
-      const message = `A payload of ${device} is no message: ${decoded.code} at byte ${decoded.at}.`;
+      const message = `A payload from ${device} is not a valid message: ${decoded.code} at byte ${decoded.at}.`;
       return this.#refuse(decoded.code, device, message);
     }
     const message = decoded.message;

@@ -245,8 +245,8 @@ describe("definitions", () => {
     expect(parseDefinition(pico(), "pico.json")).toMatchObject({ flash: { address: 0x1000_0000 } });
   });
   test.each([
-    ["an unknown kind", { kind: "analog" }, /"kind" is virtual, hosted or native/],
-    ["no number", { pins: "many" }, /"pins" is no whole number/],
+    ["an unknown kind", { kind: "analog" }, /"kind" must be virtual, hosted or native/],
+    ["no number", { pins: "many" }, /"pins" must be a whole number/],
     ["too little RAM to retain", { retainedBytes: 100 }, /retainedBytes/],
     ["a stack that the base has for itself", { stackReserveBytes: 9999 }, /stack/],
   ])("%s", (_what, change, message) => {

@@ -115,7 +115,7 @@ describe("Intel HEX", () => {
   test.each([
     ["a wrong checksum", `:0300300002337A1F\n${END}`, /Line 1 .*checksum/],
     ["a wrong length", `:0400300002337A1E\n${END}`, /Line 1 .*length/],
-    ["other text", `hello\n${END}`, /Line 1 .*no record/],
+    ["other text", `hello\n${END}`, /Line 1 .*not a valid record/],
     ["data beyond the flash", `:01000000AA55\n:0101FF00AA55\n${END}`, /Line 2 .*beyond 256/],
     ["a file that was cut", ":0300300002337A1E", /is incomplete/],
   ])("refuses %s", (_what, text, message) => {

@@ -88,7 +88,7 @@ test("key new, build --trust and release agree on the key; no key is overwritten
   expect(world.firmware?.keyId).toBe(keyIdOf(readRelease(readFileSync(out)).key));
   await expect(releaseCommand(APP, { ...options, trial: 5 })).rejects.toThrow(/must be longer/);
   await expect(buildCommand(APP, { board: "posix", trust })).rejects.toMatchObject({ code: "UPDATE_BOARD" });
-  expect(() => readSigningKey(trust)).toThrow(/no private/);
+  expect(() => readSigningKey(trust)).toThrow(/not a private/);
   writeFileSync(trust, generateKeyPairSync("x25519").publicKey.export({ type: "spki", format: "pem" }));
-  expect(() => readPublicKey(trust)).toThrow(/no Ed25519/);
+  expect(() => readPublicKey(trust)).toThrow(/not an Ed25519/);
 });

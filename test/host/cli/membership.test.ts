@@ -255,7 +255,7 @@ test("a restored backup joins without the tokens that were revoked since, but no
   await restore();
   await cellar.start();
   await cellar.stop();
-  expect((await cellar.cluster("join", line, "--no-run")).stderr).toContain("has left it since");
+  expect((await cellar.cluster("join", line, "--no-run")).stderr).toContain("has since left its site");
   await restore();
   expect(await cellar.cluster("join", line, "--no-run")).toMatchObject({ code: 0 });
   expect(cellar.tokens).toEqual([]);

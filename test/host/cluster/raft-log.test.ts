@@ -271,23 +271,27 @@ test.each([
   [
     "an entry's term goes back",
     [saved(2, 1, run(1, 2)), saved(2, 2, run(1, 1))],
-    /below that of the one before/,
+    /lower term than the entry before/,
   ],
   [
     "an entry's term goes back behind a snapshot",
     [mark("reset", 10, 5), saved(9, 11, run(1, 4))],
-    /below that/,
+    /lower term than the entry/,
   ],
-  ["the node's term goes back", [saved(2, 0), saved(1, 0)], /the term goes back/],
-  ["an entry above the node's term", [saved(1, 1, run(1, 2))], /a term above the node's/],
+  ["the node's term goes back", [saved(2, 0), saved(1, 0)], /lower term than the record before/],
+  ["an entry above the node's term", [saved(1, 1, run(1, 2))], /a higher term than the node/],
   ["an entry below the snapshot", [mark("reset", 10, 1), saved(9, 10, run(1, 9))], /below the snapshot/],
   ["a snapshot beyond the log", [saved(9, 1, run(2, 1)), mark("compact", 3, 1)], /beyond the last entry/],
-  ["a snapshot of another term", [saved(9, 1, run(2, 1)), mark("compact", 2, 2)], /the entry 1/],
+  [
+    "a snapshot of another term",
+    [saved(9, 1, run(2, 1)), mark("compact", 2, 2)],
+    /the entry there has term 1/,
+  ],
   ["a snapshot that goes back", [mark("reset", 10, 1), mark("reset", 9, 1)], /follows one at 10/],
-  ["a snapshot above the node's term", [mark("reset", 10, 2, 1)], /a term above the node's/],
+  ["a snapshot above the node's term", [mark("reset", 10, 2, 1)], /a higher term than the node/],
   ["a cut run", [saved(1, 1, run(2, 1).subarray(0, 40))], /entry 2 is cut off/],
-  ["bytes of something else", [new Uint8Array([9, 1, ...new Uint8Array(30)])], /no kind 9/],
-  ["a short record", [new Uint8Array([1, 1, 0])], /too short/],
+  ["bytes of something else", [new Uint8Array([9, 1, ...new Uint8Array(30)])], /unknown kind 9/],
+  ["a short record", [new Uint8Array([1, 1, 0])], /shorter than/],
 ])("%s is corruption, which names the offset and what to do", async (_, records, message) => {
   const world = await recordsOf(records);
   const opening = world.open();
@@ -308,7 +312,7 @@ test("a log whose beginning is missing without a mark is corrupt, and one with a
   const bare = await recordsOf(entries, 2);
   await expect(bare.open()).rejects.toMatchObject({
     code: "LOG_CORRUPT",
-    message: expect.stringMatching(/none says/),
+    message: expect.stringMatching(/was not compacted/),
   });
   const short = await recordsOf([...entries, mark("compact", 1, 9)], 2);
   await expect(short.open()).rejects.toMatchObject({

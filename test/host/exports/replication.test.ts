@@ -79,7 +79,7 @@ test("members with another token or mode get nothing, and are named", async () =
   ];
   await until(
     "both are told",
-    () => /another token/.test(errors.join()) && /other options/.test(errors.join()),
+    () => /another token/.test(errors.join()) && /different options/.test(errors.join()),
   );
   expect(others.map((other) => other.keys())).toEqual([[], []]);
 });

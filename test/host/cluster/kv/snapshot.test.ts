@@ -227,7 +227,9 @@ describe("snapshots", () => {
   test("of other limits, or older than the state, it is refused", async () => {
     const rig = await filled();
     const chunks = [...rig.machine.snapshot(64)];
-    await expect(new Rig({ limits: { keys: 9 } }).machine.restore(chunks)).rejects.toThrow(/other limits/);
+    await expect(new Rig({ limits: { keys: 9 } }).machine.restore(chunks)).rejects.toThrow(
+      /different limits/,
+    );
     await rig.put("more");
     await expect(rig.machine.restore(chunks)).rejects.toThrow(/ends at 8, before 9/);
     expect(rig.keys()).toContain("more");
