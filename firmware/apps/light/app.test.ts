@@ -20,7 +20,7 @@ test("what is no color changes nothing", async () => {
   const light = (color: string | number) => gateway.command("light", { percent: 100, color });
   await expect(light("mauve")).rejects.toMatchObject({ code: "COMMAND_REJECTED" });
   await expect(light("turquoise")).rejects.toThrow("color can have at most 7 bytes");
-  await expect(light(112233)).rejects.toThrow("color must be a text");
+  await expect(light(112233)).rejects.toThrow("color must be a string");
   await clock.advance("1s");
   expect(parts.strip.colors).toEqual(all(0));
 });
