@@ -1,5 +1,5 @@
 /** What `tardi start` has counted. */
-import { note } from "../output.ts";
+import { counted, note } from "../output.ts";
 import type { ApplyCount } from "./apply-runs.ts";
 import type { RolloutCount } from "./rollout-runs.ts";
 
@@ -59,6 +59,6 @@ export function summarize({
   if (firmata !== undefined)
     note(`The Uno, which has no outbox: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`);
   note(
-    `${commands.acked} of ${commands.sent} commands answered. Gateway: ${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ${gateway.restarts} restarts.`,
+    `${commands.acked} of ${commands.sent} commands answered. Gateway: ${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ${counted(gateway.restarts, "restart")}.`,
   );
 }
