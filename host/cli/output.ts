@@ -46,8 +46,7 @@ export const bold = colour(1);
 
 /**
  * Shows a line on standard error that says what takes time; `done` closes it. Set `isLogging` if log lines
- * are
- * written meanwhile. The line is then ended at once, so that no log line is appended to it.
+ * are written meanwhile. The line is then ended at once, so that no log line is appended to it.
  */
 export function progress(
   text: string,
