@@ -1,22 +1,13 @@
 /** A trap in words: "app.ts:31, division by zero, in ohm() called by tick()". */
 import { basename } from "node:path";
 import { TRAP_KINDS, type TrapKind } from "../../protocols/table.ts";
+import { TRAP_WORDS, trapDetailIn } from "../../protocols/trap-detail.ts";
 import { trapKindOf } from "../simulators/virtual/traps.ts";
 import type { BuiltApp } from "./build.ts";
 import type { AppImage } from "./native/image.ts";
 import { locator, type SourceFrame, shortName } from "./source-map.ts";
 import { decode, flatten, type Module, type Node } from "./thumb/decode.ts";
 
-const WORDS: Readonly<Record<TrapKind, string>> = {
-  none: "a trap",
-  unreachable: "a throw, a null or an index out of range",
-  memory: "an access outside the app's memory",
-  "integer-overflow": "a quotient too large for its type",
-  "divide-by-zero": "division by zero",
-  "invalid-conversion": "a number that does not fit its integer type",
-  "call-indirect": "an indirect call to a missing function, or to one of the wrong type",
-  stack: "stack overflow",
-};
 /** Functions that are named; a recursion has thousands. */
 const FRAMES_MAX = 4;
 
@@ -25,13 +16,13 @@ export function nativeTrapText(image: AppImage, detail: number): string {
   return trapText(TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none", image.framesOf(detail));
 }
 
-/** The same from a gateway's record, whose text ends in the detail; undefined for any other record. */
+/** The same from a gateway's record, whose text contains the detail; undefined for any other record. */
 export function recordedTrapText(
   image: AppImage,
   { name, text = "" }: { readonly name: string; readonly text?: string },
 ): string | undefined {
-  const detail = /\((\d+)\)$/.exec(text)?.[1];
-  return name === "APP_TRAP" && detail !== undefined ? nativeTrapText(image, Number(detail)) : undefined;
+  const detail = trapDetailIn(text);
+  return name === "APP_TRAP" && detail !== undefined ? nativeTrapText(image, detail) : undefined;
 }
 
 /** `error` is what the app's watched form threw on a virtual board. */
@@ -77,7 +68,7 @@ function trapText(kind: TrapKind, all: readonly SourceFrame[]): string {
   const names = [...new Set(frames.map(spoken))];
   return [
     ...(place === undefined ? [] : [`${basename(place.file)}:${place.line}`]),
-    WORDS[kind],
+    TRAP_WORDS[kind],
     ...(names.length === 0 ? [] : [`in ${names.slice(0, FRAMES_MAX).join(" called by ")}`]),
   ].join(", ");
 }

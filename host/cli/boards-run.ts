@@ -23,7 +23,7 @@ import { assemble, type Parts, type Wiring } from "../testing/wiring.ts";
 import { playKeys } from "./board-keys.ts";
 import { setWeather } from "./changing-weather.ts";
 import { LIFELINE } from "./lifeline.ts";
-import { note } from "./output.ts";
+import { counted, note } from "./output.ts";
 import type { PicoBoards } from "./pico-boards.ts";
 import type { UnoBoard } from "./uno-boards.ts";
 
@@ -81,7 +81,7 @@ interface Running {
   readonly link: MqttLink;
   readonly parts: Parts;
   /** Counted in the boots before this one. */
-  readonly before: { produced: number; dropped: number };
+  readonly before: { produced: number; dropped: number; traps: number };
 }
 
 /** An input that ends so soon was none. */
@@ -114,7 +114,7 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
 }
 
 function statusOf({ boards, picos, weather = 0, connected, produced, traps }: BoardsFigures): string {
-  return `${connected} of ${boards + picos + weather} boards connected, ${produced} readings, ${traps} traps`;
+  return `${connected} of ${boards + picos + weather} boards connected, ${counted(produced, "reading")}, ${counted(traps, "trap")}`;
 }
 
 /** Resolves when it is to stop. */
@@ -214,12 +214,13 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       ...(options.username === undefined ? {} : { username: options.username }),
       ...(options.password === undefined ? {} : { password: options.password }),
     });
-    const before = { produced: 0, dropped: 0 };
+    const before = { produced: 0, dropped: 0, traps: 0 };
     const board = new VirtualBoard({
       ...(image.key && { slots: new VirtualSlots({ key: image.key }) }),
-      onReset: ({ readingsProduced, readingsDropped }) => {
+      onReset: ({ readingsProduced, readingsDropped, traps }) => {
         before.produced += readingsProduced;
         before.dropped += readingsDropped;
+        before.traps += traps;
       },
       id,
       system,
@@ -306,7 +307,7 @@ function figuresOf({ boards, picos, uno, station }: Opened): BoardsFigures {
     sum.dropped += before.dropped + figures.readingsDropped;
     sum.held += figures.messagesHeld;
     sum.batched += figures.readingsBatched;
-    sum.traps += figures.traps;
+    sum.traps += before.traps + figures.traps;
   }
   return sum;
 }

@@ -6,6 +6,7 @@
 import { FrameReader } from "../../protocols/frame.ts";
 import { decodeMessage } from "../../protocols/message.ts";
 import type { DurableAck, Message, Welcome } from "../../protocols/messages.generated.ts";
+import { ERRORS } from "../../protocols/table.ts";
 
 export class UartSniffer {
   readonly #up = new FrameReader();
@@ -75,7 +76,7 @@ export class UartSniffer {
       this.#produced += message.readings;
       this.#dropped += message.readings;
     }
-    if (message.kind === "error") this.#traps += 1;
+    if (message.kind === "error" && message.code === ERRORS.APP_TRAP.number) this.#traps += 1;
   }
 
   #acknowledge({ boot, seq }: Welcome | DurableAck): void {

@@ -38,7 +38,10 @@ export interface Report {
 
 export interface Raised {
   readonly code: ErrorCode;
+  /** Its first sentence is the summary. The rest is the next step, or the cause if `advice` is set. */
   readonly message: string;
+  /** The next step. */
+  readonly advice?: string;
   readonly device?: string;
 }
 

@@ -105,7 +105,9 @@ export function rolloutProgress(): (rollout: RolloutView) => void {
           ? undefined
           : { title, line: progress(title) };
     }
-    step?.line.update(oneLine(rollout.reason ?? countsText(rollout.waves[rollout.wave] ?? {})).slice(0, 60));
+    step?.line.update(
+      oneLine(rollout.reason ?? countsText(rollout.waves[rollout.wave] ?? {}, rollout.state)).slice(0, 60),
+    );
   };
 }
 
@@ -114,7 +116,7 @@ export function rolloutText(rollout: RolloutView): string {
   const lines = [
     `Rollout ${id}, ${firmware} to ${target}: ${stateText(rollout)}. ${reason}`,
     ...(rollout.comparison ? [`${comparisonTitle(rollout)} ${rollout.comparison.changes.join("; ")}`] : []),
-    ...waves.map((counts, wave) => `${waveName(wave)}: ${countsText(counts)}`),
+    ...waves.map((counts, wave) => `${waveName(wave)}: ${countsText(counts, rollout.state)}`),
     ...problems.map(({ device, problem }) => `${device}: ${problem}`),
   ];
   return lines.map((line) => oneLine(line).trim()).join("\n  ");
@@ -129,6 +131,9 @@ function stateText({ state, sinceMs, watchMs }: RolloutView): string {
   return state === "watching" ? `watching until ${localTime(sinceMs + watchMs)}` : state;
 }
 
-function countsText(counts: RolloutView["waves"][number]): string {
-  return DEVICE_PHASES.flatMap((phase) => (counts[phase] ? `${counts[phase]} ${phase}` : [])).join(", ");
+function countsText(counts: RolloutView["waves"][number], state: RolloutView["state"]): string {
+  return DEVICE_PHASES.flatMap((phase) => {
+    const label = state === "reverting" && phase === "updated" ? "still to be reverted" : phase;
+    return counts[phase] ? `${counts[phase]} ${label}` : [];
+  }).join(", ");
 }

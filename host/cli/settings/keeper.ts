@@ -252,6 +252,7 @@ export class SettingsKeeper {
       message:
         `Version ${version.number} of the settings (${changed}) was rolled back, and version ` +
         `${inForce(all).number} is active: ${version.reason?.message}`,
+      advice: "Run `tardi config history` to see the change. Correct it, and set it again.",
     });
   }
 

@@ -5,15 +5,18 @@
 import { type ErrorContext, errorCodeOf } from "../../../protocols/error.ts";
 import type { Error as ErrorRecord } from "../../../protocols/messages.generated.ts";
 import {
+  CAPABILITIES,
   ERRORS,
   type ErrorCode,
   RESET_REASONS,
   SEVERITIES,
   type Severity,
 } from "../../../protocols/table.ts";
+import { trapDetailText } from "../../../protocols/trap-detail.ts";
 import { shownStamp } from "../ingest/record.ts";
 
 const RESTARTED = ERRORS.RESTARTED.number;
+const CRASH_COUNT_MAX = 255;
 
 export interface DeviceError {
   readonly code: ErrorCode;
@@ -55,7 +58,30 @@ export function textOf(record: ErrorRecord): string {
     record.operation === undefined ? record.component : `${record.component} in ${record.operation}`;
   if (record.code === RESTARTED) return `${where}: ${restartOf(record)}`;
   const help = code === undefined ? `error ${record.code}` : ERRORS[code].help;
-  return `${where}: ${help}${record.detail === undefined ? "" : ` (${record.detail})`}`;
+  if (record.detail === undefined) return `${where}: ${help}`;
+  const trap = code === "APP_TRAP" ? trapDetailText(record.detail) : undefined;
+  if (trap !== undefined) return `${where}: The app had a runtime error (${trap}).`;
+  return `${where}: ${help} (${detailText(code, record.detail)})`;
+}
+
+/** Explains the details that the system firmware defines. An app's own detail stays a number. */
+function detailText(code: ErrorCode | undefined, detail: number): string {
+  switch (code) {
+    case "APP_TRAP":
+      return trapDetailText(detail) ?? `${detail}`;
+    case "APP_ISOLATED":
+      // A small number counts the board's crashes. Otherwise the detail is that of the last trap.
+      if (detail > 0 && detail <= CRASH_COUNT_MAX) return `the board crashed ${detail} times in a row`;
+      return `last error: ${trapDetailText(detail) ?? detail}`;
+    case "BOARD_PANIC":
+      return `0x${detail.toString(16)}`;
+    case "CAPABILITY_DENIED":
+      return Object.entries(CAPABILITIES).find(([, bit]) => bit === detail)?.[0] ?? `${detail}`;
+    case "OUTPUT_TRIPPED":
+      return `pin ${detail}`;
+    default:
+      return `${detail}`;
+  }
 }
 
 function restartOf({ detail, count, before = [] }: ErrorRecord): string {
@@ -69,7 +95,7 @@ function beforeOf(before: NonNullable<ErrorRecord["before"]>): string {
   return before
     .map(({ code, component, count, uptimeUs, detail }) => {
       const when = uptimeUs === 0 ? "" : ` at ${(uptimeUs / 1e6).toFixed(1)} s`;
-      const more = detail === 0 ? "" : ` (${detail})`;
+      const more = detail === 0 ? "" : ` (${detailText(errorCodeOf(code), detail)})`;
       return `${errorCodeOf(code) ?? code} in ${component || "?"}${when}, ${count} in all${more}`;
     })
     .join("; ");

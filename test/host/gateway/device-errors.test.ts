@@ -8,10 +8,13 @@ import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monito
 import { deviceErrorOf, textOf } from "../../../host/gateway/state/device-error.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import type { Error as ErrorRecord } from "../../../protocols/messages.generated.ts";
-import { ERRORS } from "../../../protocols/table.ts";
+import { ERRORS, TRAP_KINDS } from "../../../protocols/table.ts";
+import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { brokerBoard } from "../../support/broker-board.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
+
+const DIVISION = TRAP_KINDS.indexOf("divide-by-zero") * 2 ** 32;
 
 const record = (more: Partial<ErrorRecord> = {}): ErrorRecord => ({
   kind: "error",
@@ -57,14 +60,35 @@ describe("a record", () => {
     ]);
   });
 
+  test.each([
+    ["APP_TRAP", DIVISION, "pump: The app had a runtime error (division by zero)."],
+    ["APP_TRAP", DIVISION + 0x1a4, "(division by zero, at location 0x1a4)."],
+    ["APP_TRAP", 99 * 2 ** 32, `(${99 * 2 ** 32})`],
+    ["APP_ISOLATED", DIVISION, "(last error: division by zero)"],
+    ["APP_ISOLATED", 4, "(the board crashed 4 times in a row)"],
+    ["CAPABILITY_DENIED", 7, "(i2c)"],
+    ["OUTPUT_TRIPPED", 3, "(pin 3)"],
+  ] as const)("of %s explains the detail %d", (code, detail, text) => {
+    expect(textOf(record({ code: ERRORS[code].number, detail }))).toContain(text);
+  });
+
+  test("of a trap keeps the detail in its text, so that `tardi logs --app` can find the source line", () => {
+    for (const kind of TRAP_KINDS.keys())
+      for (const detail of [kind * 2 ** 32, kind * 2 ** 32 + 0xfedc_01a4])
+        expect(trapDetailIn(textOf(record({ code: ERRORS.APP_TRAP.number, detail })))).toBe(detail);
+    expect(trapDetailIn("system in timer: The app trapped and was restarted. (17179869190)")).toBe(
+      DIVISION + 6,
+    );
+  });
+
   test("of a restart says why, and what was before", () => {
     const before = [
-      { code: ERRORS.APP_TRAP.number, component: "system", count: 2, uptimeUs: 12_340_000, detail: 5 },
+      { code: ERRORS.APP_TRAP.number, component: "system", count: 2, uptimeUs: 12_340_000, detail: DIVISION },
       { code: 299, component: "", count: 1, uptimeUs: 0, detail: 0 },
     ];
     const told = record({ code: ERRORS.RESTARTED.number, component: "system", detail: 2, count: 3, before });
     expect(textOf(told)).toBe(
-      "system: The board restarted (watchdog, crash 3 in a row); before: APP_TRAP in system at 12.3 s, 2 in all (5); 299 in ?, 1 in all.",
+      "system: The board restarted (watchdog, crash 3 in a row); before: APP_TRAP in system at 12.3 s, 2 in all (division by zero); 299 in ?, 1 in all.",
     );
     expect(deviceErrorOf(told, 1n).context.before).toContain("APP_TRAP in system");
     expect(textOf(record({ code: ERRORS.RESTARTED.number, detail: 9, count: 0 }))).toContain("(reason 9).");
@@ -102,6 +126,19 @@ describe("how many errors a record stands for", () => {
     expect(counted([{ count: 1 }, { count: 2, severity: 3 }]).severities).toEqual(
       expect.arrayContaining(["warning", "critical"]),
     );
+  });
+});
+
+test("a rate alert counts in words, and keeps the error's description apart from the next step", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  await world.clock.advance(31_000);
+  world.gateway.errorMonitor.report("CORE_TRAP", { component: "core" });
+  await world.clock.advance(20_000);
+  expect(world.gateway.alerts().find(({ code }) => code === "CORE_TRAP")).toMatchObject({
+    summary: "The error CORE_TRAP occurred once within a minute (source: core)",
+    cause: ERRORS.CORE_TRAP.help,
+    advice: "Search the gateway's log for CORE_TRAP to see the details.",
   });
 });
 

@@ -119,6 +119,7 @@ export class ErrorMonitor implements ErrorReports {
       code: alert.code,
       severity: ERRORS[alert.code].severity,
       message: alert.message,
+      ...(alert.advice === undefined ? {} : { advice: alert.advice }),
       raisedMs: this.#clock.wallMs(),
       ...(alert.device === undefined ? {} : { devices: [alert.device] }),
     };
@@ -257,9 +258,12 @@ export class ErrorMonitor implements ErrorReports {
     roll(pair, nowMs);
     const perMinute = rate(pair);
     if (perMinute >= this.#threshold(pair)) {
+      const { code, component } = pair;
+      const times = perMinute === 1 ? "once" : `${perMinute} times`;
       this.raise(id, {
-        code: pair.code,
-        message: `${pair.code} occurred in ${pair.component} ${perMinute} times in a minute. ${ERRORS[pair.code].help}`,
+        code,
+        message: `The error ${code} occurred ${times} within a minute (source: ${component}). ${ERRORS[code].help}`,
+        advice: `Search the gateway's log for ${code} to see the details.`,
       });
     } else this.clear(id);
   }

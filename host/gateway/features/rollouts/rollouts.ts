@@ -71,10 +71,14 @@ function alertsOf({ monitor, clock }: GatewayHost): (list: readonly Rollout[]) =
     );
     const ids = alarming.map(({ id }) => `rollout ${id}`);
     for (const id of raised) if (!ids.includes(id)) monitor.clear(id);
-    for (const { id, firmware, target, reason } of alarming)
+    for (const { id, firmware, target, reason, state } of alarming)
       monitor.raise(`rollout ${id}`, {
         code: "ROLLOUT_STOPPED",
         message: `The rollout of ${firmware} to ${target} has stopped. ${reason}`,
+        advice:
+          state === "paused"
+            ? `Bring the devices online, and then run \`tardi rollout resume ${id}\`.`
+            : "Run `tardi rollout` to see which devices failed. Correct the app, and roll out a new release.",
       });
     raised = ids;
   };

@@ -50,6 +50,7 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
       monitor.raise("sparkplug", {
         code: "FORWARD_BLOCKED",
         message: `Readings cannot be sent to Sparkplug, and wait in the log. ${why}`,
+        advice: "Check the Sparkplug broker and the primary host application.",
       });
     };
     clock.alarm(0, begin);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { releaseTools } from "../../../../host/cli/rollout/release-tools.ts";
-import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
+import { rolloutText, updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
 import { RolloutBridge } from "../../../../host/gateway/features/rollouts/bridge-requests.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";
 import { DIAL, FILE, RolloutFleet } from "../../../support/updates/rollout-fleet.ts";
@@ -19,7 +19,7 @@ test("wave by wave, paused and resumed; taken back by a person, and brought agai
   await fleet.until("done");
   expect((await fleet.gateway.firmware()).releases).toMatchObject([{ version: NEW, devices: 3 }]);
   await expect(fleet.start()).rejects.toThrow("runs updated 1.1.0 already");
-  await fleet.steer("revert");
+  expect(rolloutText(await fleet.steer("revert"))).toContain("Canary: 1 still to be reverted");
   expect(await fleet.until("reverted")).toMatchObject({ reason: "Reverted by admin.", problems: [] });
   await fleet.start({ target: "B1" });
   await fleet.until("done");
@@ -36,7 +36,10 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   });
   expect(fleet.versions).toEqual([OLD, OLD, OLD]);
   await fleet.clock.advance(20_000);
-  expect(fleet.gateway.alerts()).toContainEqual(expect.objectContaining({ code: "ROLLOUT_STOPPED" }));
+  expect(fleet.gateway.alerts().find(({ code }) => code === "ROLLOUT_STOPPED")).toMatchObject({
+    cause: "Wave 2: 1 of 2 failed. b2: The new app had a runtime error (a trap) during its trial period.",
+    advice: expect.stringContaining("Correct the app, and roll out a new release."),
+  });
 });
 
 test("a crash after the board has confirmed is seen by the watch", async () => {

@@ -40,6 +40,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     code,
     severity,
     message: whole,
+    advice: given,
     raisedMs,
     clearedMs,
     devices: [device] = [],
@@ -52,12 +53,14 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     // A sleeper's line is silent most of the time; it is missed by its rhythm.
     if (code === "SERIAL_SILENT" && alerting.site.records.all("patience").get(device ?? "")?.goneMs) return;
     const message = whole.slice(0, MESSAGE_CHARS_MAX);
-    const [summary = "", ...rest] = message.split(/\.(?: |$)/);
-    const advice = rest.join(". ").trim() || (code in KINDS ? "" : ERRORS[code as ErrorCode].help);
+    const [summary = ""] = message.split(/\.(?: |$)/);
+    const more = message.slice(summary.length + 1).trim();
+    const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
     const plugin = failedPluginOf(id);
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
+      ...(given && more && { cause: more }),
       ...(device && { device, ...(code !== "READINGS_DISCARDED" && OF_PORT) }),
       ...(plugin !== undefined && { follows: [findings.own(plugin)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),

@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { writeImage } from "../../../host/cli/build-command.ts";
+import { loadConfig } from "../../../host/cli/config.ts";
+import { runGateway } from "../../../host/cli/gateway-run.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { ask } from "../../support/api-rig.ts";
+import { builtApp } from "../../support/board-rig.ts";
+import { running } from "../../support/processes.ts";
+
+test("`tardi boards run` still counts a trap after the board has restarted", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-boards-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const image = join(folder, "image");
+  await writeImage(image, await builtApp("firmware/apps/check/app.ts"));
+  const port = await freePort();
+  const data = `data: ${join(folder, "data")}\nlog: { level: error }\n`;
+  const gateway = await runGateway(
+    loadConfig(`${data}mqtt: { port: ${port} }\nhttp: { port: 0 }\n`, "x.yaml"),
+  );
+  onTestFinished(() => gateway.close());
+  const url = `mqtt://127.0.0.1:${port}`;
+  const boards = await running(["boards", "run", "--image", image, "--url", url], /"connected":1/, folder);
+  onTestFinished(() => void boards.kill("SIGKILL"));
+
+  const device = "/api/devices/board-01";
+  const boot = async (): Promise<number> => (await ask(gateway.httpPort, device)).json.boot;
+  const fail = (args: object) =>
+    ask(gateway.httpPort, `${device}/commands`, {
+      method: "POST",
+      body: { name: "fail", args, timeoutMs: 2000 },
+    });
+  const firstBoot = await boot();
+  await fail({});
+  await fail({ hang: 1 });
+  await expect.poll(boot, { timeout: 60_000 }).toBeGreaterThan(firstBoot);
+
+  boards.stdin?.write("stop\n");
+  const lines = (await text(boards.stdout as NodeJS.ReadableStream)).trim().split("\n");
+  expect(JSON.parse(lines.at(-1) ?? "")).toMatchObject({ type: "final", traps: 1 });
+});
