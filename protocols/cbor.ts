@@ -284,7 +284,7 @@ export class Writer {
     if (at + length > this.#bytes.length) {
       throw new TardigradeError(
         "MESSAGE_OVERSIZE",
-        `The message is longer than ${this.#bytes.length} bytes; send less in it.`,
+        `The message is longer than ${this.#bytes.length} bytes; shorten its content.`,
       );
     }
     this.at = at + length;

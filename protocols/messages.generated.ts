@@ -37,13 +37,13 @@ export interface Hello {
   readonly minor: number;
   /** Boot counter, one higher at each boot. */
   readonly boot: number;
-  /** A new number for each hello, which welcome repeats. */
+  /** Number of the session. Each hello has a new one, and the gateway repeats it in its welcome message. */
   readonly session: number;
   /** Microseconds since boot at the moment of this hello. */
   readonly uptimeUs: number;
-  /** Boot of the oldest message still held; this boot when none is held. */
+  /** Boot counter of the oldest message in the outbox, or the current one if the outbox is empty. */
   readonly oldestBoot: number;
-  /** Sequence number of the oldest message held, or the next to be used when none is held. */
+  /** Sequence number of the oldest message in the outbox, or the next number if the outbox is empty. */
   readonly oldestSeq: number;
   /** Board definition's name. */
   readonly board: string;
@@ -55,7 +55,7 @@ export interface Hello {
   readonly reason: number;
   /** Bit set of CAPABILITIES that the app declares. */
   readonly capabilities: number;
-  /** Metrics; a reading names one by its index here. */
+  /** The app's metrics. A reading refers to its metric by its index in this list. */
   readonly metrics: readonly {
     /** Metric name. */
     readonly name: string;
@@ -69,7 +69,7 @@ export interface Hello {
   }[];
   /** An earlier boot whose unacknowledged messages were lost in a power cut. */
   readonly lostBoot?: number;
-  /** Highest sequence number that boot may have used. */
+  /** Highest sequence number that the device may have used in the boot that lost power. */
   readonly lostTo?: number;
   /** Why the app is stopped, as a number from ERRORS; absent while it runs. */
   readonly stopped?: number;
@@ -99,7 +99,7 @@ export interface Welcome {
   readonly session: number;
   /** 0, or the error code with which the gateway refuses the device. */
   readonly code: number;
-  /** Boot of the last stored message, or 0 if there is none. */
+  /** Boot counter of the last stored message, or 0 if there is none. */
   readonly boot: number;
   /** Sequence number of the last stored message. */
   readonly seq: number;
@@ -219,7 +219,7 @@ export interface Error {
   readonly before?: readonly {
     /** Number from ERRORS. */
     readonly code: number;
-    /** Part of the firmware; empty when it is not known any more. */
+    /** Part of the firmware in which the error occurred; empty if the crash log has not kept it. */
     readonly component: string;
     /** Number of occurrences in that boot. */
     readonly count: number;
@@ -260,7 +260,7 @@ export interface PinStatus {
     readonly pin: number;
     /** 0 off, 1 input, 2 output, 3 PWM, 4 analog. */
     readonly mode: number;
-    /** Level 0 or 1, or a share of full scale. */
+    /** The pin's level: 0 or 1 for a digital pin, and otherwise a fraction of full scale. */
     readonly value: number;
   }[];
 }
@@ -270,7 +270,7 @@ export interface Shadow {
   readonly kind: "shadow";
   /** 0 desired, 1 reported. */
   readonly role: number;
-  /** For desired state, its version. For reported state, the desired version that the device has applied. */
+  /** In a message from the gateway, the version of the desired state. In a message from the device, the version of the desired state that the device has applied. */
   readonly version: number;
   /** Names and values. */
   readonly entries: readonly {
@@ -279,7 +279,7 @@ export interface Shadow {
     /** A boolean, a number or a string. */
     readonly value: Value;
   }[];
-  /** The sender's timestamp, as in command and commandResult; omitted if the shadow fills the whole message. */
+  /** The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message. */
   readonly hlc?: bigint;
 }
 
@@ -301,7 +301,7 @@ export interface Command {
   readonly boot?: number;
   /** Uptime in that boot after which the command must not start. */
   readonly untilUs?: number;
-  /** For a repeated command, the uptime when it was first sent. A device that has discarded answers since then does not start it. */
+  /** For a repeated command, the device's uptime when the command was first sent. If the device has forgotten any command result since then, it does not start the command, because it may have run it already. */
   readonly sinceUs?: number;
   /** The gateway's hybrid logical clock; the device's later timestamps must be higher. */
   readonly hlc?: bigint;
@@ -340,14 +340,14 @@ export interface LinkReceipt {
   readonly session: number;
   /** Cumulative frame number. */
   readonly received: number;
-  /** Frames the receiver has room for; 0 while its flash is busy. */
+  /** Number of further frames that the receiver can accept; 0 while its flash is busy. */
   readonly credits: number;
 }
 
 /** Tells the device that the gateway cannot store messages, for example on a full disk. The device keeps its messages, and sends hello after the pause. (down) */
 export interface Hold {
   readonly kind: "hold";
-  /** Length of the pause. */
+  /** How long the device must wait before it sends hello again. */
   readonly ms: number;
 }
 

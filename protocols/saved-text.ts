@@ -27,7 +27,7 @@ export function savedText(
     return lines(new TextDecoder(encoding, { fatal: true }).decode(bytes));
   } catch (cause) {
     if (codePage !== undefined && encoding === "utf-8") return lines(new TextDecoder(codePage).decode(bytes));
-    const message = `${name}${encoding === "utf-8" ? `:${badLine(bytes)}` : ""} holds characters that are no ${encoding.toUpperCase()}: save the file as UTF-8.`;
+    const message = `${name}${encoding === "utf-8" ? `:${badLine(bytes)}` : ""} contains bytes that are not valid ${encoding.toUpperCase()}: save the file as UTF-8.`;
     throw new TardigradeError("FILE_UNREADABLE", message, { cause });
   }
 }

@@ -241,9 +241,9 @@ const peer = (number: number, recovery: Recovery, help: string): ErrorRow => ({
 
 /** Stable codes: hosts show and match on the name; the number travels, and AssemblyScript returns it. */
 export const ERRORS = {
-  FRAME_SHORT: codec(100, "A frame ended before its header and CRC; the line dropped bytes."),
-  FRAME_COBS: codec(101, "A frame is not valid COBS; the line corrupted or dropped bytes."),
-  FRAME_CRC: codec(102, "A frame's CRC-32 does not match; the line corrupted bytes."),
+  FRAME_SHORT: codec(100, "A frame ended before its header and CRC; the serial line lost bytes."),
+  FRAME_COBS: codec(101, "A frame is not valid COBS; the serial line corrupted or lost bytes."),
+  FRAME_CRC: codec(102, "A frame's CRC-32 does not match; the serial line corrupted bytes."),
   FRAME_OVERSIZE: codec(
     103,
     "A frame is longer than the protocol allows; the sender probably uses a different protocol.",
@@ -261,7 +261,7 @@ export const ERRORS = {
   CBOR_DEPTH: codec(116, "A message nests deeper than the protocol allows."),
   CBOR_TRAILING: codec(117, "There are extra bytes after the end of a message."),
   CBOR_TOKENS: codec(118, "A message has more items than the decoder can hold."),
-  MESSAGE_OVERSIZE: codec(120, "A message is longer than MESSAGE_BYTES_MAX."),
+  MESSAGE_OVERSIZE: codec(120, "A message is longer than the protocol allows."),
   MESSAGE_KIND: codec(
     121,
     "A message is of a kind that the receiver does not know; update whichever side is older.",
@@ -308,7 +308,12 @@ export const ERRORS = {
     "ignore",
     "The board has no such pin, or the pin does not support that mode.",
   ),
-  BATCH_FULL: device(210, "warning", "ignore", "A reading did not fit the batch; send the batch first."),
+  BATCH_FULL: device(
+    210,
+    "warning",
+    "ignore",
+    "The current batch of readings is full, so a reading was not recorded; call sendBatch() first.",
+  ),
   POWER_CUT: device(
     211,
     "warning",
@@ -461,7 +466,7 @@ export const ERRORS = {
     302,
     "error",
     "ignore",
-    "A device reported messages as dropped that the gateway has already stored.",
+    "A device reported that it dropped a range of messages, but the gateway has already stored some of them. The report is refused, so that stored messages are not counted as lost.",
   ),
   BOOT_STALE: gateway(
     303,
@@ -934,7 +939,7 @@ export const ERRORS = {
   ),
   BUILD_ALLOCATION: build(602, "A callback allocates memory; create objects in setup() and reuse them."),
   BUILD_IMPORT: build(603, "The app imports a module that is not available in firmware."),
-  BUILD_TYPE: build(604, "A type does not exist in AssemblyScript."),
+  BUILD_TYPE: build(604, "The app uses a type that does not exist in AssemblyScript."),
   BUILD_CAPABILITY: build(605, "The app uses a capability that is not listed in its app.json."),
   BUILD_BOARD: build(606, "The board type is unknown."),
   BUILD_SIZE: build(607, "The app is too large for the board."),
@@ -1185,14 +1190,24 @@ export const MESSAGES = [
       uint(1, "major", 255, "Major version of the protocol; the gateway refuses any other."),
       uint(2, "minor", 255, "Protocol minor version."),
       uint(3, "boot", U32, "Boot counter, one higher at each boot."),
-      uint(4, "session", U32, "A new number for each hello, which welcome repeats."),
+      uint(
+        4,
+        "session",
+        U32,
+        "Number of the session. Each hello has a new one, and the gateway repeats it in its welcome message.",
+      ),
       uint(5, "uptimeUs", SAFE, "Microseconds since boot at the moment of this hello."),
-      uint(6, "oldestBoot", U32, "Boot of the oldest message still held; this boot when none is held."),
+      uint(
+        6,
+        "oldestBoot",
+        U32,
+        "Boot counter of the oldest message in the outbox, or the current one if the outbox is empty.",
+      ),
       uint(
         7,
         "oldestSeq",
         U32,
-        "Sequence number of the oldest message held, or the next to be used when none is held.",
+        "Sequence number of the oldest message in the outbox, or the next number if the outbox is empty.",
       ),
       text(8, "board", LIMITS.NAME_BYTES_MAX, "Board definition's name."),
       text(9, "app", LIMITS.NAME_BYTES_MAX, "App's name."),
@@ -1209,7 +1224,7 @@ export const MESSAGES = [
             text(0, "name", LIMITS.METRIC_NAME_BYTES_MAX, "Metric name."),
             text(1, "unit", LIMITS.UNIT_BYTES_MAX, "Unit, UCUM style."),
           ],
-          "Metrics; a reading names one by its index here.",
+          "The app's metrics. A reading refers to its metric by its index in this list.",
         ),
       ),
       list(
@@ -1222,7 +1237,14 @@ export const MESSAGES = [
       optional(
         uint(15, "lostBoot", U32, "An earlier boot whose unacknowledged messages were lost in a power cut."),
       ),
-      optional(uint(16, "lostTo", U32, "Highest sequence number that boot may have used.")),
+      optional(
+        uint(
+          16,
+          "lostTo",
+          U32,
+          "Highest sequence number that the device may have used in the boot that lost power.",
+        ),
+      ),
       later(
         1,
         uint(17, "stopped", 65535, "Why the app is stopped, as a number from ERRORS; absent while it runs."),
@@ -1269,7 +1291,7 @@ export const MESSAGES = [
     fields: [
       uint(1, "session", U32, "The hello's session."),
       uint(2, "code", 65535, "0, or the error code with which the gateway refuses the device."),
-      uint(3, "boot", U32, "Boot of the last stored message, or 0 if there is none."),
+      uint(3, "boot", U32, "Boot counter of the last stored message, or 0 if there is none."),
       uint(4, "seq", U32, "Sequence number of the last stored message."),
       uint(
         5,
@@ -1406,7 +1428,7 @@ export const MESSAGES = [
               1,
               "component",
               LIMITS.NAME_BYTES_MAX,
-              "Part of the firmware; empty when it is not known any more.",
+              "Part of the firmware in which the error occurred; empty if the crash log has not kept it.",
             ),
             uint(2, "count", U32, "Number of occurrences in that boot."),
             uint(3, "uptimeUs", SAFE, "Microseconds since that boot; 0 when the time is not known any more."),
@@ -1446,7 +1468,12 @@ export const MESSAGES = [
         [
           uint(0, "pin", 255, "Pin number of the board."),
           uint(1, "mode", 4, "0 off, 1 input, 2 output, 3 PWM, 4 analog."),
-          uint(2, "value", 65535, "Level 0 or 1, or a share of full scale."),
+          uint(
+            2,
+            "value",
+            65535,
+            "The pin's level: 0 or 1 for a digital pin, and otherwise a fraction of full scale.",
+          ),
         ],
         "Pins in use.",
       ),
@@ -1465,11 +1492,11 @@ export const MESSAGES = [
         2,
         "version",
         U32,
-        "For desired state, its version. For reported state, the desired version that the device has applied.",
+        "In a message from the gateway, the version of the desired state. In a message from the device, the version of the desired state that the device has applied.",
       ),
       list(3, "entries", LIMITS.SHADOW_ENTRIES_MAX, entry, "Names and values."),
       stamp(
-        "The sender's timestamp, as in command and commandResult; omitted if the shadow fills the whole message.",
+        "The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.",
       ),
     ],
   },
@@ -1503,8 +1530,8 @@ export const MESSAGES = [
           6,
           "sinceUs",
           SAFE,
-          "For a repeated command, the uptime when it was first sent. A device that has discarded answers " +
-            "since then does not start it.",
+          "For a repeated command, the device's uptime when the command was first sent. If the device has " +
+            "forgotten any command result since then, it does not start the command, because it may have run it already.",
         ),
       ),
       stampDown,
@@ -1564,7 +1591,7 @@ export const MESSAGES = [
         3,
         "credits",
         LIMITS.LINK_WINDOW_FRAMES,
-        "Frames the receiver has room for; 0 while its flash is busy.",
+        "Number of further frames that the receiver can accept; 0 while its flash is busy.",
       ),
     ],
   },
@@ -1576,7 +1603,7 @@ export const MESSAGES = [
     doc:
       "Tells the device that the gateway cannot store messages, for example on a full disk. The device " +
       "keeps its messages, and sends hello after the pause.",
-    fields: [uint(1, "ms", 60_000, "Length of the pause.")],
+    fields: [uint(1, "ms", 60_000, "How long the device must wait before it sends hello again.")],
   },
   {
     kind: 19,

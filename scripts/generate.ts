@@ -125,9 +125,16 @@ export type Message =\n${rows.map((row) => `  | ${pascal(row.name)}`).join("\n")
 `;
 }
 
+/** Returns the text as a doc comment whose lines fit into 110 columns. */
+function docComment(text: string): string {
+  if (text.length <= 103) return `/** ${text} */`;
+  const lines = text.match(/\S.{0,106}(?= |$)/g) ?? [];
+  return `/**\n${lines.map((line) => ` * ${line}\n`).join("")} */`;
+}
+
 function codes(): string {
   const row = ([name, error]: [string, { number: number; help: string }]) =>
-    `/** ${error.help} */\nexport const ${name}: i32 = ${error.number};\n`;
+    `${docComment(error.help)}\nexport const ${name}: i32 = ${error.number};\n`;
   const named = (prefix: string, names: readonly string[]) =>
     names.map((name, index) => `export const ${prefix}_${name.toUpperCase()}: u32 = ${index};\n`).join("");
   const facts = Object.values(ERRORS)

@@ -2,11 +2,11 @@
 
 export const STATUS_OK: i32 = 0;
 
-/** A frame ended before its header and CRC; the line dropped bytes. */
+/** A frame ended before its header and CRC; the serial line lost bytes. */
 export const FRAME_SHORT: i32 = 100;
-/** A frame is not valid COBS; the line corrupted or dropped bytes. */
+/** A frame is not valid COBS; the serial line corrupted or lost bytes. */
 export const FRAME_COBS: i32 = 101;
-/** A frame's CRC-32 does not match; the line corrupted bytes. */
+/** A frame's CRC-32 does not match; the serial line corrupted bytes. */
 export const FRAME_CRC: i32 = 102;
 /** A frame is longer than the protocol allows; the sender probably uses a different protocol. */
 export const FRAME_OVERSIZE: i32 = 103;
@@ -30,7 +30,7 @@ export const CBOR_DEPTH: i32 = 116;
 export const CBOR_TRAILING: i32 = 117;
 /** A message has more items than the decoder can hold. */
 export const CBOR_TOKENS: i32 = 118;
-/** A message is longer than MESSAGE_BYTES_MAX. */
+/** A message is longer than the protocol allows. */
 export const MESSAGE_OVERSIZE: i32 = 120;
 /** A message is of a kind that the receiver does not know; update whichever side is older. */
 export const MESSAGE_KIND: i32 = 121;
@@ -38,7 +38,10 @@ export const MESSAGE_KIND: i32 = 121;
 export const MESSAGE_FIELD: i32 = 122;
 /** The output buffer is too small for the message. */
 export const MESSAGE_SPACE: i32 = 123;
-/** The device uses a different major version of the protocol; update the device or the gateway, whichever is older. */
+/**
+ * The device uses a different major version of the protocol; update the device or the gateway, whichever is
+ * older.
+ */
 export const PROTOCOL_VERSION: i32 = 130;
 /** The app used a capability that is not listed in its app.json. */
 export const CAPABILITY_DENIED: i32 = 200;
@@ -60,7 +63,7 @@ export const COMMAND_UNKNOWN: i32 = 207;
 export const COMMAND_FAILED: i32 = 208;
 /** The board has no such pin, or the pin does not support that mode. */
 export const PIN_INVALID: i32 = 209;
-/** A reading did not fit the batch; send the batch first. */
+/** The current batch of readings is full, so a reading was not recorded; call sendBatch() first. */
 export const BATCH_FULL: i32 = 210;
 /** The device lost power, so readings that were not yet acknowledged are lost. */
 export const POWER_CUT: i32 = 211;
@@ -68,17 +71,31 @@ export const POWER_CUT: i32 = 211;
 export const LINK_DOWN: i32 = 212;
 /** The flash journal could not be read or written. */
 export const JOURNAL_FAILED: i32 = 213;
-/** Tardigrade's own firmware crashed and restarted the board; the detail gives the kind of fault and its address. Please report this bug. */
+/**
+ * Tardigrade's own firmware crashed and restarted the board; the detail gives the kind of fault and its
+ * address. Please report this bug.
+ */
 export const BOARD_PANIC: i32 = 215;
 /** A sensor reading is outside its plausible range. */
 export const SENSOR_RANGE: i32 = 214;
-/** The app failed repeatedly and was stopped. To start it again, send the command restart-app, install an update or power-cycle the board. */
+/**
+ * The app failed repeatedly and was stopped. To start it again, send the command restart-app, install an
+ * update or power-cycle the board.
+ */
 export const APP_ISOLATED: i32 = 216;
-/** The board restarted without losing its RAM. The error record gives the reason and the errors that came before. */
+/**
+ * The board restarted without losing its RAM. The error record gives the reason and the errors that came
+ * before.
+ */
 export const RESTARTED: i32 = 217;
-/** Part of the crash log was damaged during a restart and was skipped; the detail gives the number of entries. */
+/**
+ * Part of the crash log was damaged during a restart and was skipped; the detail gives the number of entries.
+ */
 export const CRASH_LOG_DAMAGED: i32 = 218;
-/** An output reached its maximum on-time and was switched off; the detail gives the pin. Check why the app kept it on. */
+/**
+ * An output reached its maximum on-time and was switched off; the detail gives the pin. Check why the app
+ * kept it on.
+ */
 export const OUTPUT_TRIPPED: i32 = 219;
 /** A command arrived after its deadline or after the device had restarted, so the device did not run it. */
 export const COMMAND_EXPIRED: i32 = 220;
@@ -90,7 +107,10 @@ export const PART_MISSING: i32 = 222;
 export const PART_REFUSED: i32 = 223;
 /** The connected part is not of the type that the driver expects. */
 export const PART_WRONG: i32 = 224;
-/** A connected part returned a bad checksum or an invalid measurement. Check the cable, pull-up resistor and power supply. */
+/**
+ * A connected part returned a bad checksum or an invalid measurement. Check the cable, pull-up resistor and
+ * power supply.
+ */
 export const PART_DATA: i32 = 225;
 /** The previous request to a connected part has not finished; send requests less often. */
 export const PART_BUSY: i32 = 226;
@@ -98,7 +118,10 @@ export const PART_BUSY: i32 = 226;
 export const BUS_STUCK: i32 = 227;
 /** A connected part held the bus clock for longer than the timeout. */
 export const BUS_TIMEOUT: i32 = 228;
-/** Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud rate, and shorten the callbacks. */
+/**
+ * Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud rate, and
+ * shorten the callbacks.
+ */
 export const INPUT_LOST: i32 = 229;
 /** The device does not accept updates; flash it once with --trust. */
 export const UPDATE_UNSUPPORTED: i32 = 240;
@@ -106,7 +129,10 @@ export const UPDATE_UNSUPPORTED: i32 = 240;
 export const UPDATE_MANIFEST: i32 = 241;
 /** The release was modified, or is not signed by the key that the board trusts. */
 export const UPDATE_SIGNATURE: i32 = 242;
-/** The board has already had a release with this sequence number or a higher one; build the release with a higher --sequence. */
+/**
+ * The board has already had a release with this sequence number or a higher one; build the release with a
+ * higher --sequence.
+ */
 export const UPDATE_REPLAY: i32 = 243;
 /** The release is not for this kind of board. */
 export const UPDATE_BOARD: i32 = 244;
@@ -136,7 +162,10 @@ export const UPDATE_TAKEN_BACK: i32 = 255;
 export const SESSION_UNKNOWN: i32 = 300;
 /** A message arrived out of order, so the gateway asked the device to resend the missing ones. */
 export const SEQUENCE_GAP: i32 = 301;
-/** A device reported messages as dropped that the gateway has already stored. */
+/**
+ * A device reported that it dropped a range of messages, but the gateway has already stored some of them. The
+ * report is refused, so that stored messages are not counted as lost.
+ */
 export const DROP_OVERLAP: i32 = 302;
 /** A message is from an earlier boot of the device, which has since restarted. */
 export const BOOT_STALE: i32 = 303;
@@ -146,15 +175,30 @@ export const DEVICE_ID_INVALID: i32 = 304;
 export const DEVICE_UNKNOWN: i32 = 305;
 /** Another gateway of the site owns this device; send the request to the gateway that the error names. */
 export const DEVICE_ELSEWHERE: i32 = 320;
-/** The device restarted or lost track of the command before it responded. It may have run the command, so the gateway does not resend it. Check the device before you send the command again. */
+/**
+ * The device restarted or lost track of the command before it responded. It may have run the command, so the
+ * gateway does not resend it. Check the device before you send the command again.
+ */
 export const COMMAND_OUTCOME_UNKNOWN: i32 = 321;
-/** The idempotency key was already used for a different command to this device; use a new key for each command. */
+/**
+ * The idempotency key was already used for a different command to this device; use a new key for each
+ * command.
+ */
 export const IDEMPOTENCY_KEY_REUSED: i32 = 322;
-/** A different board now uses this device id. If you did not replace the board, check which board is connected to which port. */
+/**
+ * A different board now uses this device id. If you did not replace the board, check which board is connected
+ * to which port.
+ */
 export const BOARD_REPLACED: i32 = 323;
-/** A known board is connected to a different serial port than the configuration says. It keeps its id and history; correct the ports in the configuration. */
+/**
+ * A known board is connected to a different serial port than the configuration says. It keeps its id and
+ * history; correct the ports in the configuration.
+ */
 export const BOARD_MOVED: i32 = 324;
-/** Two boards report the same chip ID, so the gateway can tell them apart only by serial port. Use /dev/serial/by-path names for those ports. */
+/**
+ * Two boards report the same chip ID, so the gateway can tell them apart only by serial port. Use
+ * /dev/serial/by-path names for those ports.
+ */
 export const CHIP_ID_TWICE: i32 = 325;
 /** A client published to a topic that belongs to another device. */
 export const TOPIC_FOREIGN: i32 = 306;
@@ -162,7 +206,10 @@ export const TOPIC_FOREIGN: i32 = 306;
 export const TOPIC_INVALID: i32 = 307;
 /** A queue is full; the sender should try again later. */
 export const QUEUE_FULL: i32 = 308;
-/** The device did not respond in time. It will not start the command now, but may already have run it. Retry with the same idempotency key, so that it runs at most once. */
+/**
+ * The device did not respond in time. It will not start the command now, but may already have run it. Retry
+ * with the same idempotency key, so that it runs at most once.
+ */
 export const COMMAND_TIMEOUT: i32 = 309;
 /** The device answered a command with an error. */
 export const COMMAND_REJECTED: i32 = 310;
@@ -182,11 +229,16 @@ export const DEVICE_LIMIT: i32 = 316;
 export const FORWARD_BLOCKED: i32 = 317;
 /** A payload is larger than the limit for its topic. */
 export const PAYLOAD_OVERSIZE: i32 = 318;
-/** A device sent an inconsistent histogram, which is kept in the log but left out of statistics. Update the device's firmware. */
+/**
+ * A device sent an inconsistent histogram, which is kept in the log but left out of statistics. Update the
+ * device's firmware.
+ */
 export const HISTOGRAM_INVALID: i32 = 319;
 /** A third-party device sent a payload that is not text, JSON or CBOR. */
 export const PAYLOAD_UNREADABLE: i32 = 326;
-/** The gateway received readings that it could not store. The alert names the device, the count and the cause. */
+/**
+ * The gateway received readings that it could not store. The alert names the device, the count and the cause.
+ */
 export const READINGS_DISCARDED: i32 = 360;
 /** The OpenTelemetry (OTLP) receiver does not accept the data, so the data is dropped. */
 export const OTLP_FAILED: i32 = 327;
@@ -212,23 +264,42 @@ export const RECORD_OVERSIZE: i32 = 408;
 export const BACKUP_INVALID: i32 = 409;
 /** A damaged part of the log was skipped; the rest is intact. Check the disk. */
 export const LOG_DAMAGED: i32 = 410;
-/** No other node is replicating this node's data, so new readings are on one disk only. Check the other nodes. */
+/**
+ * No other node is replicating this node's data, so new readings are on one disk only. Check the other nodes.
+ */
 export const ONE_COPY: i32 = 411;
-/** Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check their clocks and disks. */
+/**
+ * Two nodes of the site have different readings, and the difference cannot be repaired automatically. Check
+ * their clocks and disks.
+ */
 export const HISTORY_DIFFERS: i32 = 420;
-/** The store no longer keeps changes back to that revision; read the keys again, and watch from the revision of that read. */
+/**
+ * The store no longer keeps changes back to that revision; read the keys again, and watch from the revision
+ * of that read.
+ */
 export const KV_COMPACTED: i32 = 440;
-/** A watch was closed because it read its events too slowly; watch again from the revision that the error gives. */
+/**
+ * A watch was closed because it read its events too slowly; watch again from the revision that the error
+ * gives.
+ */
 export const KV_WATCH_SLOW: i32 = 441;
 /** This node has reached its maximum number of watchers; close one, or watch on another node. */
 export const KV_WATCHERS_FULL: i32 = 442;
-/** A snapshot of the key-value store is truncated, damaged or incompatible, so it was not loaded. Fetch it again. */
+/**
+ * A snapshot of the key-value store is truncated, damaged or incompatible, so it was not loaded. Fetch it
+ * again.
+ */
 export const KV_SNAPSHOT: i32 = 443;
 /** Keys that begin with $ are reserved for the key-value store itself; choose another key. */
 export const KV_RESERVED: i32 = 444;
-/** The key-value store rejected a command, because its lease has expired or a limit of the store was reached. */
+/**
+ * The key-value store rejected a command, because its lease has expired or a limit of the store was reached.
+ */
 export const KV_REFUSED: i32 = 445;
-/** The client's session has expired, so the store cannot tell whether the command was applied; read the key to find out. */
+/**
+ * The client's session has expired, so the store cannot tell whether the command was applied; read the key to
+ * find out.
+ */
 export const KV_SESSION_EXPIRED: i32 = 446;
 /** The configuration does not match its schema. */
 export const CONFIG_INVALID: i32 = 500;
@@ -256,17 +327,26 @@ export const GATEWAY_UNREACHABLE: i32 = 510;
 export const FORBIDDEN: i32 = 511;
 /** The file of users, tokens and devices is damaged; restore it from a backup or remove it. */
 export const ACCESS_INVALID: i32 = 512;
-/** The other side reported an error that this version does not know; update this side. The error's name and number are preserved. */
+/**
+ * The other side reported an error that this version does not know; update this side. The error's name and
+ * number are preserved.
+ */
 export const ERROR_UNKNOWN: i32 = 513;
 /** The other side of a connection is unreachable; the connection will be retried. */
 export const CONNECTION_FAILED: i32 = 520;
-/** Firmware on an emulated board did something that would fail on a real chip; the message gives the address and program counter. */
+/**
+ * Firmware on an emulated board did something that would fail on a real chip; the message gives the address
+ * and program counter.
+ */
 export const BOARD_STRICT: i32 = 530;
 /** The board's flash begins with no valid second-stage boot loader; flash an image. */
 export const BOARD_NO_BOOT: i32 = 531;
 /** A UF2 file is incomplete, for a different board, or not in UF2 format; nothing was flashed. */
 export const UF2_INVALID: i32 = 532;
-/** A serial port cannot be opened; check the cable, path and permissions, and whether another program is using it. */
+/**
+ * A serial port cannot be opened; check the cable, path and permissions, and whether another program is using
+ * it.
+ */
 export const SERIAL_OPEN: i32 = 540;
 /** A serial port disappeared; it will be reopened when it returns. */
 export const SERIAL_LOST: i32 = 541;
@@ -274,7 +354,10 @@ export const SERIAL_LOST: i32 = 541;
 export const SERIAL_SILENT: i32 = 542;
 /** The machine's serial ports cannot be listed. */
 export const SERIAL_LIST: i32 = 543;
-/** A plugin is too large, or is not a WebAssembly component with the plugin interface; the message gives details. */
+/**
+ * A plugin is too large, or is not a WebAssembly component with the plugin interface; the message gives
+ * details.
+ */
 export const PLUGIN_INVALID: i32 = 550;
 /** A plugin crashed on a message, so that message was skipped. */
 export const PLUGIN_TRAP: i32 = 551;
@@ -282,11 +365,19 @@ export const PLUGIN_TRAP: i32 = 551;
 export const PLUGIN_TIMEOUT: i32 = 552;
 /** A plugin exceeded its memory limit, so that message was skipped. */
 export const PLUGIN_MEMORY: i32 = 553;
-/** A plugin returned something other than a valid reading, report or MQTT message, so that message was skipped. */
+/**
+ * A plugin returned something other than a valid reading, report or MQTT message, so that message was
+ * skipped.
+ */
 export const PLUGIN_OUTPUT: i32 = 554;
-/** The device on a serial port does not respond to Firmata; flash StandardFirmata, or correct the baud rate. */
+/**
+ * The device on a serial port does not respond to Firmata; flash StandardFirmata, or correct the baud rate.
+ */
 export const FIRMATA_HANDSHAKE: i32 = 545;
-/** A Firmata component is configured on a pin that does not support it; the other components still work. Correct the pin in the configuration. */
+/**
+ * A Firmata component is configured on a pin that does not support it; the other components still work.
+ * Correct the pin in the configuration.
+ */
 export const FIRMATA_COMPONENT: i32 = 546;
 /** A Firmata board sent unreadable data, which was skipped. */
 export const FIRMATA_DATA: i32 = 547;
@@ -306,31 +397,48 @@ export const ENROLMENT_NEEDED: i32 = 576;
 export const ENROLMENT_WAITING: i32 = 577;
 /** The board is revoked, or enrolled under another name; see `tardi enrol`. */
 export const ENROLMENT_REFUSED: i32 = 578;
-/** The board is enrolled with a different site key; restore the original enrolment.token, or flash the board again. */
+/**
+ * The board is enrolled with a different site key; restore the original enrolment.token, or flash the board
+ * again.
+ */
 export const ENROLLED_ELSEWHERE: i32 = 579;
 /** A message claimed to come from an enrolled board but failed authentication, so it was dropped. */
 export const MESSAGE_FORGED: i32 = 589;
 /** A scheduled backup failed; check that the backup folder exists and has free space. */
 export const BACKUP_FAILED: i32 = 559;
-/** A server certificate, its key or its CA file cannot be used; the message says which file and what to do. */
+/**
+ * A server certificate, its key or its CA file cannot be used; the message says which file and what to do.
+ */
 export const CERTIFICATE_INVALID: i32 = 560;
 /** A server certificate expires soon. Renew it; the gateway reloads the files automatically. */
 export const CERTIFICATE_EXPIRING: i32 = 561;
-/** A server certificate has expired, so clients refuse to connect. Renew it; the gateway reloads the files automatically. */
+/**
+ * A server certificate has expired, so clients refuse to connect. Renew it; the gateway reloads the files
+ * automatically.
+ */
 export const CERTIFICATE_EXPIRED: i32 = 562;
-/** The audit log has reached its size limit, but old entries are kept because they have not been exported. Export them, or raise audit.maxMb. */
+/**
+ * The audit log has reached its size limit, but old entries are kept because they have not been exported.
+ * Export them, or raise audit.maxMb.
+ */
 export const AUDIT_FULL: i32 = 563;
-/** The gateway rolled back a change of settings because it did not run properly with it; the message gives the cause. Correct the change, or confirm the old settings with `tardi config rollback`. */
+/**
+ * The gateway rolled back a change of settings because it did not run properly with it; the message gives the
+ * cause. Correct the change, or confirm the old settings with `tardi config rollback`.
+ */
 export const CONFIG_TAKEN_BACK: i32 = 564;
 /** The app does not compile; the compiler's messages show where. */
 export const BUILD_FAILED: i32 = 600;
-/** A function uses a variable of an enclosing function, which firmware does not support; make that variable a top-level `let`. */
+/**
+ * A function uses a variable of an enclosing function, which firmware does not support; make that variable a
+ * top-level `let`.
+ */
 export const BUILD_CLOSURE: i32 = 601;
 /** A callback allocates memory; create objects in setup() and reuse them. */
 export const BUILD_ALLOCATION: i32 = 602;
 /** The app imports a module that is not available in firmware. */
 export const BUILD_IMPORT: i32 = 603;
-/** A type does not exist in AssemblyScript. */
+/** The app uses a type that does not exist in AssemblyScript. */
 export const BUILD_TYPE: i32 = 604;
 /** The app uses a capability that is not listed in its app.json. */
 export const BUILD_CAPABILITY: i32 = 605;
@@ -344,7 +452,10 @@ export const BUILD_MANIFEST: i32 = 608;
 export const KEY_INVALID: i32 = 610;
 /** The file is not a release; create one with `tardi release`. */
 export const RELEASE_INVALID: i32 = 611;
-/** This version of Tardigrade compiles the release to a different image than the signed one; build the release again with this version. */
+/**
+ * This version of Tardigrade compiles the release to a different image than the signed one; build the release
+ * again with this version.
+ */
 export const RELEASE_DIFFERS: i32 = 612;
 /** The circuit breaker is open; the call was not made. */
 export const BREAKER_OPEN: i32 = 700;
@@ -374,11 +485,16 @@ export const ANSWER_FAILED: i32 = 711;
 export const SHARED_FULL: i32 = 800;
 /** A structure in shared memory is empty. */
 export const SHARED_EMPTY: i32 = 801;
-/** Another thread is in the middle of an operation; try again, and if this persists, check that the thread is still running. */
+/**
+ * Another thread is in the middle of an operation; try again, and if this persists, check that the thread is
+ * still running.
+ */
 export const SHARED_STALLED: i32 = 802;
 /** The other thread closed the shared structure, so nothing more can be sent or received. */
 export const SHARED_CLOSED: i32 = 803;
-/** The other thread exited without closing the shared structure; data that it had not yet published is lost. */
+/**
+ * The other thread exited without closing the shared structure; data that it had not yet published is lost.
+ */
 export const SHARED_PEER_GONE: i32 = 804;
 /** The map has no such key. */
 export const SHARED_KEY_ABSENT: i32 = 805;
@@ -388,15 +504,24 @@ export const RAFT_NO_LEADER: i32 = 900;
 export const RAFT_NOT_LEADER: i32 = 901;
 /** The leader is new and has committed nothing in its term yet; try again in a moment. */
 export const RAFT_NOT_READY: i32 = 902;
-/** The Raft log is full until it is compacted; try again, and check that a majority of nodes can still write to disk. */
+/**
+ * The Raft log is full until it is compacted; try again, and check that a majority of nodes can still write
+ * to disk.
+ */
 export const RAFT_LOG_FULL: i32 = 903;
 /** Leadership is being transferred; try the new leader in a moment. */
 export const RAFT_TRANSFERRING: i32 = 904;
 /** Another membership change is in progress; wait until it is committed. */
 export const RAFT_CHANGE_PENDING: i32 = 905;
-/** The node cannot tell whether the command was applied; retry it in the same session with the same sequence number. */
+/**
+ * The node cannot tell whether the command was applied; retry it in the same session with the same sequence
+ * number.
+ */
 export const RAFT_OUTCOME_UNKNOWN: i32 = 907;
-/** The node's state is too old to be rebuilt from its compacted log; remove the node, and add it again with a new id and an empty folder. */
+/**
+ * The node's state is too old to be rebuilt from its compacted log; remove the node, and add it again with a
+ * new id and an empty folder.
+ */
 export const RAFT_STATE_LOST: i32 = 908;
 /** This node has stopped taking part in the cluster; check its log and restart it. */
 export const RAFT_STOPPED: i32 = 909;
@@ -408,21 +533,41 @@ export const CLUSTER_FOREIGN: i32 = 910;
 export const NODE_FOREIGN: i32 = 911;
 /** Another node uses a different version of the cluster protocol; update the older node. */
 export const PEER_VERSION: i32 = 912;
-/** A connection between nodes did not start with a valid handshake; the other side probably uses a different protocol. */
+/**
+ * A connection between nodes did not start with a valid handshake; the other side probably uses a different
+ * protocol.
+ */
 export const PEER_HELLO: i32 = 913;
 /** This node has reached its limit of connections from other nodes; connect again later. */
 export const PEER_LIMIT: i32 = 914;
-/** Nodes without authentication can listen only on localhost; use 127.0.0.1 or ::1, or join the nodes with `tardi cluster invite`. */
+/**
+ * Nodes without authentication can listen only on localhost; use 127.0.0.1 or ::1, or join the nodes with
+ * `tardi cluster invite`.
+ */
 export const PEER_LOOPBACK: i32 = 915;
-/** The node has lost its stored Raft votes and log; remove it from the cluster, and add it again with a new id and an empty folder. */
+/**
+ * The node has lost its stored Raft votes and log; remove it from the cluster, and add it again with a new id
+ * and an empty folder.
+ */
 export const NODE_REPLACED: i32 = 916;
-/** The invitation is already used, more than a day old, or for another site; run `tardi cluster invite` again on a running node. */
+/**
+ * The invitation is already used, more than a day old, or for another site; run `tardi cluster invite` again
+ * on a running node.
+ */
 export const INVITATION_INVALID: i32 = 917;
-/** This node's site membership is damaged or no longer valid; restore it from a backup, or remove its folder and join the site again. */
+/**
+ * This node's site membership is damaged or no longer valid; restore it from a backup, or remove its folder
+ * and join the site again.
+ */
 export const MEMBER_INVALID: i32 = 918;
-/** A gateway with this id is already running, or its lease has not expired yet; give each gateway a unique id. */
+/**
+ * A gateway with this id is already running, or its lease has not expired yet; give each gateway a unique id.
+ */
 export const MEMBER_TAKEN: i32 = 920;
-/** A lock expired while it was held, and another client may now hold it; stop the work and acquire the lock again. */
+/**
+ * A lock expired while it was held, and another client may now hold it; stop the work and acquire the lock
+ * again.
+ */
 export const LOCK_LOST: i32 = 921;
 /** Too few members responded to a replicated read or write, which may still take effect; try again. */
 export const QUORUM_MISSED: i32 = 930;

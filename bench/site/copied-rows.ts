@@ -47,7 +47,7 @@ function rowsAt({ measured, version, isSynced }: CopiedResults, inFlight: number
     ratios: { readonly bound?: number; readonly goal?: number },
   ): BenchRow[] => {
     const theirs = roundsOf(side);
-    const claim = `told durable with copies, ${inFlight} in flight, beside ${peer.name}`;
+    const claim = `acknowledged with copies, ${inFlight} in flight, beside ${peer.name}`;
     const row = {
       ...({ unit: "1/s", better: "more", ours: rate(ours) } as const),
       peer: { ...peer, value: rate(theirs) },

@@ -1,5 +1,5 @@
 /**
- * Messages of some 100 bytes that are told durable, so many in flight over all devices. The same bytes from
+ * Messages of some 100 bytes that are acknowledged, so many in flight over all devices. The same bytes from
  * the same generator, each device with a connection of its own, go to one gateway, to a site of three with
  * copies, and to JetStream in three servers as it is and with each write synced. All are on one disk and have
  * the same processors; a side begins when the one before has nothing left to do.

@@ -1,6 +1,6 @@
 /**
  * What a site of three gateways that copy each other's logs costs and gives (docs/guides/sites.md): messages
- * that are told durable when two disks have them, beside one gateway and beside NATS JetStream in three
+ * that are acknowledged when two disks have them, beside one gateway and beside NATS JetStream in three
  * servers; how long a device waits when its gateway is killed; how fast one that was away has what it missed.
  */
 import type { SuiteOptions } from "../measure.ts";

@@ -69,7 +69,7 @@ async function caseRow(options: SiteSuiteOptions, one: TakeoverCase, image: stri
     await site.close();
   }
   return benchRow({
-    claim: `a device's gateway killed, with ${told}: to its next message told durable`,
+    claim: `a device's gateway killed, with ${told}: to its next acknowledged message`,
     ...{ unit: "ms", better: "less", ours: median(gaps), goal: 1, checksum: hex(gaps.length) },
     peer: { name: "bound", version: "", value: boundMs },
     note: `${Math.round(Math.min(...gaps))} to ${Math.round(Math.max(...gaps))} ms for ${gaps.length} devices in ${kills} kills`,

@@ -99,7 +99,9 @@ export const Device = Type.Object(
 export const Devices = Type.Object(
   {
     devices: Type.Array(Device),
-    next: Type.Optional(Type.String({ description: "Pass as `after` for the following page" })),
+    next: Type.Optional(
+      Type.String({ description: "Cursor for the next page; pass it as the parameter `after`" }),
+    ),
   },
   { title: "Devices" },
 );
@@ -111,7 +113,11 @@ export const Telemetry = Type.Object(
     resolution: oneOf(["raw", "minute", "hour"]),
     fromMs: TimeMs("Start of the range"),
     toMs: TimeMs("End of the range"),
-    olderMs: Type.Optional(TimeMs("Present if `limit` cut off older points; pass it as `to` to get them")),
+    olderMs: Type.Optional(
+      TimeMs(
+        "Present if `limit` cut off older points. To get those points, pass this time as the parameter `to`",
+      ),
+    ),
     points: Type.Array(
       Type.Object({
         timeMs: TimeMs("Time of the point"),
@@ -135,7 +141,10 @@ const histogramFields = {
   count: Count,
   mean: Type.Number(),
   min: Type.Number(),
-  p50: Type.Number({ description: "Median, at most 1 / 2^bits too high; 3.1 % with 5 bits" }),
+  p50: Type.Number({
+    description:
+      "The median. It may be too high by up to 1 / 2^bits of its value, which is 3.1 % for a histogram with 5 bits",
+  }),
   p90: Type.Number(),
   p99: Type.Number(),
   max: Type.Number(),

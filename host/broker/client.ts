@@ -304,7 +304,10 @@ export class Client implements Link {
     const { session, version, router } = this.#options;
     // [MQTT-3.3.4-9].
     if (version === 5 && session.incoming.size >= RECEIVE_MAX)
-      throw new ProtocolError(REASON.receiveMaximum, "more QoS 2 messages are open than allowed");
+      throw new ProtocolError(
+        REASON.receiveMaximum,
+        "the client has more unfinished QoS 2 messages than the broker allows",
+      );
     session.incoming.add(messageId);
     session.storing.set(messageId, stored);
     return session.isStored ? router.store.incoming(session, messageId) : 0;
@@ -324,7 +327,10 @@ export class Client implements Link {
     if (reason >= REASON.unspecified) return this.#acknowledged(messageId, "refusal");
     const ticket = this.#options.session.received(messageId);
     if (ticket === false)
-      throw new ProtocolError(REASON.protocolError, "a pubrec came for a message of QoS 1");
+      throw new ProtocolError(
+        REASON.protocolError,
+        "a PUBREC arrived for a QoS 1 message, which needs a PUBACK",
+      );
     this.#answer(ticket ?? 0, TYPE.pubrel, messageId);
   }
 

@@ -35,7 +35,7 @@ export async function applyCommand(
     line?.clear();
     if (options.json) printJson(report);
     else if (report.state === "committed")
-      print(`All ${report.devices} devices in tag:${tag} get ${pairs.join(" ")}.`);
+      print(`All ${report.devices} devices in tag:${tag} now have the desired settings ${pairs.join(" ")}.`);
     else print(`${red("No device was changed.")} ${oneLine(report.reason ?? "")}`);
     return report.state === "committed" ? 0 : 1;
   } finally {

@@ -76,7 +76,7 @@ export class BridgeClient {
       const bridge = new BridgeClient(client, options.site);
       await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 }).catch((error) => {
         client.end(true);
-        throw isForbidden(error) ? missingRole(client, "Waiting for the gateway", "viewer") : error;
+        throw isForbidden(error) ? missingRole(client, "Reading the gateway's status", "viewer") : error;
       });
       return bridge;
     } catch (cause) {

@@ -106,8 +106,8 @@ async function siteHistoryTable(options: ConfigOptions): Promise<void> {
   if (newest.length === 0) return note("No site-wide setting has been changed yet.");
   const current = siteInForce(site);
   const rows = newest.map((one) => {
-    const boxes = Object.entries(one.boxes).map(([box, { state }]) => `${box} ${state}`);
-    const state = one === current ? boxes.join(", ") || "waiting" : one.refused ? "taken back" : "replaced";
+    const boxes = Object.entries(one.boxes).map(([box, { state }]) => `${box} ${stateWords(state)}`);
+    const state = one === current ? boxes.join(", ") || "waiting" : one.refused ? "rolled back" : "replaced";
     const { refused } = one;
     const reason = refused && { reason: { message: `${refused.box}: ${refused.message}` } };
     return [one.number, timeOf(one), one.who, state, told({ ...one, ...reason })];
@@ -145,7 +145,12 @@ async function tellSite(
 }
 
 function stateOf({ number, state }: Version, current: number): string {
-  return number === current ? "in force" : state;
+  return number === current ? "active" : stateWords(state);
+}
+
+/** The JSON output and the stored versions keep the value "taken back". */
+function stateWords(state: string): string {
+  return state === "taken back" ? "rolled back" : state;
 }
 
 function told({ backTo, changes, reason }: Pick<Version, "backTo" | "changes" | "reason">): string {

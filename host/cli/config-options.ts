@@ -20,7 +20,7 @@ export function addConfig(program: Command): void {
     .description("show one setting, or all settings and where each value comes from")
     .option(
       "--at <time>",
-      "show the settings of an earlier time, such as 3d or tuesday, applied on top of today's configuration file",
+      "show the settings as they were at an earlier time, such as 3d or tuesday; values from the configuration file are today's",
       (text) => pastMoment(text),
     )
     .action(async (key, options) => (await commands()).configGet(key, options));

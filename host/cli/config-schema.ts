@@ -56,7 +56,7 @@ const Mqtt = section(
     role: Type.Optional(
       oneOf(["operator", "device"], {
         description:
-          "What clients with mqtt.username may do. With operator, the default, they can also command devices, update firmware and silence alerts. With device they can only report and receive commands",
+          "What clients with mqtt.username may do. With the role operator, which is the default, they can also command devices, update firmware and silence alerts. With the role device, they can only send a device's data and receive its commands",
       }),
     ),
     tls: Type.Optional(Tls),

@@ -74,7 +74,7 @@ export async function flashImageCommand(named: string, options: FlashImageOption
   if (options.json) printJson({ board: options.board, file: name, ...done });
   else
     print(
-      `${name} is on the ${done.chip} at ${done.at}: ${done.bytes} bytes${done.verified ? ", verified" : ""}.`,
+      `${name} was written to the ${done.chip} at ${done.at}: ${done.bytes} bytes${done.verified ? ", verified" : ""}.`,
     );
 }
 

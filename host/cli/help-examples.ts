@@ -15,8 +15,8 @@ export const NOTES: Readonly<Record<string, string>> = {
   devices   number of devices that it owns
   forwards  whether it forwards the site's data to the upstream broker
 The exit code is 1 if the site has no majority.`,
-  "config history": `A version that is "in force" is the active one. A version that was "taken back"
-was rolled back, because a gateway did not run properly with it.`,
+  "config history": `The version in use has the state "active". A version is "rolled back" if a gateway
+did not run properly with it; --json calls that state "taken back".`,
 };
 
 /** A test parses every line with the program, so that none goes out of date. */

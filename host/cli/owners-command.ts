@@ -67,7 +67,7 @@ export async function ownersCommand(devices: readonly string[], options: OwnersO
   if (!isSettled)
     print(
       dim(
-        "A handover is under way: devices that change owner have none until all gateways have adopted the new member list.",
+        "A handover is under way: devices that move to another gateway have no owner until all gateways have adopted the new member list.",
       ),
     );
   return roster.members.length > 0 ? 0 : 1;

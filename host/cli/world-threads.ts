@@ -54,7 +54,8 @@ export function inThreads<Job extends WorldJob>(job: Job, width: number): WorldR
     width,
     run: async (seed) => {
       const thread = free.pop();
-      if (thread === undefined) throw new Error("more worlds than threads");
+      if (thread === undefined)
+        throw new Error("A simulation was started although no worker thread was free.");
       const { worker, failed } = thread;
       worker.postMessage(seed);
       const answer = once(worker, "message") as Promise<[Ran | { readonly failure: ThreadFailure }]>;

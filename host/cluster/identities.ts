@@ -108,7 +108,7 @@ export class Identities {
 export function replaced(id: number): TardigradeError {
   return new TardigradeError(
     "NODE_REPLACED",
-    `The cluster knows another node ${id}. This node has lost the disk with its votes and its log, so it must not vote under that id. Remove it (tardi cluster remove ${id}), and add it again under a new id with an empty folder.`,
+    `The cluster remembers a different disk for node ${id}. This node has lost the disk with its votes and its log, so it must not vote under that id. Remove it (tardi cluster remove ${id}), and add it again under a new id with an empty folder.`,
     { context: { component: "raft", node: id } },
   );
 }

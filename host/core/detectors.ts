@@ -80,7 +80,7 @@ export function createHampel(
   const { raw } = core;
   const bytes = Number.isInteger(window) && window > 0 ? raw.madBytes(window) : 0;
   const message =
-    "A Hampel identifier has a window of 3 to 255 readings, z above 0 and deviationMin of at least 0.";
+    "A Hampel outlier detector needs a window of 3 to 255 readings, z above 0 and deviationMin of at least 0.";
   if (bytes === 0) throw argument("hampel", message);
   const struct = new Struct(core, bytes, "hampel");
   struct.check(raw.madInit(struct.at, window, z, deviationMin), message);
@@ -228,5 +228,8 @@ function checked(options: SeasonalOptions, component: string): Required<Seasonal
 function flagOf(status: number, reading: number, component: string): number {
   if (status >= 0) return status;
   if (!(Math.abs(Math.fround(reading)) <= READING_MAX)) return 0;
-  throw argument(component, "A reading's time must be in milliseconds, from 0 to 285 years.");
+  throw argument(
+    component,
+    "A reading's time must be a number of milliseconds that is neither negative nor more than 285 years.",
+  );
 }

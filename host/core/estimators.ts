@@ -26,7 +26,7 @@ export function createQuantileEstimator(
 ): QuantileEstimator {
   const { raw } = core;
   const struct = new Struct(core, P2_BYTES, "quantile");
-  struct.check(raw.p2Init(struct.at, quantile), "A quantile lies above 0 and below 1.");
+  struct.check(raw.p2Init(struct.at, quantile), "The quantile must be above 0 and below 1.");
   return {
     update: (value) => raw.p2Update(struct.at, value),
     get value() {

@@ -78,9 +78,9 @@ export interface HistogramParts {
 
 /** Throws ARGUMENT for bytes that no histogram gives. */
 export function readHistogram(bytes: Uint8Array): HistogramParts {
-  if (bytes.length < HEADER_BYTES) throw wrong("they end before its header");
+  if (bytes.length < HEADER_BYTES) throw wrong("they are shorter than a histogram's header");
   const head = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (head.getUint8(0) !== VERSION) throw wrong("they are of another version");
+  if (head.getUint8(0) !== VERSION) throw wrong("they have an unknown format version");
   const bits = head.getUint8(1);
   if (bits === 0 || bits > BITS_MAX) throw wrong("its precision is not 1 to 10 bits");
   const [lowest, highest] = [head.getUint32(2, true), head.getUint32(6, true)];
@@ -94,7 +94,7 @@ export function readHistogram(bytes: Uint8Array): HistogramParts {
   while (reader.offset < bytes.length) {
     const bucket = last + 1 + readVarint(reader);
     const count = readVarint(reader);
-    if (bucket >= bucketCount || count === 0) throw wrong("a bucket is beyond its last, or empty");
+    if (bucket >= bucketCount || count === 0) throw wrong("a bucket is out of range or empty");
     buckets.push(bucket);
     counts.push(count);
     const [low, high] = rangeOf(bits, bucket);
@@ -112,7 +112,7 @@ export function readHistogram(bytes: Uint8Array): HistogramParts {
         lowest <= highest &&
         sum >= least &&
         sum <= most;
-  if (!agrees) throw wrong("extremes or sum are not those of its buckets");
+  if (!agrees) throw wrong("the minimum, maximum or sum does not match the buckets");
   return { bits, lowest, highest, sum, count: total, buckets, counts };
 }
 
@@ -143,7 +143,7 @@ function readVarint(reader: { readonly bytes: Uint8Array; offset: number }): num
   let value = 0;
   for (let index = 0; index < VARINT_BYTES_MAX; index += 1) {
     const byte = reader.bytes[reader.offset];
-    if (byte === undefined) throw wrong("they end in a number");
+    if (byte === undefined) throw wrong("they end in the middle of a number");
     reader.offset += 1;
     value += (byte & 0x7f) * 2 ** (7 * index);
     if (byte > 0x7f) continue;

@@ -52,7 +52,7 @@ const structs = new WeakMap<Histogram, Struct>();
 /** Throws ARGUMENT. Dispose of it, or its memory stays taken. */
 export function createHistogram(core: Core, { bits = BITS_DEFAULT }: HistogramOptions = {}): Histogram {
   const bytes = Number.isInteger(bits) && bits > 0 ? core.raw.histogramBytes(bits) : 0;
-  if (bytes === 0) throw argument("histogram", "A histogram must have 1 to 10 bits.");
+  if (bytes === 0) throw argument("histogram", "A histogram's precision (bits) must be from 1 to 10.");
   const struct = new Struct(core, bytes, "histogram");
   const { raw } = core;
   raw.histogramInit(struct.at, bits);
@@ -81,7 +81,8 @@ export function createHistogram(core: Core, { bits = BITS_DEFAULT }: HistogramOp
       );
     },
     quantile: (share) => {
-      if (!(share >= 0 && share <= 1)) throw argument("histogram", "A quantile's share is from 0 to 1.");
+      if (!(share >= 0 && share <= 1))
+        throw argument("histogram", "A quantile must be from 0 to 1, such as 0.99.");
       const count = total();
       // 0.07 * 100 is a little above 7 in doubles, and would be the rank after.
       const rank = Math.ceil(share * count * (1 - 4 * Number.EPSILON));

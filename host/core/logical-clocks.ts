@@ -26,17 +26,17 @@ export interface LamportClock extends Disposable {
 /** last: the stamp to begin after, as it was kept. Throws ARGUMENT. */
 export function createLamportClock(core: Core, { last = 0n }: { readonly last?: bigint } = {}): LamportClock {
   const { raw } = core;
-  if (!isU64(last)) throw argument("lamport-clock", "A stamp is from 0 to 2^64 - 1.");
+  if (!isU64(last)) throw argument("lamport-clock", "A timestamp must be from 0 to 2^64 - 1.");
   const struct = new Struct(core, LAMPORT_BYTES, "lamport-clock");
   raw.lamportInit(struct.at, last);
   return {
     tick: () => {
       const stamp = u64(raw.lamportTick(struct.at));
       if (stamp !== 0n) return stamp;
-      throw drift("A Lamport clock has given its last stamp, 2^64 - 1.");
+      throw drift("The Lamport clock has reached its highest timestamp, 2^64 - 1, and cannot advance.");
     },
     receive: (stamp) => {
-      if (!isU64(stamp)) throw argument("lamport-clock", "A stamp is from 0 to 2^64 - 1.");
+      if (!isU64(stamp)) throw argument("lamport-clock", "A timestamp must be from 0 to 2^64 - 1.");
       if (raw.lamportReceive(struct.at, stamp) === 0) return;
       throw drift(
         "A received timestamp is more than 2^40 ahead of this clock, so it was rejected as a mistake or an attack.",
@@ -132,7 +132,7 @@ export function vectorStruct(core: Core, capacity: number): Struct {
 export function fillVector(core: Core, struct: Struct, entries: readonly VectorEntry[]): void {
   try {
     for (const [node, counter] of entries) {
-      if (!isU64(counter)) throw argument("vector-clock", "A counter is from 0 to 2^64 - 1.");
+      if (!isU64(counter)) throw argument("vector-clock", "A counter must be from 0 to 2^64 - 1.");
       checkVector(core.raw.vectorRaise(struct.at, checkNode(node), counter, 0n));
     }
   } catch (error) {
@@ -161,7 +161,7 @@ export function checkVector(status: number): void {
   if (status === 0) return;
   throw new TardigradeError(
     codeOfStatus(status),
-    "There is no room for another node or sibling; take a larger capacity, or prune.",
+    "The vector clock or versioned value is full. Create it with a larger capacity, or remove old nodes with prune().",
     { context: { component: "vector-clock" } },
   );
 }

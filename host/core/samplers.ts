@@ -51,7 +51,7 @@ export interface RatioSamplerOptions {
 export function createRatioSampler(core: Core, { ratio }: RatioSamplerOptions): Sampler {
   const { raw } = core;
   const struct = new Struct(core, RATIO_BYTES, "sampler");
-  struct.check(raw.samplerRatioInit(struct.at, ratio), "A sampler's ratio is from 0 to 1.");
+  struct.check(raw.samplerRatioInit(struct.at, ratio), "A sampler's ratio must be from 0 to 1.");
   return samplerOf(core, struct, (high, low) => raw.samplerRatio(struct.at, high, low) === 1);
 }
 
@@ -80,7 +80,7 @@ export function createRateSampler(core: Core, clock: SamplerClock, options: Rate
   const periodUs = Math.round(periodMs * 1000);
   const inRange = isCount(limit) && isCount(burst) && periodUs >= 1 && periodMs <= PERIOD_MS_MAX;
   const message =
-    "A rate sampler has a limit and a burst of 1 to 2^32 - 1, a period of 0.001 to 4,294,967 ms and a ratio from 0 to 1.";
+    "A rate sampler needs a limit and a burst of 1 to 2^32 - 1, a period of 0.001 to 4,294,967 ms and a ratio from 0 to 1.";
   if (!inRange) throw argument("sampler", message);
   const struct = new Struct(core, RATE_BYTES, "sampler");
   struct.check(raw.samplerRateInit(struct.at, ratio, limit, periodUs, burst), message);
@@ -111,7 +111,7 @@ export function createAdaptiveSampler(
 ): Sampler {
   const { raw } = core;
   const message =
-    "An adaptive sampler has a target of 1 to 2^32 - 1 traces a period, a period above 0 ms and 0 < ratioMin <= 1.";
+    "An adaptive sampler needs a target of 1 to 2^32 - 1 traces a period, a period above 0 ms and 0 < ratioMin <= 1.";
   if (!isCount(target) || !(ratioMin > 0 && ratioMin <= 1)) throw argument("sampler", message);
   const struct = new Struct(core, ADAPTIVE_BYTES, "sampler");
   const shareMin = Math.min(Math.max(Math.round(ratioMin * SHARES), 1), U32_MAX);

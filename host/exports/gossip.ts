@@ -50,13 +50,13 @@ const MEMBER: Kinds<MemberOptions> = {
 export async function openGossip(options: MemberOptions & SocketOptions): Promise<Gossip> {
   checkOptions("gossip", options, { ...MEMBER, ...SOCKET });
   const { seeds = [], onError } = options;
-  if (!Array.isArray(seeds)) throw argument("gossip", 'seeds is a list such as ["10.0.0.7:7400"].');
+  if (!Array.isArray(seeds)) throw argument("gossip", 'seeds must be a list such as ["10.0.0.7:7400"].');
   for (const seed of seeds) parseAddress(String(seed));
   let isTold = false;
   const seams = await openSeams(options, (from) => {
     if (isTold) return;
     isTold = true;
-    const message = `Packets from ${from} are not sealed with this group's token; give all members the same.`;
+    const message = `Packets from ${from} were not sent with this gossip group's token; give all members the same token.`;
     onError?.(new TardigradeError("UNAUTHORIZED", message));
   });
   try {
@@ -93,7 +93,7 @@ async function openSeams(options: SocketOptions, onForeign: (from: string) => vo
   else if (["", "0.0.0.0", "::"].includes(host))
     throw argument(
       "gossip",
-      `Others cannot send to "${host}": give this machine's address as host, or advertise.`,
+      `Others cannot send to "${host}": set the option host to this machine's address, or set the option advertise.`,
     );
   compiled ??= new WebAssembly.Module(readGossipBytes());
   const wasm = openGossipModule(compiled);

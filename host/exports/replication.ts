@@ -86,7 +86,7 @@ export async function openLeaderFollowers<Value>(
   if (!ids.includes(leader))
     throw wrong(`leader must be one of the members ${ids.join(", ")}, not ${leader}.`);
   if (sync === "semi-sync" && ids.length < 2)
-    throw wrong('A member alone has no follower: give sync: "async".');
+    throw wrong('A group with only one member has no follower to wait for, so set sync: "async".');
   return open(options, `leader ${leader}, ${sync}`, (parts) =>
     leaderFollowers<Value>(parts, { leader, sync }),
   );
@@ -112,7 +112,10 @@ export async function openCrdts<Crdt extends Replica>(
 ): Promise<ReplicatedCrdts<Crdt>> {
   idsOf(options, { kind: "function" });
   const { kind } = options;
-  if (kind === undefined) throw wrong("kind is missing: replicatedCounter or another of tardigrade/replica.");
+  if (kind === undefined)
+    throw wrong(
+      "The option kind is missing. Pass replicatedCounter, or another type from tardigrade/replica.",
+    );
   return open(options, `CRDTs of kind ${kind({ node: "any" }).bytes()[0]}`, async (parts) =>
     crdtsIn(await multiLeader(parts, { merge: mergeOf(kind) }), kind),
   );
@@ -137,9 +140,10 @@ function idsOf(options: ReplicationOptions, more: object): number[] {
   const { id, members = {}, folder, timeoutMs = 1, repairMs = 1 } = options;
   const ids = Object.keys(members).map(Number);
   if (ids.length === 0 || ids.length > MEMBERS_MAX || ids.some((one) => one === 0 || one !== one >>> 0))
-    throw wrong(`members has 1 to ${MEMBERS_MAX} addresses by id, such as { 1: "127.0.0.1:7501" }.`);
+    throw wrong(`members must have 1 to ${MEMBERS_MAX} addresses by id, such as { 1: "127.0.0.1:7501" }.`);
   if (!ids.includes(id)) throw wrong(`id must be one of the members ${ids.join(", ")}, not ${id}.`);
-  if (!folder) throw wrong("folder is missing: where this member keeps its copy.");
+  if (!folder)
+    throw wrong("The option folder is missing. It names the folder in which this member keeps its data.");
   checkWhole("timeoutMs", timeoutMs, 3_600_000);
   checkWhole("repairMs", repairMs, 86_400_000);
   return ids;
@@ -165,10 +169,13 @@ async function open<Member extends { close(): Promise<void> }>(
     token === undefined
       ? nodeNetwork()
       : keyedNetwork(groupKey(token, "replication 1"), () =>
-          tellOnce("UNAUTHORIZED", "Somebody connects with another token; give all members the same."),
+          tellOnce(
+            "UNAUTHORIZED",
+            "A peer connected with a different token; give all members the same token.",
+          ),
         );
   if (token === undefined && ![...peers.values()].every(({ host }) => isLoopback(host)))
-    throw wrong("Members beyond this machine need a token, the same on all: openssl rand -hex 16");
+    throw wrong("Members on other machines need a shared token. Generate one with: openssl rand -hex 16");
   const group = `${mode}, of members ${members.join(" ")}`;
   const [clock, random] = [systemClock(), systemRandom()];
   await mkdir(folder, { recursive: true });
@@ -176,7 +183,9 @@ async function open<Member extends { close(): Promise<void> }>(
   try {
     const [role, before] = [`member ${id} (${group})`, await store.get("role")];
     if (before !== undefined && before !== role)
-      throw wrong(`${folder} is of ${before}, not of ${role}; give the same options, or another folder.`);
+      throw wrong(
+        `${folder} was created for ${before}, not for ${role}; give the same options, or another folder.`,
+      );
     const transport = await openTcpTransport({
       ...{ network, clock, id, listen, clusterId: BigInt(hashOf(group)) },
       backoff: createBackoff({ core: openCore(readCoreBytes()), random }, REDIAL),

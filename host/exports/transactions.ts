@@ -131,7 +131,7 @@ function checked<T extends { readonly store: Store }>(
     if (!options[name]) throw argument("transactions", `The option ${name} is missing.`);
   for (const [name, value] of Object.entries(options))
     if (typeof value === "number" && !(value >= 1))
-      throw argument("transactions", `${name} is 1 or more, not ${value}.`);
+      throw argument("transactions", `${name} must be 1 or more, not ${value}.`);
   return options;
 }
 

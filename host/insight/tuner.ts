@@ -110,7 +110,11 @@ export function tuner<AnyKnob extends Knob>(
     },
     measure: (figure, isSafe = true) => {
       if (trial === undefined) return undefined;
-      if (!isSafe && isTried()) return end(false, "A guard's limit was exceeded during the trial.");
+      if (!isSafe && isTried())
+        return end(
+          false,
+          "The trial value was rejected, because a monitored value (a guard) exceeded its limit during the trial.",
+        );
       // Nothing is tried on a system that is unwell.
       if (!isSafe) figures = [];
       else if (Number.isFinite(figure)) figures.push(figure);

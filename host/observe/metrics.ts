@@ -126,7 +126,7 @@ export function createMetrics(
   const meter: Meter = {
     count: (name, labels, by = 1) => {
       if (!(by >= 0) || by === Number.POSITIVE_INFINITY) {
-        throw programmerError(`${name}: a counter only rises, not by ${by}`);
+        throw programmerError(`${name}: a counter can only increase, so it cannot change by ${by}`);
       }
       addTo(find(instruments, name, "counter"), labels, by, refuse);
     },
@@ -181,7 +181,7 @@ function register(
   if (problem !== undefined) throw programmerError(problem);
   const names = new Set([row.name, shortName(row)]);
   for (const name of names) {
-    if (instruments.has(name)) throw programmerError(`${name} stands twice in the table of metrics`);
+    if (instruments.has(name)) throw programmerError(`${name} is listed twice in the table of metrics`);
   }
   const instrument: Instrument = { ...instrumentOf(row, registry), samples: noSamples, window };
   if (row.kind === "summary") registerSummary(registry, row, () => instrument.samples());

@@ -156,7 +156,9 @@ class Member {
         ? undefined
         : await calls.ask(leader, ORDER, { ...order, ticket }, 2 * this.#parts.timeoutMs);
     if (outcome === undefined)
-      throw quorumMissed(`The leader, member ${leader}, does not answer; promote() another if it is gone.`);
+      throw quorumMissed(
+        `The leader, member ${leader}, does not answer; if it is permanently lost, make another member the leader with promote().`,
+      );
     if ("refusal" in outcome) throw quorumMissed(outcome.refusal);
     return outcome;
   }

@@ -44,25 +44,29 @@ const EXPECT_PIN = "{ part-id: board, pin: 7, value: 0 }";
 
 export const VERBS: ReadonlyMap<string, Verb> = new Map(
   Object.entries({
-    delay: { example: "500ms", help: "Lets virtual time pass: us, ms, s, m, h or d.", read: delay },
+    delay: {
+      example: "500ms",
+      help: "Advances virtual time by a duration with the unit us, ms, s, m, h or d.",
+      read: delay,
+    },
     "set-control": {
       example: SET_CONTROL,
-      help: "Sets a control of a part; `name` may stand for `control`.",
+      help: "Sets a control of a simulated part, such as a button's `pressed`. You can write `name` in place of `control`.",
       read: setControl,
     },
     "expect-pin": {
       example: EXPECT_PIN,
-      help: "Fails unless a pin of `board` (or `pico`), or a lead of a part, has that level now. `name` may stand for `pin`, `expected` for `value`.",
+      help: "Fails unless a pin of `board` (or `pico`), or a lead of a part, has that level now. You can write `name` in place of `pin`, and `expected` in place of `value`.",
       read: expectPin,
     },
     "wait-serial": {
       example: "pump-dry",
-      help: "Waits for a text behind the last one found: in log lines, events and error records as the gateway gets them, and in what `serial` parts receive. Fails after `--timeout`.",
+      help: "Waits until a text appears after the previous match. It searches the log lines, events and errors that the gateway receives, and the data that `serial` parts receive. Fails after `--timeout`.",
       read: waitSerial,
     },
     "write-serial": {
       example: '"hello\\n"',
-      help: "The first `serial` part sends a text, or a list of bytes.",
+      help: "Makes the first `serial` part send a text or a list of bytes to the board.",
       read: writeSerial,
     },
   }),
@@ -159,7 +163,7 @@ function waitSerial(entry: YamlEntry): Step {
       return void (await clock.until(() => output.take(text), timeoutMs));
     } catch (error) {
       if (!isTardigradeError(error) || error.code !== "TIMED_OUT") throw error;
-      return `"${text}" did not come within ${timeoutMs / 1000} s; --timeout waits longer.`;
+      return `"${text}" did not appear within ${timeoutMs / 1000} s; raise --timeout to wait longer.`;
     }
   };
 }

@@ -65,7 +65,7 @@ export class VirtualTime implements TestClock {
       if (passedMs >= limitMs)
         throw new TardigradeError(
           "TIMED_OUT",
-          `Not true within ${limitMs / 1000} s of virtual time: ${condition}`,
+          `This condition did not become true within ${limitMs / 1000} s of virtual time: ${condition}`,
         );
       await this.advance(LOOK_MS);
     }

@@ -65,7 +65,7 @@ export class SagaService<Data = unknown> implements Endpoint {
     if (state === "forgotten")
       throw new TardigradeError(
         "CLOCK_DRIFT",
-        "The saga's deadline is older than the records that are still kept. Check this machine's clock.",
+        "The saga was refused, because its deadline is so far in the past that records of that time are already deleted. Check this machine's clock.",
       );
     return id;
   }

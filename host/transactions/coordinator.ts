@@ -128,7 +128,7 @@ export class Coordinator {
     if (entry.parked === undefined)
       throw new TardigradeError(
         "REQUEST_INVALID",
-        `Transaction ${id} is not parked, so it cannot be dismissed. It will finish by itself.`,
+        `Transaction ${id} cannot be dismissed, because it needs no manual repair and will finish by itself. dismiss() is only for a transaction that has stopped because of a failure, which its field \`parked\` shows.`,
       );
     return viewOf(await this.#save(entry, { isEnded: true }));
   }
@@ -155,7 +155,7 @@ export class Coordinator {
       if (told.branches === fresh.branches || what(told) === what(fresh)) return told;
       throw new TardigradeError(
         "IDEMPOTENCY_KEY_REUSED",
-        `${fresh.id} is the id of another transaction: give each its own.`,
+        `${fresh.id} is already the id of another transaction; give each transaction its own id.`,
       );
     });
   }
@@ -203,7 +203,7 @@ export class Coordinator {
     const attempt = async (participant: string, data?: unknown): Promise<unknown> => {
       if (isOver)
         throw new Refusal(
-          `Transaction ${from.id} is already decided. Await each try before the work function returns.`,
+          `Transaction ${from.id} has already been committed or aborted, so it takes no more participants. Await each call of a participant before your function returns.`,
         );
       const before = registered;
       const added = before.then((entry) =>

@@ -92,7 +92,7 @@ export class EventLog {
     if (id !== undefined && ifVersion === undefined)
       throw argument(
         "events",
-        "The option id needs ifVersion too, because a repeated append is looked for at that version.",
+        "The option id needs ifVersion too, because the log uses that version to recognise a repeated append.",
       );
     const prefix = prefixOf("events", stream);
     const events = given.map(({ type, data }) => ({
@@ -174,7 +174,7 @@ export class EventLog {
     if (form > upcasters.length)
       throw new TardigradeError(
         "FORMAT_VERSION",
-        `An event "${type}" was written by a program with ${form} upcasters for it; this one has ${upcasters.length}. Update it.`,
+        `An event "${type}" was written by a program with ${form} upcasters (format migrations) for it, but this program has only ${upcasters.length}. Update this program.`,
       );
     return upcasters.slice(form).reduce((older, upcast) => upcast(older as never), data);
   }

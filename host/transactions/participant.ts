@@ -234,7 +234,7 @@ export class Participant<Data = unknown> implements Endpoint {
     if ((await this.#journal.write(keyOf(next), before, next)) === next) return next;
     throw new TardigradeError(
       "KV_REFUSED",
-      `Another process is the participant ${this.#options.name} too: give each its own name.`,
+      `Another process also runs as the participant ${this.#options.name}; give each process its own name.`,
     );
   }
 }

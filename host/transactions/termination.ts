@@ -71,6 +71,6 @@ function isMajority(replies: readonly Reply[], { peers }: Peers): boolean {
 function inDoubt({ id }: Peers): never {
   throw new TardigradeError(
     "TIMED_OUT",
-    `The transaction ${id} is in doubt until more of its participants, or its coordinator, answer.`,
+    `The transaction ${id} can be neither committed nor aborted until its coordinator, or more of its participants, answer.`,
   );
 }

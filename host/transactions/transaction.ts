@@ -79,6 +79,6 @@ export function checkedBranches(
   data: unknown,
 ): Pick<Transaction, "branches" | "data"> {
   if (!Array.isArray(branches) || !branches.every(isBranch))
-    throw argument("transactions", "Give a list of { participant, data }.");
+    throw argument("transactions", "Pass the steps of the transaction as a list of { participant, data }.");
   return JSON.parse(jsonWithin("A transaction", { branches, data }, BRANCHES_BYTES_MAX));
 }

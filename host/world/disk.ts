@@ -355,7 +355,8 @@ export class SimulatedDisk implements Disk {
 }
 
 function mustLive(mount: Mount): void {
-  if (!mount.alive) throw new SimulatedCrash("The process that mounted this disk is dead.");
+  if (!mount.alive)
+    throw new SimulatedCrash("A simulated process used its disk after the simulation had killed it.");
 }
 
 function partsOf(path: string): string[] {

@@ -74,7 +74,7 @@ export class SimulatedSerial {
       open: async (path, { baudRate }) => {
         const line = this.#lines.get(path);
         if (!alive() || line === undefined || !line.isPlugged || line.isOpen) {
-          const why = line?.isOpen ? "Another program holds it." : "No such file.";
+          const why = line?.isOpen ? "Another program is using the port." : "No such file.";
           throw new TardigradeError("SERIAL_OPEN", `The serial port ${path} cannot be opened: ${why}`);
         }
         return line.open(baudRate, alive);
@@ -267,7 +267,12 @@ class HostEnd implements ByteStream {
     if (this.#ended || !this.#alive()) return false;
     this.#wire.send(bytes);
     if (this.#wire.waiting > SEND_BYTES_HARD_MAX)
-      this.end(new TardigradeError("QUEUE_FULL", "The line is slower than its writer; the port was closed."));
+      this.end(
+        new TardigradeError(
+          "QUEUE_FULL",
+          "Data was written faster than the serial line can send it, so the port was closed.",
+        ),
+      );
     if (this.#wire.waiting <= SEND_BYTES_SOFT_MAX) return true;
     this.#wanted = true;
     return false;

@@ -52,7 +52,8 @@ export class SimulatedState {
   mount(): StateStore {
     const generation = this.#generation;
     const live = (): void => {
-      if (generation !== this.#generation) throw new Error("the process that opened this state is dead");
+      if (generation !== this.#generation)
+        throw new Error("A simulated process used its state store after the simulation had killed it.");
     };
     const reader: StateReader = {
       get: (key) => {

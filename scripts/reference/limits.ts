@@ -9,7 +9,6 @@ import { KEY_BYTES_MAX, KV_LIMITS, VALUE_BYTES_MAX } from "../../host/cluster/kv
 import { MEMBERS_MAX } from "../../host/cluster/ownership/membership.ts";
 import { WAITING_MAX } from "../../host/gateway/enrolment/registry.ts";
 import { RELEASES_MAX, ROLLOUTS_MAX } from "../../host/gateway/features/rollouts/rollout-requests.ts";
-import { SLOTS } from "../../host/gateway/ingest/adapter-boots.ts";
 import { PAST_DAYS } from "../../host/gateway/state/device-past.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
 import { LIMITS } from "../../protocols/table.ts";
@@ -74,8 +73,8 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ],
   ],
   "Replicated store": [
-    ["nodes of a site", count(SLOTS - 1), "refused"],
-    ["programs that share devices through `deviceOwnership`", count(MEMBERS_MAX), "refused"],
+    ["members of the store, which in a site are its nodes and its witness", "16", "refused"],
+    ["gateways or programs that share devices through a separate store", count(MEMBERS_MAX), "refused"],
     ["a key, a value", `${KEY_BYTES_MAX} bytes, ${count(VALUE_BYTES_MAX)} bytes`, "refused"],
     ["all keys", `${count(KV_LIMITS.keys)}, ${mib(KV_LIMITS.bytes)}`, "refused"],
     ["sessions, leases", `${count(KV_LIMITS.sessions)}, ${count(KV_LIMITS.leases)}`, ""],

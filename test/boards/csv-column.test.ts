@@ -53,6 +53,6 @@ describe("a table is refused with line and value", () => {
 test("text that is no UTF-8 names its line and what to do", () => {
   const latin = new Uint8Array(Buffer.from("site: home\r\nname: K\xfcche\r\n", "latin1"));
   expect(() => savedText(latin, { name: "tardigrade.yaml" })).toThrow(
-    "tardigrade.yaml:2 holds characters that are no UTF-8: save the file as UTF-8.",
+    "tardigrade.yaml:2 contains bytes that are not valid UTF-8: save the file as UTF-8.",
   );
 });

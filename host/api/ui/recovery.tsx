@@ -58,6 +58,6 @@ export function Recovery({ device }: { readonly device?: string }) {
 
 function switchText({ kind, target }: RecoverySwitch): string {
   if (kind === "app")
-    return "Restart this device's app if it stops. The app then controls its outputs again.";
+    return "Restart this device's app automatically if it stops. After a restart, the app can switch its outputs on again.";
   return target === undefined ? `Restart ${kind}s that fail` : `Restart the ${kind} ${target} when it fails`;
 }

@@ -124,7 +124,9 @@ function History({
               <td>{new Date(version.timeMs).toLocaleString("sv-SE")}</td>
               <td>{version.who}</td>
               <td class={version.state === "taken back" ? "warned" : ""}>
-                {version.number === versions.version ? "current" : version.state}
+                {version.number === versions.version
+                  ? "current"
+                  : version.state.replace("taken back", "rolled back")}
               </td>
               <td>{told(version)}</td>
               <td>

@@ -21,7 +21,10 @@ export async function openEnrolment(
   { token, except }: NonNullable<Config["enrolment"]>,
   { disk, clock, random, shared, closers }: StorageParts,
 ): Promise<EnrolmentOptions> {
-  if (token === undefined) throw new TypeError("config-rules.ts lets no enrolment pass without a token");
+  if (token === undefined)
+    throw new TypeError(
+      "Enrolment is configured without a token, which the configuration check should have refused.",
+    );
   const own = await FolderStore.open({ disk, clock, random, folder: FOLDER });
   closers.unshift(() => own.close());
   // Moved, not copied: alone again, it would take back a board that the site has revoked.

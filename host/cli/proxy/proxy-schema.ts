@@ -92,8 +92,8 @@ const Canary = Type.Object(
       maximum: 1000,
       default: 3,
       description:
-        "Roll the canary back if the share of its responses that take this multiple of the stable " +
-        "version's median time is higher by a quarter",
+        "A response is slow if it takes this many times the stable version's median time. The canary is " +
+        "rolled back if its share of slow responses exceeds the stable version's by 25 percentage points",
     }),
   },
   {

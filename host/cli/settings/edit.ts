@@ -112,7 +112,7 @@ function requireOwn(key: string, source: string): void {
   if (pathOfKey(key)[0] !== "data") return;
   throw new TardigradeError(
     "REQUEST_INVALID",
-    "The setting data cannot be changed here, because settings are stored in that folder. Change it in " +
+    "The data folder (the key `data`) cannot be changed this way, because the changed settings are stored in that folder. Change it in " +
       `${source === "defaults" ? "tardigrade.yaml" : source}, or use --data.`,
   );
 }

@@ -61,7 +61,7 @@ function mustBeUnknown(devices: readonly string[], gateway: Pick<NodeGateway, "k
   const more = known.length > NAMED_DEVICES_MAX ? ` and ${known.length - NAMED_DEVICES_MAX} more` : "";
   throw new TardigradeError(
     "BOOT_STALE",
-    "While it ran alone, it stored messages from devices that the site also knows, so their message " +
+    "While the joining gateway ran alone, it stored messages from devices that the site also knows, so their message " +
       `numbers would collide: ${known.slice(0, NAMED_DEVICES_MAX).join(", ")}${more}.`,
   );
 }

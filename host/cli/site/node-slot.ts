@@ -59,7 +59,7 @@ export function claimSlot({ coordination, clock, random, gateway, data, names }:
       before !== holder &&
       !(await coordination.compareAndSet(PREFIX + wanted, expected, utf8.encode(holder)))
     )
-      throw new Error("Another node has just claimed the slot.");
+      throw new Error("Another node has just claimed the same node number, so this node tries another.");
     slot = wanted;
     if (noted !== `${slot} ${holder}`) writeFileSync(path, `${slot} ${holder}`, { flush: true });
   });

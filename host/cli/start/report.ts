@@ -43,9 +43,15 @@ export function summarize({
   rollout,
 }: StartReport): void {
   if (rollout !== undefined)
-    note(rollout.isRight ? "Every board runs the good version." : "The rollouts did not end as they should.");
+    note(
+      rollout.isRight
+        ? "After the rollouts, every board runs the working firmware."
+        : "The rollouts went wrong: the working firmware should have reached every board, and the faulty one should have been rolled back.",
+    );
   if (apply !== undefined)
-    note(`config apply: ${apply.committed} on all boards, ${apply.aborted} on none, ${apply.half} on some.`);
+    note(
+      `config apply: ${apply.committed} changes reached all boards, ${apply.aborted} reached none, and ${apply.half} reached only some.`,
+    );
   note(
     `${telemetry.produced} readings produced, ${telemetry.stored} stored, ${telemetry.droppedByDevice} dropped by devices, ` +
       `${telemetry.lost} lost, ${telemetry.duplicated} duplicated, ${telemetry.forwarded} forwarded.`,
@@ -54,10 +60,12 @@ export function summarize({
     note(
       site.different === 0
         ? `The histories of all ${site.gateways} gateways are the same.`
-        : `${site.different} points are not the same on all ${site.gateways} gateways.`,
+        : `${site.different} points of the history differ between the ${site.gateways} gateways.`,
     );
   if (firmata !== undefined)
-    note(`The Uno, which has no outbox: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`);
+    note(
+      `The Arduino Uno, counted separately because it cannot resend readings: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`,
+    );
   note(
     `${commands.acked} of ${commands.sent} commands answered. Gateway: ${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ${counted(gateway.restarts, "restart")}.`,
   );

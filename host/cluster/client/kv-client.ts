@@ -98,7 +98,7 @@ export class KvClient {
         if (body.length > 0) onEvents(must(decodeEvents(body)));
       },
     });
-    throw new TardigradeError("LINK_DOWN", "The node ended the watch.");
+    throw new TardigradeError("LINK_DOWN", "The store's node closed this client's watch for key changes.");
   }
 
   /** The lease's id, which is a fencing token: a later lease has a higher one. */

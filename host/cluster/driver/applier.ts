@@ -53,7 +53,7 @@ export class Applier<Results> {
       },
       sendingIndex: () => this.snapshots.sendingIndex,
       onError: (error) => {
-        if (!isStopped()) logger?.warn("the log was not compacted; it is tried again", { error });
+        if (!isStopped()) logger?.warn("compacting the Raft log failed, and will be retried", { error });
       },
     });
   }
@@ -132,7 +132,10 @@ export class Applier<Results> {
         if (isStopped()) break;
         fitness.failed(what);
         options.meter?.count("tardigrade_raft_state_failures_total", { operation: what });
-        options.logger?.error("the state store failed; it is tried again", { operation: what, error });
+        options.logger?.error("writing to the state store failed, and will be retried", {
+          operation: what,
+          error,
+        });
         await this.#delay(options.retryMs ?? DRIVER_DEFAULTS.retryMs);
       }
     }

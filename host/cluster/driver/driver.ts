@@ -256,9 +256,12 @@ export class ConsensusDriver<Results> {
       return;
     }
     this.#fitness.asked(to, nowMs);
-    this.#options.logger?.warn("this node cannot store what it takes, and asks another to lead", {
-      ...{ node: this.id, to, log: this.#options.log.state },
-    });
+    this.#options.logger?.warn(
+      "this node is the leader but cannot write to its disk, so it hands the leadership to another node",
+      {
+        ...{ node: this.id, to, log: this.#options.log.state },
+      },
+    );
   }
 
   #durable(token: number): void {

@@ -104,7 +104,7 @@ export class SnapshotExchange {
     const { node } = consensus;
     const taken = this.#incoming.take(message);
     if (taken === undefined) {
-      options.logger?.error("the leader's snapshot is larger than this node takes (snapshotBytesMax)");
+      options.logger?.error("the leader's snapshot is larger than this node accepts (snapshotBytesMax)");
       node.snapshotRefused();
     } else node.snapshotTaken(taken.index, taken.held);
   }
@@ -120,7 +120,10 @@ export class SnapshotExchange {
       await machine.restore(mark, chunks);
     } catch (error) {
       if (isStopped()) return false;
-      options.logger?.error("a snapshot of the leader was not taken over; it is asked for again", { error });
+      options.logger?.error(
+        "a snapshot from the leader could not be installed, so this node requests it again",
+        { error },
+      );
       node.snapshotRefused();
       return false;
     }

@@ -40,7 +40,7 @@ export function look({ wasm, clock, random, datagrams }: GossipSeams, member: st
       const records = machine.records().filter(({ key }) => key !== name);
       if (records.length > 0)
         return resolve({ members: membersOf(records), facts: factsOf(records), isWhole });
-      const message = `No member answers at ${member} (UDP): is it running, and has it the same token?`;
+      const message = `No member answers at ${member} (UDP): check that it is running, and that it has the same gossip token.`;
       reject(new TardigradeError("CONNECTION_FAILED", message));
     };
     const stopPackets = datagrams.onPacket((packet) => {

@@ -80,7 +80,7 @@ export function decodeMeta(bytes: Uint8Array): KvMeta {
   if (bytes.length >= 4 && u32At(bytes, 0) !== FORMAT) {
     throw new TardigradeError(
       "FORMAT_VERSION",
-      `The key-value machine's state has format ${u32At(bytes, 0)}; this version reads ${FORMAT}.`,
+      `The key-value store's state has format ${u32At(bytes, 0)}; this version reads ${FORMAT}.`,
       { context: { component: "kv", operation: "open" } },
     );
   }
@@ -110,7 +110,7 @@ export function idAfter(prefix: string, key: string): number | undefined {
 export function corrupt(what: string): TardigradeError {
   return new TardigradeError(
     "STATE_CORRUPT",
-    `The key-value machine's state is damaged: ${what}. Delete that state; it is rebuilt from the log or from another replica.`,
+    `The key-value store's state is damaged: ${what}. Delete that state; it is rebuilt from the log or from another replica.`,
     { context: { component: "kv", operation: "open" } },
   );
 }

@@ -184,7 +184,8 @@ export class KvMachine {
   }
 
   async #alone<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#isBusy) throw new Error("a batch is being applied; wait for it");
+    if (this.#isBusy)
+      throw new Error("The store is still applying a batch of log entries; wait until that has finished.");
     this.#isBusy = true;
     try {
       if (this.#isStale) this.#refresh();

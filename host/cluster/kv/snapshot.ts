@@ -56,7 +56,8 @@ export function* snapshotChunks(
   if (!Number.isInteger(chunkBytes) || chunkBytes < 1 || chunkBytes > CHUNK_BYTES_MAX)
     throw new RangeError(`chunkBytes: 1 to ${CHUNK_BYTES_MAX}`);
   const stored = reader.get(META);
-  if (stored === undefined) throw new Error("a machine that has applied nothing has no snapshot");
+  if (stored === undefined)
+    throw new Error("The store cannot take a snapshot before it has applied its first log entry.");
   const cutter = new Cutter(chunkBytes);
   cutter.add(MAGIC);
   cutter.add(stored);
@@ -67,7 +68,7 @@ export function* snapshotChunks(
   for (;;) {
     const now = reader.get(META);
     if (now === undefined || decodeMeta(now).appliedIndex !== appliedIndex)
-      throw new Error("the state has moved on while its snapshot was taken");
+      throw new Error("The store's state changed while a snapshot of it was being taken.");
     const page = [...reader.range({ from, to: PREFIX_END, limit: PAGE })];
     for (const [key, value] of page) {
       if (key === META) continue;
@@ -262,7 +263,7 @@ class Source {
   finish(): void {
     const crc = this.#crc;
     if (u32At(this.#next(4), 0) !== crc) throw refused("its checksum does not match");
-    if (this.#fill()) throw refused("something follows its end");
+    if (this.#fill()) throw refused("it has extra bytes after its end");
   }
 
   #next(length: number): Uint8Array {
@@ -306,7 +307,7 @@ function textOf(bytes: Uint8Array): string {
 function refused(what: string, cause?: unknown): TardigradeError {
   return new TardigradeError(
     "KV_SNAPSHOT",
-    `The snapshot of the key-value machine was refused: ${what}. Nothing was changed.`,
+    `The snapshot of the key-value store was refused: ${what}. Nothing was changed.`,
     { cause, context: { component: "kv", operation: "restore" } },
   );
 }

@@ -72,7 +72,7 @@ export class Leases {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new TardigradeError("LINK_DOWN", "The locks were closed."));
+    this.#closing.abort(new TardigradeError("LINK_DOWN", "This lock client was closed."));
     await Promise.all([...this.#held].map((lease) => lease.close()));
   }
 }

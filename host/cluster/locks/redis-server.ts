@@ -24,7 +24,10 @@ const RELEASE = `${OWNED}return redis.call("del",KEYS[1])`;
 
 export function redisServer(client: RedisClient): RedisServer {
   if (typeof client !== "object" || client === null || !("call" in client || "sendCommand" in client))
-    throw argument("locks", "Give a client of ioredis or node-redis, not its address.");
+    throw argument(
+      "locks",
+      "Pass a Redis client object from ioredis or node-redis, and not the server's address.",
+    );
   const run =
     (script: string) =>
     async (name: string, owner: string, number = 0): Promise<number> => {

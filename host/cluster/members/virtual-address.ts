@@ -78,7 +78,7 @@ async function succeeds(
   } catch (error) {
     if (signal?.aborted !== true)
       logger.error(
-        "virtualAddress.hook failed, so this node does not hold the address; run the hook by hand",
+        "virtualAddress.hook failed, so this node does not hold the virtual IP address; run the hook by hand to see why it fails",
         {
           event,
           error: String(error),

@@ -85,7 +85,10 @@ function plan(request: Uint8Array, planning: Planning): (results: KvResults) => 
     mustBeAllowed(reader, command);
     if (reader.read(command) === 0 && reader.session === 0) {
       if (reader.op !== KV_OPS["session-open"])
-        throw new TardigradeError("ARGUMENT", "With PBFT a command needs a session.");
+        throw new TardigradeError(
+          "ARGUMENT",
+          "A store that uses PBFT accepts a command only within a client session. Open a session first.",
+        );
       const newer = { from: SESSIONS + idText(seen + 1), to: SESSIONS_END, limit: NEWER_SESSIONS_MAX };
       if ([...store.range(newer)].length + opened.count >= NEWER_SESSIONS_MAX)
         return () => lookAgain(machine.appliedIndex);

@@ -41,10 +41,10 @@ export function initialState(
   const { appliedIndex, appliedTerm } = machine;
   const index = recovered.snapshot?.index ?? 0;
   if (appliedIndex < index)
-    throw stateLost(`the state stands at entry ${appliedIndex}, the log was compacted to ${index}`);
+    throw stateLost(`the state is at entry ${appliedIndex}, the log was compacted to ${index}`);
   if (appliedIndex > 0 && termAt(recovered, appliedIndex) !== appliedTerm)
     throw stateLost(
-      `the state stands at entry ${appliedIndex} of term ${appliedTerm}, which the log does not hold`,
+      `the state is at entry ${appliedIndex} of term ${appliedTerm}, which the log does not hold`,
     );
   const members =
     recovered.snapshot === undefined ? firstMembers : decodeMembers(recovered.snapshot.configuration);
@@ -90,7 +90,7 @@ function termAt({ snapshot, firstIndex, lastIndex, entries }: RecoveredRaftLog, 
 export function stateLost(why: string): TardigradeError {
   return new TardigradeError(
     "RAFT_STATE_LOST",
-    `The folders of log and state do not belong together: ${why}. Remove this node from the cluster, and add it again under a new id with an empty folder.`,
+    `This node's Raft log and its saved state do not match: ${why}. Remove this node from the cluster, and add it again under a new id with an empty folder.`,
     { context: { component: "raft", operation: "start" } },
   );
 }

@@ -60,7 +60,7 @@ export function decodeRun(run: Uint8Array): Entry[] {
       payload: run.subarray(payloadAt, payloadAt + walk.payloadBytes),
     });
   }
-  if (!walk.whole) throw new RangeError(`the run is damaged at byte ${walk.at}`);
+  if (!walk.whole) throw new RangeError(`A sequence of Raft log entries is damaged at byte ${walk.at}`);
   return entries;
 }
 

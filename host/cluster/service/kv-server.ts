@@ -37,7 +37,7 @@ export async function openKvServer(options: {
   const clients = new Set<Client>();
   const server = await network.listen(listen, (stream) => {
     if (clients.size >= CLIENTS_MAX) {
-      logger?.warn("a client was turned away: there are as many as this node serves", {
+      logger?.warn("a client was refused, because this node has reached its limit of clients", {
         clients: clients.size,
       });
       stream.close();

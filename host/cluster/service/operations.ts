@@ -33,12 +33,15 @@ export function readOf(request: Uint8Array): Read {
 /** Clients do not write the cluster's own keys, nor give the log its time. Throws KV_RESERVED. */
 export function mustBeAllowed(command: CommandReader, bytes: Uint8Array): void {
   if (command.read(bytes) !== 0) return;
-  if (command.op === KV_OPS.tick) throw reserved("ticks are the leader's");
+  if (command.op === KV_OPS.tick) throw reserved("only the leader may advance the store's clock");
   const isKey = command.op === KV_OPS.put || command.op === KV_OPS.delete;
-  if (isKey && isReserved(command.key)) throw reserved(`keys that begin with ${RESERVED} are the cluster's`);
+  if (isKey && isReserved(command.key))
+    throw reserved(`keys that begin with ${RESERVED} are reserved for the cluster itself`);
   if (command.op !== KV_OPS["delete-range"]) return;
   if (command.key < RESERVED_END && (command.to === "" || command.to > RESERVED))
-    throw reserved(`the range holds keys that begin with ${RESERVED}, which are the cluster's`);
+    throw reserved(
+      `the range holds keys that begin with ${RESERVED}, which are reserved for the cluster itself`,
+    );
 }
 
 /** With which a request is refused. */

@@ -52,7 +52,7 @@ export const MORE = 1;
 export const REVERSE = 2;
 
 export const FIXED_MEMBERS =
-  "With PBFT the members are fixed by the keys, and the primary changes by itself. For other members, make new keys and a new cluster.";
+  "In a PBFT cluster the members are fixed, and you cannot choose its leader. To change its nodes, generate new keys and create a new cluster.";
 
 const ITEM_HEAD_BYTES = 38;
 const utf8 = new TextEncoder();

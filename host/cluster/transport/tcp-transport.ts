@@ -194,7 +194,9 @@ function checkOptions(options: TcpTransportOptions): void {
   if (id !== id >>> 0 || id === 0) throw argument(`node id ${id} is not from 1 to 2^32 - 1`);
   if (clusterId < 0n || clusterId >= U64_END) throw argument("the cluster's id is not below 2^64");
   if (queueBytesMax > QUEUE_BYTES_LIMIT || frameBytesMax + FRAME_HEADER_BYTES > queueBytesMax)
-    throw argument(`a queue takes a whole frame and at most ${QUEUE_BYTES_LIMIT} bytes`);
+    throw argument(
+      `the send queue must be large enough for one frame, and at most ${QUEUE_BYTES_LIMIT} bytes`,
+    );
 }
 
 function argument(what: string): TardigradeError {

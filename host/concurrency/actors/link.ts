@@ -146,7 +146,7 @@ export class Link implements Host {
       if (this.#begin(call, value, reply)) return undefined;
       throw new TardigradeError(
         "QUEUE_FULL",
-        `${CALLS_MAX} messages are on their way to the other end; await some.`,
+        `${CALLS_MAX} messages to the other thread or machine are unanswered, which is the limit; await some before you send more.`,
       );
     });
   }

@@ -89,7 +89,9 @@ export function attach<Values>(handle: Handle<SharedChannels<Values>>): SharedCh
       const { threadId } = worker;
       const closing = places.filter(({ name }) => close.includes(name as keyof Values));
       if (closing.length !== new Set(close).size)
-        throw argument(`Name the channels to close; there are ${Object.keys(channels).join(", ")}.`);
+        throw argument(
+          `Name the channels that should be closed when the worker exits. The channels are: ${Object.keys(channels).join(", ")}.`,
+        );
       worker.once("exit", () => {
         region.abandon(threadId);
         group.atomically((queues) => {

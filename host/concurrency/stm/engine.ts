@@ -58,7 +58,9 @@ export class Engine implements Cells {
   /** Runs the body until it commits, retries or throws. */
   run<Given, Result>(body: (given: Given) => Result, given: Given): Result | typeof RETRY {
     if (this.#isOpen)
-      throw argument("A transaction is already in progress; pass it on instead of beginning another.");
+      throw argument(
+        "atomically() was called inside another transaction. Pass the running transaction to your function instead.",
+      );
     this.#isOpen = true;
     this.#setbacks = 0;
     try {
@@ -161,7 +163,7 @@ export class Engine implements Cells {
       if (log === 0)
         throw new TardigradeError(
           "SHARED_FULL",
-          "255 threads were killed in a commit; call abandonOnExit() for each worker.",
+          "No more transactions can commit, because 255 threads were killed during a commit and never cleaned up. Call abandonOnExit() for each worker.",
         );
       for (let index = 0; index < count; index += 1)
         raw.stmLog(at, log, index, cells[index] as number, values[index] as number);

@@ -72,7 +72,9 @@ export function sharedVariables<Shape extends Record<string, Initial | readonly 
 ): SharedVariables<Shape> {
   const turnMs = whole("turnMs", options.turnMs ?? TURN_MS, { min: 1, max: 60_000 });
   if (typeof initial !== "object" || initial === null)
-    throw argument("Name the variables: sharedVariables({ count: 0 }).");
+    throw argument(
+      "Pass an object with the variables and their initial values, such as sharedVariables({ count: 0 }).",
+    );
   const values: unknown[] = [];
   let cells = 0;
   const layout = mapShape(initial, (one: Initial, name): Place => {

@@ -43,7 +43,9 @@ export function postParcel(parcel: Parcel, post: (parcel: Parcel) => void): void
     post(parcel);
   } catch (cause) {
     post({
-      thrown: packThrown(argument(`Tasks take and give only what postMessage does: ${messageOf(cause)}`)),
+      thrown: packThrown(
+        argument(`A task's input and result must be values that postMessage can clone: ${messageOf(cause)}`),
+      ),
     });
   }
 }

@@ -110,7 +110,10 @@ export function settingsOf(options: CircuitBreakerOptions, name: string): Settin
   const { failureRate, slowCallRate, slowCallMs, windowMs } = options;
   const hasRate = failureRate !== undefined || slowCallRate !== undefined;
   if (!hasRate && (options.windowCalls ?? windowMs ?? options.callsMin) !== undefined) {
-    throw argument(name, "A window needs a failureRate or a slowCallRate.");
+    throw argument(
+      name,
+      "A circuit breaker with windowCalls or windowMs also needs a failureRate or a slowCallRate.",
+    );
   }
   if (windowMs !== undefined && options.windowCalls !== undefined) {
     throw argument(name, "Give either windowCalls or windowMs, not both.");
@@ -155,10 +158,14 @@ export function createThrottle(
   name: string,
 ): number {
   if (throttle === undefined) return 0;
-  if (random === undefined) throw argument(name, "A throttle needs dice: give it a `random`.");
+  if (random === undefined)
+    throw argument(
+      name,
+      "The option throttle needs a random number generator; pass one as the option `random`.",
+    );
   const k = milli(name, "throttle.k", throttle.k ?? 2, { min: 1, max: 100 });
   return checkHandle(
     core.raw.throttleCreate(k, throttle.windowMs ?? 120_000, clock.monotonicMs()),
-    "A throttle needs a windowMs above 0, 4,294,967 at most.",
+    "The windowMs of a throttle must be above 0 and at most 4,294,967.",
   );
 }

@@ -192,7 +192,7 @@ class QueueBulkhead implements Bulkhead {
     );
     return checkHandle(
       status,
-      `An adaptive limit has an algorithm of ${Object.keys(ALGORITHMS).join(", ")}, and windowMs above 0, all of its times up to 4,294,967.`,
+      `An adaptive bulkhead needs one of the algorithms ${Object.keys(ALGORITHMS).join(", ")}, and a windowMs above 0. Its times can be at most 4,294,967 ms.`,
     );
   }
 

@@ -25,7 +25,7 @@ export function judged<T>(work: Work<T>, { failWhen }: AnswerOptions, component:
     const retryAfterMs = retryAfterOf(answer);
     throw new TardigradeError(
       "ANSWER_FAILED",
-      `The answer counts as a failure${typeof status === "number" ? `: status ${status}` : ""}.`,
+      `The call returned a result that failWhen counts as a failure${typeof status === "number" ? `: status ${status}` : ""}.`,
       {
         cause: answer,
         context: {

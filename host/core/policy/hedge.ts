@@ -100,7 +100,10 @@ class LateHedge implements Hedge {
     this.#answers = options.failWhen === undefined ? undefined : options;
     this.#attempts = whole(this.name, "attempts", options.attempts ?? 2, { min: 2, max: 10 });
     if ((delayMs === undefined) === (adaptive === undefined))
-      throw argument(this.name, "A hedge has `delayMs` or `adaptive`, one of them: hedge({ delayMs: 50 }).");
+      throw argument(
+        this.name,
+        "A hedge needs exactly one of `delayMs` and `adaptive`, such as hedge({ delayMs: 50 }).",
+      );
     this.#fixedMs = delayMs === undefined ? 0 : span(this.name, "delayMs", delayMs);
     this.#latency =
       adaptive === undefined
@@ -159,7 +162,10 @@ class LateHedge implements Hedge {
         forget();
         const reason = call.isAborted
           ? call.reason
-          : new DOMException("Another attempt answered first.", "AbortError");
+          : new DOMException(
+              "This attempt was cancelled, because another attempt of the hedged call answered first.",
+              "AbortError",
+            );
         for (const scope of scopes) {
           if (scope !== winner) scope.abort(reason);
           scope.end(scope === winner ? answer : undefined);

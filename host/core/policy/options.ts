@@ -27,7 +27,7 @@ export function checkOptions(component: string, options: unknown, kinds: object,
     const example = Object.keys(kinds)[0];
     throw argument(
       component,
-      `${within === "" ? "Options are" : `${within} is`} an object such as { ${example}: … }, not ${shown(options)}.`,
+      `${within === "" ? "The options" : within} must be an object such as { ${example}: … }, not ${shown(options)}.`,
     );
   }
   for (const [name, value] of Object.entries(options)) {

@@ -121,7 +121,10 @@ class WheelTimeout implements Timeout {
     this.#isForced = (options.strategy ?? "forced") === "forced";
     const { ms, adaptive } = options;
     if ((ms === undefined) === (adaptive === undefined))
-      throw argument(this.name, "A timeout has `ms` or `adaptive`, one of them: timeout({ ms: 2000 }).");
+      throw argument(
+        this.name,
+        "A timeout needs exactly one of `ms` and `adaptive`, such as timeout({ ms: 2000 }).",
+      );
     this.#fixedMs = ms === undefined ? 0 : span(this.name, "ms", ms);
     this.#latency =
       adaptive === undefined

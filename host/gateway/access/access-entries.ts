@@ -36,9 +36,9 @@ export interface Merged {
 }
 
 /**
- * What was changed here since both agreed on `base` goes to the site, everything else comes from there. Of a
- * name that both made anew the site's counts. A revocation wins over a change that a partitioned node made
- * meanwhile.
+ * Merges this node's credentials with the site's. Changes made here since `base` go to the site, and
+ * everything else comes from the site. If both created the same name, the site's entry wins. A revocation
+ * wins over a change that a partitioned node made meanwhile.
  */
 export function merge(base: AccessEntries, here: AccessEntries, site: AccessEntries): Merged {
   const entries = new Map(site);

@@ -257,7 +257,8 @@ function listAt(bytes: Uint8Array, view: DataView, start: number): Uint8Array[] 
   const records: Uint8Array[] = [];
   for (let at = start; at < bytes.length; ) {
     const end = at + 4 + view.getUint32(at, true);
-    if (end > bytes.length) throw new RangeError("A record ends behind its frame.");
+    if (end > bytes.length)
+      throw new RangeError("A replicated log record is longer than the frame that carries it.");
     records.push(bytes.subarray(at + 4, end));
     at = end;
   }

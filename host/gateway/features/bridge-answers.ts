@@ -135,7 +135,10 @@ export class BridgeAnswers {
     if ("device" in target)
       return this.#queries.setDesired(target.device, desired, ifVersion === undefined ? {} : { ifVersion });
     if (ifVersion !== undefined)
-      throw new TardigradeError("REQUEST_INVALID", '"ifVersion" needs "device": a tag has no version.');
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        '"ifVersion" works only with "device", because the devices of a tag have no common shadow version.',
+      );
     return reported(
       this.#clock,
       (tell) => this.#queries.setDesiredGroup(target.tag, desired, tell),

@@ -12,7 +12,7 @@ export function driftReport(device: string, aheadMs: number): Report {
 
 export function gapText(device: string, { boot, from, toBoot, to, reason }: Gap): string {
   const upTo = toBoot === boot ? to : `${to} of boot ${toBoot}`;
-  return `${device} may have lost ${from} of boot ${boot} to ${upTo} (${reason}).`;
+  return `${device} may have lost the messages from number ${from} of boot ${boot} to number ${upTo} (${reason}).`;
 }
 
 /** The device of a session is another one, or has lost its memory. */

@@ -240,7 +240,7 @@ export class Ingest {
     this.#report(
       "DROP_OVERLAP",
       device,
-      `${device} dropped messages ${drop.from} to ${drop.seq} of boot ${drop.boot}. The gateway had already stored those before ${from}.`,
+      `${device} reported that it dropped messages ${drop.from} to ${drop.seq} of boot ${drop.boot}, but the gateway has already stored the messages up to ${from - 1}. The report is refused, so that those are not counted as lost.`,
     );
     const gap = { boot: drop.boot, from, toBoot: drop.boot, to: drop.seq, reason: "drop-overlap" } as const;
     if (this.#append(session, { type: "gap", gap })) advance(session, drop);
@@ -275,7 +275,7 @@ export class Ingest {
     this.#report(
       "SEQUENCE_GAP",
       device,
-      `${device} sent ${message.seq} of boot ${message.boot} where ${session.seq + 1} is next.`,
+      `${device} sent message ${message.seq} of boot ${message.boot}, but the gateway expected message ${session.seq + 1}.`,
     );
     if (!mayAskResend(session, this.#options.clock.monotonicMs())) return;
     this.#options.send(device, {

@@ -260,7 +260,9 @@ function tailOf(body: RecordBody): Uint8Array {
     case "unknown":
       return body.bytes;
     case "later":
-      throw new TypeError("a message that is not understood is written as it came");
+      throw new TypeError(
+        "A message of an unknown kind can be written to the log only with its original bytes.",
+      );
     case "desired":
       return encodeMessage(body.shadow);
     case "command":

@@ -268,7 +268,7 @@ export function wallStampClock(clock: Clock, floor = 0n): StampClock {
       if (stamp > bound)
         throw new TardigradeError(
           "CLOCK_DRIFT",
-          "The timestamp is beyond the limit that the gateway has saved to disk.",
+          "The gateway cannot issue a timestamp yet, because it must first save its clock's new upper bound to disk.",
         );
       last = stamp;
       return stamp;

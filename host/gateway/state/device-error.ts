@@ -60,7 +60,8 @@ export function textOf(record: ErrorRecord): string {
   const help = code === undefined ? `error ${record.code}` : ERRORS[code].help;
   if (record.detail === undefined) return `${where}: ${help}`;
   const trap = code === "APP_TRAP" ? trapDetailText(record.detail) : undefined;
-  if (trap !== undefined) return `${where}: The app had a runtime error (${trap}).`;
+  const callback = record.operation === undefined ? "" : ` in its ${record.operation} callback`;
+  if (trap !== undefined) return `The app had a runtime error (${trap})${callback}.`;
   return `${where}: ${help} (${detailText(code, record.detail)})`;
 }
 

@@ -53,7 +53,9 @@ export class EventHub {
   /** Beyond LISTENERS_MAX the listener gets nothing; callers bound their own clients below that. */
   listen(listener: Listener, from: number | undefined): Dispose {
     if (this.#listeners.size >= LISTENERS_MAX) {
-      this.#onError(new RangeError(`There are ${LISTENERS_MAX} listeners to events already.`));
+      this.#onError(
+        new RangeError(`There are ${LISTENERS_MAX} event listeners already, which is the limit.`),
+      );
       return () => {};
     }
     if (from === undefined) {

@@ -117,7 +117,10 @@ export class Projection {
     const { state, log, logger } = this.#options;
     this.#load();
     if (this.applied >= 0 && this.applied < log.start) {
-      logger.warn("the log no longer reaches back to the state's last record", { applied: this.applied });
+      logger.warn(
+        "the saved state is older than the oldest record in the log, so it may lack the data of deleted records",
+        { applied: this.applied },
+      );
     }
     let next = Math.max(this.applied, log.start);
     let count = 0;
@@ -132,7 +135,10 @@ export class Projection {
       next = following;
     }
     await state.flush();
-    if (count > 0) logger.info("the log after the last checkpoint was applied", { records: count });
+    if (count > 0)
+      logger.info("the state was brought up to date from the log records after its last checkpoint", {
+        records: count,
+      });
   }
 
   /** Follows what the appender hands on. */

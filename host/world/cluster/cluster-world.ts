@@ -450,7 +450,7 @@ class ClusterWorld {
     const goesOn = await this.#until(isQuiet, PROGRESS_MS);
     isOver = true;
     if (!goesOn) {
-      const what = isDone ? "a client did not come to its end" : "no write was acknowledged";
+      const what = isDone ? "a client did not finish" : "no write was acknowledged";
       this.#violated(`progress: ${what} in ${PROGRESS_MS} ms after everything was healed`);
     }
     return this.#violation === undefined;
@@ -470,7 +470,8 @@ class ClusterWorld {
       const node = this.#processes.get(id)?.node;
       if (node === undefined) continue;
       const held = [...node.machine.snapshot(1 << 20)];
-      if (!sameBytes(held, expected)) this.#violated(`node ${id} holds another state than one copy would`);
+      if (!sameBytes(held, expected))
+        this.#violated(`node ${id} has a different state than a single, unreplicated store would have`);
     }
     const told = this.#history.operations
       .map(({ output, calledAt }) => `${calledAt} ${String(output)}`)

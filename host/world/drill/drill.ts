@@ -91,7 +91,7 @@ export class Drill {
       alert &&
         !(alert.code === code && `${alert.message} ${alert.cause}`.includes(says)) &&
         `no ${code} that says "${says}"`,
-      alert && (shown.size > 1 || !shown.has(keyOf(alert))) && "not every box showed it, and it alone",
+      alert && (shown.size > 1 || !shown.has(keyOf(alert))) && "not every node showed exactly this one alert",
       afterSeconds > withinMinutes * 60 && "it came late",
       endedSeconds > endsMinutes * 60 && "it ended late",
     ].filter((problem) => typeof problem === "string");

@@ -107,10 +107,11 @@ export class BoardLedger {
         const copies = account.copies(boot, seq);
         if (copies.length > 1 && !isCopied) return `${what} is stored ${copies.length} times`;
         if (copies.length === 0 && this.#durable.has(`${boot} ${seq}`))
-          return `${what} was told durable, and is lost`;
-        if (copies.length === 0 && !account.isStated(boot, seq)) return `${what} is lost without a word`;
+          return `${what} was acknowledged, and is lost`;
+        if (copies.length === 0 && !account.isStated(boot, seq))
+          return `${what} is lost, and the loss was not reported`;
         if (copies.length === 1 && account.isStated(boot, seq) && !isCopied)
-          return `${what} is stored, and said to be missing`;
+          return `${what} is stored, but was reported as missing`;
         const sent = this.#sent.get(`${boot} ${seq}`);
         const other = copies.find((readings) => readings !== sent);
         if (other !== undefined) return `${what} was sent with ${sent} readings and is stored with ${other}`;

@@ -105,7 +105,7 @@ export class DiskWatch {
     if (holders.length >= 2) return undefined;
     this.#look();
     if (holders.some(({ aloneMs }) => this.#clock.monotonicMs() - aloneMs < UNDER_WAY_MS)) return undefined;
-    return `${device}: message ${message.seq} of boot ${message.boot} is told durable on ${holders.length} disks, without ONE_COPY`;
+    return `${device}: message ${message.seq} of boot ${message.boot} was acknowledged while it was on ${holders.length} disks, without ONE_COPY`;
   }
 
   /**

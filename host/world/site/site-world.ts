@@ -403,7 +403,7 @@ class SiteWorld {
     if (!this.#gateways.every(({ isUp }) => isUp)) return "a gateway was down";
     if (this.#shared === undefined) return undefined;
     if (!this.#shared.disks.isLevel || !this.#gateways.every(({ isCopied }) => isCopied))
-      return "the gateways were not level";
+      return "the gateways were not in sync";
     const isForwarded = this.#gateways.some(({ host }) => host?.queries.info().forwarder?.backlogBytes === 0);
     return isForwarded ? undefined : "the forwarder was behind";
   }

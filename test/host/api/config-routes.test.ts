@@ -46,7 +46,7 @@ test("a program reads, changes and takes back settings, and sees no secret", asy
 
 test.each([
   [{ set: { "mqtt.port": "x" } }, 422, "CONFIG_INVALID", "settings: mqtt.port must be a whole number"],
-  [{ set: { data: "/etc" } }, 400, "REQUEST_INVALID", "data cannot be changed here"],
+  [{ set: { data: "/etc" } }, 400, "REQUEST_INVALID", "(the key `data`) cannot be changed"],
   [{ sets: {} }, 400, "REQUEST_INVALID", 'unknown "sets"'],
   [{}, 400, "REQUEST_INVALID", "at least one setting to change"],
 ])("%j is refused", async (body, status, code, message) => {

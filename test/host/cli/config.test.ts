@@ -385,6 +385,6 @@ describe("the file that is found", () => {
     writeFileSync("tardigrade.yaml", "site: home\n");
     expect(() => configOf(undefined)).toThrow("tardigrade.yaml and tardigrade.yml: remove one");
     writeFileSync("latin.yaml", Buffer.from("site: home\n# K\xfcche\n", "latin1"));
-    expect(() => configOf("latin.yaml")).toThrow("latin.yaml:2 holds characters that are no UTF-8");
+    expect(() => configOf("latin.yaml")).toThrow("latin.yaml:2 contains bytes that are not valid UTF-8");
   });
 });

@@ -31,7 +31,9 @@ test("a member with another token stays outside, and is named", async () => {
   const inside = await member({ name: "inside", onError: ({ message }) => errors.push(message) });
   await member({ name: "outside", token: token.toUpperCase(), seeds: [inside.address] });
   await until("it is told", () => errors.length > 0);
-  expect(errors).toEqual([expect.stringMatching(/from 127.0.0.1 are not sealed with this group's token/)]);
+  expect(errors).toEqual([
+    expect.stringMatching(/from 127.0.0.1 were not sent with this gossip group's token/),
+  ]);
   expect(inside.members().map(({ name }) => name)).toEqual(["inside"]);
 });
 

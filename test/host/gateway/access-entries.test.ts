@@ -37,7 +37,7 @@ test("what was changed here goes to the site, the rest comes from there", () => 
   ]);
 });
 
-test("what the site forgot is forgotten here, and its word counts for a name that both made anew", () => {
+test("a node drops what the site has removed, and the site's entry wins if both created the same name", () => {
   const { entries, news } = merge(of(["a", "1"]), of(["a", "1"], ["b", "here"]), of(["b", "there"]));
   expect([...entries]).toEqual([["b", "there"]]);
   expect(news.size).toBe(0);

@@ -61,7 +61,7 @@ describe("a record", () => {
   });
 
   test.each([
-    ["APP_TRAP", DIVISION, "pump: The app had a runtime error (division by zero)."],
+    ["APP_TRAP", DIVISION, "The app had a runtime error (division by zero)."],
     ["APP_TRAP", DIVISION + 0x1a4, "(division by zero, at location 0x1a4)."],
     ["APP_TRAP", 99 * 2 ** 32, `(${99 * 2 ** 32})`],
     ["APP_ISOLATED", DIVISION, "(last error: division by zero)"],
@@ -75,7 +75,9 @@ describe("a record", () => {
   test("of a trap keeps the detail in its text, so that `tardi logs --app` can find the source line", () => {
     for (const kind of TRAP_KINDS.keys())
       for (const detail of [kind * 2 ** 32, kind * 2 ** 32 + 0xfedc_01a4])
-        expect(trapDetailIn(textOf(record({ code: ERRORS.APP_TRAP.number, detail })))).toBe(detail);
+        expect(
+          trapDetailIn(textOf(record({ code: ERRORS.APP_TRAP.number, operation: "timer", detail }))),
+        ).toBe(detail);
     expect(trapDetailIn("system in timer: The app trapped and was restarted. (17179869190)")).toBe(
       DIVISION + 6,
     );

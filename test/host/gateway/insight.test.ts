@@ -314,7 +314,7 @@ test("a trial is taken back by an alert, and after the gateway's death, which ch
   await until(3);
   expect([values, world.gateway.tunings()[0]?.trials[0]?.why]).toEqual([
     [500, 700, 500],
-    "A guard's limit was exceeded during the trial.",
+    "The trial value was rejected, because a monitored value (a guard) exceeded its limit during the trial.",
   ]);
   await until(4);
   await world.clock.advance(15_000);

@@ -90,7 +90,7 @@ test("a clock that is set moves the same readings at a node that copies two runs
   expect(site.values("cellar", "one")[30]?.[0]).toBeLessThan(beganMs + HOUR_MS / 2);
 });
 
-test("a hello that arrives late does not make a board count anew or move its readings", async () => {
+test("a hello that arrives late does not make a board restart its numbering or move its readings", async () => {
   const beganMs = await begin(0, ["barn", "cellar"]);
   const spy = site.world.broker.connect({ clientId: "spy" });
   const hellos: Uint8Array[] = [];

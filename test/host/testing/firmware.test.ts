@@ -23,7 +23,7 @@ test("a test's mistakes are named", async () => {
   await expect(board.press("up")).rejects.toThrow("the board has air, display, button");
   await expect(board.press("air")).rejects.toThrow("only a button");
   await expect(clock.advance("1,5s" as never)).rejects.toThrow("is not a duration");
-  await expect(clock.until(() => false, "1s")).rejects.toThrow("Not true within 1 s");
+  await expect(clock.until(() => false, "1s")).rejects.toThrow("did not become true within 1 s");
   await expect(station.start({ at: "2026-07-01T06:00" })).rejects.toThrow("not a time with a zone");
   expect(() => gateway.values("temp")).toThrow("it has temperature, humidity, pressure");
   expect(() => board.pin(40)).toThrow("0 to 29");

@@ -88,6 +88,6 @@ test("tardi test runs all that it finds, and tells passes, failures and errors a
   expect(xml).toContain('tests="5" failures="2" errors="1"');
   expect(xml).toContain('name="&#60;a&#62; &#38; &#34;b&#34; \ufffd"');
   expect(xml).toContain("pin.test.yml:3: GP7 is 1, not 0.");
-  expect(xml).toContain("twice.test.yaml:14: &#34;pump-dry&#34; did not come within 15 s");
+  expect(xml).toContain("twice.test.yaml:14: &#34;pump-dry&#34; did not appear within 15 s");
   await expect(testCommand([join(folder, "reports")], { timeout: 1 })).rejects.toThrow("no *.test.yaml");
 });

@@ -97,7 +97,12 @@ export abstract class FlowBook implements PacketStore {
   replace(messageId: number, packets: readonly OutgoingPacket[], done: Done): void {
     const before = this.flows.get(messageId);
     if (before === undefined) {
-      done(new TardigradeError("INTERNAL", `No packet has the id ${messageId}.`));
+      done(
+        new TardigradeError(
+          "INTERNAL",
+          `The forwarder has no MQTT packet in flight with the id ${messageId}.`,
+        ),
+      );
       return;
     }
     const parts = packets.map((packet) => ({ ...packet, offset: before.offset }));

@@ -81,7 +81,7 @@ export class Reserve {
 
   #giveUp({ device, readings }: Reserved): void {
     const reason =
-      "No node of the site has confirmed that it stores this device. Check the nodes with `tardi cluster status`.";
+      "No node of the site has confirmed that it stores this device's readings. Check the nodes with `tardi cluster status`.";
     this.#host.discards.add({ sender: { device }, count: readings.length, unit: "reading", reason });
   }
 }

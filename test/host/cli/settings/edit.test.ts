@@ -77,7 +77,7 @@ describe("what the file would be refused for is refused with its words, and noth
     [{ "http.port": 2883 }, "settings: http.port 2883 is the same as mqtt.port; choose another"],
     [{ "http.host": "0.0.0.0" }, "settings: http.host 0.0.0.0 is reachable from other machines"],
     [{ "serial[7].port": "/dev/c" }, "The list has 2 entries"],
-    [{ data: "/elsewhere" }, "data cannot be changed here, because settings are stored in that folder"],
+    [{ data: "/elsewhere" }, "because the changed settings are stored in that folder"],
     [{ "__proto__.port": 1 }, "is not a valid key"],
     [{}, "Give at least one setting to change"],
   ])("%j", async (set, words) => {

@@ -70,7 +70,7 @@ test("programs name the types as plain interfaces, and any policy as a Policy", 
 test("options that contradict each other are refused", () => {
   // Types that leave it open, as options read from a file have; written out, the compiler refuses them.
   const times: TimeoutOptions[] = [{}, { ms: 5, adaptive: { maxMs: 9 } }];
-  for (const options of times) expect(() => timeout(options)).toThrow(/`ms` or `adaptive`, one of them/);
+  for (const options of times) expect(() => timeout(options)).toThrow(/exactly one of `ms` and `adaptive`/);
   const limit: RateLimitOptions = { limit: 5, maxWaitMs: 100 };
   expect(() => rateLimit(limit)).toThrow(/gcra/);
 });
