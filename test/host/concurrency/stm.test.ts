@@ -111,7 +111,7 @@ test("a body that catches its conflict runs again all the same", () => {
 test("misuse is told with its remedy, and writes nothing", () => {
   const { a, atomicallySync: run, both } = pair();
   expect(() => run(async (tx) => tx.set(a, 1))).toThrow("cannot be async");
-  expect(() => run(() => run(() => 0))).toThrow("pass it on");
+  expect(() => run(() => run(() => 0))).toThrow("Pass the running transaction");
   expect(() => run((tx) => tx).get(a)).toThrow("is over");
   expect(() => run((tx) => tx.retry())).toThrow("for ever");
   expect(() => run((tx) => tx.get(pair().a))).toThrow("Declare variables that change together");

@@ -44,7 +44,7 @@ test("wrong options and facts are refused with their remedy", async () => {
     [{ name: "" }, /name must be a string of 1 to 128/],
     [{ seeds: ["barn"] }, /write it as/],
     [{ seed: [] }, /did you mean seeds/],
-    [{ host: "0.0.0.0" }, /or advertise/],
+    [{ host: "0.0.0.0" }, /or set the option advertise/],
     [{ periodMs: 0.5 }, /periodMs must be a whole number/],
     [{ port: Number(gossip.address.split(":")[1]) }, /Another process listens/],
   ] as const)

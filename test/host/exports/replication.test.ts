@@ -79,7 +79,7 @@ test("members with another token or mode get nothing, and are named", async () =
   ];
   await until(
     "both are told",
-    () => /another token/.test(errors.join()) && /different options/.test(errors.join()),
+    () => /different token/.test(errors.join()) && /different options/.test(errors.join()),
   );
   expect(others.map((other) => other.keys())).toEqual([[], []]);
 });
@@ -91,7 +91,7 @@ test("wrong options are refused with their remedy", async () => {
     [{ id: 3 }, /id must be one of the members 1, 2/],
     [{ members: ["127.0.0.1:1"] }, /addresses by id/],
     [{ members: { 1: "barn" } }, /write it as/],
-    [{ members: { 1: "barn.invalid:1" } }, /need a token/],
+    [{ members: { 1: "barn.invalid:1" } }, /need a shared token/],
     [{ token: "short" }, /openssl rand/],
     [{ w: 3 }, /w must be a whole number from 1 to 2/],
     [{ slopy: true }, /did you mean sloppy/],

@@ -99,8 +99,12 @@ describe("the meter", () => {
       "has no label device",
     ],
     ["a label on what has none", ({ meter }) => meter.count("log_records", { a: "b" }), "has no label a"],
-    ["a counter that falls", ({ meter }) => meter.count("log_records", {}, -1), "only rises"],
-    ["a counter that is no number", ({ meter }) => meter.count("log_records", {}, Number.NaN), "only rises"],
+    ["a counter that falls", ({ meter }) => meter.count("log_records", {}, -1), "can only increase"],
+    [
+      "a counter that is no number",
+      ({ meter }) => meter.count("log_records", {}, Number.NaN),
+      "can only increase",
+    ],
   ])("refuses %s as a bug", (_, work, message) => {
     const metrics = createMetrics();
     expect(() => work(metrics)).toThrow(
@@ -141,7 +145,7 @@ describe("the meter", () => {
     const metrics = createMetrics({ rows: [row] });
     metrics.meter.count("mine");
     expect(await lines(metrics, "tardigrade_mine")).toEqual(["tardigrade_mine_total 1"]);
-    expect(() => createMetrics({ rows: [row, row] })).toThrow("stands twice");
+    expect(() => createMetrics({ rows: [row, row] })).toThrow("is listed twice");
     expect(() => createMetrics({ rows: [{ ...row, name: "tardigrade_mine" }] })).toThrow("ends in _total");
   });
 });

@@ -128,7 +128,7 @@ describe("batches", () => {
     const replayed = await rig.machine.apply([large, entry(2)]);
     expect(replayed.at(0).code).toBe("SKIPPED");
     const first = rig.machine.apply(many.slice(0, BATCH_ENTRIES_MAX));
-    await expect(rig.machine.apply([])).rejects.toThrow("wait for it");
+    await expect(rig.machine.apply([])).rejects.toThrow("wait until that has finished");
     await first;
     expect(rig.machine.appliedIndex).toBe(BATCH_ENTRIES_MAX);
   });

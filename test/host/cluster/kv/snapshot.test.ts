@@ -261,8 +261,8 @@ describe("snapshots", () => {
     const chunks = rig.machine.snapshot(8);
     chunks.next();
     await rig.put("more");
-    expect(() => [...chunks]).toThrow("moved on");
-    expect(() => [...new Rig().machine.snapshot(64)]).toThrow("no snapshot");
+    expect(() => [...chunks]).toThrow("state changed");
+    expect(() => [...new Rig().machine.snapshot(64)]).toThrow("cannot take a snapshot");
     expect(() => [...rig.machine.snapshot(0)]).toThrow(RangeError);
   });
 });
