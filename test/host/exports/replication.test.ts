@@ -95,7 +95,7 @@ test("wrong options are refused with their remedy", async () => {
     [{ token: "short" }, /openssl rand/],
     [{ w: 3 }, /w must be a whole number from 1 to 2/],
     [{ slopy: true }, /did you mean sloppy/],
-    [{}, /is of member 1 \(several leaders/],
+    [{}, /was created for member 1 \(several leaders/],
   ] as const)
     await expect(openLeaderless({ ...of(1), ...options })).rejects.toThrow(message);
   await expect(openLeaderFollowers({ ...of(2), leader: 7 })).rejects.toThrow(/leader must be one of/);
