@@ -47,6 +47,8 @@ export class SimulatedDisk implements Disk {
   #usedBytes = 0;
   syncMs: number;
   capacityBytes: number;
+  /** As on Btrfs and ZFS, overwriting needs free space too, so space that a file has reserved is no help. */
+  isCopyOnWrite = false;
   /** Called when crashAfter() has done its work: whoever runs the process sees it end. */
   onCrash: () => void = () => undefined;
 
@@ -224,7 +226,8 @@ export class SimulatedDisk implements Disk {
       write: (offset, bytes) => {
         check();
         const growth = Math.max(0, offset + bytes.length - file.sizeBytes);
-        if (growth > 0 && this.#usedBytes + growth > this.capacityBytes) {
+        const needed = this.isCopyOnWrite ? bytes.length : growth;
+        if (needed > 0 && this.#usedBytes + needed > this.capacityBytes) {
           throw new TardigradeError("DISK_FULL", `No room left to write ${path}; free space on its disk.`);
         }
         this.#usedBytes += growth;

@@ -29,6 +29,8 @@ export interface MqttDeviceOptions {
 export class MqttDevice {
   /** How often a fault of the device itself has ended its connection. */
   disconnects = 0;
+  /** How many messages it has published. */
+  publishes = 0;
   readonly #options: MqttDeviceOptions;
   readonly #awaited = new Map<number, () => void>();
   #stream: ByteStream | undefined;
@@ -48,6 +50,16 @@ export class MqttDevice {
   /** The nodes that the device can reach; none while it is switched off. */
   get nodes(): readonly number[] {
     return this.#isWanted ? this.#options.nodes : [];
+  }
+
+  /** The node that it is connected to, and a number that differs from connection to connection. */
+  get connection(): { readonly node: number; readonly number: number } | undefined {
+    return this.#isUp ? { node: this.#node, number: this.#turn } : undefined;
+  }
+
+  get #node(): number {
+    const { nodes } = this.#options;
+    return nodes[this.#turn % nodes.length] as number;
   }
 
   /** Connects soon, and again whenever the connection ends. */
@@ -71,6 +83,7 @@ export class MqttDevice {
   /** Publishes at QoS 1. Returns false without a connection. */
   publish(topic: string, payload: Uint8Array, onAcknowledged?: () => void): boolean {
     if (!this.#isUp) return false;
+    this.publishes += 1;
     this.#publish(topic, [...payload], { retain: false });
     if (onAcknowledged !== undefined) this.#awaited.set(this.#lastId, onAcknowledged);
     return true;
@@ -81,9 +94,9 @@ export class MqttDevice {
   }
 
   #dial(): void {
-    const { id, clock, brokers, nodes, availability } = this.#options;
+    const { id, clock, brokers, availability } = this.#options;
     this.#turn += 1;
-    const stream = brokers.dial(nodes[this.#turn % nodes.length] as number);
+    const stream = brokers.dial(this.#node);
     if (stream === undefined) return this.connect();
     this.#stream = stream;
     this.#heardMs = clock.monotonicMs();

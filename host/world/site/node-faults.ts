@@ -130,10 +130,13 @@ export class NodeFaults {
     }
   }
 
+  /** The log reserves space for longer than the fault lasts, so only a copy-on-write disk stops it at once. */
   async #fill({ disk, name }: SimulatedGateway, lastsMs: number): Promise<void> {
     this.#target.note("lasting-full-disk", `${name}, ${Math.round(lastsMs)} ms`);
     disk.capacityBytes = disk.usedBytes;
+    disk.isCopyOnWrite = true;
     await this.#sleep(lastsMs);
+    disk.isCopyOnWrite = false;
     disk.capacityBytes = Number.POSITIVE_INFINITY;
   }
 

@@ -136,6 +136,12 @@ export class SimulatedGateway {
     return this.isUp && hasRoom && !this.#clock.isPaused && !this.#isRetired;
   }
 
+  /** It runs, and has noticed that its disk is full. */
+  get isFull(): boolean {
+    const raised = this.#clock.isPaused ? [] : (this.#gateway?.errorMonitor.raised() ?? []);
+    return raised.some(({ code }) => code === "DISK_FULL");
+  }
+
   /** The process is not scheduled until resume(). */
   pause(): void {
     this.#clock.pause();

@@ -11,7 +11,8 @@
  * sent, or the log says that it is missing. With copies that holds for each gateway, whatever disk was lost:
  * "durable" means two disks, all hold the same, each counts a reading once, and it was forwarded once.
  * With brokers of their own the site has third-party devices too, whose ledgers know every PUBACK, and each
- * device that can reach a running node must be served (availability.ts).
+ * device that can reach a running node must be served (availability.ts). Boards must leave a node whose disk
+ * is full (full-node-watch.ts).
  */
 
 import type { Circuit } from "../../../boards/parts/circuit.ts";
@@ -26,6 +27,7 @@ import { watchAvailability } from "./availability.ts";
 import { BoardLedger } from "./board-ledger.ts";
 import { DeliveryRecord } from "./delivery-record.ts";
 import { EmulatedPico } from "./emulated-pico.ts";
+import { type WatchedNodes, watchFullNodes } from "./full-node-watch.ts";
 import { NodeFaults } from "./node-faults.ts";
 import { ShadowWriter } from "./shadow-writer.ts";
 import { SharedSite } from "./shared-site.ts";
@@ -233,6 +235,17 @@ class SiteWorld {
     return watchAvailability(this.#clock, devices, (what) => this.#violated(what));
   }
 
+  #watchFullNodes(): () => void {
+    const boards = new Map(this.#boards.flatMap(({ id, mqtt }) => (mqtt ? [[id, mqtt] as const] : [])));
+    const isCut = (from: number, to: number): boolean => this.#shared?.network.isCut(from, to) === true;
+    const nodes: WatchedNodes = {
+      isFull: (node) => this.#gateways[node - 1]?.isFull === true,
+      canRelieve: (other, node) =>
+        other !== node && this.#gateways[other - 1]?.canStore === true && !isCut(other, node) && !isCut(node, other),
+    };
+    return watchFullNodes(this.#clock, { boards, nodes }, (what) => this.#violated(what));
+  }
+
   #newBoard(number: number, gateway: SimulatedGateway, isWired: boolean): SiteBoard {
     const { system, image, boards, picos, circuit } = this.#options;
     const id = `board-${number}`;
@@ -258,10 +271,10 @@ class SiteWorld {
     for (const board of this.#boards) board.start();
     if (this.#shared !== undefined) this.#shadows.start();
     for (const meter of this.#meters) meter.start();
-    const stopWatching = this.#watchAvailability();
+    const watches = [this.#watchAvailability(), this.#watchFullNodes()];
     await this.#until(() => false, this.#options.forMs);
     await this.#until(() => this.#nodeFaults?.isRestoring !== true, DRAIN_MS);
-    stopWatching();
+    for (const stop of watches) stop();
     if (this.#violation === undefined) await this.#heal();
     const ends = this.#violation === undefined ? await this.#check() : [];
     const accounts = ends.flatMap(({ boards }) => boards.map(({ account }) => account));
