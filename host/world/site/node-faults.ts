@@ -130,7 +130,7 @@ export class NodeFaults {
     }
   }
 
-  /** The log reserves space for longer than the fault lasts, so only a copy-on-write disk stops it at once. */
+  /** The disk is copy-on-write, because the log's reserved space would otherwise outlast the fault. */
   async #fill({ disk, name }: SimulatedGateway, lastsMs: number): Promise<void> {
     this.#target.note("lasting-full-disk", `${name}, ${Math.round(lastsMs)} ms`);
     disk.capacityBytes = disk.usedBytes;

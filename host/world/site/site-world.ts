@@ -241,7 +241,10 @@ class SiteWorld {
     const nodes: WatchedNodes = {
       isFull: (node) => this.#gateways[node - 1]?.isFull === true,
       canRelieve: (other, node) =>
-        other !== node && this.#gateways[other - 1]?.canStore === true && !isCut(other, node) && !isCut(node, other),
+        other !== node &&
+        this.#gateways[other - 1]?.canStore === true &&
+        !isCut(other, node) &&
+        !isCut(node, other),
     };
     return watchFullNodes(this.#clock, { boards, nodes }, (what) => this.#violated(what));
   }
