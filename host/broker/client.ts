@@ -7,13 +7,9 @@
  */
 
 import { isTardigradeError } from "../../protocols/error.ts";
-import type { ErrorCode } from "../../protocols/table.ts";
 import { isStoredLater, REASON } from "../io/mqtt-reasons.ts";
-import type { BrokerRules, Clock } from "../io/seams.ts";
 import { ByteReader } from "./byte-reader.ts";
-import { LEVELS_MAX, parseFilter } from "./filter-index.ts";
-import type { Identity } from "./identity.ts";
-import type { Message } from "./message.ts";
+import { ClientSubscriptions, type SubscriberOptions } from "./client-subscriptions.ts";
 import type { Outbox } from "./outbox.ts";
 import { publishBytes, writeAnswer, writePingresp, writePublish, writeSuback } from "./packet-writer.ts";
 import {
@@ -22,19 +18,15 @@ import {
   readPublish,
   readSubscribe,
   readUnsubscribe,
-  type SubscriptionRequest,
   TYPE,
-  topicOf,
   type Version,
 } from "./packets.ts";
 import { ProtocolError } from "./protocol-error.ts";
-import type { Router } from "./router.ts";
-import type { Entry, Link, Session, Subscription } from "./session.ts";
+import type { Entry, Link, Session } from "./session.ts";
+import { TopicNames } from "./topic-names.ts";
 
 /** QoS 2 messages of a client that are not released yet; MQTT 5 clients are told. */
 export const RECEIVE_MAX = 1024;
-/** Topic names that a client may shorten; MQTT 5 clients are told. */
-export const ALIASES_MAX = 64;
 /**
  * Nothing more is written for a client beyond it; above the socket's own mark, so that it tells when it is
  * empty.
@@ -45,25 +37,16 @@ const CLOGGED_BYTES = 128 * 1024;
  * they know that they are connected.
  */
 export const GREETING_MS = 20;
-export const SUBSCRIPTIONS_MAX = 10_000;
 /** Success, with a remark (section 2.4). */
 const NOBODY_HEARS = 0x10;
 const NO_SUBSCRIPTION = 0x11;
 
-export interface ClientOptions {
-  readonly version: Version;
-  readonly isBridge: boolean;
+export interface ClientOptions extends SubscriberOptions {
   readonly outbox: Outbox;
-  readonly session: Session;
-  readonly who: Identity;
-  readonly router: Router;
-  readonly rules: BrokerRules<unknown>;
-  readonly clock: Clock;
   /** What the client said in CONNECT. */
   readonly receiveMax: number;
   readonly packetBytesMax: number;
   readonly aliasesMax: number;
-  readonly onRefused: (code: ErrorCode, topic: string) => void;
   /** An answer that was held may go. */
   readonly onFree: () => void;
   /**
@@ -79,21 +62,13 @@ interface Answer {
   write: () => void;
 }
 
-interface Replay {
-  readonly subscription: Subscription;
-  messages: readonly Message[] | undefined;
-}
-
 export class Client implements Link {
   readonly receiveMax: number;
   readonly #options: ClientOptions;
   readonly #reader = new ByteReader();
   readonly #naming: { readonly version: Version; readonly nameOf: (bytes: Buffer) => string };
-  /** Topic of the last PUBLISH: devices repeat the same one. */
-  #lastTopic = Buffer.alloc(0);
-  #lastName = "";
-  readonly #aliasesIn = new Map<number, string>();
-  readonly #aliasesOut = new Map<string, number>();
+  readonly #topics: TopicNames;
+  readonly #subscriptions: ClientSubscriptions;
   /** The client has just heard that it is connected. */
   #isGreeting = false;
   /** No answer may follow a message that got none [MQTT-4.6.0-2]. */
@@ -103,12 +78,13 @@ export class Client implements Link {
     this.#options.onShed();
   };
   #answers: Answer[] = [];
-  #replays: Replay[] = [];
 
   constructor(options: ClientOptions) {
     this.#options = options;
     this.receiveMax = options.receiveMax;
-    this.#naming = { version: options.version, nameOf: (bytes) => this.#nameOf(bytes) };
+    this.#topics = new TopicNames(options.aliasesMax);
+    this.#subscriptions = new ClientSubscriptions(options, this);
+    this.#naming = { version: options.version, nameOf: (bytes) => this.#topics.decode(bytes) };
   }
 
   get session(): Session {
@@ -125,7 +101,7 @@ export class Client implements Link {
 
   /** There is more to send than was sent. */
   get isHeldUp(): boolean {
-    return !this.#options.session.isIdle || this.#replays.length > 0;
+    return !this.#options.session.isIdle || this.#subscriptions.isReplaying;
   }
 
   /** Takes a packet after CONNECT, DISCONNECT excepted. Throws a fault that ends the connection. */
@@ -183,7 +159,7 @@ export class Client implements Link {
     }
     if (count > 0) this.#answers.splice(0, count);
     session.pump(clock.monotonicMs());
-    this.#replay();
+    this.#subscriptions.replay();
   }
 
   publish(entry: Entry): boolean {
@@ -210,7 +186,7 @@ export class Client implements Link {
     // [MQTT-3.1.2-24].
     if (packetBytesMax < Number.POSITIVE_INFINITY && publishBytes(packet, version) > packetBytesMax)
       return false;
-    if (this.#options.aliasesMax > 0) this.#shorten(packet, message.topic);
+    this.#topics.shorten(packet, message.topic);
     writePublish(outbox, packet, version);
     return true;
   }
@@ -221,8 +197,7 @@ export class Client implements Link {
 
   #publish(flags: number): void {
     const { router, who, session, rules, onRefused } = this.#options;
-    const read = readPublish(this.#reader, flags, this.#naming);
-    const packet = read.alias === 0 && read.topic !== "" ? read : this.#lengthen(read);
+    const packet = this.#topics.resolve(readPublish(this.#reader, flags, this.#naming));
     const { topic, qos, messageId } = packet;
     if (qos === 2 && session.incoming.has(messageId)) return this.#repeated(packet);
     const decision = rules.publish(who, topic);
@@ -342,48 +317,17 @@ export class Client implements Link {
         `a ${by} arrived for a message with a different QoS or state`,
       );
     session.pump(clock.monotonicMs());
-    if (this.#replays.length > 0) this.#replay();
+    this.#subscriptions.replay();
   }
 
   #subscribe(): void {
     const { session, version, router } = this.#options;
     const { messageId, identifier, requests } = readSubscribe(this.#reader, version);
     router.store.ticket = 0;
-    const codes = requests.map((request) => this.#subscribeOne(request, identifier));
+    const codes = requests.map((request) => this.#subscriptions.add(request, identifier));
     const packet = { type: TYPE.suback, version, messageId, codes };
     this.#after(session.isStored ? router.store.ticket : 0, () => writeSuback(this.#options.outbox, packet));
-    this.#replay();
-  }
-
-  #subscribeOne(request: SubscriptionRequest, identifier: number | undefined): number {
-    const { session, version, router, who, rules, isBridge, onRefused } = this.#options;
-    const code = (reason: number): number => (version === 5 ? reason : REASON.unspecified);
-    let shared: ReturnType<typeof parseFilter>;
-    try {
-      shared = parseFilter(request.filter);
-    } catch {
-      return code(REASON.filterInvalid);
-    }
-    // [MQTT-3.8.3-4].
-    if (shared.group !== undefined && request.noLocal)
-      throw new ProtocolError(REASON.protocolError, "a shared subscription must not set No Local");
-    const refusal = rules.subscribe(who, shared.filter);
-    if (refusal !== undefined) {
-      onRefused(refusal, shared.filter);
-      return code(REASON.notAuthorized);
-    }
-    if (session.subscriptions.size >= SUBSCRIPTIONS_MAX && !session.subscriptions.has(request.filter))
-      return code(REASON.quotaExceeded);
-    const options = isBridge ? { noLocal: shared.group === undefined, retainAsPublished: true } : {};
-    const isNew = router.sessions.subscribe(session, { ...request, ...options, identifier });
-    const { retainHandling } = request;
-    // [MQTT-3.3.1-9] to [MQTT-3.3.1-11]; none to shared ones (section 4.8.2).
-    if (shared.group === undefined && (retainHandling === 0 || (retainHandling === 1 && isNew)))
-      this.#replays.push({
-        subscription: session.subscriptions.get(request.filter) as Subscription,
-        messages: undefined,
-      });
-    return request.qos;
+    this.#subscriptions.replay();
   }
 
   #unsubscribe(): void {
@@ -397,22 +341,6 @@ export class Client implements Link {
     this.#after(session.isStored ? router.store.ticket : 0, () => writeSuback(outbox, packet));
   }
 
-  /** Retained messages go out as fast as the client reads; which ones is looked up when its turn comes. */
-  #replay(): void {
-    const { router, session, clock } = this.#options;
-    while (session.isIdle && !this.isClogged) {
-      const [replay] = this.#replays;
-      if (replay === undefined) return;
-      const { subscription } = replay;
-      const isAlive = session.subscriptions.get(subscription.text) === subscription;
-      const messages =
-        replay.messages ?? (isAlive ? router.retained.match(subscription.filter, clock.monotonicMs()) : []);
-      const count = router.replay(session, subscription, messages);
-      if (count === messages.length) this.#replays.shift();
-      else replay.messages = messages.slice(count);
-    }
-  }
-
   #answer(ticket: number, type: number, messageId: number, reason = 0): void {
     const { outbox, router } = this.#options;
     if (this.#answers.length === 0 && router.store.isDurable(ticket))
@@ -423,44 +351,6 @@ export class Client implements Link {
   #after(ticket: number, write: () => void): void {
     if (this.#answers.length === 0 && this.#options.router.store.isDurable(ticket)) write();
     else this.#answers.push({ ticket, write });
-  }
-
-  #nameOf(bytes: Buffer): string {
-    if (bytes.equals(this.#lastTopic)) return this.#lastName;
-    const name = topicOf(bytes);
-    if (name.split("/").length > LEVELS_MAX)
-      throw new ProtocolError(REASON.topicInvalid, "a topic has too many levels");
-    this.#lastTopic = Buffer.from(bytes);
-    this.#lastName = name;
-    return name;
-  }
-
-  /** A topic that the client gave a number to before (section 3.3.2.3.4). */
-  #lengthen(packet: Publish): Publish {
-    const { alias, topic } = packet;
-    // [MQTT-4.7.3-1].
-    if (alias === 0) throw new ProtocolError(REASON.protocolError, "a topic is empty");
-    // [MQTT-3.3.2-9].
-    if (alias > ALIASES_MAX) throw new ProtocolError(REASON.aliasInvalid, "a topic alias is too high");
-    if (topic !== "") {
-      this.#aliasesIn.set(alias, topic);
-      return packet;
-    }
-    const known = this.#aliasesIn.get(alias);
-    if (known === undefined) throw new ProtocolError(REASON.protocolError, "a topic alias is not defined");
-    return { ...packet, topic: known };
-  }
-
-  /** The first topics get a number as long as the client takes them [MQTT-3.1.2-26]. */
-  #shorten(packet: { topic: Buffer; alias: number }, topic: string): void {
-    const known = this.#aliasesOut.get(topic);
-    if (known !== undefined) {
-      packet.alias = known;
-      packet.topic = Buffer.alloc(0);
-    } else if (this.#aliasesOut.size < this.#options.aliasesMax) {
-      packet.alias = this.#aliasesOut.size + 1;
-      this.#aliasesOut.set(topic, packet.alias);
-    }
   }
 }
 

@@ -9,7 +9,7 @@ import { REASON } from "../io/mqtt-reasons.ts";
 import type { BrokerLogin, BrokerRules, Clock, Meter, Refusal } from "../io/seams.ts";
 import { commonNameOf } from "../io/tls.ts";
 import { ByteReader } from "./byte-reader.ts";
-import { ALIASES_MAX, Client, RECEIVE_MAX } from "./client.ts";
+import { Client, RECEIVE_MAX } from "./client.ts";
 import type { ClientSocket } from "./client-socket.ts";
 import { Framer } from "./framer.ts";
 import type { Identity } from "./identity.ts";
@@ -20,6 +20,7 @@ import { PROPERTY } from "./properties.ts";
 import { ProtocolError } from "./protocol-error.ts";
 import type { Router } from "./router.ts";
 import type { Session } from "./session.ts";
+import { ALIASES_MAX } from "./topic-names.ts";
 
 /** A socket without a CONNECT is closed. */
 const CONNECT_MS = 30_000;

@@ -1,5 +1,6 @@
 /** docs/reference/limits.md: the fixed bounds of gateway, broker and cluster. */
-import { RECEIVE_MAX, SUBSCRIPTIONS_MAX } from "../../host/broker/client.ts";
+import { RECEIVE_MAX } from "../../host/broker/client.ts";
+import { SUBSCRIPTIONS_MAX } from "../../host/broker/client-subscriptions.ts";
 import { SESSION_EXPIRY_S_MAX } from "../../host/broker/connection.ts";
 import { DEFAULT_LIMITS as BROKER } from "../../host/broker/embedded-broker.ts";
 import { AWAY_TICKS, QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX, QUEUE_MS } from "../../host/broker/mesh/sender.ts";
