@@ -11,11 +11,13 @@
  *
  * and which nodes they are (identities.ts).
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Clock, Dispose } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
 import { type WriteBehindOptions, writeBehind } from "../store/write-behind.ts";
 import { parseAddress } from "./address.ts";
+import { dialledPeers } from "./dialled-peers.ts";
 import { ConsensusDriver } from "./driver/driver.ts";
 import { kvReplica } from "./driver/kv-replica.ts";
 import type { DriverOptions, DriverStatus } from "./driver/options.ts";
@@ -266,12 +268,17 @@ export class KvNode {
   }
 
   #applyPeers(): void {
-    const peers = new Map([...this.#nodes].map(([id, { peer }]) => [id, parseAddress(peer)]));
-    for (const { key, value } of this.#machine.range({ from: PEERS, to: PEERS_END }).items) {
-      const id = Number(key.slice(PEERS.length));
-      if (Number.isInteger(id) && id > 0) peers.set(id, parseAddress(text.decode(value)));
-    }
-    this.#driver.setPeers(peers);
+    const { items } = this.#machine.range({ from: PEERS, to: PEERS_END });
+    const peers = dialledPeers({
+      id: this.id,
+      configured: new Map([...this.#nodes].map(([id, { peer }]) => [id, peer])),
+      announced: items
+        .toSorted((a, b) => a.modRevision - b.modRevision)
+        .map(({ key, value }) => [Number(key.slice(PEERS.length)), text.decode(value)] as const)
+        .filter(([id]) => Number.isInteger(id) && id > 0),
+      members: this.#driver.status.members.map(({ id }) => id),
+    });
+    this.#driver.setPeers(new Map([...peers].map(([id, address]) => [id, parseAddress(address)])));
   }
 
   // ---- the log's time

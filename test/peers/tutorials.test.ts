@@ -18,6 +18,8 @@ test.concurrent.each(pages)("%s works as written", { timeout: timeoutFor(1, 300_
   const { code, stdout, stderr } = await run("unshare", [...asRoot, "--net", ...follow]);
   expect(code, `${stdout}\n${stderr}`).toBe(0);
   expect(stdout).toContain("$ tardi ");
+  // No tutorial has a wrong address or a wrong clock, although one replaces a node that was killed.
+  expect(stdout).not.toMatch(/NODE_FOREIGN|CLOCK_DRIFT/);
 });
 
 describe("the comparison with a page", () => {

@@ -97,6 +97,7 @@ async function end(terminal: string, signal: NodeJS.Signals): Promise<void> {
   running.delete(terminal);
   started.child.kill(signal);
   await ended(started.child);
+  process.stdout.write(`# The terminal ${terminal} showed:\n${started.printed}`);
 }
 
 async function follow(steps: readonly Step[]): Promise<void> {
