@@ -43,6 +43,8 @@ export interface Raised {
   /** The next step. */
   readonly advice?: string;
   readonly device?: string;
+  /** The component whose failure causes this condition. If that has an alert, this one is listed under it. */
+  readonly causedBy?: string | undefined;
 }
 
 /** Where every layer reports what went wrong. Never throws. */

@@ -20,9 +20,6 @@ const OF_PLUGIN = { waitMs: 180_000, alertMs: 300_000 };
 const OF_GATEWAY = { waitMs: 0, alertMs: DISCARD_ALERT_MS };
 const TICK_MS = 1_000;
 
-/** Returns the plugin, as "plugin NAME", whose failure caused the discards of the condition `id`. */
-export const failedPluginOf = (id: string): string | undefined => /^discarded by (plugin \S+) /.exec(id)?.[1];
-
 export interface Discard {
   /** The device, or the topic of a message that could not be traced to one. */
   readonly sender: { readonly device: string } | { readonly topic: string };
@@ -37,7 +34,7 @@ export interface Discard {
 interface Tally {
   readonly name: string;
   readonly device: string | undefined;
-  readonly times: typeof OF_PLUGIN;
+  readonly plugin: string | undefined;
   readonly firstMs: number;
   readonly counts: { reading: number; message: number };
   reason: string;
@@ -63,7 +60,7 @@ export class Discards {
     const tally = this.#tallies.get(idOf(name)) ?? {
       name,
       device,
-      times: plugin === undefined ? OF_GATEWAY : OF_PLUGIN,
+      plugin,
       firstMs: this.#clock.monotonicMs(),
       counts: { reading: 0, message: 0 },
       reason,
@@ -82,7 +79,8 @@ export class Discards {
 
   #tick(): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [id, { name, device, times, counts, reason, firstMs, lastMs }] of this.#tallies) {
+    for (const [id, { name, device, plugin, counts, reason, firstMs, lastMs }] of this.#tallies) {
+      const times = plugin === undefined ? OF_GATEWAY : OF_PLUGIN;
       if (nowMs - firstMs < times.waitMs) continue;
       if (nowMs - lastMs > times.alertMs) {
         this.#tallies.delete(id);
@@ -93,7 +91,12 @@ export class Discards {
         .filter(([, count]) => count > 0)
         .map(([unit, count]) => `${count} ${unit}${count === 1 ? "" : "s"}`);
       const message = `The gateway discarded ${amounts.join(" and ")} from ${name}. ${reason}`;
-      this.#monitor.raise(id, { code: "READINGS_DISCARDED", message, ...(device && { device }) });
+      this.#monitor.raise(id, {
+        code: "READINGS_DISCARDED",
+        message,
+        causedBy: plugin,
+        ...(device && { device }),
+      });
       this.#monitor.update(id, message);
     }
   }

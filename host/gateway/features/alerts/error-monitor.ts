@@ -57,6 +57,7 @@ export class ErrorMonitor implements ErrorReports {
   #thresholds: readonly Threshold[];
   readonly #pairs = new Map<string, Pair>();
   readonly #active = new Map<string, AlertView>();
+  readonly #causes = new Map<string, string>();
   readonly #past: AlertView[] = [];
   readonly #reportListeners = new Set<(code: ErrorCode, report: Report) => void>();
   readonly #listeners = new Set<(alert: AlertView) => void>();
@@ -124,6 +125,7 @@ export class ErrorMonitor implements ErrorReports {
       ...(alert.device === undefined ? {} : { devices: [alert.device] }),
     };
     this.#active.set(id, raised);
+    if (alert.causedBy !== undefined) this.#causes.set(id, alert.causedBy);
     this.#notify(raised);
   }
 
@@ -137,6 +139,7 @@ export class ErrorMonitor implements ErrorReports {
     const raised = this.#active.get(id);
     if (raised === undefined) return;
     this.#active.delete(id);
+    this.#causes.delete(id);
     const cleared: AlertView = { ...raised, clearedMs: this.#clock.wallMs() };
     this.#remember(cleared);
     this.#notify(cleared);
@@ -150,6 +153,11 @@ export class ErrorMonitor implements ErrorReports {
 
   isRaised(id: string): boolean {
     return this.#active.has(id);
+  }
+
+  /** Returns the `causedBy` of a raised condition. */
+  causeOf(id: string): string | undefined {
+    return this.#causes.get(id);
   }
 
   onAlert(listener: (alert: AlertView) => void): Dispose {

@@ -4,7 +4,6 @@
 import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
 import type { AlertView } from "../../../alert-service.ts";
 import type { Report } from "../../../ports.ts";
-import { failedPluginOf } from "../../../storing/discards.ts";
 import { KINDS } from "../kinds.ts";
 import { type Finding, nameOf } from "./findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
@@ -56,13 +55,13 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const [summary = ""] = message.split(/\.(?: |$)/);
     const more = message.slice(summary.length + 1).trim();
     const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
-    const plugin = failedPluginOf(id);
+    const causedBy = monitor.causeOf(id);
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
       ...(given && more && { cause: more }),
       ...(device && { device, ...(code !== "READINGS_DISCARDED" && OF_PORT) }),
-      ...(plugin !== undefined && { follows: [findings.own(plugin)] }),
+      ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     };
     if (isOfSite) findings.ofSite(id, finding);
