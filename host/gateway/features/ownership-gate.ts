@@ -87,6 +87,7 @@ export class OwnershipGate {
   /** Knows what the others have stored; until then it goes on with those that it serves. */
   #isLevel = true;
   #gains = 0;
+  #gainedMs = Number.NEGATIVE_INFINITY;
 
   /** At a port of this machine: nobody else can serve it. */
   keepLocal(device: string): void {
@@ -130,6 +131,7 @@ export class OwnershipGate {
     this.#isLevel = parts.level === undefined;
     const gained = (): void => {
       this.#isLevel = true;
+      this.#gainedMs = parts.clock.monotonicMs();
       parts.ingest.askHellos((device) => this.serves(device));
       parts.onGained();
     };
@@ -146,6 +148,10 @@ export class OwnershipGate {
   /** This node knows what the others have stored, so it serves all devices that it owns. */
   get isCaughtUp(): boolean {
     return this.#isLevel;
+  }
+  /** When this node last began to serve further devices, by the monotonic clock. */
+  get gainedMs(): number {
+    return this.#gainedMs;
   }
   get isShared(): boolean {
     return this.#share !== undefined;

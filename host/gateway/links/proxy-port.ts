@@ -93,7 +93,7 @@ export interface ProxyHost {
   device(id: string, handlers: ProxyHandlers, options?: ProxyOptions): ProxyPort;
   /** False for a device that another gateway of the site speaks for. */
   serves(id: string): boolean;
-  readonly storing: Pick<Storing, "attendsTo" | "fateOf" | "isShedding">;
+  readonly storing: Pick<Storing, "attendsTo" | "fateOf" | "hasGainedWithin" | "isShedding">;
   readonly discards: Pick<Discards, "add">;
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];

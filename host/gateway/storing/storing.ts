@@ -98,6 +98,12 @@ export class Storing {
     return !this.#isShedding && this.#standsIn(device, delivery, () => true);
   }
 
+  /** Returns whether a device that this node serves now may have had another owner `agoMs` ago. */
+  hasGainedWithin(agoMs: number): boolean {
+    const { clock, ownership } = this.#parts;
+    return ownership.gainedMs > clock.monotonicMs() - agoMs;
+  }
+
   fateOf(device: string, arrivedMs: number, isLate: boolean): Fate {
     return this.#isShedding ? "forget" : this.#standIn.fateOf(device, arrivedMs, isLate);
   }

@@ -23,9 +23,7 @@ const STORING = "gateway/storing/storing";
 export const PLANTED_SITE: readonly PlantedBug[] = [
   {
     name: "only the owner stores, and a message that has no owner is acknowledged all the same",
-    edits: [
-      edit(PLAIN, '(storeAt === undefined ? isAttended : storeAt === "here")', "this.#host.serves(id)"),
-    ],
+    edits: [edit(PLAIN, '(storeAt === undefined ? isOwn : storeAt === "here")', "this.#host.serves(id)")],
   },
   {
     name: "a third-party device's boot is the last one in the local log plus one",

@@ -205,7 +205,9 @@ export class PlainSource implements ProxySource {
       );
     }
     const isAttended = this.#host.storing.attendsTo(id, delivery);
-    const isStoredHere = hasReadings && (storeAt === undefined ? isAttended : storeAt === "here");
+    // While the message waited for this node to start, the device's previous owner may have stored it.
+    const isOwn = isAttended && !this.#host.storing.hasGainedWithin(waitedMs);
+    const isStoredHere = hasReadings && (storeAt === undefined ? isOwn : storeAt === "here");
     if (hasReadings) served?.(isStoredHere);
     if (isStoredHere && this.#host.storing.isShedding) {
       // A sender that waits is disconnected in its turn, after the acknowledgements that it is due.
@@ -213,7 +215,9 @@ export class PlainSource implements ProxySource {
       const message = "This node cannot store readings. Connect the device to another node.";
       throw new TardigradeError("DISK_FULL", message, { context: { component: "plain", device: id } });
     }
-    if (hasReadings && !isStoredHere && storeAt === undefined && served === undefined)
+    // A linked broker offers a message of QoS 1 or 2 again if no node has stored it. Nobody repeats the rest.
+    const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
+    if (hasReadings && !isStoredHere && storeAt === undefined && isOfferedOnce)
       this.#keepInReserve(decoder, decoded, { id, isLate, waitedMs });
     if (!isAttended && !isStoredHere) return undefined;
     const device = this.#present(decoder, decoded, { id, retain });
