@@ -11,24 +11,23 @@ import type { Drop, Hello } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
+import { BootOrigins } from "./boot-origins.ts";
 import { driftReport, gapText, replacedReport } from "./device-reports.ts";
 import { DeviceRequests, welcomeTo } from "./device-requests.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
-import { LateHellos, SECOND_HELLO_MS } from "./late-hellos.ts";
 import type { Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
 import {
   advance,
   applyHello,
   isAfter,
-  isOtherBoard,
   judge,
   judgeHello,
   mayAskResend,
   type Numbered,
   newSession,
+  originOf,
   type Session,
-  sharedOrigin,
   syncedHello,
   type Watermark,
 } from "./session.ts";
@@ -39,15 +38,12 @@ import { takeUnsequenced } from "./unsequenced.ts";
  */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
 
-/** A board whose boot seems to have begun later by more than this waits until a second hello confirms it. */
-const UNCONFIRMED_MS_MAX = 300_000;
-
 export class Ingest {
   readonly #options: IngestOptions;
   readonly sessions = new Map<string, Session>();
   readonly totals: IngestTotals = { accepted: 0, duplicates: 0, refused: 0 };
   readonly #duplicates = new Map<string, number>();
-  readonly #lateHellos: LateHellos;
+  readonly #origins: BootOrigins;
   readonly #requests: DeviceRequests;
   readonly #acknowledger: Acknowledger;
   #sleptMs: number;
@@ -55,7 +51,12 @@ export class Ingest {
   constructor(options: IngestOptions) {
     this.#options = options;
     this.#sleptMs = options.clock.sleptMs?.() ?? 0;
-    this.#lateHellos = new LateHellos(options.clock);
+    this.#origins = new BootOrigins(options.clock, (device) => {
+      const session = this.sessions.get(device);
+      if (session?.open !== true) return;
+      session.helloWanted = true;
+      this.#askWanted(session);
+    });
     this.#requests = new DeviceRequests(options);
     this.#acknowledger = new Acknowledger({
       clock: options.clock,
@@ -195,6 +196,7 @@ export class Ingest {
     if (!this.#append(session, { type: "message", message }, payload)) return;
     advance(session, message);
     this.#hearUptime(session, message);
+    this.#origins.accepted(session.device, message);
     this.totals.accepted += 1;
     if (!heard) this.#drifted(session.device, message.hlc as bigint);
   }
@@ -230,6 +232,7 @@ export class Ingest {
 
   /** The message is taken all the same: under our stamp alone. */
   #drifted(device: string, stamp: bigint): void {
+    if (this.#options.appender.isFromRestart(stamp)) return;
     const aheadMs = Math.ceil(Number(stamp >> 16n) - this.#options.clock.wallMs());
     this.#options.monitor.report("CLOCK_DRIFT", driftReport(device, aheadMs));
   }
@@ -331,8 +334,8 @@ export class Ingest {
       return;
     }
     const mapped = known?.session.helloBoot === hello.boot ? known.session : session;
-    const originMs =
-      known === undefined ? wallMs - hello.uptimeUs / 1000 : this.#originOf(hello, mapped, verdict.replaced);
+    const helloCase = { known: mapped, isReplaced: verdict.replaced, isTakeover: !isCurrent };
+    const originMs = known === undefined ? originOf(hello, wallMs) : this.#origins.decide(hello, helloCase);
     if (originMs === undefined) return;
     // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
     // watermark only.
@@ -351,30 +354,6 @@ export class Ingest {
     if (known !== undefined) target.originMs = originMs;
     this.#requests.met(device);
     this.#greet(target, hello, verdict);
-  }
-
-  /**
-   * Returns when the hello's boot began, or undefined if the hello must be ignored until another bears it
-   * out. `known` is what the site knows of the board.
-   */
-  #originOf(hello: Hello, known: Session, isReplaced: boolean): number | undefined {
-    const { device } = known;
-    const { clock } = this.#options;
-    const { originMs, laterMs } = sharedOrigin(known, hello, clock.wallMs());
-    const wasDoubted = this.#lateHellos.isDoubted(device);
-    const isSurprising = isReplaced ? !isOtherBoard(known, hello) : laterMs > 0;
-    if (!isSurprising || this.#lateHellos.isConfirmed(device, hello)) {
-      this.#lateHellos.forget(device);
-      return isReplaced ? clock.wallMs() - hello.uptimeUs / 1000 : originMs;
-    }
-    if (isReplaced || laterMs > UNCONFIRMED_MS_MAX) return undefined;
-    // Every hello reaches a starved node late, so the board is served meanwhile, and asked only once.
-    const askAgain = (): void => {
-      const session = this.sessions.get(device);
-      if (session?.open === true && this.#lateHellos.isDoubted(device)) this.#requests.hello(session);
-    };
-    if (!wasDoubted) clock.alarm(2 * SECOND_HELLO_MS.min, askAgain, { background: true });
-    return known.originMs;
   }
 
   /**

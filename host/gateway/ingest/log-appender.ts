@@ -11,6 +11,7 @@ import type { SegmentLog } from "../../store/segment-log.ts";
 import type { Stamps } from "../ports.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { Session } from "./session.ts";
+import { AHEAD_MS, COUNT_MS, DEVICE_AHEAD_MS } from "./stamps.ts";
 import { WallSteps } from "./wall-steps.ts";
 
 /** Records written and not yet on disk. */
@@ -69,6 +70,8 @@ export class LogAppender {
   /** On this disk, and not covered yet. */
   #uncovered: Entry[] = [];
   readonly #safeListeners: ((entries: readonly Entry[]) => void)[] = [];
+  /** The highest time in the stamps of another node that are ahead because it restarted. */
+  #restartLeadMs = 0;
 
   constructor(options: {
     readonly log: SegmentLog;
@@ -108,6 +111,14 @@ export class LogAppender {
    */
   receiveStamp(stamp: bigint): boolean {
     return this.#stamps.receive(stamp);
+  }
+
+  /**
+   * Returns whether a stamp that is too far ahead came from another node of the site. A node that was killed
+   * restarts with stamps up to AHEAD_MS ahead of its clock (stamps.ts), and its devices count on from those.
+   */
+  isFromRestart(stamp: bigint): boolean {
+    return msOf(stamp) <= this.#restartLeadMs + COUNT_MS;
   }
 
   /** Returns the offset. Throws QUEUE_FULL. `raw` is the body's message as it came. */
@@ -152,10 +163,16 @@ export class LogAppender {
   appendCopy(bytes: Uint8Array): number {
     this.#mustHaveRoom();
     const { device, stamp, wallMs, body, origin } = decodeRecord(bytes);
-    this.#stamps.receive(stamp);
+    if (!this.#stamps.receive(stamp)) this.#noteRestartLead(stamp);
     const offset = this.#write(bytes, device, true);
     this.#tail.push({ device, stamp, wallMs, body, origin, offset, session: undefined });
     return offset;
+  }
+
+  /** A stamp that is further ahead than a restart explains comes from a wrong clock. */
+  #noteRestartLead(stamp: bigint): void {
+    if (msOf(stamp) <= this.#clock.wallMs() + AHEAD_MS + DEVICE_AHEAD_MS)
+      this.#restartLeadMs = Math.max(this.#restartLeadMs, msOf(stamp));
   }
 
   #mustHaveRoom(): void {
@@ -296,4 +313,8 @@ export class LogAppender {
     // In the order of their offsets, since appends are.
     while ((this.#waiting[0]?.offset ?? Number.POSITIVE_INFINITY) < end) this.#waiting.shift()?.resolve();
   }
+}
+
+function msOf(stamp: bigint): number {
+  return Number(stamp >> 16n);
 }

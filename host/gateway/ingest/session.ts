@@ -281,25 +281,8 @@ function isAnotherLife(session: Session, hello: Hello, shared: Sharing | undefin
   return Math.abs(originOf(hello, shared.wallMs) - session.originMs) > ORIGIN_MS + strayMs;
 }
 
-/**
- * Returns when the hello's boot began. A board that moves sends its last messages to two nodes, and both must
- * give them the same time. So the origin that the site knows stays, unless it is off by more than the nodes'
- * clocks and the network explain. `laterMs` is how much later than known the returned origin is.
- */
-export function sharedOrigin(
-  session: Session,
-  hello: Hello,
-  wallMs: number,
-): { readonly originMs: number; readonly laterMs: number } {
-  const originMs = originOf(hello, wallMs);
-  const isKnown = session.known && session.originMs !== 0 && hello.boot === session.helloBoot;
-  const laterMs = isKnown ? originMs - session.originMs : 0;
-  if (isKnown && Math.abs(laterMs) <= SAME_ORIGIN_MS) return { originMs: session.originMs, laterMs: 0 };
-  return { originMs, laterMs };
-}
-const SAME_ORIGIN_MS = 2_000;
-
-function originOf(hello: Hello, wallMs: number): number {
+/** Returns when the hello's boot began, if the hello arrived without delay at `wallMs`. */
+export function originOf(hello: Hello, wallMs: number): number {
   return wallMs - hello.uptimeUs / 1000;
 }
 

@@ -29,7 +29,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
     case "hello":
       for (const gap of body.gaps) applyGap(row, gap);
       if (isNews("hello")) applyHelloRecord(row, body, record);
-      else mapBoot(row, body, record);
+      else mapBoot(row, body, record, { isSuperseded: true });
       if (source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);
       effects.applied.push({ type: "hello", offset, row });
       return;

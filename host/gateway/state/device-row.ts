@@ -230,6 +230,7 @@ export function mapBoot(
   row: DeviceRow,
   record: Extract<RecordBody, { type: "hello" }>,
   { wallMs, source }: Heard,
+  { isSuperseded = false } = {},
 ): void {
   const { hello } = record;
   expectNumbers(row.numbers, record);
@@ -237,11 +238,16 @@ export function mapBoot(
   const originMs = record.origins?.[0]?.originMs ?? wallMs - hello.uptimeUs / 1000;
   const known = row.boots.find((boot) => boot.boot === hello.boot);
   const { app, version, metrics } = hello;
+  // Each node must go on from the same origin, in whatever order the hellos were copied to it.
+  const isOutdated = isSuperseded && (known?.mappedMs ?? 0) > wallMs;
   const mapped = {
-    ...{ originMs, mappedMs: wallMs, metrics, app, version },
+    metrics,
+    app,
+    version,
+    ...(isOutdated ? {} : { originMs, mappedMs: wallMs }),
     ...(source === undefined ? {} : { origins: withOrigin(known?.origins, source, originMs) }),
   };
-  if (known === undefined) addBoot(row, { boot: hello.boot, ...mapped });
+  if (known === undefined) addBoot(row, { boot: hello.boot, originMs, ...mapped });
   else Object.assign(known, mapped);
   if (source !== undefined)
     for (const { boot, originMs: toldMs } of record.origins?.slice(1) ?? [])

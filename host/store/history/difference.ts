@@ -3,7 +3,7 @@ import { crc32 } from "../../../protocols/crc.ts";
 import type { RawPoint } from "./read.ts";
 
 /** Two nodes that both stored a message of a board may have timed it this far apart. */
-const SAME_READING_MS = 8_000;
+export const SAME_READING_MS = 8_000;
 
 /** Returns the points as pairs of time and value, little-endian doubles. */
 export function packPoints(points: readonly RawPoint[]): Uint8Array {

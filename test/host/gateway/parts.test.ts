@@ -11,6 +11,8 @@ import {
   originOf,
   type RecordBody,
 } from "../../../host/gateway/ingest/record.ts";
+import type { Effects } from "../../../host/gateway/state/apply-message.ts";
+import { applyRecord } from "../../../host/gateway/state/apply-record.ts";
 import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";
 import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
 import { topicMatcher } from "../../../host/io/mqtt-match.ts";
@@ -191,6 +193,31 @@ describe("error monitor", () => {
 });
 
 describe("times", () => {
+  test("nodes agree on when a boot began, in whatever order they get two hellos", () => {
+    const records = [1, 2].map((run) => ({
+      device: "pot",
+      stamp: BigInt(run),
+      wallMs: run * 10_000,
+      offset: run,
+      source: String(run),
+      body: {
+        type: "hello",
+        hello,
+        boot: 3,
+        seq: 0,
+        replaced: false,
+        gaps: [],
+        origins: [{ boot: hello.boot, originMs: run * 3_000 }],
+      } as const,
+    }));
+    const origins = [records, records.toReversed()].map((ordered) => {
+      const row = newRow("pot");
+      for (const record of ordered) applyRecord(row, record, { applied: [] as unknown[] } as Effects);
+      return row.boots[0]?.originMs;
+    });
+    expect(origins).toEqual([6_000, 6_000]);
+  });
+
   test("a boot that never said hello ends where the next one began", () => {
     const row = newRow("pot");
     row.boots.push({ boot: 5, originMs: 1_000_000, metrics: [{ name: "t", unit: "Cel" }] });
