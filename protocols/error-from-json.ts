@@ -21,7 +21,7 @@ const { CHAIN_MAX, MESSAGE_CHARS_MAX } = ERROR_JSON_LIMITS;
 const CODE_CHARS_MAX = 64;
 const NAME_CHARS_MAX = 40;
 
-/** Never throws. */
+/** Turns an error's JSON back into a TardigradeError. It never throws. */
 export function errorFromJSON(value: unknown): TardigradeError {
   try {
     return fromJson(value, 1);

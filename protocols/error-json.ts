@@ -40,7 +40,7 @@ export interface ErrorJson {
   readonly cause?: ErrorJson | ForeignJson;
 }
 
-/** A cause that is none of ours. */
+/** A cause that is not a TardigradeError. */
 export interface ForeignJson {
   readonly name: string;
   readonly message: string;

@@ -59,7 +59,7 @@ export class TardigradeError extends Error {
 
 let byNumber: ReadonlyMap<number, ErrorCode> | undefined;
 
-/** The name of a code that travelled as a number; undefined for one this version does not know. */
+/** Returns the error code for an error number, or undefined if this version does not know it. */
 export function errorCodeOf(number: number): ErrorCode | undefined {
   byNumber ??= new Map((Object.keys(ERRORS) as ErrorCode[]).map((code) => [ERRORS[code].number, code]));
   return byNumber.get(number);

@@ -51,7 +51,7 @@ export function encodeFrame(frame: Frame): Uint8Array<ArrayBuffer> {
   return cobsEncode(raw);
 }
 
-/** Decodes what stood between two delimiters. */
+/** Decodes the bytes between two delimiters. */
 export function decodeFrame(encoded: Uint8Array): FrameResult {
   if (encoded.length >= LIMITS.FRAME_ENCODED_BYTES_MAX) return { ok: false, code: "FRAME_OVERSIZE" };
   const raw = cobsDecode(encoded);
@@ -124,7 +124,9 @@ export function cobsDecode(encoded: Uint8Array): Uint8Array<ArrayBuffer> | undef
   return out.subarray(0, length);
 }
 
-/** Cuts a stream at its zeros and holds one frame; a longer one is skipped and reported once. */
+/**
+ * Splits a byte stream into frames at its zero bytes. A frame that is too long is skipped and reported once.
+ */
 export class FrameReader {
   readonly #buffer = new Uint8Array(LIMITS.FRAME_ENCODED_BYTES_MAX);
   #length = 0;

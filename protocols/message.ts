@@ -167,7 +167,7 @@ function readList(reader: Reader, field: Field, max: number): Fields[] {
 
 const writer = new Writer(LIMITS.MESSAGE_BYTES_MAX);
 
-/** Throws CBOR_RANGE, CBOR_TYPE, CBOR_UTF8, MESSAGE_FIELD or MESSAGE_OVERSIZE. */
+/** Encodes a message as CBOR. Throws CBOR_RANGE, CBOR_TYPE, CBOR_UTF8, MESSAGE_FIELD or MESSAGE_OVERSIZE. */
 export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
   const row = ROWS_BY_NAME.get(message.kind);
   if (row === undefined)

@@ -54,7 +54,7 @@ export function brokersTopic(site: string): string {
   return bridgeTopic(site, "brokers");
 }
 
-/** Undefined for anything that is not a device's topic, the bridge's included. */
+/** Parses a device's topic. Returns undefined for any other topic, including those under `bridge`. */
 export function parseDeviceTopic(topic: string): DeviceTopic | undefined {
   const [root, site, device, channel, ...rest] = topic.split("/", 6);
   if (root !== TOPIC_ROOT || site === undefined || device === undefined || rest.length > 0) return undefined;

@@ -19,7 +19,7 @@ export class Ads1115 implements Part {
   readonly title = "ADS1115";
   readonly i2c: I2cTarget;
   readonly leads: I2cTarget["leads"];
-  /** Volts at the inputs. */
+  /** The voltages at the analog inputs, in volts. */
   a0 = 0;
   a1 = 0;
   a2 = 0;

@@ -65,7 +65,7 @@ export class Bme280 implements Part {
   celsius = 20;
   humidity = 50;
   pascals = 101_325;
-  /** 0x58 is a BMP280's, which is often sold as this part. */
+  /** The chip's id register. Set it to 0x58 to simulate a BMP280, which is often sold as a BME280. */
   chipId = 0x60;
   readonly #trim: Bme280Trim;
   readonly #registers = new DataView(new ArrayBuffer(256));

@@ -15,7 +15,7 @@ export class Button implements Part {
   #isPressed: boolean;
   #bounces: readonly (() => void)[] = [];
 
-  /** `bounceMs` is 2 unless given. */
+  /** The default of `bounceMs` is 2. */
   constructor(options: { readonly pin: number; readonly bounceMs?: number; readonly isPressed?: boolean }) {
     this.leads = { contact: new Lead(options.pin) };
     this.#bounceMs = options.bounceMs ?? 2;

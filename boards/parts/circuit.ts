@@ -9,11 +9,11 @@ import { Timeline } from "./timeline.ts";
 import { type BoardSide, Lead, Wire } from "./wire.ts";
 
 export interface Part {
-  /** As its data sheet calls it. */
+  /** The part's name in its data sheet. */
   readonly title: string;
-  /** By the names of its pins. */
+  /** The part's leads, by pin name. */
   readonly leads: Readonly<Record<string, Lead>>;
-  /** It loses its supply, or gets it back: either way it forgets what it was doing. */
+  /** Called when the part loses or regains power. The part forgets what it was doing. */
   reset?(): void;
 }
 
@@ -29,7 +29,7 @@ export class Circuit {
     for (const part of parts) for (const lead of Object.values(part.leads)) this.connect(lead);
   }
 
-  /** Undefined where nothing was ever connected. */
+  /** Returns the wire at a pin, or undefined if nothing was ever connected to it. */
   wireAt(pin: number): Wire | undefined {
     return this.#wires[pin];
   }
@@ -41,12 +41,15 @@ export class Circuit {
     lead.join(this.wire(lead.pin));
   }
 
-  /** Parts have the board's supply: a power cut resets them, a reset of the chip does not. */
+  /**
+   * Resets all parts, because they share the board's power supply. A reset of the chip alone does not call
+   * this.
+   */
   supplyChanged(): void {
     for (const part of this.#parts) part.reset?.();
   }
 
-  /** Takes a part off, supply and all. Returns what puts it back. */
+  /** Disconnects a part, including its power. Returns a function that connects it again. */
   unplug(part: Part): () => void {
     const cut = (isCut: boolean): void => {
       for (const lead of Object.values(part.leads)) lead.isCut = isCut;
@@ -56,7 +59,7 @@ export class Circuit {
     return () => cut(false);
   }
 
-  /** Shorts the wire at a pin to ground. Returns what mends it. */
+  /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
   short(pin: number): () => void {
     const lead = new Lead(pin);
     this.connect(lead);

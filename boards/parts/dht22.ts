@@ -14,13 +14,16 @@ export function dht22Bytes({ celsius, humidity }: Pick<Dht22, "celsius" | "humid
   return [...bytes, bytes.reduce((sum, byte) => sum + byte) & 0xff];
 }
 
-/** Like the real one, it answers with what it measured at the request before, and not at all too soon. */
+/**
+ * Like a real DHT22, it returns what it measured at the previous request, and ignores a request that comes
+ * too soon.
+ */
 export class Dht22 implements Part {
   readonly title = "DHT22";
   readonly leads: { readonly data: Lead };
   celsius = 20;
   humidity = 50;
-  /** A fault: one bit of each answer flips. */
+  /** Simulates a fault: one bit of each response is flipped. */
   isNoisy = false;
   #measured: readonly number[] | undefined;
   #fellNs = 0;

@@ -18,7 +18,7 @@ export class Ds18b20 implements Part {
   readonly title = "DS18B20";
   readonly leads: { readonly dq: Lead };
   celsius = 20;
-  /** A fault: one bit of the scratchpad flips on its way. */
+  /** Simulates a fault: one bit of the scratchpad is flipped in transit. */
   isNoisy = false;
   readonly #device: OneWireDevice;
   #eeprom: Settings;
@@ -27,7 +27,9 @@ export class Ds18b20 implements Part {
   #raw: number | undefined;
   #conversion: { readonly endNs: number; readonly raw: number } | undefined;
 
-  /** `serial` has 48 bits, and is 1 unless given; `bits` is the resolution in its EEPROM. */
+  /**
+   * `serial` is the 48-bit serial number (default 1). `bits` is the resolution that is stored in the EEPROM.
+   */
   constructor(options: { readonly pin: number; readonly serial?: number; readonly bits?: 9 | 10 | 11 | 12 }) {
     const { pin, serial = 1, bits = 12 } = options;
     this.#device = new OneWireDevice({ pin, family: 0x28, serial, selected: () => this.#command() });
@@ -36,7 +38,7 @@ export class Ds18b20 implements Part {
     this.#settings = this.#eeprom;
   }
 
-  /** As an app writes it: the family in the lowest byte. */
+  /** The sensor's address as an app writes it, with the family code in the lowest byte. */
   get address(): bigint {
     return this.#device.rom.reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
   }

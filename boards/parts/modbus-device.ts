@@ -9,9 +9,11 @@ import { MS, US } from "./timeline.ts";
 import { Lead } from "./wire.ts";
 
 export interface ModbusOptions extends SerialOptions {
-  /** 1 unless given. */
+  /** The Modbus unit id. The default is 1. */
   readonly unit?: number;
-  /** The board's pin at DE and /RE: it is heard while that is high, and hears while it is low. */
+  /**
+   * The board's pin that drives DE and /RE. The board can send while it is high, and receive while it is low.
+   */
   readonly enable?: number;
 }
 
@@ -33,18 +35,18 @@ export function modbusCrc(bytes: readonly number[]): readonly [number, number] {
   return [register & 0xff, register >> 8];
 }
 
-/** Answers functions 3 to 6. An address that its tables lack is exception 2. */
+/** Answers Modbus functions 3 to 6. It returns exception 2 for an address that is not in its tables. */
 export class ModbusDevice implements Part {
   readonly title = "Modbus device";
   readonly leads: { readonly di: Lead; readonly ro: Lead; readonly de?: Lead };
   readonly inputs = new Map<number, number>();
   readonly holdings = new Map<number, number>();
   readonly coils = new Map<number, boolean>();
-  /** How long it thinks before it answers. */
+  /** The delay before each response, in milliseconds. */
   delayMs = 10;
-  /** A fault: one bit of each answer flips. */
+  /** Simulates a fault: one bit of each response is flipped. */
   isNoisy = false;
-  /** The last frame that it heard. */
+  /** The last frame that the device received. */
   request: readonly number[] = [];
   readonly #options: ModbusOptions;
   readonly #transmitter: UartTransmitter;
@@ -68,7 +70,7 @@ export class ModbusDevice implements Part {
     };
   }
 
-  /** Two input registers, the high one first, as energy meters have them. */
+  /** Stores a float in two input registers with the high word first, as energy meters do. */
   setFloat(address: number, value: number): void {
     const view = new DataView(new ArrayBuffer(4));
     view.setFloat32(0, value);

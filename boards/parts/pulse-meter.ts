@@ -12,7 +12,7 @@ const HERTZ_MAX = 100_000;
 export class PulseMeter implements Part {
   readonly title = "pulse meter";
   readonly leads: { readonly out: Lead };
-  /** Pulses that have ended. */
+  /** The number of completed pulses. */
   count = 0;
   readonly #contact: Button;
   readonly #pulseNs: number;
@@ -22,14 +22,20 @@ export class PulseMeter implements Part {
   #sinceNs = 0;
   #stop = (): void => {};
 
-  /** A pulse lasts `pulseMs`, 30 unless given, or half its period; it bounces only with `bounceMs`. */
+  /**
+   * A pulse lasts `pulseMs` (default 30), or half its period if that is shorter. It bounces only if you set
+   * `bounceMs`.
+   */
   constructor(options: { readonly pin: number; readonly pulseMs?: number; readonly bounceMs?: number }) {
     this.#contact = new Button({ pin: options.pin, bounceMs: options.bounceMs ?? 0 });
     this.#pulseNs = (options.pulseMs ?? 30) * MS;
     this.leads = { out: this.#contact.leads.contact };
   }
 
-  /** Pulses a second. A change keeps what has flowed towards the next pulse; a stop forgets it. */
+  /**
+   * Pulses per second. A change of rate keeps the progress towards the next pulse, but a rate of 0 discards
+   * it.
+   */
   get hertz(): number {
     return this.#hertz;
   }

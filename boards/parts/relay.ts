@@ -5,13 +5,13 @@ import { Lead, type Level } from "./wire.ts";
 export class Relay implements Part {
   readonly title = "relay";
   readonly leads: { readonly in: Lead };
-  /** How often it has pulled in, however briefly. */
+  /** How often the relay has switched on, however briefly. */
   starts = 0;
-  /** For what hangs on it: a pump that turns a flow meter. */
+  /** Called when the relay switches. Use it to simulate the load, such as a pump that turns a flow meter. */
   onChange: (isOn: boolean) => void = () => {};
   readonly #on: Level;
 
-  /** It is on while its pin is low, as most are, unless `on` says "high". */
+  /** The relay is on while its pin is low, like most relay boards, unless `on` is "high". */
   constructor({ pin, on = "low" }: { readonly pin: number; readonly on?: "low" | "high" }) {
     this.#on = on === "high" ? 1 : 0;
     const onChange = (): void => {

@@ -19,7 +19,7 @@ export class Scd4x implements Part {
   ppm = 500;
   celsius = 20;
   humidity = 50;
-  /** A fault: one bit of each word flips. */
+  /** Simulates a fault: one bit of each word is flipped. */
   isNoisy = false;
   /** When the next unread measurement is there; Infinity while it is idle. */
   #measuredNs = Number.POSITIVE_INFINITY;

@@ -5,7 +5,7 @@ import { type UartFormat, UartTransmitter, uartReceiver } from "./buses/uart.ts"
 import type { Part } from "./circuit.ts";
 import type { Lead } from "./wire.ts";
 
-/** `tx` and `rx` are the board's, as in `new Uart(tx, rx, baud)`. */
+/** `tx` and `rx` are the board's pins, as in `new Uart(tx, rx, baud)`. */
 export interface SerialOptions extends UartFormat {
   readonly tx: number;
   readonly rx: number;

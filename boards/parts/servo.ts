@@ -12,7 +12,7 @@ export class Servo implements Part {
     this.leads = { signal: new Lead(pin) };
   }
 
-  /** Undefined while it gets no pulses that it understands. */
+  /** The servo's angle, or undefined while it receives no valid pulses. */
   get degrees(): number | undefined {
     const { hz = 0, duty = 0 } = this.leads.signal.pwm ?? {};
     if (duty === 0 || hz < HZ.min || hz > HZ.max) return undefined;

@@ -40,7 +40,7 @@ export class Sht4x implements Part {
   readonly leads: I2cTarget["leads"];
   celsius = 20;
   humidity = 50;
-  /** A fault: one bit of each word flips. */
+  /** Simulates a fault: one bit of each word is flipped. */
   isNoisy = false;
   #busyUntilNs = 0;
   #result: number[] = [];

@@ -64,12 +64,12 @@ export class Ssd1306 implements Part {
     this.leads = this.i2c.leads;
   }
 
-  /** Dark without its charge pump, too. */
+  /** Whether the display is lit. It also stays dark while its charge pump is off. */
   get isOn(): boolean {
     return this.#switched.has("on") && (this.#setting(CHARGE_PUMP) & 4) !== 0;
   }
 
-  /** Whether it shines there, from the top left. */
+  /** Returns whether a pixel is lit. The origin is at the top left. */
   pixel(x: number, y: number): boolean {
     const rows = this.#setting(MULTIPLEX) + 1;
     const line = this.#scanLine(this.height - 1 - y);
@@ -81,7 +81,7 @@ export class Ssd1306 implements Part {
     return this.#switched.has("allOn") || isSet !== this.#switched.has("inverse");
   }
 
-  /** What it shows, in block characters of two pixels each: for a snapshot, or a terminal. */
+  /** Returns the picture as block characters of two pixels each, for a snapshot test or a terminal. */
   picture(): string {
     const line = (_: unknown, row: number): string =>
       Array.from(

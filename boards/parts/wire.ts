@@ -62,7 +62,7 @@ export class Wire {
 }
 
 export interface LeadOptions {
-  /** The part, or the wiring that its data sheet asks for, has a resistor to the supply. */
+  /** Whether the lead has a pull-up resistor, in the part or in the wiring that its data sheet requires. */
   readonly pullUp?: boolean;
   readonly onChange?: (level: Level) => void;
 }
@@ -106,7 +106,7 @@ export class Lead {
       `The part at pin ${this.pin} has no clock yet. Attach it to a board first.`,
     );
   }
-  /** True breaks the wire between this lead and the rest. */
+  /** Set this to true to simulate a broken wire at this lead. */
   get isCut(): boolean {
     return this.#isCut;
   }

@@ -24,7 +24,7 @@ export class Ws2812 implements Part {
     this.#colors = new Array<number>(length).fill(0);
   }
 
-  /** 0xRRGGBB of each pixel. A frame whose timing is outside the sheet's changes none. */
+  /** The colour of each pixel as 0xRRGGBB. A frame whose timing violates the data sheet changes no pixel. */
   get colors(): readonly number[] {
     const { din } = this.leads;
     if (din.level === 0 && din.time.nowNs - this.#edgeNs >= RESET_NS) this.#latch();

@@ -5,11 +5,11 @@ import { type Handle, needed, Space, whole } from "./space.ts";
 
 export interface BlocksOptions<S extends Schema> {
   readonly schema: S;
-  /** Blocks, 1 to 2^26. */
+  /** The number of blocks, from 1 to 2^26. */
   readonly capacity: number;
 }
 
-/** Allocator of records: a block's number can be handed from thread to thread. */
+/** Allocates records in shared memory. You can pass a block's number from thread to thread. */
 export class Pool<S extends Schema> {
   readonly capacity: number;
   readonly handle: Handle<Pool<S>>;
@@ -44,29 +44,29 @@ export class Pool<S extends Schema> {
   }
 
   /**
-   * A block's number, or undefined when all are out. `owner`: a number above 0 that the thread has for itself
-   * (`threadId + 1`), for `reclaim`.
+   * Returns the number of a free block, or undefined if none is free. `owner` is a number above 0 that
+   * identifies this thread for `reclaim`, such as `threadId + 1`.
    */
   allocate(owner: number): number | undefined {
     const block = this.#raw.poolAllocate(this.#at, ownerOf(owner));
     return block < 0 ? undefined : block;
   }
 
-  /** The block where it lies: one view a thread, moved by the next call. */
+  /** Returns a view of the block in shared memory. Each thread has one view, which the next call moves. */
   view(block: number): View<S> {
     this.#check(block);
     this.#view[AT] = this.#raw.poolBlockAt(this.#at, block);
     return this.#view;
   }
 
-  /** Any thread may. Throws ARGUMENT when the block is not out: it was freed before. */
+  /** Frees a block, from any thread. Throws ARGUMENT if the block is not allocated. */
   free(block: number): void {
     this.#check(block);
     if (this.#raw.poolFree(this.#at, block) === 0) return;
     throw argument(`Block ${block} is not allocated; it was freed before, or there is no such block.`);
   }
 
-  /** Takes back what the thread had that owner stands for, when it is gone. How many. */
+  /** Frees all blocks of an owner whose thread has ended. Returns how many were freed. */
   reclaim(owner: number): number {
     return this.#raw.poolReclaim(this.#at, ownerOf(owner));
   }
@@ -77,7 +77,7 @@ export class Pool<S extends Schema> {
   }
 }
 
-/** Stack of records that any thread pushes and pops. */
+/** A stack of records that any thread can push and pop. */
 export class Stack<S extends Schema> {
   readonly capacity: number;
   readonly handle: Handle<Stack<S>>;
@@ -125,7 +125,10 @@ export class Stack<S extends Schema> {
     return new Stack(Space.of(handle), handle.at, handle.detail as BlocksOptions<S>);
   }
 
-  /** False when no block is free: of those that another thread is pushing or popping just now, none is. */
+  /**
+   * Pushes a record. Returns false if no block is free. A block that another thread is pushing or popping
+   * does not count as free.
+   */
   tryPush(record: Write<S>): boolean {
     const block = this.#raw.stackPop(this.#free);
     if (block < 0) return false;
@@ -141,7 +144,7 @@ export class Stack<S extends Schema> {
     return true;
   }
 
-  /** The record pushed last, where it lies; false when there is none. */
+  /** Pops the newest record and passes a view of it to `read`. Returns false if the stack is empty. */
   tryPop(read: (record: View<S>) => void): boolean {
     const block = this.#raw.stackPop(this.#full);
     if (block < 0) return false;

@@ -15,7 +15,10 @@ const HEADER_BYTES = 8;
 const TOO_LONG = -ERRORS.ARGUMENT.number;
 
 export interface BytesRingOptions {
-  /** Bytes, a power of two, 64 to 2^30; a message has at most half of them, less 8. */
+  /**
+   * The ring's size in bytes, a power of two from 64 to 2^30. A message can have at most half that size minus
+   * 8 bytes.
+   */
   readonly capacityBytes: number;
 }
 
@@ -57,30 +60,33 @@ export class BytesRing {
     return new BytesRing(Space.of(handle), handle.at, handle.detail as BytesRingOptions);
   }
 
-  /** Makes this thread the producer. ARGUMENT when another is. */
+  /** Makes this thread the producer. Throws ARGUMENT if another thread already is. */
   producer(): BytesProducer {
     this.#endpoints.take("producer");
     return new BytesProducer(this.#space, this.#at, this.#endpoints);
   }
 
-  /** Makes this thread the consumer. ARGUMENT when another is. */
+  /** Makes this thread the consumer. Throws ARGUMENT if another thread already is. */
   consumer(): BytesConsumer {
     this.#endpoints.take("consumer");
     return new BytesConsumer(this.#space, this.#at, this.#endpoints);
   }
 
-  /** Bytes in use, headers included, at once out of date. */
+  /** The bytes in use, including headers. Another thread can change it at any moment. */
   get usedBytes(): number {
     return this.#space.raw.recordsUsed(this.#at) >>> 0;
   }
 
-  /** Gives up an endpoint whose thread is gone: the other side learns of it, and it can be taken again. */
+  /**
+   * Releases an end whose thread has exited. The other side is notified, and another thread can take that
+   * end.
+   */
   abandon(side: Side): void {
     this.#endpoints.abandon(side);
   }
 }
 
-/** Belongs to one thread. */
+/** The writing end of a ring. Only one thread may use it. */
 export class BytesProducer {
   readonly #space: Space;
   readonly #at: number;
@@ -97,8 +103,8 @@ export class BytesProducer {
   }
 
   /**
-   * Room for a message, to be written and then published; undefined when the ring is full. Several may be
-   * reserved and published at once. Throws ARGUMENT when it can never fit.
+   * Reserves space for a message, which you then write and publish. Returns undefined if the ring is full.
+   * You can reserve several messages and publish them together. Throws ARGUMENT if the message can never fit.
    */
   reserve(length: number): Bytes | undefined {
     whole("A message's length", length, { min: 0, max: 2 ** 30 });
@@ -114,12 +120,12 @@ export class BytesProducer {
     );
   }
 
-  /** Gives the consumer what was reserved. */
+  /** Makes all reserved messages visible to the consumer. */
   publish(): void {
     this.#space.raw.recordsPublish(this.#at);
   }
 
-  /** Copies a message in. False when the ring is full. */
+  /** Copies a message into the ring. Returns false if the ring is full. */
   tryPush(message: Uint8Array): boolean {
     wantedBytes("lockfree", "A message", message);
     const room = this.reserve(message.length);
@@ -129,7 +135,10 @@ export class BytesProducer {
     return true;
   }
 
-  /** Waits for room. Rejects with SHARED_CLOSED or SHARED_PEER_GONE when nobody reads any more. */
+  /**
+   * Copies a message into the ring, and waits for space. Rejects with SHARED_CLOSED or SHARED_PEER_GONE if
+   * the consumer has ended.
+   */
   async push(message: Uint8Array): Promise<void> {
     const { raw } = this.#space;
     while (true) {
@@ -141,7 +150,7 @@ export class BytesProducer {
     }
   }
 
-  /** Nothing more comes: the consumer reads what there is, and ends. */
+  /** Closes the producer's end. The consumer reads the remaining messages, and then ends. */
   close(): void {
     this.#endpoints.close("producer");
   }
@@ -150,7 +159,7 @@ export class BytesProducer {
   }
 }
 
-/** Belongs to one thread. */
+/** The reading end of a ring. Only one thread may use it. */
 export class BytesConsumer implements AsyncIterable<Bytes> {
   readonly #space: Space;
   readonly #at: number;
@@ -166,7 +175,10 @@ export class BytesConsumer implements AsyncIterable<Bytes> {
     space.raw.recordsRewind(at);
   }
 
-  /** The next message in place, or undefined; valid until `release`. Several may be read at once. */
+  /**
+   * Returns a view of the next message, or undefined if there is none. The view is valid until `release`, and
+   * you can read several messages before that.
+   */
   next(): Bytes | undefined {
     const record = this.#space.raw.recordsNext(this.#at);
     if (record < 0) return undefined;
@@ -174,12 +186,15 @@ export class BytesConsumer implements AsyncIterable<Bytes> {
     return this.#space.bytes.subarray(record, record + length);
   }
 
-  /** Gives the room of what was read back. */
+  /** Frees the space of the messages that have been read. */
   release(): void {
     this.#space.raw.recordsRelease(this.#at);
   }
 
-  /** Waits for an unread message. False when the producer closed; rejects with SHARED_PEER_GONE. */
+  /**
+   * Waits for an unread message. Resolves to false if the producer has closed, and rejects with
+   * SHARED_PEER_GONE if its thread has died.
+   */
   async ready(): Promise<boolean> {
     while (!this.#hasItem()) {
       if (this.#endpoints.isAway("producer") && !this.#hasItem()) {
@@ -196,8 +211,8 @@ export class BytesConsumer implements AsyncIterable<Bytes> {
   }
 
   /**
-   * Each message where it lies, good until the next; ends when the producer closed, throws SHARED_PEER_GONE
-   * when it is gone.
+   * Yields a view of each message, which is valid until the next one. It ends when the producer closes, and
+   * throws SHARED_PEER_GONE if the producer's thread dies.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<Bytes, void, undefined> {
     while (await this.ready()) {
@@ -211,7 +226,7 @@ export class BytesConsumer implements AsyncIterable<Bytes> {
     }
   }
 
-  /** Reads nothing more: the producer learns of it. */
+  /** Closes the consumer's end, and notifies the producer. */
   close(): void {
     this.#endpoints.close("consumer");
   }

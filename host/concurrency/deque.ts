@@ -6,7 +6,7 @@ import { ITEMS_EVENT } from "./shared-exports.ts";
 import { type Handle, needed, Space, whole } from "./space.ts";
 
 export interface DequeOptions {
-  /** Numbers: a power of two, up to 2^26. */
+  /** How many numbers the deque holds, a power of two up to 2^26. */
   readonly capacity: number;
 }
 
@@ -45,7 +45,7 @@ export class Deque {
     return new Deque(Space.of(handle), handle.at, handle.detail as DequeOptions);
   }
 
-  /** Makes this thread the owner, who pushes and takes. ARGUMENT when another is. */
+  /** Makes this thread the owner, which pushes and takes. Throws ARGUMENT if another thread already is. */
   owner(): DequeOwner {
     this.#endpoints.take("producer");
     this.#raw.dequeRecover(this.#at);
@@ -56,14 +56,14 @@ export class Deque {
     };
   }
 
-  /** The oldest number, or undefined. Any thread may. */
+  /** Removes and returns the oldest number, or undefined if there is none. Any thread may call it. */
   steal(): number | undefined {
     return numberOf(this.#raw.dequeStealNumber(this.#at));
   }
 
   /**
-   * Blocks a thief until there is a number to steal; undefined when there is none within `timeoutMs`, or the
-   * owner closed or is gone.
+   * Blocks the thread until it can steal a number. Returns undefined after `timeoutMs`, or if the owner has
+   * closed or died.
    */
   stealSync(timeoutMs?: number): number | undefined {
     while (true) {
@@ -74,22 +74,25 @@ export class Deque {
     }
   }
 
-  /** Numbers in it, at once out of date. */
+  /** How many numbers the deque holds now. Another thread can change that at any moment. */
   get count(): number {
     return this.#raw.dequeCount(this.#at) >>> 0;
   }
 
-  /** Gives up the owner when its thread is gone: thieves take what is left, and another may own it. */
+  /**
+   * Releases the ownership after the owner's thread has exited. Others can steal what is left, and another
+   * thread can become the owner.
+   */
   abandon(_side: Side): void {
     this.#endpoints.abandon("producer");
   }
 }
 
-/** Belongs to one thread. Numbers are whole, 0 to 2^32 - 1. */
+/** The owner's end of a deque, which only one thread may use. It holds whole numbers from 0 to 2^32 - 1. */
 export interface DequeOwner {
-  /** False when it is full. */
+  /** Pushes a number. Returns false if the deque is full. */
   tryPush(value: number): boolean;
-  /** What was pushed last, or undefined. */
+  /** Removes and returns the newest number, or undefined if there is none. */
   take(): number | undefined;
   close(): void;
 }

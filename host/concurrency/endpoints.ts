@@ -83,12 +83,14 @@ export class Endpoints {
   }
 }
 
-/** What is left of a Worker here. */
+/** The part of a Worker that abandonOnExit needs. */
 export interface Exiting {
   once(event: "exit", listener: () => void): unknown;
 }
 
-/** Gives an end up for dead when its worker exits; an end that was closed before stays closed. */
+/**
+ * Releases a worker's end of a structure when that worker exits. An end that was already closed stays closed.
+ */
 export function abandonOnExit(worker: Exiting, structure: { abandon(side: Side): void }, side: Side): void {
   worker.once("exit", () => structure.abandon(side));
 }

@@ -62,7 +62,7 @@ export class Latest<S extends Schema> {
     return new Latest(Space.of(handle), handle.at, handle.detail as LatestOptions<S>);
   }
 
-  /** Makes this thread the writer. ARGUMENT when another is. */
+  /** Makes this thread the writer. Throws ARGUMENT if another thread already is. */
   writer(): LatestWriter<S> {
     this.#endpoints.take("producer");
     const own = new SharedArrayBuffer(this.#length * 4);
@@ -81,7 +81,10 @@ export class Latest<S extends Schema> {
     };
   }
 
-  /** The value as a copy that is valid until the next read; undefined before the first write. */
+  /**
+   * Returns a copy of the value, which is valid until the next read. Returns undefined before the first
+   * write.
+   */
   read(): View<S> | undefined {
     for (let round = 0; round < ROUNDS; round += 1) {
       const sequence = Atomics.load(this.#words, this.#at);
@@ -102,19 +105,25 @@ export class Latest<S extends Schema> {
     return this.#at + SEQUENCE_WORDS + (sequence & 1) * this.#room;
   }
 
-  /** How often it was written; 32 bits. */
+  /** The number of writes, as a 32-bit counter. */
   get version(): number {
     return Atomics.load(this.#words, this.#at) >>> 0;
   }
 
-  /** Gives up the writer when its thread is gone: another may write. The last whole value stays. */
+  /**
+   * Releases the writer's role after its thread has exited, so that another thread can write. The last
+   * complete value is kept.
+   */
   abandon(_side: Side): void {
     this.#endpoints.abandon("producer");
   }
 }
 
-/** Belongs to one thread. */
+/** The writing end, which only one thread may use. */
 export interface LatestWriter<S extends Schema> {
-  /** Wait-free. Fields that a function leaves alone keep what this writer wrote last. */
+  /**
+   * Writes a value without ever waiting. If you pass a function, fields that it does not set keep this
+   * writer's previous values.
+   */
   write(record: Write<S>): void;
 }

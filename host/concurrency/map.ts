@@ -11,11 +11,14 @@ const FULL = -ERRORS.SHARED_FULL.number;
 
 export interface MapOptions {
   /**
-   * Different keys that it will ever see, deleted ones included: rounded up to a power of two, 4 to 2^24.
-   * Memory for twice as many slots of 16 bytes is taken at once.
+   * How many different keys the map will ever see, including deleted ones. It is rounded up to a power of two
+   * from 4 to 2^24. The map allocates 32 bytes for each at once.
    */
   readonly capacity: number;
-  /** Slots to begin with, so that a small map stays in the cache. Default 64, at most the capacity. */
+  /**
+   * The initial number of slots (default 64, at most the capacity). A small start keeps a small map in the
+   * CPU's cache.
+   */
   readonly initial?: number;
 }
 
@@ -51,41 +54,41 @@ export class SharedMap {
     return new SharedMap(Space.of(handle), handle.at, handle.detail as MapOptions);
   }
 
-  /** Keys are whole numbers from 0 to 2^53 - 2, values from 0 to 2^32 - 1. */
+  /** Returns a key's value. Keys are whole numbers from 0 to 2^53 - 2, and values from 0 to 2^32 - 1. */
   get(key: number): number | undefined {
     const value = this.#raw.mapGetNumber(this.#at, checked(key));
     return value < 0 ? undefined : value;
   }
 
-  /** Throws SHARED_FULL when the map has seen as many keys as it holds. */
+  /** Sets a key's value. Throws SHARED_FULL if the map has already seen `capacity` different keys. */
   set(key: number, value: number): void {
     this.#room(this.#raw.mapSetNumber(this.#at, checked(key), word(value)));
   }
 
-  /** Sets a key that has no value; false when it has one. Throws SHARED_FULL. */
+  /** Sets a key only if it has no value, and otherwise returns false. Throws SHARED_FULL. */
   add(key: number, value: number): boolean {
     return this.#room(this.#raw.mapAddNumber(this.#at, checked(key), word(value))) === 1;
   }
 
-  /** Sets a key's value when it is `expected`; false when it is another, or there is none. */
+  /** Sets a key only if its value is `expected`. Returns false if it has another value or none. */
   compareAndSet(key: number, expected: number, value: number): boolean {
     return this.#raw.mapCompareAndSetNumber(this.#at, checked(key), word(expected), word(value)) === 1;
   }
 
-  /** The value that it had, or undefined. */
+  /** Deletes a key. Returns its previous value, or undefined. */
   delete(key: number): number | undefined {
     const value = this.#raw.mapDeleteNumber(this.#at, checked(key));
     return value < 0 ? undefined : value;
   }
 
-  /** Keys that have a value. */
+  /** The number of keys that have a value. */
   get size(): number {
     return this.#raw.mapCount(this.#at) >>> 0;
   }
 
   /**
-   * Keys, in no order. One that is set or deleted meanwhile is met or not; one that was there all the time is
-   * met, once or, when the map grows meanwhile, more often.
+   * Yields the keys in no particular order. A key that is set or deleted meanwhile may or may not appear.
+   * Every other key appears, possibly more than once if the map grows meanwhile.
    */
   *keys(): Generator<number, void, undefined> {
     const raw = this.#raw;

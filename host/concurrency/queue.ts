@@ -17,7 +17,7 @@ const STALLED = -ERRORS.SHARED_STALLED.number;
 
 export interface QueueOptions<S extends Schema> {
   readonly schema: S;
-  /** Records: a power of two, 2 to 2^26. */
+  /** The number of records, a power of two from 2 to 2^26. */
   readonly capacity: number;
 }
 
@@ -61,7 +61,10 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     return new Queue(Space.of(handle), handle.at, handle.detail as QueueOptions<S>);
   }
 
-  /** False when the queue is full, or was closed, or a consumer is in the middle of the slot that is next. */
+  /**
+   * Pushes a record. Returns false if the queue is full or closed, or if a consumer is still reading the next
+   * slot.
+   */
   tryPush(record: Write<S>): boolean {
     if (this.#endpoints.isAway("producer")) return false;
     const slot = this.#raw.mpmcClaim(this.#at);
@@ -78,7 +81,10 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     return true;
   }
 
-  /** Reads one record in place; false when there is none or its producer is not done. */
+  /**
+   * Passes a view of the oldest record to `read`. Returns false if there is none, or if its producer is still
+   * writing it.
+   */
   tryShift(read: (record: View<S>) => void): boolean {
     const slot = this.#raw.mpmcTake(this.#at);
     this.#isStalled = slot === STALLED;
@@ -94,9 +100,9 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Writes up to `count` records, which are then together in the queue's order. How many: 0 when it is full,
-   * or a consumer is in the middle. A record whose `fill` threw is published as far as it was written, and
-   * those after it as they are.
+   * Writes up to `count` consecutive records, and returns how many. That is 0 if the queue is full or a
+   * consumer is still reading the next slot. If `fill` throws, the partly written record and the unwritten
+   * ones after it are still published.
    */
   pushBatch(count: number, fill: (record: View<S>, index: number) => void): number {
     if (this.#endpoints.isAway("producer")) return 0;
@@ -115,7 +121,10 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     return won;
   }
 
-  /** Reads up to `count` records in place; returns how many. A `read` that throws loses the rest. */
+  /**
+   * Reads up to `count` records in place, and returns how many. If `read` throws, the rest of the batch is
+   * lost.
+   */
   shiftBatch(count: number, read: (record: View<S>, index: number) => void): number {
     const [position, won] = row(this.#raw.mpmcTakeRowNumber(this.#at, countOf(count)));
     if (won === 0) return 0;
@@ -133,14 +142,14 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Whether the last try of this thread failed because another thread is in the middle of an operation. If
-   * that lasts, look whether it still runs.
+   * Whether this thread's last attempt failed because another thread is in the middle of an operation. If
+   * that persists, check whether that thread is still running.
    */
   get isStalled(): boolean {
     return this.#isStalled;
   }
 
-  /** Waits for room. Rejects with SHARED_CLOSED when the queue was closed. */
+  /** Pushes a record, and waits for space. Rejects with SHARED_CLOSED if the queue is closed. */
   async push(record: Write<S>): Promise<void> {
     while (true) {
       if (this.#endpoints.isAway("producer")) throw this.#endpoints.error("producer");
@@ -152,8 +161,8 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Waits for a record. False when the queue was closed and is empty; rejects with SHARED_STALLED when it was
-   * closed and what is left cannot be reached.
+   * Waits for a record. Resolves to false if the queue is closed and empty. Rejects with SHARED_STALLED if it
+   * is closed and a stalled thread blocks the remaining records.
    */
   async shift(read: (record: View<S>) => void): Promise<boolean> {
     while (!this.tryShift(read)) {
@@ -164,8 +173,8 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Blocks the thread until there is a record. False when there is none within `timeoutMs`, or the queue was
-   * closed and is empty; throws SHARED_STALLED as `shift` rejects.
+   * Blocks the thread until there is a record. Returns false after `timeoutMs`, or if the queue is closed and
+   * empty. Throws SHARED_STALLED like `shift`.
    */
   shiftSync(read: (record: View<S>) => void, timeoutMs = Number.POSITIVE_INFINITY): boolean {
     while (!this.tryShift(read)) {
@@ -179,8 +188,8 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Each record as a view that is good until the next; the slot is given back then. Ends when the queue was
-   * closed and is empty; throws SHARED_STALLED as `shift` rejects.
+   * Yields a view of each record, which is valid until the next one. It ends when the queue is closed and
+   * empty, and throws SHARED_STALLED like `shift`.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<View<S>, void, undefined> {
     while (true) {
@@ -217,19 +226,21 @@ export class Queue<S extends Schema> implements AsyncIterable<View<S>> {
     return this.#endpoints.isAway("producer") ? STALLED_MS : undefined;
   }
 
-  /** Records in it, those being written or read included; at once out of date. */
+  /**
+   * The number of records, including those being written or read. Another thread can change it at any moment.
+   */
   get count(): number {
     return this.#raw.mpmcCount(this.#at) >>> 0;
   }
 
   /**
-   * Closes the queue for all threads: nothing more is pushed; what there is can be shifted. A push that is
-   * under way meanwhile may come after the last look of those who read: let producers end first.
+   * Closes the queue for all threads. Nothing more can be pushed, but the remaining records can be read. Let
+   * the producers finish first, because consumers can miss a record that is pushed during the close.
    */
   close(): void {
     this.#endpoints.close("producer");
   }
-  /** Same as close(): it makes no difference which thread is gone. */
+  /** Closes the queue, whichever thread has exited. */
   abandon(_side: Side): void {
     this.close();
   }

@@ -18,11 +18,11 @@ import { countOf, type Handle, needed, Space, whole } from "./space.ts";
 
 export interface RingOptions<S extends Schema> {
   readonly schema: S;
-  /** Records: a power of two, up to 2^30. */
+  /** The number of records, a power of two up to 2^30. */
   readonly capacity: number;
 }
 
-/** What each thread opens; then one takes the producer's end and one the consumer's. */
+/** A ring that each thread opens. One thread then takes the producer's end, and one the consumer's. */
 export class Ring<S extends Schema> {
   readonly capacity: number;
   readonly handle: Handle<Ring<S>>;
@@ -62,30 +62,33 @@ export class Ring<S extends Schema> {
     return new Ring(Space.of(handle), handle.at, handle.detail as RingOptions<S>);
   }
 
-  /** Makes this thread the producer. ARGUMENT when another is. */
+  /** Makes this thread the producer. Throws ARGUMENT if another thread already is. */
   producer(): RingProducer<S> {
     this.#endpoints.take("producer");
     return new RingProducer(this.#space, this.#at, this.#layout, this.#endpoints);
   }
 
-  /** Makes this thread the consumer. ARGUMENT when another is. */
+  /** Makes this thread the consumer. Throws ARGUMENT if another thread already is. */
   consumer(): RingConsumer<S> {
     this.#endpoints.take("consumer");
     return new RingConsumer(this.#space, this.#at, this.#layout, this.#endpoints);
   }
 
-  /** Records in it, at once out of date. */
+  /** The number of records in the ring. Another thread can change it at any moment. */
   get count(): number {
     return this.#space.raw.spscCount(this.#at) >>> 0;
   }
 
-  /** Gives up an endpoint whose thread is gone: the other side learns of it, and it can be taken again. */
+  /**
+   * Releases an end whose thread has exited. The other side is notified, and another thread can take that
+   * end.
+   */
   abandon(side: Side): void {
     this.#endpoints.abandon(side);
   }
 }
 
-/** Belongs to one thread. */
+/** The writing end of a ring. Only one thread may use it. */
 export class RingProducer<S extends Schema> {
   readonly #raw: Space["raw"];
   readonly #at: number;
@@ -106,8 +109,8 @@ export class RingProducer<S extends Schema> {
   }
 
   /**
-   * Writes a record where it will lie: a function gets the view, an object is copied into it. False when the
-   * ring is full; whether anybody reads any more, `push` tells.
+   * Writes a record: an object is copied, and a function gets a view to fill. Returns false if the ring is
+   * full. Unlike `push`, it does not check that the consumer is still there.
    */
   tryPush(record: Write<S>): boolean {
     if (this.#raw.spscReserve(this.#at, 1) === 0) return false;
@@ -117,7 +120,10 @@ export class RingProducer<S extends Schema> {
     return true;
   }
 
-  /** Waits for room. Rejects with SHARED_CLOSED or SHARED_PEER_GONE when nobody reads any more. */
+  /**
+   * Writes a record, and waits for space. Rejects with SHARED_CLOSED or SHARED_PEER_GONE if the consumer has
+   * ended.
+   */
   async push(record: Write<S>): Promise<void> {
     while (true) {
       if (this.#endpoints.isAway("consumer")) throw this.#endpoints.error("consumer");
@@ -126,7 +132,10 @@ export class RingProducer<S extends Schema> {
     }
   }
 
-  /** Blocks until there is room; false after `timeoutMs`. Throws as `push` rejects. */
+  /**
+   * Writes a record, and blocks the thread until there is space. Returns false after `timeoutMs`. Throws the
+   * same errors as `push`.
+   */
   pushSync(record: Write<S>, timeoutMs?: number): boolean {
     while (true) {
       if (this.#endpoints.isAway("consumer")) throw this.#endpoints.error("consumer");
@@ -135,12 +144,12 @@ export class RingProducer<S extends Schema> {
     }
   }
 
-  /** Blocks until there is room or no reader; false after `timeoutMs`. */
+  /** Blocks the thread until there is space or the consumer has ended. Returns false after `timeoutMs`. */
   waitSync(timeoutMs?: number): boolean {
     return this.#room.waitSync(this.#hasRoom, timeoutMs);
   }
 
-  /** Writes as many as there is room for, one view after the other, and publishes them at once. How many. */
+  /** Writes up to `count` records, as many as fit, and publishes them together. Returns how many. */
   pushBatch(count: number, fill: (record: View<S>, index: number) => void): number {
     const room = this.#raw.spscReserve(this.#at, countOf(count)) >>> 0;
     const view = this.#view;
@@ -155,7 +164,7 @@ export class RingProducer<S extends Schema> {
     return room;
   }
 
-  /** Nothing more comes: the consumer reads what there is, and ends. */
+  /** Closes the producer's end. The consumer reads the remaining records, and then ends. */
   close(): void {
     this.#endpoints.close("producer");
   }
@@ -164,7 +173,7 @@ export class RingProducer<S extends Schema> {
   }
 }
 
-/** Belongs to one thread. */
+/** The reading end of a ring. Only one thread may use it. */
 export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   readonly #raw: Space["raw"];
   readonly #at: number;
@@ -184,7 +193,10 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
     this.#hasItems = () => this.#raw.spscReady(at, 1) !== 0 || endpoints.isAway("producer");
   }
 
-  /** Reads up to `count` records in place and frees them; returns how many. Views end with `read`. */
+  /**
+   * Reads up to `count` records in place, frees them, and returns how many. A view is valid only inside
+   * `read`.
+   */
   shiftBatch(count: number, read: (record: View<S>, index: number) => void): number {
     const ready = this.#raw.spscReady(this.#at, countOf(count)) >>> 0;
     const view = this.#view;
@@ -198,7 +210,7 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
     return ready;
   }
 
-  /** One record; false when there is none now. */
+  /** Reads one record without waiting. Returns false if there is none. */
   tryShift(read: (record: View<S>) => void): boolean {
     if (this.#raw.spscReady(this.#at, 1) === 0) return false;
     this.#view[AT] = this.#raw.spscReadAt(this.#at, 0);
@@ -208,8 +220,8 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Blocks the thread until there is a record. False when there is none within `timeoutMs`, or the producer
-   * closed; throws SHARED_PEER_GONE.
+   * Blocks the thread until there is a record. Returns false after `timeoutMs`, or if the producer has
+   * closed. Throws SHARED_PEER_GONE.
    */
   shiftSync(read: (record: View<S>) => void, timeoutMs?: number): boolean {
     while (!this.tryShift(read)) {
@@ -219,12 +231,15 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
     return true;
   }
 
-  /** Blocks until there is a record or no writer; false after `timeoutMs`. */
+  /** Blocks the thread until there is a record or the producer has ended. Returns false after `timeoutMs`. */
   waitSync(timeoutMs?: number): boolean {
     return this.#items.waitSync(this.#hasItems, timeoutMs);
   }
 
-  /** Waits until there is a record. False when the producer closed; rejects with SHARED_PEER_GONE. */
+  /**
+   * Waits for a record. Resolves to false if the producer has closed, and rejects with SHARED_PEER_GONE if
+   * its thread has died.
+   */
   async ready(): Promise<boolean> {
     while (this.#raw.spscReady(this.#at, 1) === 0) {
       if (this.#isOver()) return false;
@@ -234,8 +249,8 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
   }
 
   /**
-   * Each record as a view that is good until the next; ends when the producer closed, throws SHARED_PEER_GONE
-   * when it is gone.
+   * Yields a view of each record, which is valid until the next one. It ends when the producer closes, and
+   * throws SHARED_PEER_GONE if the producer's thread dies.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<View<S>, void, undefined> {
     while (await this.ready()) {
@@ -257,7 +272,7 @@ export class RingConsumer<S extends Schema> implements AsyncIterable<View<S>> {
     return true;
   }
 
-  /** Reads nothing more: the producer learns of it. */
+  /** Closes the consumer's end, and notifies the producer. */
   close(): void {
     this.#endpoints.close("consumer");
   }

@@ -7,7 +7,7 @@ import { wantedBytes } from "../core/wanted-bytes.ts";
 
 const SIZES = { u8: 1, i8: 1, u16: 2, i16: 2, u32: 4, i32: 4, f32: 4, u64: 8, i64: 8, f64: 8 } as const;
 type Scalar = keyof typeof SIZES;
-/** A number's type, or so many bytes. */
+/** The type of a field: a kind of number, or a fixed number of bytes. */
 export type Field = Scalar | { readonly bytes: number };
 export type Schema = { readonly [name: string]: Field };
 
@@ -18,11 +18,12 @@ type ValueOf<F extends Field> = F extends "u64" | "i64"
     : Uint8Array<SharedArrayBuffer>;
 
 /**
- * A record where it lies. It moves on with the structure: what is kept must be taken out of it, field by
- * field (`const { value } = record`) or by `toJSON()`. Bytes are a view too; assigning copies into them.
+ * A view of a record in shared memory. The structure reuses the view, so copy what you want to keep, with
+ * `const { value } = record` or `toJSON()`. A bytes field is a view too, and assigning to it copies the
+ * bytes.
  */
 export type View<S extends Schema> = { -readonly [Name in keyof S]: ValueOf<S[Name]> };
-/** What a record is written from. */
+/** A plain object from which a record is written. */
 export type RecordOf<S extends Schema> = {
   readonly [Name in keyof S]: S[Name] extends { readonly bytes: number } ? Uint8Array : ValueOf<S[Name]>;
 };
@@ -34,7 +35,7 @@ const NAMES = Symbol("names");
 /** A view that can be moved. */
 export type Cursor<S extends Schema> = View<S> & { [AT]: number };
 
-/** A record to copy, or what writes it in place. */
+/** Either a record to copy, or a function that writes the record in place. */
 export type Write<S extends Schema> = RecordOf<S> | ((record: View<S>) => void);
 
 export function write<S extends Schema>(view: Cursor<S>, record: Write<S>): void {

@@ -14,7 +14,7 @@ const PAGE = 65_536;
 const BYTES_MAX = 2 ** 31;
 
 /**
- * What a structure's handle says; structured clone carries it to another thread, and `attach` opens it there.
+ * Identifies a shared structure. Send it to another thread with postMessage, and open it there with `attach`.
  */
 export interface Handle<Of = unknown> {
   readonly tardigrade: "lockfree";
@@ -22,9 +22,9 @@ export interface Handle<Of = unknown> {
   readonly module: WebAssembly.Module;
   readonly memory: WebAssembly.Memory;
   readonly at: number;
-  /** What a kind needs besides: a schema, a capacity. Plain data. */
+  /** Plain data that this kind of structure needs, such as its schema and capacity. */
   readonly detail: unknown;
-  /** For the type only. */
+  /** Exists only to carry the type. */
   readonly of?: Of;
 }
 
@@ -44,7 +44,7 @@ export class Space {
     this.words = new Int32Array(buffer);
   }
 
-  /** A new one with room for structures of `bytes` in all. */
+  /** Creates a space whose structures can take `bytes` in all. */
   static create(module: WebAssembly.Module, bytes: number): Space {
     const wanted = whole("A shared space's bytes", bytes, { min: 1, max: BYTES_MAX - BEGIN }) + BEGIN;
     const pages = Math.ceil(wanted / PAGE);
@@ -54,7 +54,7 @@ export class Space {
     return space;
   }
 
-  /** This thread's view of the memory of a handle. */
+  /** Returns this thread's view of the memory to which a handle refers. */
   static of({ module, memory }: Handle): Space {
     const known = SPACES.get(memory)?.deref();
     if (known !== undefined) return known;
@@ -63,7 +63,7 @@ export class Space {
     return space;
   }
 
-  /** Takes memory that is zero, at a multiple of 64. Any thread may. */
+  /** Allocates zeroed memory at a multiple of 64. Any thread may call it. */
   allocate(bytes: number): number {
     whole("A structure's size", bytes, { min: 1, max: BYTES_MAX });
     const rounded = Math.ceil(bytes / LINE) * LINE;

@@ -3,9 +3,9 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { startAlarm } from "../io/portable.ts";
 
 export interface WaitOptions {
-  /** Default: no limit. */
+  /** How long to wait, in milliseconds. By default there is no limit. */
   readonly timeoutMs?: number;
-  /** Rejects with its reason. */
+  /** Cancels the wait, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 

@@ -5,22 +5,20 @@ import { heldFor } from "./forgotten.ts";
 export interface AnomalyDetectorOptions {
   /** Weight of a new reading, above 0 and at most 1. Default 0.1. */
   readonly alpha?: number;
-  /** Deviations that flag a reading. Default 4. */
+  /** How many standard deviations from the mean make a reading an anomaly. Default 4. */
   readonly z?: number;
-  /** Least deviation that counts, for example the sensor's resolution. Default 0. */
+  /** The smallest deviation to assume, such as the sensor's resolution. Default 0. */
   readonly deviationMin?: number;
-  /** Readings learnt before one may be flagged. Default 20. */
+  /** How many readings are learnt before any is flagged. Default 20. */
   readonly warmup?: number;
 }
 
 export interface AnomalyDetector extends Disposable {
-  /**
-   * Judges and learns a reading; true for an anomaly. One that is not finite is neither learnt nor flagged.
-   */
+  /** Checks and learns a reading. Returns true for an anomaly. A reading that is not finite is ignored. */
   update(reading: number): boolean;
   mean(): number;
   variance(): number;
-  /** Deviations by which the last reading was off. */
+  /** Returns how many standard deviations the last reading was from the mean. */
   z(): number;
 }
 

@@ -44,7 +44,7 @@ export function coreOf(instance: WebAssembly.Instance): Core {
   };
 }
 
-/** The name of a negative status. */
+/** Returns the error code for a negative status number. */
 export function codeOfStatus(status: number): ErrorCode {
   return errorCodeOf(-status) ?? "INTERNAL";
 }

@@ -14,17 +14,20 @@ const READING_MAX = 1e15;
 export type Shift = "risen" | "fallen";
 
 export interface CusumOptions {
-  /** The mean that there should be. */
+  /** The expected mean. */
   readonly target: number;
-  /** Half the shift to find, at least 0, in the reading's unit. */
+  /** Half the size of the shift that you want to detect, in the reading's unit. It must be at least 0. */
   readonly slack: number;
-  /** Some four to five deviations, above 0. */
+  /**
+   * The accumulated deviation at which a shift is reported. It must be above 0; four to five standard
+   * deviations are usual.
+   */
   readonly threshold: number;
 }
 export interface Cusum extends Disposable {
   /**
-   * What the mean has done, when it is told, else undefined; then it begins anew. A reading that is not
-   * finite is passed over.
+   * Adds a reading. Returns the shift if one is detected, and then starts over. Otherwise it returns
+   * undefined. A reading that is not finite is ignored.
    */
   update(reading: number): Shift | undefined;
   reset(): void;
@@ -50,20 +53,20 @@ export function createCusum(core: Core, { target, slack, threshold }: CusumOptio
 }
 
 export interface HampelOptions {
-  /** Readings it judges by, 3 to 255. Default 15. */
+  /** The number of recent readings to compare with, from 3 to 255. Default 15. */
   readonly window?: number;
-  /** Modified deviations that flag. Default 3.5. */
+  /** The modified z-score above which a reading is an outlier. Default 3.5. */
   readonly z?: number;
-  /** Least deviation that counts, for example the sensor's resolution. Default 0. */
+  /** The smallest deviation to assume, such as the sensor's resolution. Default 0. */
   readonly deviationMin?: number;
 }
 export interface Hampel extends Disposable {
   /**
-   * Judges a reading by those before it, then learns it: true for an outlier; never before the window is
-   * full.
+   * Compares a reading with the earlier ones, and then learns it. Returns true for an outlier, but never
+   * before the window is full.
    */
   update(reading: number): boolean;
-  /** NaN without a reading. */
+  /** The median of the window, or NaN before the first reading. */
   readonly median: number;
   /** Median absolute deviation. */
   readonly deviation: number;
@@ -98,19 +101,22 @@ export function createHampel(
 
 export interface SeasonalOptions {
   /**
-   * What the signal repeats itself in, in milliseconds. Default a day. Slots are counted from the epoch, so a
-   * day begins at midnight UTC.
+   * The period with which the signal repeats, in milliseconds. Default a day. Slots are counted from 1970, so
+   * a day begins at midnight UTC.
    */
   readonly periodMs?: number;
-  /** Parts of the period that differ, 1 to 1,024, 9 bytes each. Default 24. */
+  /** The number of time slots in a period, from 1 to 1,024. Each takes 9 bytes. Default 24. */
   readonly slots?: number;
-  /** Weight of a period in what is learnt, above 0 and at most 1. Default 0.125. */
+  /** The weight of the newest period in the baseline, above 0 and at most 1. Default 0.125. */
   readonly alpha?: number;
-  /** Deviations that flag a reading, above 0, at most 1,000. Default 5, of a monitor 4. */
+  /**
+   * How many deviations from the baseline make a reading an anomaly, above 0 and at most 1,000. Default 5, or
+   * 4 for a monitor.
+   */
   readonly z?: number;
-  /** Least deviation that counts, for example the sensor's resolution. Default 0. */
+  /** The smallest deviation to assume, such as the sensor's resolution. Default 0. */
   readonly deviationMin?: number;
-  /** Periods before anything is flagged, 1 to 1,000. Default 3. */
+  /** How many periods are learnt before any reading is flagged, from 1 to 1,000. Default 3. */
   readonly warmupPeriods?: number;
 }
 interface Expectation extends Disposable {
@@ -124,9 +130,9 @@ interface Expectation extends Disposable {
 }
 export interface SeasonalBaseline extends Expectation {
   /**
-   * Judges a reading, then learns it: true for one that lies too far off. timeMs: milliseconds since the
-   * epoch (Date.now()), or since any origin; one before the slot of the last reading counts as in it. A
-   * reading beyond 10^15, or no number, is neither learnt nor flagged.
+   * Checks and learns a reading. Returns true if it is too far from the baseline. `timeMs` counts from 1970,
+   * like Date.now(), or from any other fixed origin. A time before the previous reading's slot counts as that
+   * slot. NaN and readings beyond 10^15 are ignored.
    */
   update(reading: number, timeMs: number): boolean;
 }
@@ -158,14 +164,17 @@ export function createSeasonalBaseline(core: Core, options: SeasonalOptions = {}
 }
 
 export interface AnomalyMonitorOptions extends SeasonalOptions {
-  /** Alarms are at least so far apart; with 0 a spike need not exceed recent ones. Default a day. */
+  /**
+   * The minimum time between two alarms. With 0, a spike is reported even if it is no larger than recent
+   * ones. Default a day.
+   */
   readonly holdMs?: number;
 }
 export type Alarm = "spike" | Shift;
 export interface AnomalyMonitor extends Expectation {
   /**
-   * Judges a reading, then learns it: what an alarm that begins is about, else undefined. timeMs as in a
-   * baseline.
+   * Checks and learns a reading. Returns the kind of alarm if one begins, and otherwise undefined. `timeMs`
+   * is as for a baseline.
    */
   update(reading: number, timeMs: number): Alarm | undefined;
 }

@@ -9,11 +9,11 @@ const P2_BYTES = 96;
 const WELFORD_BYTES = 24;
 
 export interface QuantileEstimator extends Disposable {
-  /** A value that is not finite is passed over. */
+  /** Adds a value. A value that is not finite is ignored. */
   update(value: number): void;
   /**
-   * NaN before the first value; exact up to five, then an estimate without a bound on its error: where one is
-   * needed, take a histogram.
+   * The estimated quantile, or NaN before the first value. It is exact for up to five values. After that its
+   * error has no bound, so use a histogram if you need one.
    */
   readonly value: number;
   readonly count: number;
@@ -40,14 +40,14 @@ export function createQuantileEstimator(
 }
 
 export interface Summary extends Disposable {
-  /** A value that is not finite is passed over. */
+  /** Adds a value. A value that is not finite is ignored. */
   update(value: number): void;
-  /** Adds what another has seen. */
+  /** Adds all values of another summary. */
   merge(other: Summary): void;
   readonly count: number;
-  /** 0 when there is none. */
+  /** The mean, or 0 if there are no values. */
   readonly mean: number;
-  /** Variance of the sample (divided by count - 1); 0 for less than two values. */
+  /** The sample variance, which divides by count - 1. It is 0 for fewer than two values. */
   readonly variance: number;
   readonly deviation: number;
   reset(): void;
@@ -66,7 +66,7 @@ export function createSummary(core: Core): Summary {
       if (theirs?.core !== core)
         throw argument(
           "summary",
-          "Only summaries that were created through the same entry point can be merged.",
+          "The two summaries cannot be merged. Create both with summary(), imported from the same package and entry point.",
         );
       raw.welfordMerge(struct.at, theirs.at);
     },

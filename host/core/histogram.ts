@@ -13,8 +13,8 @@ const BITS_DEFAULT = 5;
 
 export interface HistogramOptions {
   /**
-   * Precision, 1 to 10: a quantile is at most 1 / 2^bits too high and never too low. Default 5; memory
-   * doubles with each.
+   * The precision, from 1 to 10. A quantile is never too low, and too high by at most 1 / 2^bits. Each
+   * further bit doubles the memory. Default 5.
    */
   readonly bits?: number;
 }
@@ -22,27 +22,28 @@ export interface HistogramOptions {
 export interface Histogram extends Disposable {
   readonly bits: number;
   /**
-   * Records a value, `times` over (once by default, up to 2^32 - 1). 0 to 2^32 - 1 in a unit of your own; a
-   * fraction is cut off, so take a unit that is fine enough (microseconds, not milliseconds). Throws ARGUMENT
-   * for what is beyond, or no number.
+   * Records a value `times` times (default 1, at most 2^32 - 1). The value must be from 0 to 2^32 - 1, or it
+   * throws ARGUMENT. Fractions are cut off, so choose a fine unit such as microseconds.
    */
   record(value: number, times?: number): void;
-  /** Adds what another has recorded. Throws ARGUMENT when its bits are others. */
+  /** Adds all values of another histogram. Throws ARGUMENT if the two have different `bits`. */
   merge(other: Histogram): void;
   /**
-   * The value that a share of all, 0 to 1, does not exceed: 0.5 for the median. 0 when nothing was recorded.
-   * Throws ARGUMENT.
+   * Returns a quantile, such as the median for 0.5. `share` must be from 0 to 1, or it throws ARGUMENT. An
+   * empty histogram returns 0.
    */
   quantile(share: number): number;
-  /** Values recorded. */
+  /** The number of recorded values. */
   readonly total: number;
-  /** 0 when nothing was recorded. */
+  /** The mean, or 0 if nothing was recorded. */
   readonly mean: number;
-  /** Exact; undefined when nothing was recorded. */
+  /** The exact minimum and maximum, or undefined if nothing was recorded. */
   readonly min: number | undefined;
   readonly max: number | undefined;
   reset(): void;
-  /** For another machine, which loads it and merges: buckets in use only, some 3 bytes each. */
+  /**
+   * Serialises the histogram, so that another machine can merge it. Each bucket in use takes about 3 bytes.
+   */
   toBytes(): Uint8Array<ArrayBuffer>;
 }
 

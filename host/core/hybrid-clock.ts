@@ -10,21 +10,28 @@ const LOGICAL_BITS = 16n;
 
 export interface HybridClockOptions {
   /**
-   * Remote stamps further ahead than this are refused. Default 60,000. Infinity: none is, what comes has been
-   * judged.
+   * Remote timestamps that are further ahead than this are refused. Default 60,000. Infinity accepts every
+   * timestamp.
    */
   readonly driftMsMax?: number;
-  /** The persisted bound of the run before; stamps begin above it. */
+  /** The bound that the previous run persisted. Timestamps begin above it. */
   readonly floor?: bigint;
 }
 
 export interface HybridClock extends Disposable {
-  /** A stamp above every one before. Throws CLOCK_DRIFT when a persisted bound is set and reached. */
+  /**
+   * Returns a timestamp that is higher than all earlier ones. Throws CLOCK_DRIFT if the clock has reached its
+   * persisted bound.
+   */
   tick(): bigint;
-  /** Takes in a remote stamp, so that the next tick is above it. Throws CLOCK_DRIFT. */
+  /**
+   * Merges a remote timestamp, so that the next tick is higher. Throws CLOCK_DRIFT if it is too far ahead.
+   */
   receive(remote: bigint): void;
   last(): bigint;
-  /** A bound `aheadMs` from now, to be persisted and then given to boundPersisted. */
+  /**
+   * Returns a bound that is `aheadMs` in the future. Write it to disk, and then pass it to boundPersisted.
+   */
   reserve(aheadMs: number): bigint;
   boundPersisted(bound: bigint): void;
 }
@@ -70,7 +77,7 @@ export function createHybridClock(
   };
 }
 
-/** Wall milliseconds of a stamp. */
+/** Returns the wall-clock part of a timestamp, in milliseconds. */
 export function stampMs(stamp: bigint): number {
   return Number(stamp >> LOGICAL_BITS);
 }

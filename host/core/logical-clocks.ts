@@ -12,14 +12,14 @@ export const VECTOR_NODES_MAX = 4096;
 const NODES_DEFAULT = 64;
 
 export interface LamportClock extends Disposable {
-  /** The stamp of an event here. Throws CLOCK_DRIFT when there is none left, after 2^64. */
+  /** Returns the timestamp for a local event. Throws CLOCK_DRIFT after 2^64 timestamps. */
   tick(): bigint;
   /**
-   * Takes in a stamp that came with a message, so that the next tick is above it. Throws CLOCK_DRIFT for one
-   * that lies 2^40 ahead.
+   * Merges the timestamp of a received message, so that the next tick is higher. Throws CLOCK_DRIFT if it is
+   * more than 2^40 ahead.
    */
   receive(stamp: bigint): void;
-  /** To be kept over a restart. */
+  /** Returns the latest timestamp. Save it to continue after a restart. */
   last(): bigint;
 }
 
@@ -47,36 +47,37 @@ export function createLamportClock(core: Core, { last = 0n }: { readonly last?: 
   };
 }
 
-/** How one history stands to another. */
+/** The causal order of one vector clock relative to another. */
 export type Order = "equal" | "before" | "after" | "concurrent";
 const ORDERS: readonly Order[] = ["equal", "before", "after", "concurrent"];
 
-/** Node and counter, both above 0: what a vector clock is made of when it travels. */
+/** A node and its counter, both above 0. A vector clock is sent as a list of these. */
 export type VectorEntry = readonly [node: bigint, counter: bigint];
 
 export interface VectorClockOptions {
-  /** Nodes it has room for, 1 to 4,096, 24 bytes each. Default 64. */
+  /** The maximum number of nodes, from 1 to 4,096. Each takes 24 bytes. Default 64. */
   readonly capacity?: number;
-  /** What it knows already. */
+  /** The entries with which the clock starts. */
   readonly entries?: readonly VectorEntry[];
 }
 
 export interface VectorClock extends Disposable {
   /**
-   * An event at the node. nowMs: when, for prune. Throws POOL_FULL when there is no room for another node.
+   * Counts an event at a node. `nowMs` is its time, which prune uses. Throws POOL_FULL if the clock has no
+   * space for another node.
    */
   tick(node: bigint, nowMs?: number): void;
-  /** The node's counter, 0n where it has none. */
+  /** Returns a node's counter, or 0n if the clock has none for it. */
   get(node: bigint): bigint;
-  /** Takes in another's history. Throws POOL_FULL, and then nothing has changed. */
+  /** Merges another clock into this one. If it throws POOL_FULL, nothing has changed. */
   merge(other: VectorClock, nowMs?: number): void;
-  /** What this is beside the other. */
+  /** Returns whether this clock is equal to, before, after or concurrent with the other. */
   compare(other: VectorClock): Order;
-  /** By node, ascending. */
+  /** Returns the entries in ascending order of node. */
   entries(): readonly VectorEntry[];
   /**
-   * Drops nodes whose counter last grew before `beforeMs`, the oldest first, until `keep` are left. Returns
-   * how many.
+   * Removes nodes whose counter last rose before `beforeMs`, oldest first, until `keep` nodes are left.
+   * Returns how many were removed.
    */
   prune(options: { readonly keep: number; readonly beforeMs: number }): number;
 }
@@ -93,7 +94,7 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
     if (found?.core !== core)
       throw argument(
         "vector-clock",
-        "The other clock was not created by vectorClock() of this entry point. Create a new clock from its entries.",
+        "The two clocks do not come from the same import of vectorClock(). Create a new clock from the other clock's entries(), and use that.",
       );
     return found.at;
   };

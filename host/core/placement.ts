@@ -22,9 +22,12 @@ export const RING_POINTS = 160;
 const NODE_BYTES = 16;
 
 export interface Node {
-  /** 1 to 1,024 bytes of UTF-8, unique. */
+  /** The node's unique id, with 1 to 1,024 bytes of UTF-8. */
   readonly id: string;
-  /** Its share beside the others'; above 0, 1,000,000 at most, 1 by default. Not for `jump`. */
+  /**
+   * The node's share of the keys, relative to the others. It must be above 0 and at most 1,000,000, and the
+   * default is 1. `jump` does not support weights.
+   */
   readonly weight?: number;
 }
 
@@ -32,22 +35,28 @@ export type PlacementKind = "ring" | "maglev" | "rendezvous" | "jump";
 
 export interface PlacementOptions {
   readonly kind: PlacementKind;
-  /** 1 to 4,096. For `jump` in the order of their numbers. */
+  /** From 1 to 4,096 nodes. For `jump`, their order gives their bucket numbers. */
   readonly nodes: readonly Node[];
-  /** Points a unit of weight, of a ring: 1 to 65,536, and 2^20 together. */
+  /**
+   * For a ring, the points for each unit of weight, from 1 to 65,536. All nodes together can have 2^20
+   * points.
+   */
   readonly points?: number;
-  /** Slots of a Maglev table: a prime, 16 million at most. */
+  /** The number of slots in a Maglev table. It must be a prime of at most 16 million. */
   readonly slots?: number;
 }
 
 export interface Placement extends Disposable {
   readonly kind: PlacementKind;
-  /** Ids, sorted (jump: as given). */
+  /** The nodes' ids. They are sorted, except for `jump`, which keeps the given order. */
   readonly nodes: readonly string[];
-  /** Id of the key's node. Throws ARGUMENT for a key above KEY_BYTES_MAX. */
+  /**
+   * Returns the id of the node that owns a key. Throws ARGUMENT for a key that is longer than KEY_BYTES_MAX.
+   */
   owner(key: string): string;
   /**
-   * The owner and its deputies, `count` different nodes or as many as there are. Of `ring` and `rendezvous`.
+   * Returns the owner and its fallback owners, up to `count` different nodes. Only `ring` and `rendezvous`
+   * support this.
    */
   owners(key: string, count: number): readonly string[];
 }
@@ -119,7 +128,7 @@ export function createPlacement(core: Core, options: PlacementOptions): Placemen
   };
 }
 
-/** Which keys change their owner from one membership to another, in the keys' order. */
+/** Lists the keys whose owner differs between two placements, in the order of `keys`. */
 export function migrationPlan(keys: Iterable<string>, before: Placement, after: Placement): readonly Move[] {
   const moves: Move[] = [];
   for (const key of keys) {

@@ -10,7 +10,7 @@
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode, type Recovery, SEVERITIES, type Severity } from "../../protocols/table.ts";
 
-/** From the weakest to the strongest; `ignore` stands beside it. */
+/** The recovery strategies, from the weakest to the strongest. `ignore` is not on the ladder. */
 export const RECOVERY_LADDER = ["retry", "fallback", "degrade", "restart", "isolate", "escalate"] as const;
 const CRITICAL = SEVERITIES.indexOf("critical");
 /**
@@ -37,8 +37,9 @@ export function climb(strategy: Recovery): Recovery {
 }
 
 /**
- * By code and severity: the code's own strategy, or the one of `overrides`; a rung more for each step that
- * this error is worse than its code says. What is to be ignored is so, unless it turned critical.
+ * Returns the strategy for an error: that of its code, or the one in `overrides`. It is one step stronger for
+ * each level by which the error is more severe than its code's default. An ignored error stays ignored unless
+ * it is critical.
  */
 export function recoveryOf(error: Recoverable, overrides: RecoveryOverrides = {}): Recovery {
   const row = ERRORS[error.code];
@@ -51,11 +52,14 @@ export function recoveryOf(error: Recoverable, overrides: RecoveryOverrides = {}
 }
 
 export interface LadderOptions {
-  /** Monotonic. */
+  /** Returns the time of a monotonic clock, in milliseconds. */
   readonly nowMs: () => number;
-  /** Tries of a strategy within a period before the next stronger one; 1 to 65,535. Default 5. */
+  /**
+   * How often a strategy is tried within a period before the next stronger one is used, from 1 to 65,535.
+   * Default 5.
+   */
   readonly limit?: number;
-  /** Default a minute. */
+  /** The length of that period. Default a minute. */
   readonly periodMs?: number;
   readonly overrides?: RecoveryOverrides;
 }
@@ -67,7 +71,7 @@ interface Rung {
   lastMs: number;
 }
 
-/** Remembers for each component which strategy its errors have come to. */
+/** Tracks how far each component's errors have escalated. */
 export class RecoveryLadder {
   readonly #nowMs: () => number;
   readonly #limit: number;
@@ -86,7 +90,7 @@ export class RecoveryLadder {
     this.#overrides = overrides;
   }
 
-  /** The strategy for another error of a component. */
+  /** Counts an error of a component, and returns the strategy for it. */
   next(component: string, error: Recoverable): Recovery {
     const strategy = recoveryOf(error, this.#overrides);
     if (strategy === "ignore") return strategy;
@@ -112,7 +116,9 @@ export class RecoveryLadder {
     return rung.strategy;
   }
 
-  /** The component works again, or was replaced: its ladder begins at the bottom. */
+  /**
+   * Returns a component to the bottom of the ladder. Call it when the component works again or was replaced.
+   */
   reset(component: string): void {
     this.#rungs.delete(component);
   }
@@ -125,9 +131,9 @@ function place(strategy: Recovery): number {
 export type RecoveryHandlers<T> = Partial<Readonly<Record<Recovery, (error: TardigradeError) => T>>>;
 
 /**
- * Runs the handler of the error's strategy, or of the next stronger one that there is a handler for, and
- * returns what it returns. Without any the error is thrown, as `escalate` is; `ignore` without a handler
- * returns undefined. What is no TardigradeError is a bug and is thrown as it is.
+ * Runs the handler for the error's strategy, or for the next stronger strategy that has one, and returns its
+ * result. If there is no such handler, the error is thrown, except that `ignore` returns undefined. An error
+ * that is not a TardigradeError is treated as a bug, and is thrown unchanged.
  */
 export function recover<T>(
   error: unknown,

@@ -26,18 +26,19 @@ const DIGITS: Uint8Array = Uint8Array.from({ length: 128 }, (_, code) => {
 });
 
 export interface Sampler extends Disposable {
-  /** Whether the trace is kept, by the last 64 bits of its id in two halves. Allocates nothing. */
+  /** Returns whether to keep a trace, given the last 64 bits of its id as two halves. It never allocates. */
   sample(high: number, low: number): boolean;
   /**
-   * The same of a whole id: 32 lower-case hexadecimal digits or 16 bytes; or of `rv`, 14 digits or 7 bytes,
-   * which stands for the id's random part where tracestate has it. Throws ARGUMENT for another shape.
+   * Returns whether to keep a trace, given its id as 32 lower-case hexadecimal digits or 16 bytes. If
+   * tracestate has an `rv` value, pass that instead, as 14 digits or 7 bytes. Throws ARGUMENT for anything
+   * else.
    */
   sampleTrace(id: string | Uint8Array): boolean;
-  /** Share of traces that is kept now, 0 to 1. */
+  /** The fraction of traces that is currently kept, from 0 to 1. */
   readonly ratio: number;
   /**
-   * What tracestate says of it (`ot=th:c`), undefined where nothing is kept. Of a rate sampler only the
-   * ratio's.
+   * The threshold for the tracestate header (as in `ot=th:c`), or undefined if no trace is kept. For a rate
+   * sampler it reflects only the ratio.
    */
   readonly threshold: string | undefined;
 }
@@ -60,13 +61,13 @@ interface SamplerClock {
 }
 
 export interface RateSamplerOptions {
-  /** Most traces to keep each period, 1 to 2^32 - 1. */
+  /** The maximum number of traces to keep in each period, from 1 to 2^32 - 1. */
   readonly limit: number;
-  /** 0.001 to 4,294,967. Default 1,000. */
+  /** The length of a period, from 0.001 to 4,294,967 ms. Default 1,000. */
   readonly periodMs?: number;
-  /** Traces that may be kept at once after a quiet time. Default `limit`. */
+  /** How many traces may be kept at once after an idle time. Default `limit`. */
   readonly burst?: number;
-  /** Share of traces that are asked for a token at all. Default 1. */
+  /** The fraction of traces that is considered before the rate limit applies. Default 1. */
   readonly ratio?: number;
 }
 
@@ -92,11 +93,11 @@ export function createRateSampler(core: Core, clock: SamplerClock, options: Rate
 }
 
 export interface AdaptiveSamplerOptions {
-  /** Traces to keep each period, about; 1 to 2^32 - 1. */
+  /** The approximate number of traces to keep in each period, from 1 to 2^32 - 1. */
   readonly target: number;
-  /** How often the share is set. Default 1,000. */
+  /** The time between two adjustments of the ratio. Default 1,000. */
   readonly periodMs?: number;
-  /** Least share, above 0. Default 2^-32. */
+  /** The lowest ratio, above 0. Default 2^-32. */
   readonly ratioMin?: number;
 }
 

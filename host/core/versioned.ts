@@ -19,31 +19,36 @@ import { argument, Struct } from "./struct.ts";
 export const SIBLINGS_MAX = 1024;
 
 export interface VersionedOptions {
-  /** Values beside each other at most, 1 to 1,024. Default 16. */
+  /** The maximum number of concurrent values, from 1 to 1,024. Default 16. */
   readonly siblings?: number;
-  /** Nodes that may write, 1 to 4,096. Default 64. */
+  /** The maximum number of nodes that may write, from 1 to 4,096. Default 64. */
   readonly nodes?: number;
 }
 
 export interface Write {
-  /** Where it is written, above 0; nodeId() makes one of a name. */
+  /** The number of the writing node, above 0. nodeId() derives one from a name. */
   readonly node: bigint;
-  /** What the writer had seen: the context of his read. Default everything here, which then is replaced. */
+  /**
+   * The context of the read on which this write is based. By default the write replaces all current values.
+   */
   readonly context?: readonly VectorEntry[];
-  /** For pruning. Default 0. */
+  /** The time of the write, which is used for pruning. Default 0. */
   readonly nowMs?: number;
 }
 
 export interface Versioned<T> extends Disposable {
-  /** What nothing has replaced; more than one where writers did not know of each other. */
+  /** The current values. There is more than one after concurrent writes. */
   readonly values: readonly T[];
-  /** What a reader of these values has seen, for his next write. */
+  /** The context of these values. Pass it to the next write. */
   readonly context: readonly VectorEntry[];
-  /** Throws POOL_FULL when there are too many siblings or nodes, and then nothing has changed; ARGUMENT. */
+  /**
+   * Writes a value. Throws ARGUMENT, or POOL_FULL if there are too many siblings or nodes, and then nothing
+   * has changed.
+   */
   write(value: T, write: Write): void;
   /**
-   * Takes in another replica. Throws POOL_FULL, and then nothing has changed. Both then show the same values
-   * once the other has done it too.
+   * Merges another replica into this one. Once both have merged each other, they have the same values. If it
+   * throws POOL_FULL, nothing has changed.
    */
   sync(other: Versioned<T>, nowMs?: number): void;
 }
@@ -91,7 +96,10 @@ export function createVersioned<T>(
     sync: (other, nowMs = 0) => {
       const theirs = parts.get(other)?.();
       if (theirs?.core !== core)
-        throw argument("versioned", "The other value was not created by versioned() of this entry point.");
+        throw argument(
+          "versioned",
+          "The two values cannot be merged. Create both with versioned(), imported from the same package and entry point.",
+        );
       checkVector(raw.dotsSync(dots.at, seen.at, theirs.dots.at, theirs.seen.at, milliseconds(nowMs)));
       keep((dot) => (values.has(dot) ? values.get(dot) : theirs.values.get(dot)) as T);
     },

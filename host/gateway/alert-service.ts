@@ -24,13 +24,16 @@ export interface LastValue {
   readonly timeMs: number;
 }
 
-/** Alerts that version 0.1.0 stored, and those that an event stream replays, end with `clearedMs`. */
+/**
+ * An alert. Those that version 0.1.0 stored, and those that an event stream replays, have no fields after
+ * `clearedMs`.
+ */
 export interface AlertView {
-  /** No two open alerts share it; with `raisedMs` it is unique. */
+  /** The id is unique among open alerts. Together with `raisedMs` it is unique among all alerts. */
   readonly id: string;
   readonly code: string;
   readonly severity: Severity;
-  /** All in one text. */
+  /** The whole alert as one text. */
   readonly message: string;
   readonly raisedMs: number;
   readonly clearedMs?: number;
@@ -40,27 +43,27 @@ export interface AlertView {
   /** The likely cause, and the next step. */
   readonly cause?: string;
   readonly advice?: string;
-  /** What was changed just before, or moved first, where that outweighs `cause`. */
+  /** A recent change or an earlier reading that explains the alert better than `cause` does. */
   readonly suspect?: string;
   /** When the fault began, which is before it was noticed. */
   readonly sinceMs?: number;
-  /** The first hundred of `deviceCount`. */
+  /** The first hundred of the `deviceCount` affected devices. */
   readonly devices?: readonly string[];
   readonly deviceCount?: number;
-  /** Where all of them are. */
+  /** The place of the affected devices, if all are at the same one. */
   readonly place?: string;
-  /** Boxes of the site that it is about. */
+  /** The nodes that the alert is about. */
   readonly gateways?: readonly string[];
   readonly values?: readonly LastValue[];
-  /** What follows from it and has no alert of its own, such as "60 devices are silent". */
+  /** Consequences that get no alert of their own, such as "60 devices are silent". */
   readonly effects?: readonly string[];
-  /** Id of the silence that keeps it from being sent. */
+  /** The id of the silence that suppresses the alert's notifications. */
   readonly silence?: string;
-  /** Oldest first. */
+  /** The steps in the alert's life, oldest first. */
   readonly history?: readonly AlertStep[];
 }
 
-/** All that is given must fit; nothing given means the whole site. */
+/** Selects alerts. All given fields must match, and an empty object matches the whole site. */
 export interface AlertMatch {
   /** An alert's id. */
   readonly alert?: string;
@@ -77,10 +80,10 @@ export interface Remark {
 }
 
 export interface SilenceRequest extends Remark {
-  /** Both keep alerts from being sent; maintenance says that the fault is meant. */
+  /** Both kinds suppress notifications. "maintenance" also says that the fault is expected. */
   readonly kind: "silence" | "maintenance";
   readonly match: AlertMatch;
-  /** Now, when absent. */
+  /** When the silence starts. The default is now. */
   readonly fromMs?: number;
   readonly forMs: number;
 }

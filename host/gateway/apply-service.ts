@@ -3,14 +3,20 @@ import type { Value } from "../../protocols/messages.generated.ts";
 
 export interface ApplyRequest {
   readonly desired: Readonly<Record<string, Value>>;
-  /** Asked again under the same id within a day, it is done once, and the answer is the same. */
+  /**
+   * An idempotency key. A request that is repeated with it within a day is applied once, and gets the same
+   * response.
+   */
   readonly id?: string;
 }
 
 export interface ApplyReport {
   readonly id: string;
   readonly devices: number;
-  /** committed: every device gets it, one that goes away meanwhile when it is back. aborted: none does. */
+  /**
+   * "committed" means that every device gets the change, even one that is offline for a while. "aborted"
+   * means that none does.
+   */
   readonly state: "committed" | "aborted";
   readonly reason?: string;
 }
@@ -23,7 +29,7 @@ export interface PastPart {
 
 export const PAST_PARTS = ["firmware", "desired", "reported", "label", "tags", "place"] as const;
 
-/** A part is absent where nothing of that time is kept. */
+/** What was known about a device at an earlier time. A part is absent if no record of that time is kept. */
 export type DevicePast = Partial<Record<(typeof PAST_PARTS)[number], PastPart>> & {
   readonly device: string;
   readonly timeMs: number;

@@ -29,7 +29,10 @@ const RETIRE_LOOK_MS = 50;
 /** Third-party devices wait this long at most for a node that starts and does not hear the others. */
 const SOURCES_MS = 6_000;
 
-/** Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a disk error. */
+/**
+ * Opens a gateway. Rejects with LOG_CORRUPT, LOG_LOCKED, FORMAT_VERSION, STATE_CORRUPT, CONFIG_INVALID or a
+ * disk error.
+ */
 export function openGateway(options: GatewayOptions): Promise<Gateway> {
   return openGatewayWith(options, []);
 }

@@ -20,13 +20,15 @@ export interface Health {
   readonly checks: readonly HealthCheck[];
 }
 
-/** `state` is the gateway's own, so that no supervisor restarts it for a dead board. */
+/**
+ * `state` covers only the gateway itself, so that a supervisor does not restart it because of a dead board.
+ */
 export interface HealthView extends Health {
-  /** For people: "ok" only while the cluster is well too, and no alert is open. */
+  /** The overall status for display. It is "ok" only if the site is healthy too, and no alert is open. */
   readonly summary?: string;
   readonly openAlerts?: number;
   readonly resources?: MachineResources;
-  /** Where several gateways share the site, as this one sees them. */
+  /** The health of the site as this gateway sees it, if several gateways share the site. */
   readonly cluster?: Health;
 }
 
@@ -37,7 +39,7 @@ export interface HealthChange {
   readonly reasons: readonly string[];
 }
 
-/** Each the newest first. */
+/** The changes in health. Each list has the newest first. */
 export interface HealthHistory {
   readonly gateway: readonly HealthChange[];
   readonly cluster: readonly HealthChange[];
@@ -45,26 +47,29 @@ export interface HealthHistory {
 
 export interface DeviceHealth extends Omit<Health, "state"> {
   readonly device: string;
-  /** unknown: not heard since the gateway started, or served by another. */
+  /**
+   * "unknown" means that the device has sent nothing since the gateway started, or that another gateway owns
+   * it.
+   */
   readonly state: Health["state"] | "unknown";
   readonly openAlerts: number;
   /** What this gateway saw, the newest first. */
   readonly history: readonly HealthChange[];
 }
 
-/** What a board last told of itself. A figure that it cannot measure is absent. */
+/** The resource use that a board last reported. A value that the board cannot measure is absent. */
 export interface DeviceResources {
   readonly timeMs: number;
-  /** The most since its boot. */
+  /** The highest stack use since the board booted. */
   readonly stackUsedBytes?: number;
   readonly stackBytes?: number;
-  /** The fullest that it was since the report before; 0 to 1. */
+  /** The highest outbox usage since the previous report, from 0 to 1. */
   readonly outboxShare?: number;
-  /** Over the same time; 0 to 1. */
+  /** The CPU load since the previous report, from 0 to 1. */
   readonly processorShare?: number;
-  /** Since its boot. */
+  /** The number of flash writes since the board booted. */
   readonly flashWrites?: number;
-  /** The chip's own. */
+  /** The temperature of the chip. */
   readonly temperatureC?: number;
   readonly supplyV?: number;
 }

@@ -57,26 +57,29 @@ export interface GatewayOptions {
   readonly log?: Partial<Omit<SegmentLogOptions, "disk" | "clock" | "random" | "meter" | "logger">>;
   readonly forwarder?: ForwardingOptions;
   readonly serial?: SerialOptions;
-  /** Devices that do not speak our protocol. */
+  /** Sources of devices that do not use Tardigrade's protocol. */
   readonly sources?: readonly ProxySource[];
-  /** Where several gateways share the broker's devices; without it this one serves all. */
+  /** Divides the devices among several gateways. Without it, this gateway serves all devices. */
   readonly share?: OpenShare;
-  /** Where they keep their transactions and rollouts; one that is alone has them on its disk. */
+  /**
+   * The store in which several gateways keep their transactions and rollouts. A single gateway uses its own
+   * disk.
+   */
   readonly transactions?: Store;
-  /** Beside those that every gateway has. */
+  /** Features to add to the built-in ones. */
   readonly features?: readonly Feature[];
-  /** Without it every board is taken. */
+  /** Turns enrolment on. Without it, every board is accepted. */
   readonly enrolment?: EnrolmentOptions;
-  /** Without it no message is timed. */
+  /** Turns tracing on. */
   readonly tracing?: TracingOptions;
   readonly insight?: InsightOptions;
-  /** Without them it takes no releases. */
+  /** The tools for firmware releases. Without them, the gateway accepts no releases. */
   readonly releases?: ReleaseTools;
-  /** Where the site's gateways copy each other's logs. */
+  /** Turns on log replication between the site's gateways. */
   readonly copies?: CopiesOptions;
   /** Records each command and each change of a shadow that came over MQTT. */
   readonly audit?: Pick<Audit, "add">;
-  /** The newest figures; answers at once. */
+  /** Returns the latest measurements of the machine's resources, without waiting. */
   readonly machine?: () => MachineResources;
   readonly meter: Meter;
   readonly logger: Logger;
@@ -84,7 +87,10 @@ export interface GatewayOptions {
   /** Rules and receivers, and where a site keeps its alerts. */
   readonly alerts?: AlertsOptions;
   readonly thresholds?: readonly Threshold[];
-  /** The log or the projection ended; the process should end too, a restart finds what is on the disk. */
+  /**
+   * Called when the log or the state has failed. The process should then exit, because a restart recovers
+   * from the disk.
+   */
   readonly onFatal?: (error: Error) => void;
 }
 
@@ -111,9 +117,9 @@ export interface Gateway extends GatewayService {
 export interface RunningGateway {
   readonly gateway: Gateway;
   readonly httpPort: number;
-  /** Resolves when the log cannot be trusted any more: then the process should end. */
+  /** Resolves when the log has failed. The process should then exit. */
   readonly failed: Promise<Error>;
-  /** Takes up renewed certificates and a changed token file. */
+  /** Reloads the certificates and the token file. */
   reload(): void;
   close(): Promise<void>;
 }

@@ -30,13 +30,13 @@ export interface RecoverySwitch {
 }
 
 export interface RecoveryChange extends Pick<RecoverySwitch, "kind" | "target"> {
-  /** null: the default again. */
+  /** Whether automatic restarts are on. null restores the default. */
   readonly enabled: boolean | null;
   readonly by: string;
 }
 
 export interface RecoveryView {
-  /** This gateway's last 200, the newest first. */
+  /** This gateway's last 200 recovery actions, newest first. */
   readonly actions: readonly RecoveryAction[];
   readonly switches: readonly RecoverySwitch[];
 }

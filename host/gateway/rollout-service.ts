@@ -74,7 +74,7 @@ export type DevicePhase = (typeof DEVICE_PHASES)[number];
 
 export interface RolloutView {
   readonly id: number;
-  /** App and version. */
+  /** The name and version of the app. */
   readonly firmware: string;
   readonly target: string;
   readonly by: string;
@@ -84,18 +84,21 @@ export interface RolloutView {
   readonly watchMs: number;
   /** Why it was paused or reverted, or what it waits for. */
   readonly reason?: string | undefined;
-  /** What it does that the release on most of its devices does not; absent where that is not kept here. */
+  /**
+   * How the release differs from the one that most of the devices run. It is absent if this gateway does not
+   * have that release.
+   */
   readonly comparison?: { readonly before: string; readonly changes: readonly string[] } | undefined;
-  /** From 0, the canary. */
+  /** The index of the current wave, where 0 is the canary. */
   readonly wave: number;
   /** How many devices of each wave are in which phase. */
   readonly waves: readonly Partial<Record<DevicePhase, number>>[];
-  /** The first few. */
+  /** The first few devices that have a problem. */
   readonly problems: readonly { readonly device: string; readonly problem: string }[];
 }
 
 export interface FirmwareView {
-  /** Newest first, both. */
+  /** The releases and the rollouts are both listed newest first. */
   readonly releases: readonly (KeptRelease & { readonly devices: number })[];
   readonly rollouts: readonly RolloutView[];
 }

@@ -42,9 +42,11 @@ export interface DeclaredArgument {
 export interface DeviceSummary {
   readonly id: string;
   readonly state: DeviceState;
-  /** The gateway that serves it, where it is another: what stands here is of before. */
+  /** The gateway that owns the device, if it is not this one. The other fields may then be out of date. */
   readonly servedBy?: string;
-  /** The gateway at whose port it hangs, where several share the site: no other can serve it. */
+  /**
+   * The gateway to whose port the device is connected, in a site with several. No other gateway can serve it.
+   */
   readonly hangsAt?: string;
   readonly board: string;
   readonly app: string;
@@ -55,42 +57,44 @@ export interface DeviceSummary {
   readonly lastSeenMs: number;
   readonly metrics: readonly MetricSummary[];
   readonly commands: readonly string[];
-  /** The numbers that its commands take, where the app declares them. */
+  /** The arguments of the device's commands, if the app declares them. */
   readonly arguments?: readonly DeclaredArgument[];
-  /** Why the device leaves its app stopped; absent while it runs. */
+  /** The error code that explains why the app is stopped. It is absent while the app runs. */
   readonly stopped?: string;
-  /** Number that the board's chip was made with, in 16 hexadecimal digits; absent where it has none. */
+  /** The factory-set id of the board's chip, as 16 hexadecimal digits. It is absent if the chip has none. */
   readonly chipId?: string;
-  /** What people call it, where its id says less. */
+  /** The device's display name. */
   readonly label?: string;
-  /** Groups that people put it in, and where they say that it is. */
+  /** The tags and the place that users have given the device. */
   readonly tags?: readonly string[];
   readonly place?: string;
-  /** Absent until its firmware tells them. */
+  /** The board's resource use. It is absent until the board has reported it. */
   readonly resources?: DeviceResources;
-  /** Absent where it takes no updates. */
+  /** The state of the board's firmware. It is absent if the board does not accept updates. */
   readonly firmware?: DeviceFirmware;
-  /** As it last told them; mode 0 off, 1 input, 2 output, 3 PWM, 4 analog. */
+  /**
+   * The pin states that the device last reported. The modes are 0 off, 1 input, 2 output, 3 PWM and 4 analog.
+   */
   readonly pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
   readonly counts: {
     readonly readings: number;
     readonly messages: number;
     readonly duplicates: number;
-    /** Readings that the device's ring dropped, as its drop records state. */
+    /** The number of readings that the device has reported as dropped from its outbox. */
     readonly dropped: number;
-    /** Sequence numbers that power cuts may have taken; an upper bound. */
+    /** An upper limit for the number of messages that were lost in power cuts. */
     readonly possibleGaps: number;
     readonly errors: number;
   };
 }
 
-/** What people say of a device. What is absent stays as it is. */
+/** A change to what users have recorded about a device. Absent fields are not changed. */
 export interface DeviceNotes {
-  /** What they call it; empty: what it calls itself. */
+  /** The display name. An empty string restores the device's own name. */
   readonly label?: string;
-  /** All that it has from now on, as they type them. */
+  /** Replaces all tags of the device. */
   readonly tags?: readonly string[];
-  /** Beside those that it has. */
+  /** Tags to add to the existing ones. */
   readonly addTags?: readonly string[];
   readonly removeTags?: readonly string[];
   readonly place?: string;
@@ -111,10 +115,10 @@ export interface ShadowView {
   readonly conflicts?: readonly ShadowConflict[];
 }
 
-/** A key that gateways changed without knowing of each other. Writing it again resolves that. */
+/** A key that gateways changed concurrently. Writing the key again resolves the conflict. */
 export interface ShadowConflict {
   readonly key: string;
-  /** The first is the one that is desired. */
+  /** The conflicting writes. The first is the current desired value. */
   readonly writes: readonly {
     /** Absent for a write of the whole shadow, and for a removal because the merged shadow was full. */
     readonly gateway?: string;
@@ -127,7 +131,7 @@ export interface CommandView {
   readonly device: string;
   readonly id: number;
   readonly name: string;
-  /** timeout: no answer came, the code says why. */
+  /** The command's state. "timeout" means that no response came, and the error code says why. */
   readonly state: "sent" | "acked" | "failed" | "timeout";
   readonly code?: ErrorCode;
   readonly result?: Value;
@@ -147,12 +151,12 @@ export interface CommandRequest {
   readonly idempotencyKey?: string;
 }
 
-/** What became of a group's command, or change of desired, at one device. */
+/** The outcome of a group's command or shadow change on one device. */
 export interface GroupOutcome {
   readonly device: string;
-  /** Else why not. */
+  /** "ok", or the error code of the failure. */
   readonly outcome: "ok" | ErrorCode;
-  /** For people, where it is not ok. */
+  /** A description of the failure, if there was one. */
   readonly message?: string;
   /** What the device answered to the command. */
   readonly result?: Value;
@@ -160,9 +164,9 @@ export interface GroupOutcome {
 
 export interface GroupRun {
   readonly tag: string;
-  /** All that have the tag. */
+  /** All devices that have the tag. */
   readonly devices: readonly string[];
-  /** One for each device, in the order in which they came. Never rejects. */
+  /** Resolves with one outcome for each device, in order of arrival. It never rejects. */
   readonly outcomes: Promise<readonly GroupOutcome[]>;
 }
 
@@ -182,7 +186,7 @@ export interface ErrorView {
   readonly count: number;
   readonly perMinute: number;
   readonly lastMs: number;
-  /** Last of this code and component, newest first, bounded. */
+  /** The most recent errors of this code and component, newest first. */
   readonly last: readonly {
     readonly timeMs: number;
     readonly message: string;
@@ -198,8 +202,8 @@ export interface HistoryPage {
 }
 
 /**
- * What happens, as it happens; the same stream feeds SSE and the bridge. `offset` is the log offset, for
- * resuming.
+ * A live event, as it is also sent over SSE and MQTT. `offset` is its position in the log, from which you can
+ * resume.
  */
 export type GatewayEvent =
   | { readonly type: "device"; readonly offset: number; readonly device: DeviceSummary }
@@ -219,8 +223,8 @@ export type GatewayEvent =
       readonly device: string;
       readonly timeMs: number;
       /**
-       * Hybrid logical clock, decimal: of the device where it stamps and its stamp counts, else of the record
-       * in the log.
+       * A hybrid logical timestamp in decimal. It is the device's if the device sent a valid one, and
+       * otherwise the gateway's.
        */
       readonly hlc: string;
       readonly hlcFrom: "device" | "gateway";
@@ -238,7 +242,7 @@ export type GatewayEvent =
 export interface HistoryPoint {
   readonly timeMs: number;
   readonly value: number;
-  /** Roll-ups only. */
+  /** The number of readings. Only summaries by minute or hour have it. */
   readonly count?: number;
   readonly min?: number;
   readonly max?: number;
@@ -338,11 +342,11 @@ export interface GatewayService
     UpdateService {
   info(): GatewayInfo;
   devices(): readonly DeviceSummary[];
-  /** Undefined when unknown. */
+  /** Returns a device, or undefined if it is unknown. */
   device(id: string): DeviceSummary | undefined;
   /**
-   * Throws DEVICE_UNKNOWN, REQUEST_INVALID. Times in ms since 1970; newest `limit` points (at most 10,000),
-   * oldest first.
+   * Returns the newest `limit` points (at most 10,000), oldest first. Times are in ms since 1970. Throws
+   * DEVICE_UNKNOWN or REQUEST_INVALID.
    */
   history(query: {
     readonly device: string;
@@ -352,17 +356,21 @@ export interface GatewayService
     readonly resolution: "raw" | "minute" | "hour";
     readonly limit: number;
   }): readonly HistoryPoint[];
-  /** The same, and what the limit left out. */
+  /** Works like history(), and also says whether the limit cut off older points. */
   historyPage(query: Parameters<GatewayService["history"]>[0]): HistoryPage;
-  /** What a device reported; empty where nothing is known. */
+  /** Returns the histograms that a device has reported. */
   deviceHistograms(id: string): readonly HistogramView[];
-  /** Over all devices, by firmware and metric; 64 at most. */
+  /** Returns up to 64 histograms, merged over all devices by firmware and metric. */
   histograms(): readonly FirmwareHistogramView[];
-  /** Searches what devices said: the last 20,000 warnings and worse, and 50,000 other entries. */
+  /**
+   * Searches the devices' logs. It covers the last 20,000 entries of level warning or higher, and 50,000
+   * others.
+   */
   logs(query: LogQuery): LogResults;
   shadow(id: string): ShadowView;
   /**
-   * null removes a key. Resolves when durable. Rejects with SHADOW_INVALID, SHADOW_VERSION, DEVICE_UNKNOWN.
+   * Changes desired values, where null removes a key. Resolves when the change is on disk. Rejects with
+   * SHADOW_INVALID, SHADOW_VERSION or DEVICE_UNKNOWN.
    */
   setDesired(
     id: string,
@@ -370,14 +378,14 @@ export interface GatewayService
     options?: { readonly ifVersion?: number },
   ): Promise<ShadowView>;
   /**
-   * Label and place have LABEL_BYTES_MAX at most. Resolves when durable. Rejects with DEVICE_UNKNOWN,
-   * REQUEST_INVALID.
+   * Changes a device's label, tags or place. Label and place can have LABEL_BYTES_MAX. Resolves when the
+   * change is on disk. Rejects with DEVICE_UNKNOWN or REQUEST_INVALID.
    */
   note(id: string, notes: DeviceNotes): Promise<DeviceSummary>;
-  /** The same of the label alone. */
+  /** Works like note(), but changes only the label. */
   rename(id: string, label: string): Promise<DeviceSummary>;
   /**
-   * Takes the device from every list, until it speaks again; its history stays until its time is over.
+   * Removes a device from all lists until it sends another message. Its history is kept until it expires.
    * Rejects with DEVICE_UNKNOWN.
    */
   remove(id: string): Promise<void>;
@@ -387,12 +395,11 @@ export interface GatewayService
    */
   command(id: string, command: CommandRequest): Promise<CommandView>;
   /**
-   * The same for each device that has the tag, also where another gateway of the site serves it; `tell` hears
-   * each outcome as it comes, after the return. Throws DEVICE_UNKNOWN where none has it, REQUEST_INVALID,
-   * QUEUE_FULL.
+   * Sends a command to every device with the tag, including those of other gateways. `tell` is called later
+   * with each outcome. Throws DEVICE_UNKNOWN if no device has the tag, REQUEST_INVALID or QUEUE_FULL.
    */
   commandGroup(tag: string, command: CommandRequest, tell?: (outcome: GroupOutcome) => void): GroupRun;
-  /** The same for setDesired(). */
+  /** Works like setDesired(), for every device with the tag. */
   setDesiredGroup(
     tag: string,
     patch: Readonly<Record<string, Value | null>>,
@@ -400,7 +407,8 @@ export interface GatewayService
   ): GroupRun;
   errors(): readonly ErrorView[];
   /**
-   * Events after the call; with `from`, first those still in the log since that offset (bounded, DISK reads).
+   * Calls the listener for each new event. With `from`, it first replays a limited number of events from that
+   * log offset.
    */
   events(listener: (event: GatewayEvent) => void, options?: { readonly from?: number }): Dispose;
 }

@@ -9,8 +9,8 @@ export interface Timed {
 }
 
 /**
- * The mean of each step from the first point's to the last's; a step without any lies on the line between its
- * neighbours. Throws ARGUMENT.
+ * Resamples points to even steps, from the first point to the last. Each value is the mean of its step, and
+ * an empty step is interpolated linearly. Throws ARGUMENT.
  */
 export function evenSteps(points: readonly Timed[], stepMs: number): number[] {
   if (!points.every(({ timeMs }, at) => timeMs >= (points[at - 1]?.timeMs ?? timeMs)))

@@ -14,29 +14,32 @@ export interface RangeKnob {
   readonly value: number;
   readonly min: number;
   readonly max: number;
-  /** Tries whole numbers alone. */
+  /** Whether to try only whole numbers. */
   readonly isWhole?: boolean;
 }
 
-/** As a shadow has them. */
+/** The value of a setting, with the same types as in a shadow. */
 export type KnobValue = number | string | boolean;
 
-/** Strategies, which have no order: each is tried once against the best so far. */
+/** A setting with unordered choices. Each choice is tried once against the best so far. */
 export interface ChoiceKnob {
   readonly name: string;
   readonly value: KnobValue;
   readonly choices: readonly KnobValue[];
 }
 
-/** What may be changed. */
+/** A setting that the tuner may change. */
 export type Knob = RangeKnob | ChoiceKnob;
 
 export interface TunerOptions<AnyKnob extends Knob = Knob> {
-  /** Ranges and choices, in any mixture. */
+  /** The settings to tune. You can mix ranges and choices. */
   readonly knobs: readonly AnyKnob[];
-  /** Which way the measured figure is better. */
+  /** Whether a lower or a higher measurement is better. */
   readonly better: "less" | "more";
-  /** Figures a stretch, at least 3; 10 by default. */
+  /**
+   * The number of measurements before, during and after each trial. It must be at least 3, and the default is
+   * 10.
+   */
   readonly samples?: number;
 }
 
@@ -45,20 +48,20 @@ export interface Trial {
   readonly from: KnobValue;
   readonly to: KnobValue;
   readonly isKept: boolean;
-  /** In a sentence, with the figures. */
+  /** A sentence that explains the result, with the measurements. */
   readonly why: string;
 }
 
 export interface Tuner<Value extends KnobValue = KnobValue> {
-  /** What is to be in force now, by the knobs' names. */
+  /** The values to use now, by the name of each setting. */
   readonly values: Readonly<Record<string, Value>>;
-  /** The same without the trial that runs: what to go back to. */
+  /** The best values so far, without the running trial. A rollback returns to these. */
   readonly kept: Readonly<Record<string, Value>>;
-  /** No step of any knob helps. */
+  /** Whether tuning has finished, because no further change of any setting helps. */
   readonly isDone: boolean;
   /**
-   * A figure that was measured under `values`; `isSafe` false takes a trial back at once. Gives a trial that
-   * ends.
+   * Adds a measurement that was taken with `values`. If `isSafe` is false, the running trial is rolled back
+   * at once. Returns the trial if this ends one.
    */
   measure(figure: number, isSafe?: boolean): Trial | undefined;
 }
@@ -69,7 +72,7 @@ const HALVINGS = 2;
 const SURE = 3;
 const GAIN_MIN = 0.02;
 
-/** Values are numbers where all knobs are ranges. Throws ARGUMENT. */
+/** Creates a tuner. Its values are numbers if all settings are ranges. Throws ARGUMENT. */
 export function tuner<AnyKnob extends Knob>(
   options: TunerOptions<AnyKnob>,
 ): Tuner<AnyKnob extends RangeKnob ? number : KnobValue> {

@@ -17,7 +17,9 @@ const BODY_CHARS_MAX = LINES_MAX * 131_072;
 const IDLE_MS = 300_000;
 
 export interface HttpOptions {
-  /** Sent as a bearer token, and required of who asks. Without one, only loopback is answered. */
+  /**
+   * A bearer token that clients send and the server requires. Without one, the server answers only localhost.
+   */
   readonly token?: string;
 }
 

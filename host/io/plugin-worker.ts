@@ -256,9 +256,11 @@ async function transpile({ component, world, clock }: PluginOptions): Promise<Tr
   const unfit = (message: string): void => done.resolve({ ok: false, code: "PLUGIN_INVALID", message });
   child.on("message", (said: Transpiled) => done.resolve(said));
   child.on("error", ({ message }) => unfit(`jco could not be run on it: ${message}`));
-  child.on("exit", () => unfit("jco exited without a result"));
+  child.on("exit", () => unfit("the tool jco, which prepares the plugin, exited without a result"));
   child.send(job, (error) => error && unfit(`it could not be passed to jco: ${error.message}`));
-  const stop = clock.alarm(TRANSPILE_MS, () => unfit(`jco took longer than ${TRANSPILE_MS} ms`));
+  const stop = clock.alarm(TRANSPILE_MS, () =>
+    unfit(`preparing the plugin with the tool jco took longer than ${TRANSPILE_MS} ms`),
+  );
   try {
     return await done.promise;
   } finally {

@@ -8,11 +8,14 @@ import { xoshiro128 } from "../core/xoshiro.ts";
 import { portableClock, seedWord } from "./portable.ts";
 
 export interface SeamOptions {
-  /** Default the system's monotonic clock, read once a turn of the event loop. */
+  /**
+   * The clock. The default is the system's monotonic clock, which is read once in each turn of the event
+   * loop.
+   */
   readonly clock?: PolicyClock;
-  /** Reads the default clock at each decision, which costs some 50 to 150 ns. */
+  /** Whether to read the default clock for each decision, which costs about 50 to 150 ns. */
   readonly exactTime?: boolean;
-  /** Default the system's dice. */
+  /** The random number generator. The default is the system's. */
   readonly random?: PolicyRandom;
 }
 

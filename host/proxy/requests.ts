@@ -130,7 +130,7 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
   });
   let refusal: Refusal | undefined = {
     code: "BREAKER_OPEN",
-    message: "This node announces no such service.",
+    message: "This node does not offer the requested service to the other nodes of the site.",
   };
   if (service?.settings.announce) {
     service.hold();

@@ -5,15 +5,20 @@ import type { Replica, ReplicaOptions } from "../core/replica/replicas.ts";
 import type { MultiLeader } from "./multi-leader.ts";
 import type { Merge } from "./versions.ts";
 
-/** `replicatedCounter`, `replicatedSet`, `replicatedMap` or `replicatedRegister`. */
+/** One of `replicatedCounter`, `replicatedSet`, `replicatedMap` and `replicatedRegister`. */
 export type CrdtKind<Crdt extends Replica> = (options: ReplicaOptions) => Crdt;
 
 export interface ReplicatedCrdts<Crdt> {
-  /** A copy of what this member has; empty for an unknown key. Changing it changes nothing. */
+  /**
+   * Returns a copy of this member's state for the key, which is empty for an unknown key. Changes to the copy
+   * are not stored.
+   */
   get(key: string): Promise<Crdt>;
-  /** Resolves when it is on this member's disk. A key's state has 12 KB at most. */
+  /**
+   * Changes a key's state, which can have at most 12 KB. Resolves when the change is on this member's disk.
+   */
   change(key: string, change: (crdt: Crdt) => void): Promise<void>;
-  /** Those that this member has, sorted. */
+  /** Returns the keys that this member has, sorted. */
   keys(): string[];
   close(): Promise<void>;
 }

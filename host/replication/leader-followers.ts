@@ -20,9 +20,12 @@ import {
 import { Rows } from "./rows.ts";
 
 export interface LeaderOptions {
-  /** Id of the member that leads until another is promoted; the same on all, for ever. */
+  /**
+   * The id of the initial leader. It must be the same on all members, and must not be changed after a
+   * promotion.
+   */
   readonly leader: number;
-  /** A write waits for no follower, for one, or for all. Default "semi-sync". */
+  /** Whether a write waits for no follower, for one, or for all. The default is "semi-sync". */
   readonly sync: "async" | "semi-sync" | "sync";
 }
 
@@ -30,8 +33,8 @@ export interface LeaderFollowers<Value> extends Replicated<Value> {
   /** Id of the leader, as far as this member knows. */
   leader(): number;
   /**
-   * Makes this member the leader. With "semi-sync" all members but one must answer, else none need.
-   * Rejects with QUORUM_MISSED; then nobody may lead until a promotion succeeds.
+   * Makes this member the leader. With "semi-sync", all members but one must respond. If it rejects with
+   * QUORUM_MISSED, the group may have no leader until a promotion succeeds.
    */
   promote(): Promise<void>;
 }

@@ -25,13 +25,16 @@ const READ: Verb<string, Versions> = { kind: "read" };
 const PATIENCE = 1 / 8;
 
 export interface Quorums {
-  /** Members that keep a key. Default 3, or all where there are fewer. */
+  /** The number of members that store each key. The default is 3, or all members if there are fewer. */
   readonly n: number;
-  /** Answers that a read needs. Default a majority of n. */
+  /** The number of members that must respond to a read. The default is a majority of n. */
   readonly r: number;
-  /** Disks that a write needs. Default a majority of n. */
+  /** The number of members that must store a write. The default is a majority of n. */
   readonly w: number;
-  /** Any members count where a key's own are silent: reads may be old. Default false. */
+  /**
+   * Whether other members may stand in for a key's unreachable members. Reads may then be stale. The default
+   * is false.
+   */
   readonly sloppy: boolean;
 }
 

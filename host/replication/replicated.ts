@@ -5,21 +5,29 @@ import { argument } from "../core/policy/policy.ts";
 import type { Clock, Random } from "../io/seams.ts";
 import { jsonWithin, type Store } from "../transactions/store.ts";
 
-/** Values by key, kept as JSON. What rejects with QUORUM_MISSED may still take effect, then or later. */
+/**
+ * A replicated map whose values are stored as JSON. A write that rejects with QUORUM_MISSED may still take
+ * effect.
+ */
 export interface Replicated<Value> {
-  /** Asks as many members as the mode says. */
+  /** Reads a key from as many members as the mode requires. */
   get(key: string): Promise<Value | undefined>;
   /**
-   * Resolves when it is on as many disks as the mode says. A key has 256 characters at most, a value 16 KiB.
+   * Writes a key, and resolves when it is on as many disks as the mode requires. A key can have 256
+   * characters, and a value 16 KiB.
    */
   set(key: string, value: Value): Promise<void>;
-  /** Leaves a tombstone, which counts as a key. */
+  /** Deletes a key. This leaves a tombstone, which counts against the limit of keys. */
   delete(key: string): Promise<void>;
   /**
-   * Reads, changes and writes; `change` may be called again. Without a leader a concurrent one is a sibling.
+   * Reads a key, applies `change` and writes the result. `change` may be called more than once. Without a
+   * leader, concurrent updates become siblings.
    */
   update(key: string, change: (value: Value | undefined) => Value | undefined): Promise<void>;
-  /** What this member's disk has, without asking anybody; it may be old, or not acknowledged. */
+  /**
+   * Returns the value on this member's disk, without contacting others. It may be stale or not yet
+   * acknowledged.
+   */
   peek(key: string): Value | undefined;
   /** The keys that have a value on this member's disk, sorted. */
   keys(): string[];

@@ -12,15 +12,17 @@ export const STORE: Verb<readonly (readonly [key: string, versions: Versions])[]
 
 export interface MergeOptions<Value> {
   /**
-   * Without it the last writer wins, by the members' wall clocks; a write always wins over one that it saw.
+   * Merges concurrent values. Without it the last writer wins, by the members' wall clocks. A write always
+   * wins over one that it has seen.
    */
   readonly merge?: Merge<Value> | undefined;
 }
 
-/** Where writes can be concurrent. */
+/** A replicated map in which writes can be concurrent. */
 export interface WithSiblings<Value> extends Replicated<Value> {
   /**
-   * The concurrent values of a key, the latest first, undefined for a deletion. The next write replaces them.
+   * Returns the concurrent values of a key, newest first, with undefined for a deletion. The next write
+   * replaces them.
    */
   siblings(key: string): Promise<(Value | undefined)[]>;
 }

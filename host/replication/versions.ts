@@ -23,7 +23,10 @@ export interface Versions {
   readonly siblings: readonly Sibling[];
 }
 
-/** Makes one value of concurrent ones, the latest first. All members need the same, and it must be pure. */
+/**
+ * Merges concurrent values, which are given newest first, into one. It must be pure, and the same on all
+ * members.
+ */
 export type Merge<Value> = (siblings: readonly Value[], key: string) => Value;
 
 export const NO_VERSIONS: Versions = { seen: [], siblings: [] };

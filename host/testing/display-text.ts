@@ -10,7 +10,10 @@ const ROW_PIXELS = 8;
 
 let characters: ReadonlyMap<string, string> | undefined;
 
-/** The rows that are not blank, from the top; ▒ for what is no character of the driver's font. */
+/**
+ * Returns the display's rows of text from the top, without blank rows. ▒ stands for anything that is not a
+ * character of the driver's font.
+ */
 export function displayText(display: Ssd1306): string[] {
   characters ??= readFont();
   const column = (row: number, x: number): number =>

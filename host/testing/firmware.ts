@@ -25,20 +25,20 @@ import { wiringBeside } from "./wiring-file.ts";
 
 export interface FirmwareOptions {
   /**
-   * TARDIGRADE_TEST_BOARD, or "virtual". The emulated Pico's traps are noticed
-   * when their record reaches the gateway.
+   * The board to test on. The default is TARDIGRADE_TEST_BOARD, or "virtual". On the emulated Pico, a trap is
+   * noticed when its record reaches the gateway.
    */
   readonly board?: "virtual" | "pico";
 }
 
 export interface StartOptions<Named> {
-  /** New parts by name, in the place of those in wiring.yaml. */
+  /** Parts to use in place of those in wiring.yaml, by name. */
   readonly parts?: Named;
-  /** The gateway's time at the start; "2026-01-01T00:00Z" unless given. */
+  /** The gateway's time at the start. The default is "2026-01-01T00:00Z". */
   readonly at?: string | Date;
-  /** The same seed is the same run; 1 unless given. */
+  /** The random seed (default 1). The same seed repeats the same run. */
   readonly seed?: number;
-  /** Traps and hangs are error records only, and fail nothing. */
+  /** If true, traps and hangs are only recorded as errors, and do not fail the test. */
   readonly allowTraps?: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface FirmwareTest<Named> {
 }
 
 export interface Firmware<Wired> {
-  /** A new board with new parts and a new gateway, which it has just greeted. */
+  /** Starts a new board with new parts and a new gateway. Resolves when the board has connected. */
   start<Named extends Record<keyof Named, Part> | Wired = Wired>(
     options?: StartOptions<Named>,
   ): Promise<FirmwareTest<NoInfer<Named>>>;
@@ -67,8 +67,8 @@ const RAW_RETENTION_MS = 366 * 86_400_000;
 const GREETING_MS = 10_000;
 
 /**
- * Compiles an app.ts. Call it at the top of a test file: a first build takes longer than a test may. `Wired`
- * gives types to the parts of its wiring.yaml.
+ * Compiles an app.ts. Call it at the top of a test file, because a first build can exceed a test's time
+ * limit. `Wired` gives the types of the parts in wiring.yaml.
  */
 export async function buildFirmware<Wired = Parts>(
   app: string | URL,

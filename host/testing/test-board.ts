@@ -7,24 +7,30 @@ import type { Duration, TestClock } from "./test-clock.ts";
 import type { Parts } from "./wiring.ts";
 import { PIN_MAX } from "./wiring-file.ts";
 
-/** Where the link is up, a call that interrupts it resolves when the board has greeted the gateway again. */
+/**
+ * The board under test. If its link is up, a call that interrupts the link resolves when the board has
+ * reconnected.
+ */
 export interface TestBoard<Name extends string = string> {
-  /** Holds a button for `time`, or 100 ms, and waits 100 ms more. */
+  /** Holds a button for `time` (default 100 ms), and then waits another 100 ms. */
   press(button: Name, time?: Duration): Promise<void>;
-  /** 0 or 1; of a PWM pin its duty, 0 to 65535. */
+  /** Returns a pin's level, 0 or 1. For a PWM pin it returns the duty, from 0 to 65535. */
   pin(pin: number): number;
-  /** An ADC channel's share of full scale, 0 to 1; 0 at first. */
+  /** Sets an ADC channel to a fraction of full scale, from 0 to 1. Channels start at 0. */
   setAnalog(channel: number, share: number): void;
-  /** Messages that wait in RAM outlive it. */
+  /** Resets the board. Messages that are waiting in RAM are kept. */
   reset(): Promise<void>;
-  /** Board and parts are off for `time`, or a second. Only flash outlives it. */
+  /**
+   * Cuts the power of the board and its parts for `time` (default a second). Only the flash keeps its
+   * contents.
+   */
   powerCut(time?: Duration): Promise<void>;
-  /** For `time`, or until `restoreLink()`. */
+  /** Disconnects the board from the gateway for `time`, or until `restoreLink()`. */
   cutLink(time?: Duration): Promise<void>;
   restoreLink(): Promise<void>;
-  /** Takes a part off. Returns what puts it back. */
+  /** Disconnects a part. Returns a function that connects it again. */
   unplug(part: Name): () => void;
-  /** Shorts a part's wire to ground. Returns what mends it. */
+  /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
   short(pin: number): () => void;
 }
 

@@ -5,12 +5,18 @@ import type { SimulatedClock } from "../world/clock.ts";
 /** Milliseconds, or with a unit: "500ms", "10s", "5m", "24h", "7d". */
 export type Duration = number | `${number}${"ms" | "s" | "m" | "h" | "d"}`;
 
-/** Time stands still between calls. Each call that lets it pass rejects with APP_TRAP after a trap. */
+/**
+ * The virtual clock, which stands still between calls. A call that advances it rejects with APP_TRAP if the
+ * app has trapped.
+ */
 export interface TestClock {
-  /** Milliseconds since 1970, as readings and events have them. */
+  /** The time in milliseconds since 1970, as in readings and events. */
   readonly nowMs: number;
   advance(time: Duration): Promise<void>;
-  /** Looks each 10 ms, and answers how many passed. Rejects with TIMED_OUT after `within`, or a minute. */
+  /**
+   * Advances time in steps of 10 ms until the condition holds, and returns the milliseconds that passed.
+   * Rejects with TIMED_OUT after `within` (default a minute).
+   */
   until(condition: () => boolean, within?: Duration): Promise<number>;
 }
 

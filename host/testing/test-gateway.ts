@@ -17,26 +17,32 @@ export interface BoardRecord {
   readonly value?: Value;
 }
 
-/** Lists hold what was stored, oldest first. */
+/** The gateway in a test. Its lists hold what it has stored, oldest first. */
 export interface TestGateway {
-  /** The board's answer. Rejects with REQUEST_INVALID, COMMAND_REJECTED, COMMAND_TIMEOUT. */
+  /**
+   * Sends a command and returns the board's result. Rejects with REQUEST_INVALID, COMMAND_REJECTED or
+   * COMMAND_TIMEOUT.
+   */
   command(name: string, args?: Readonly<Record<string, Value>>): Promise<Value | undefined>;
-  /** Changes the shadow, and gives the board 250 ms to report; null removes a key. */
+  /** Changes the desired values, where null removes a key, and gives the board 250 ms to report them. */
   setDesired(patch: Readonly<Record<string, Value | null>>): Promise<void>;
-  /** `desired`, `reported` and their `delta`. */
+  /** Returns the shadow's `desired` and `reported` values, and their `delta`. */
   shadow(): ShadowView;
-  /** `timeMs` and `value` of each. Throws ARGUMENT for a metric that the app lacks. */
+  /** Returns the `timeMs` and `value` of each reading. Throws ARGUMENT if the app has no such metric. */
   readings(metric: string): HistoryPoint[];
   values(metric: string): number[];
   latest(metric: string): number | undefined;
-  /** Their names. */
+  /** Returns the names of the stored events. */
   events(): string[];
   logs(): string[];
-  /** Their codes. */
+  /** Returns the codes of the stored errors. */
   errors(): string[];
-  /** All three, with their times. */
+  /** All events, log lines and errors, with their times. */
   readonly records: readonly BoardRecord[];
-  /** Its `state`, `boot`, and `counts` of `readings`, `dropped` ones and `possibleGaps`. */
+  /**
+   * Returns the device's summary, with its `state`, its `boot`, and the `counts` of `readings`, `dropped` and
+   * `possibleGaps`.
+   */
   device(): DeviceSummary;
 }
 

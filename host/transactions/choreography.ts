@@ -55,8 +55,8 @@ export class SagaService<Data = unknown> implements Endpoint {
   }
 
   /**
-   * The first step is this service's, whose `commit` or `abort` hears the end. Gives the id once it is
-   * durable.
+   * Starts a saga whose first step belongs to this service. That step's `commit` or `abort` is called when
+   * the saga ends. Returns the saga's id once it is on disk.
    */
   async start(steps: readonly Branch[], options: TransactionOptions = {}): Promise<string> {
     const { id, deadlineMs, branches, data } = newTransaction(this.#runtime, "saga", steps, options);
@@ -70,7 +70,7 @@ export class SagaService<Data = unknown> implements Endpoint {
     return id;
   }
 
-  /** It is a participant of coordinators too. */
+  /** Handles a request. This service can also be a participant of a coordinator. */
   async handle(request: Request): Promise<Reply> {
     if (!isRequest(request) || (request.type !== "pass" && request.type !== "return"))
       return this.#participant.handle(request);
@@ -101,12 +101,12 @@ export class SagaService<Data = unknown> implements Endpoint {
     return { state: entry === undefined ? "forgotten" : "prepared" };
   }
 
-  /** Those that have not ended here, the parked ones among them. */
+  /** Returns the sagas that have not ended at this service, including parked ones. */
   unfinished(): Promise<readonly Transaction[]> {
     return this.#journal.open();
   }
 
-  /** Goes on with a parked one. */
+  /** Retries a parked saga, which is one that has stopped because it kept failing. */
   async resume(id: string): Promise<void> {
     for (const entry of await this.#journal.open())
       if (entry.id === id) this.#wake(keyOf(await this.#save(entry, { parked: undefined })));

@@ -29,7 +29,10 @@ import {
 /** Under way at a time; more are refused with QUEUE_FULL. */
 const RUNNING_MAX = 10_000;
 
-/** Registers the participant and asks it. Gives what its `prepare` gave; if it rejects, all is cancelled. */
+/**
+ * Registers a participant and calls its `prepare`. Returns that result. If it rejects, the whole transaction
+ * is cancelled.
+ */
 export type Try = (participant: string, data?: unknown) => Promise<unknown>;
 
 interface Entry extends Transaction {
@@ -63,28 +66,34 @@ export class Coordinator {
   }
 
   /**
-   * All four resolve when it is decided and those who answer have carried that out; the others are told
-   * later.
+   * Runs a saga. Like the other three protocols, it resolves when the outcome is decided and the reachable
+   * participants have carried it out. The others are notified later.
    */
   async saga(steps: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "saga", steps, options), (entry) => this.#steps(entry));
   }
 
-  /** Confirms what `work` has tried when it returns, and cancels it when it throws. */
+  /**
+   * Runs `work`. It confirms everything that `work` has tried if that returns, and cancels it if `work`
+   * throws.
+   */
   async tcc(work: (attempt: Try) => unknown, options: TransactionOptions = {}): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "tcc", [], options), (entry) =>
       this.#tries(entry, work),
     );
   }
 
-  /** Where all have voted and the coordinator dies, they wait for it. */
+  /** Runs a two-phase commit. If the coordinator dies after all participants have voted, they wait for it. */
   async twoPhase(branches: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "2pc", branches, options), (entry) =>
       this.#votes(entry),
     );
   }
 
-  /** A round more, and a majority of the participants ends it without the coordinator. */
+  /**
+   * Runs a three-phase commit. It takes one more round, but a majority of the participants can finish it
+   * without the coordinator.
+   */
   async threePhase(branches: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "3pc", branches, options), (entry) =>
       this.#votes(entry),
@@ -92,7 +101,8 @@ export class Coordinator {
   }
 
   /**
-   * Takes up what a coordinator before it has left. It is called at the start; call it when another has died.
+   * Resumes the transactions that an earlier coordinator left unfinished. It runs at the start; call it again
+   * when another coordinator has died.
    */
   async recover(): Promise<void> {
     for (const entry of await this.#journal.open())
@@ -105,13 +115,14 @@ export class Coordinator {
     return entry && viewOf(entry);
   }
 
-  /** Those that have not ended, the parked ones among them. */
+  /** Returns the transactions that have not ended, including parked ones. */
   async unfinished(): Promise<readonly Transaction[]> {
     return (await this.#journal.open()).map(viewOf);
   }
 
   /**
-   * Goes on with it, also when it is parked; resolves when it has ended or is parked. Rejects with NOT_FOUND.
+   * Continues a transaction, even a parked one. Resolves when it has ended or is parked again. Rejects with
+   * NOT_FOUND.
    */
   resume(id: string): Promise<Transaction> {
     return this.#run(id, async () => {
@@ -122,7 +133,7 @@ export class Coordinator {
     }).settled;
   }
 
-  /** A person has done by hand all that a parked one had left. */
+  /** Marks a parked transaction as ended. Call it after you have done its remaining steps by hand. */
   async dismiss(id: string): Promise<Transaction> {
     const entry = await this.#known(id);
     if (entry.parked === undefined)
@@ -133,7 +144,10 @@ export class Coordinator {
     return viewOf(await this.#save(entry, { isEnded: true }));
   }
 
-  /** What is under way rejects, and goes on with the next coordinator. The store stays open. */
+  /**
+   * Closes the coordinator, but not its store. Running calls reject, and the next coordinator continues their
+   * transactions.
+   */
   close(): void {
     this.#runtime.close();
   }

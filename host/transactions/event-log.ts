@@ -15,28 +15,33 @@ const SNAPSHOT_EVERY = 100;
 
 export interface NewEvent<Data = unknown> {
   readonly type: string;
-  /** JSON. */
+  /** The event's data, which must be serialisable as JSON. */
   readonly data: Data;
 }
 
 export interface StoredEvent<Data = unknown> extends NewEvent<Data> {
-  /** Its place in its stream, from 1. */
+  /** The event's position in its stream, starting at 1. */
   readonly version: number;
-  /** Never before that of the event before it. */
+  /** The event's time, which is never earlier than that of the previous event. */
   readonly timeMs: number;
 }
 
 export interface AppendOptions {
-  /** Only behind that version, 0 for a new stream; else it rejects with KV_REFUSED. */
+  /**
+   * Appends only if the stream is at this version, which is 0 for a new stream. Otherwise the call rejects
+   * with KV_REFUSED.
+   */
   readonly ifVersion?: number;
-  /** Repeated with the same `id` and `ifVersion`, it is appended once. */
+  /** An idempotency key. An append that is repeated with the same `id` and `ifVersion` is applied once. */
   readonly id?: string;
 }
 
 export interface Projection<State, Data = unknown> {
-  /** Its snapshots go by it: give another when `apply` changes. */
+  /**
+   * The name under which the projection's snapshots are stored. Choose a new name when you change `apply`.
+   */
   readonly name: string;
-  /** JSON, as every later state. */
+  /** The initial state. Every state must be serialisable as JSON. */
   readonly initial: State;
   apply(state: State, event: StoredEvent<Data>): State;
 }
@@ -44,10 +49,11 @@ export interface Projection<State, Data = unknown> {
 export interface EventLogOptions {
   readonly store: Store;
   /**
-   * By type: each turns the data of one form into the next. Add at the end; new events are of the last form.
+   * For each event type, functions that each convert the data from one format to the next. Add new ones at
+   * the end, because new events have the last format.
    */
   readonly upcasters?: Readonly<Record<string, readonly ((data: never) => unknown)[]>>;
-  /** Events between two snapshots; 100 by default. */
+  /** The number of events between two snapshots. The default is 100. */
   readonly snapshotEvery?: number;
 }
 
@@ -60,7 +66,7 @@ interface Batch {
 
 export interface Projected<State> {
   readonly state: State;
-  /** The last event in it; 0 before the first. */
+  /** The version of the last event that the state includes, or 0 if there is none. */
   readonly version: number;
   readonly timeMs: number;
 }
@@ -81,7 +87,10 @@ export class EventLog {
     this.#snapshotEvery = snapshotEvery;
   }
 
-  /** All or none, 64 KB at most. Resolves with the last one's version when they are durable. */
+  /**
+   * Appends all events or none, with at most 64 KB in all. Resolves with the last event's version once they
+   * are on disk.
+   */
   async append(
     stream: string,
     given: readonly NewEvent[],
@@ -110,7 +119,7 @@ export class EventLog {
         if (id !== undefined && there?.id === id) return ifVersion + there.events.length;
         throw new TardigradeError(
           "KV_REFUSED",
-          `The stream "${stream}" is at version ${version}, not ${ifVersion}: read it, and decide again.`,
+          `The stream "${stream}" is at version ${version}, not ${ifVersion}: another writer has appended to it. Read the stream again before you retry.`,
         );
       }
       const batch: Batch = {
@@ -124,7 +133,7 @@ export class EventLog {
     }
   }
 
-  /** The events behind `afterVersion`, each in its newest form. */
+  /** Yields the events after `afterVersion`, each converted to its newest format. */
   async *read<Data = unknown>(stream: string, afterVersion = 0): AsyncGenerator<StoredEvent<Data>> {
     const prefix = prefixOf("events", stream);
     const start = (await this.#last<Batch>(prefix, afterVersion + 1))?.first ?? 1;
@@ -136,7 +145,7 @@ export class EventLog {
     }
   }
 
-  /** What the stream's events make: all of them, or those until `atMs`. */
+  /** Computes a state from all events of a stream, or from those up to `atMs`. */
   async project<State, Data>(
     stream: string,
     projection: Projection<State, Data>,

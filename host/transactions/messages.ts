@@ -7,9 +7,9 @@ export type Protocol = "saga" | "tcc" | "2pc" | "3pc";
 
 /** One participant's part in a transaction. */
 export interface Branch {
-  /** As `send` understands it: a name, or a URL. */
+  /** The participant's address for `send`, which is a name or a URL. */
   readonly participant: string;
-  /** JSON, for its handlers. */
+  /** Data for the participant's handlers, which must be serialisable as JSON. */
   readonly data?: unknown;
 }
 
@@ -47,21 +47,25 @@ export type Request =
     });
 
 export interface Reply {
-  /** forgotten: it ended here long ago, or never came. */
+  /**
+   * The transaction's state at the participant. "forgotten" means that it ended long ago or never arrived.
+   */
   readonly state: "prepared" | Decision | "forgotten";
   readonly result?: unknown;
   readonly reason?: string | undefined;
-  /** The ballot was promised, or accepted. */
+  /** Whether the participant promised or accepted the ballot. */
   readonly granted?: boolean;
   readonly promised?: number | undefined;
   readonly accepted?: { readonly ballot: number; readonly decision: Decision } | undefined;
 }
 
-/** Rejects when there is no reply; the request is then repeated. */
+/**
+ * Sends a request to a participant. It must reject if there is no reply, and the request is then repeated.
+ */
 export type Send = (participant: string, request: Request) => Promise<Reply>;
 
 export interface Endpoint {
-  /** Rejects with REQUEST_INVALID, or with what a handler or the store threw. */
+  /** Handles a request. Rejects with REQUEST_INVALID, or with the error that a handler or the store threw. */
   handle(request: Request): Promise<Reply>;
 }
 

@@ -30,31 +30,40 @@ export const RESULT_BYTES_MAX = 4096;
 /** Requests under way, and their repeats behind handlers that hang. */
 const WAITING_MAX = 20_000;
 
-/** Thrown by `prepare` to say no. After any other error it is called again, until the deadline. */
+/**
+ * Throw this from `prepare` to refuse the transaction. After any other error, `prepare` is retried until the
+ * deadline.
+ */
 export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
 export interface Call<Data> {
-  /** The same in all calls for one branch. After a crash the last call comes again: know it by this. */
+  /**
+   * An idempotency key that is the same in all calls for this participant's part. Use it to recognise a call
+   * that is repeated after a crash.
+   */
   readonly key: string;
   readonly data: Data;
-  /** In a saga, what the step before gave. */
+  /** In a saga, the result of the previous step. */
   readonly previous: unknown;
-  /** What `prepare` gave, if it got that far. */
+  /** The result of `prepare`, if it has succeeded. */
   readonly result: unknown;
 }
 
 export interface ParticipantOptions<Data = unknown> extends CommonOptions {
-  /** Its records go by it; one process at a time has a name. */
+  /** The name under which the participant's records are stored. Only one process at a time may use it. */
   readonly name: string;
-  /** A saga's step, TCC's try, 2PC's vote. May give 4 KB of JSON. */
+  /** Performs a saga's step, the try of TCC, or the vote of 2PC. It may return up to 4 KB of JSON. */
   prepare(call: Call<Data>): unknown;
-  /** TCC's confirm. Called until it does not throw, as is `abort`. */
+  /** Commits, which is the confirm of TCC. Like `abort`, it is retried until it does not throw. */
   commit?(call: Call<Data>): unknown;
-  /** A saga's compensation, TCC's cancel. */
+  /** Undoes `prepare`, which is a saga's compensation or the cancel of TCC. */
   abort?(call: Call<Data>): unknown;
-  /** In 2PC and 3PC it asks its peers after so long without a decision; 30,000 by default. */
+  /**
+   * In 2PC and 3PC, how long to wait for a decision before asking the other participants. The default is
+   * 30,000 ms.
+   */
   readonly doubtMs?: number;
 }
 
@@ -119,7 +128,7 @@ export class Participant<Data = unknown> implements Endpoint {
     });
   }
 
-  /** Resolves when no handler runs any more. The store stays open. */
+  /** Closes the participant, but not its store. Resolves when no handler is running. */
   async close(): Promise<void> {
     this.#runtime.close();
     await Promise.all(this.#turns.values());

@@ -13,15 +13,15 @@ export interface Seams {
 
 export interface CommonOptions {
   readonly store: Store;
-  /** How the others are reached. */
+  /** The function that sends requests to other participants. */
   readonly send?: Send;
-  /** A request without a reply is repeated after so long; 10,000 by default. */
+  /** How long to wait for a reply before a request is repeated. The default is 10,000 ms. */
   readonly callMs?: number;
-  /** What has ended is remembered for so long after its deadline; an hour by default. */
+  /** How long after its deadline an ended transaction is remembered. The default is an hour. */
   readonly keepMs?: number;
   /** The longest wait between two attempts. */
   readonly retryMsMax?: number;
-  /** Hears what failed and is tried again. */
+  /** Called for each failure that will be retried. */
   readonly onError?: (error: unknown) => void;
 }
 

@@ -15,16 +15,28 @@ export interface KeyRange {
   readonly reverse?: boolean;
 }
 
-/** Reads show what is durable, and every write that has resolved. */
+/**
+ * Stores the records of transactions. A read returns only data that is on disk, and it sees every write that
+ * has resolved.
+ */
 export interface Store {
   get(key: string): Promise<string | undefined>;
-  /** May be fewer than `limit`; none only where there are none. */
+  /**
+   * Returns the entries in a range. It may return fewer than `limit`, but it returns none only if the range
+   * is empty.
+   */
   range(range: KeyRange): Promise<readonly (readonly [key: string, value: string])[]>;
-  /** Undefined is no such key. False where it has another value. After a rejection it may have been done. */
+  /**
+   * Writes a key only if it has the expected value, and otherwise returns false. Undefined stands for a
+   * missing key. If it rejects, the write may still have happened.
+   */
   swap(key: string, expected: string | undefined, value: string | undefined): Promise<boolean>;
 }
 
-/** In `openCluster()` or `openEtcd()` of tardigrade/cluster, below `stores/NAME/`. */
+/**
+ * Keeps the records under `stores/NAME/` in a client from `openCluster()` or `openEtcd()` of
+ * tardigrade/cluster.
+ */
 export function clusterStore(kv: Pick<SharedStore, "get" | "range" | "put" | "delete">, name: string): Store {
   const prefix = `stores/${encodeURIComponent(name)}/`;
   return {

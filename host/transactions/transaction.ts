@@ -10,11 +10,14 @@ const BRANCHES_BYTES_MAX = 52_000;
 export const PARK_MS = 900_000;
 
 export interface TransactionOptions {
-  /** Begun again under the same id within `keepMs`, it runs once. Letters, digits and `_.:-`. */
+  /**
+   * An idempotency key of letters, digits and `_.:-`. A transaction that is started again with it within
+   * `keepMs` runs only once.
+   */
   readonly id?: string;
-  /** What is not prepared after so long is aborted; 30,000 by default. */
+  /** The transaction is aborted if it is not prepared within this time. The default is 30,000 ms. */
   readonly timeoutMs?: number;
-  /** For the branches that have none of their own. */
+  /** The data for participants that are given none of their own. */
   readonly data?: unknown;
 }
 
@@ -24,22 +27,28 @@ export interface Transaction {
   readonly branches: readonly Branch[];
   readonly data?: unknown;
   readonly deadlineMs: number;
-  /** A decision is final. */
+  /** The transaction's state. Once it is decided, it never changes. */
   readonly state: "running" | Decision;
   /** Why it was aborted. */
   readonly reason?: string | undefined;
-  /** What a saga's last step gave. */
+  /** The result of a saga's last step. */
   readonly result?: unknown;
-  /** All participants have carried the decision out. */
+  /** Whether all participants have carried out the decision. */
   readonly isEnded?: boolean;
-  /** What failed for `parkMs`. It waits for a person: resume() or dismiss(). */
+  /**
+   * The error, if the transaction has kept failing for `parkMs`. It is then parked until you call resume() or
+   * dismiss().
+   */
   readonly parked?: string | undefined;
 }
 
 export interface ParkingOptions extends CommonOptions {
-  /** A saga or TCC that cannot be brought to its end for so long is parked; 15 minutes by default. */
+  /**
+   * How long a saga or TCC transaction may keep failing before it is parked for manual repair. The default is
+   * 15 minutes.
+   */
   readonly parkMs?: number;
-  /** Called then, and at each start while it is. */
+  /** Called when a transaction is parked, and at each start while it stays parked. */
   readonly onParked?: (transaction: Transaction) => void;
 }
 

@@ -11,7 +11,7 @@ const WAITING_MAX = 20_000;
 const TOPICS = "tardigrade/transactions";
 const LEVEL = /^[\w.:-]{1,128}$/;
 
-/** By their names in `endpoints`; all others through `otherwise`. */
+/** Sends requests directly to the participants named in `endpoints`, and all others through `otherwise`. */
 export function inProcess(endpoints: Readonly<Record<string, Endpoint>>, otherwise?: Send): Send {
   return async (name, request) => {
     if (Object.hasOwn(endpoints, name))
@@ -31,7 +31,10 @@ export interface MqttClient {
   on(event: "message", listener: (topic: string, payload: Uint8Array) => void): unknown;
 }
 
-/** Answers on `tardigrade/transactions/to/NAME`, as long as the client lives. The broker says who may ask. */
+/**
+ * Answers requests on the topic `tardigrade/transactions/to/NAME` while the client is open. The broker
+ * decides who may send them.
+ */
 export async function serveMqtt(client: MqttClient, name: string, endpoint: Endpoint): Promise<void> {
   await listen(client, topicOf("to", name), async ({ from, call, request }) => {
     const back = topicOf("back", from);

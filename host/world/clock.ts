@@ -31,7 +31,10 @@ export class SimulatedClock implements Clock {
   readonly #isPure: boolean;
   #turns = 0;
 
-  /** `isPure`: only promises and this clock's alarms are waited for, so the event loop can be skipped. */
+  /**
+   * Set `isPure` if the code waits only for promises and this clock's alarms, so that the event loop can be
+   * skipped.
+   */
   constructor(
     options: { readonly startMs?: number; readonly wallMs?: number; readonly isPure?: boolean } = {},
   ) {
@@ -57,7 +60,7 @@ export class SimulatedClock implements Clock {
     return this.#sleptMs;
   }
 
-  /** The machine is asleep for so long: the wall clock alone goes on. */
+  /** Simulates a suspended machine: the wall clock advances by `ms`, but the monotonic clock does not. */
   sleep(ms: number): void {
     this.#sleptMs += ms;
     this.#wallOffsetMs += ms;
@@ -75,17 +78,17 @@ export class SimulatedClock implements Clock {
     };
   }
 
-  /** Alarms set and not yet rung. */
+  /** The number of alarms that have not fired yet. */
   get pendingAlarms(): number {
     return this.#live;
   }
 
-  /** When the next alarm rings; undefined when none is set. */
+  /** The time of the next alarm, or undefined if none is set. */
   get nextAlarmMs(): number | undefined {
     return this.#peek()?.timeMs;
   }
 
-  /** Lets every promise that can go on do so, without time passing. */
+  /** Lets all pending promises continue, without advancing time. */
   settle(): Promise<void> {
     this.#turns += 1;
     return new Promise((resolve) => {
@@ -94,7 +97,7 @@ export class SimulatedClock implements Clock {
     });
   }
 
-  /** Moves time by `ms`, ringing what falls due on the way, alarms set meanwhile included. */
+  /** Advances time by `ms` and fires the alarms that become due, including those that are set meanwhile. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await this.settle();
@@ -102,7 +105,7 @@ export class SimulatedClock implements Clock {
     this.#nowMs = Math.max(this.#nowMs, untilMs);
   }
 
-  /** Like advance(), for what runs without promises: nothing asynchronous goes on in between. */
+  /** Works like advance(), for synchronous code. No promise continues in between. */
   advanceSync(ms: number): void {
     const untilMs = this.#nowMs + ms;
     while (this.#ringNext(untilMs));

@@ -16,27 +16,27 @@ export { FAULTS, type Fault } from "./cluster/faults.ts";
 export type { WorldUser, WorldUserContext } from "./cluster/users.ts";
 
 export interface WorldOptions {
-  /** A whole number from 0 to 2^32 - 1: the same one replays the same world. */
+  /** A whole number from 0 to 2^32 - 1. The same seed repeats the same run. */
   readonly seed: number;
-  /** Virtual milliseconds with faults; 60 s by default. */
+  /** The simulated time during which faults are injected, in milliseconds. The default is 60 s. */
   readonly forMs?: number;
-  /** 1 to 9; three or five, as the seed has it, by default. */
+  /** The number of nodes, from 1 to 9. By default the seed chooses three or five. */
   readonly nodes?: number;
-  /** "raft" by default. */
+  /** The consensus protocol. The default is "raft". */
   readonly consensus?: ProtocolName;
-  /** With "pbft": what f of its 3f + 1 nodes do, in a stranger's hands. As the seed has it by default. */
+  /** With "pbft", how the f malicious nodes among the 3f + 1 behave. By default the seed chooses. */
   readonly byzantine?: ByzantineKind | "none";
-  /** Built-in clients, 10 by default; 0 for users alone. */
+  /** The number of built-in clients (default 10). Set it to 0 to run only your own `users`. */
   readonly clients?: number;
-  /** "all" by default, "none", or the kinds that are armed. */
+  /** The faults to inject: "all" (the default), "none", or a list of kinds. */
   readonly faults?: "all" | "none" | readonly Fault[];
-  /** Mean time between two faults, by kind or for `all`; 1.5 to 75 s by default. */
+  /** The mean time between two faults, for each kind or for `all`. The defaults range from 1.5 to 75 s. */
   readonly faultEveryMs?: FaultRates<Fault>;
   /** Mean pause between two operations of a built-in client; 500 ms by default. */
   readonly thinkMs?: number;
-  /** Clients of your own. */
+  /** Your own clients. */
   readonly users?: readonly WorldUser[];
-  /** Told of each fault and each election, in virtual time. */
+  /** Called for each fault and each election, with its simulated time. */
   readonly onEvent?: (atMs: number, what: string) => void;
 }
 

@@ -20,9 +20,11 @@ const ACK_CLOCK = 9;
 
 export class I2cTarget {
   readonly leads: { readonly sda: Lead; readonly scl: Lead };
-  /** A fault: it does not acknowledge its address, or the bytes that are written to it. */
+  /**
+   * Simulates a fault: the part does not acknowledge its address, or the data bytes that are written to it.
+   */
   nacks: "address" | "data" | undefined;
-  /** It holds the clock for so long after its address. */
+  /** How long the part holds the clock low after its address, in microseconds. */
   stretchUs = 0;
   readonly #address: number;
   readonly #device: I2cDevice;
@@ -47,7 +49,10 @@ export class I2cTarget {
     this.leads.scl.drive(undefined);
   }
 
-  /** A fault: as if its controller had been reset in the middle of a read, it holds SDA for eight clocks. */
+  /**
+   * Simulates a fault: the part holds SDA low for eight clocks, as if its controller had been reset during a
+   * read.
+   */
   hang(): void {
     this.leads.sda.drive(0);
     this.#state = "read";

@@ -49,7 +49,7 @@ function bitsOf(bytes: readonly number[]): readonly number[] {
 
 export class OneWireDevice {
   readonly lead: Lead;
-  /** Family, serial number and CRC, as they are sent. */
+  /** The family code, serial number and CRC, in the order in which they are sent. */
   readonly rom: readonly number[];
   readonly #selected: () => Slots;
   /** Undefined while it waits for a reset. */

@@ -7,9 +7,9 @@ export interface SpiTargetOptions {
   readonly mosi: number;
   readonly miso: number;
   readonly cs: number;
-  /** 0 to 3; 0 unless given. */
+  /** The SPI mode, 0 to 3. The default is 0. */
   readonly mode?: number;
-  /** The next byte to send, by those that came since it was selected. */
+  /** Returns the next byte to send, given the bytes received since the part was selected. */
   readonly answer: (received: readonly number[]) => number;
 }
 

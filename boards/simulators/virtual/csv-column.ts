@@ -26,8 +26,8 @@ export interface Column {
 }
 
 /**
- * Numbers of one column, in the file's order; empty cells are left out. Throws FILE_UNREADABLE saying what is
- * wrong and where.
+ * Returns the numbers in one column, in the file's order and without empty cells. Throws FILE_UNREADABLE with
+ * the place of the problem.
  */
 export function readColumn(csv: string | Uint8Array, column: string): Float64Array {
   return columnOf(csv, column).numbers;

@@ -13,7 +13,10 @@ export interface MqttLinkOptions {
   readonly device: string;
   readonly username?: string;
   readonly password?: string;
-  /** Uniform in [0, 1): spreads reconnects, so that a fleet does not come back as one. */
+  /**
+   * Returns a random number in [0, 1). It spreads reconnects, so that the boards do not all reconnect at
+   * once.
+   */
   readonly unit: () => number;
 }
 
@@ -40,7 +43,10 @@ export class MqttLink implements BoardLink {
     this.#options = options;
   }
 
-  /** Connects, and reconnects by itself until closed: to another box where the site has several brokers. */
+  /**
+   * Connects, and keeps reconnecting until it is closed. If the site has several brokers, it fails over to
+   * another.
+   */
   open(board: LinkedBoard): void {
     const { url, site, device } = this.#options;
     const availability = deviceTopic(site, device, "availability");
@@ -96,7 +102,7 @@ export class MqttLink implements BoardLink {
     return true;
   }
 
-  /** Says offline and disconnects. */
+  /** Publishes "offline" and disconnects. */
   async close(): Promise<void> {
     const client = this.#client;
     this.#client = undefined;

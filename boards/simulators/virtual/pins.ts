@@ -13,7 +13,10 @@ const PWM_HZ = 125_000_000 / 65_535;
 const sliceOf = (pin: number): number => (pin >> 1) & 7;
 export type PinMode = (typeof MODES)[number];
 
-/** Share of full scale, 0 to 1, of an ADC channel at a time; NaN reads as an error. */
+/**
+ * Returns the value of an ADC channel at a given time, as a fraction of full scale. NaN simulates a read
+ * error.
+ */
 export type AnalogSource = (channel: number, uptimeUs: number) => number;
 
 export class VirtualPins {

@@ -5,14 +5,15 @@ export { readColumn } from "./csv-column.ts";
 
 export interface Channel {
   readonly column: string;
-  /** Values that are zero and full scale of the ADC. */
+  /** The values that correspond to zero and to full scale of the ADC. */
   readonly low: number;
   readonly high: number;
 }
 
 /**
- * Replays columns on ADC channels 0, 1, …: one row each `rowMs`, straight lines in between (a sensor does not
- * jump), from the start again at the end. `firstRow` sets boards apart.
+ * Replays columns on the ADC channels 0, 1 and so on. It advances one row every `rowMs`, interpolates
+ * linearly between rows, and starts over at the end. Give each board its own `firstRow`, so that their
+ * readings differ.
  */
 export function replay(options: {
   readonly series: readonly Float64Array[];

@@ -20,9 +20,9 @@ const text = new TextDecoder();
 export interface WriteResult {
   /** False when the condition did not hold; then nothing was changed. */
   readonly done: boolean;
-  /** Revision of the store after the write. */
+  /** The store's revision after the write. */
   readonly revision: number;
-  /** Modification revision of the key before; 0 when there was none. */
+  /** The revision at which the key was last modified before this write, or 0 if the key did not exist. */
   readonly previousRevision: number;
 }
 
@@ -56,7 +56,7 @@ export class KvClient {
     return writeResult(await this.#execute({ op: "put", key, value, ...options }));
   }
 
-  /** Puts when the key's value is `expected`. */
+  /** Writes the key only if its current value equals `expected`. */
   compareAndSet(key: string, expected: Uint8Array, value: Uint8Array): Promise<WriteResult> {
     return this.put(key, value, { when: { value: expected } });
   }
@@ -65,7 +65,10 @@ export class KvClient {
     return writeResult(await this.#execute({ op: "delete", key, ...(when === undefined ? {} : { when }) }));
   }
 
-  /** Deletes keys with from <= key < to (empty: the end). How many, and whether there are more. */
+  /**
+   * Deletes the keys with from <= key < to, where an empty `to` means no upper limit. Returns how many were
+   * deleted, and whether more remain.
+   */
   async deleteRange(
     from: string,
     to: string,
@@ -87,8 +90,8 @@ export class KvClient {
   }
 
   /**
-   * Resolves never; rejects when the watch ended: LINK_DOWN, KV_WATCH_SLOW, KV_COMPACTED. Go on behind the
-   * last revision that came.
+   * Watches keys for changes. The promise never resolves. It rejects with LINK_DOWN, KV_WATCH_SLOW or
+   * KV_COMPACTED when the watch ends; start a new watch after the last revision that you received.
    */
   async watch({ keys, fromRevision = 0, onEvents }: Watched): Promise<never> {
     const request = encodeRange("watch", { ...keys, limit: 0, reverse: false, fromRevision });
@@ -101,11 +104,13 @@ export class KvClient {
     throw new TardigradeError("LINK_DOWN", "The store's node closed this client's watch for key changes.");
   }
 
-  /** The lease's id, which is a fencing token: a later lease has a higher one. */
+  /**
+   * Creates a lease and returns its id. The id is a fencing token, because a later lease has a higher one.
+   */
   async grantLease(ttlMs: number): Promise<number> {
     return mustBeOk(await this.#execute({ op: "lease-grant", ttlMs })).value;
   }
-  /** Rejects with KV_REFUSED when the lease is over. */
+  /** Renews a lease. Rejects with KV_REFUSED if the lease has expired. */
   async keepAlive(lease: number): Promise<void> {
     mustBeOk(await this.#execute({ op: "lease-keep-alive", lease }));
   }
@@ -119,7 +124,7 @@ export class KvClient {
     return JSON.parse(text.decode(body)) as KvNodeStatus;
   }
 
-  /** Resolves when the leader has proposed it. */
+  /** Adds a node to the cluster. Resolves when the leader has proposed the change. */
   async addNode(
     id: number,
     role: NodeRole,
@@ -134,7 +139,7 @@ export class KvClient {
     await this.#change({ do: "transfer", id });
   }
 
-  /** The store's state as a snapshot, from the node that answers. */
+  /** Streams a snapshot of the store's state from the node that responds. */
   async snapshot(onChunk: (chunk: Uint8Array) => void): Promise<void> {
     await this.#requests.send(encodeRequest("snapshot"), {
       isRepeatable: true,

@@ -58,7 +58,7 @@ export interface LeaseOptions {
 }
 
 export interface WaitOptions extends LeaseOptions {
-  /** Ends the wait: it then rejects with the signal's reason. */
+  /** Cancels the wait, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
 }
 

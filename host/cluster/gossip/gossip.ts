@@ -14,38 +14,51 @@ import type { Clock, Datagrams, Dispose, Random } from "../../io/seams.ts";
 export interface GroupMember {
   readonly name: string;
   readonly address: string;
-  /** A suspect has missed a probe, and may still object. */
+  /** The member's state. A suspect has missed a probe, but can still prove that it is alive. */
   readonly state: "alive" | "suspect" | "dead" | "left";
-  /** Raised by the member itself, each time that it objects. */
+  /** A counter that the member raises each time that it refutes a suspicion. */
   readonly incarnation: number;
 }
 
 export interface Fact {
   readonly key: string;
   readonly value: string;
-  /** Of two facts with one key, all members keep the later. */
+  /** The fact's timestamp. If two facts have the same key, all members keep the later one. */
   readonly atMs: number;
 }
 
 export interface MemberOptions {
-  /** No other member's; at most 128 bytes. */
+  /** This member's name, which must be unique in the group and have at most 128 bytes. */
   readonly name: string;
-  /** HOST:PORT of some members. They are asked until one answers, and now and then after that. */
+  /**
+   * The HOST:PORT of some other members. They are contacted until one answers, and occasionally after that.
+   */
   readonly seeds?: readonly string[];
-  /** How rumours travel. Default "push", which is silent without news; the others ask five times a period. */
+  /**
+   * How rumours spread. The default, "push", sends nothing while there is no news. The other modes poll five
+   * times in each period.
+   */
   readonly spread?: "push" | "pull" | "push-pull";
-  /** Between two probes, 20 to 60,000; above four round trips, and the same on all members. Default 1,000. */
+  /**
+   * Milliseconds between two probes, from 20 to 60,000 (default 1,000). It must be longer than four round
+   * trips, and the same on all members.
+   */
   readonly periodMs?: number;
   /**
-   * The dead, and facts that nobody sets again, are dropped after it; the same on all members. Default a
-   * week.
+   * Milliseconds after which dead members and unchanged facts are dropped (default a week). It must be the
+   * same on all members.
    */
   readonly forgetMs?: number;
-  /** Members and facts, 320 bytes each; facts get three quarters at most. 8 to 65,536; default 16,384. */
+  /**
+   * The maximum number of members and facts, from 8 to 65,536 (default 16,384). Each takes 320 bytes, and
+   * facts may use at most three quarters of them.
+   */
   readonly recordsMax?: number;
-  /** Lifeguard's local health, dynamic suspicion and buddy system. Default true. */
+  /** Whether to use Lifeguard's local health, dynamic suspicion and buddy system. The default is true. */
   readonly lifeguard?: boolean;
-  /** Hears what needs a person: a name used twice, a full table, packets under another key. */
+  /**
+   * Called for problems that need an operator: a duplicate name, a full table, or packets with another token.
+   */
   readonly onError?: (error: TardigradeError) => void;
 }
 
@@ -66,7 +79,7 @@ const NAMESAKES_TOLD = 4;
 const utf8 = new TextEncoder();
 
 export class Gossip {
-  /** Where others reach this member. */
+  /** The address at which others reach this member. */
   readonly address: string;
   readonly #seams: GossipSeams;
   readonly #options: MemberOptions;
@@ -111,17 +124,17 @@ export class Gossip {
     this.#stopTick = clock.alarm(0, tick);
   }
 
-  /** All that it knows, itself and the dead included, by name. */
+  /** Returns all known members, sorted by name. This includes the member itself and dead members. */
   members(): GroupMember[] {
     return membersOf(this.#machine.records());
   }
 
-  /** All facts, by key. */
+  /** Returns all facts, sorted by key. */
   facts(): Fact[] {
     return factsOf(this.#machine.records());
   }
 
-  /** The latest fact that has come here. */
+  /** Returns the latest fact with this key that this member has received. */
   get(key: string): Fact | undefined {
     checkText("A key", key, 1);
     const record = this.#machine.fact(key);
@@ -129,8 +142,8 @@ export class Gossip {
   }
 
   /**
-   * Tells all members; key and value have 128 bytes at most. Without `atMs` it is later than what is known
-   * here. Throws ARGUMENT, POOL_FULL.
+   * Publishes a fact to all members. Key and value can have at most 128 bytes. Without `atMs`, the fact is
+   * newer than any that this member knows. Throws ARGUMENT or POOL_FULL.
    */
   set(key: string, value: string, atMs?: number): void {
     if (this.#closed !== undefined)
@@ -144,24 +157,27 @@ export class Gossip {
     this.#act(effects);
   }
 
-  /** Another member came, is suspected, has objected, died or left. */
+  /** Calls the listener when another member joins, is suspected, refutes a suspicion, dies or leaves. */
   onMember(listener: (member: GroupMember) => void): Dispose {
     this.#memberListeners.add(listener);
     return () => this.#memberListeners.delete(listener);
   }
 
-  /** A fact is new here. */
+  /** Calls the listener when this member learns a new fact. */
   onFact(listener: (fact: Fact) => void): Dispose {
     this.#factListeners.add(listener);
     return () => this.#factListeners.delete(listener);
   }
 
-  /** 0 to 8: how much this member doubts itself. Its probes take so many periods longer. */
+  /**
+   * Lifeguard's local health score, from 0 (healthy) to 8. This member's probes take that many periods
+   * longer.
+   */
   get strain(): number {
     return this.#machine.strain;
   }
 
-  /** Tells the others that it leaves. */
+  /** Notifies the other members, and leaves the group. */
   close(): Promise<void> {
     if (this.#closed !== undefined) return this.#closed;
     this.#stopTick();

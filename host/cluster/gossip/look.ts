@@ -19,7 +19,7 @@ const LOOK_MS_MAX = 20_000;
 export interface GroupView {
   readonly members: readonly GroupMember[];
   readonly facts: readonly Fact[];
-  /** False where news came faster than it could be fetched. */
+  /** Whether the view is complete. It is false if updates arrived faster than they could be fetched. */
   readonly isWhole: boolean;
 }
 

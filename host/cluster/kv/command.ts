@@ -41,8 +41,8 @@ export const CONDITION_REVISION = 1;
 export const CONDITION_VALUE = 2;
 
 /**
- * What must hold for a put or delete to be done: the key's modification revision (0: there is no such key),
- * or its value (a key without value has none that is equal). The latter with a put is compare-and-set.
+ * The condition under which a put or delete is applied. It names either the revision at which the key was
+ * last modified (0 if the key must not exist), or the key's current value, which a missing key never matches.
  */
 export type KvCondition = { readonly revision: number } | { readonly value: Uint8Array };
 

@@ -11,7 +11,7 @@ export type KvEvent =
   | {
       readonly type: "put";
       readonly key: string;
-      /** Shared by all watchers; not to be written to. */
+      /** The new value. All watchers share this array, so do not modify it. */
       readonly value: Uint8Array;
       readonly createRevision: number;
       /** The modification revision. */

@@ -18,24 +18,24 @@ export interface KvItem {
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** Puts since it was created. */
+  /** The number of puts since the key was created. */
   readonly version: number;
-  /** 0: none. */
+  /** The id of the key's lease, or 0 if it has none. */
   readonly lease: number;
 }
 
 export interface KvRange {
   readonly items: readonly KvItem[];
-  /** There are more in the range; go on behind (reversed: before) the last key. */
+  /** Whether the range has more keys. Continue after the last key, or before it if the order is reversed. */
   readonly more: boolean;
   readonly revision: number;
 }
 
-/** Keys with from <= key < to in the order of their UTF-8; an empty `to`, or none, is the end. */
+/** Selects the keys with from <= key < to, in UTF-8 order. An empty or absent `to` means no upper limit. */
 export interface KvRangeOptions {
   readonly from: string;
   readonly to?: string;
-  /** 1 to READ_KEYS_MAX, its default. */
+  /** The maximum number of keys to return, from 1 to READ_KEYS_MAX, which is the default. */
   readonly limit?: number;
   /** Whether to begin with the last key. */
   readonly reverse?: boolean;

@@ -54,55 +54,57 @@ import { TokenCache } from "./token-cache.ts";
 export interface FleetRateLimitOptions extends CommonOptions {
   readonly kv: Pick<KvClient, "get" | "put">;
   /**
-   * Key of the fleet's account in the store. Its members must have the same figures: with others the
-   * promise holds for none of them.
+   * The key under which the store keeps the shared balance. All programs that use it must have the same
+   * settings, or the limit does not hold.
    */
   readonly key: string;
-  /** Calls of all members together each period, 1 to 1,000,000. */
+  /** The number of calls that all programs together may make in each period, from 1 to 1,000,000. */
   readonly limit: number;
-  /** 1 to 3,600,000; 1,000 by default. */
+  /** The length of a period, from 1 to 3,600,000 ms. The default is 1,000. */
   readonly periodMs?: number;
   /**
-   * Calls of all together that may come at once after a quiet time, 1 to 1,000,000; `limit` by default. Less
-   * than what 50 ms bring cannot be used up, as nobody asks so often.
+   * How many calls all programs together may make at once after an idle time, from 1 to 1,000,000. The
+   * default is `limit`. A burst below 50 ms worth of calls keeps the programs from using the full rate.
    */
   readonly burst?: number;
   /**
-   * How long a member may keep tokens that it does not use, 20 to 60,000; 500 by default. Shorter asks more
-   * often and wastes less.
+   * How long a program may keep unused tokens, from 20 to 60,000 ms (default 500). A shorter time wastes
+   * fewer tokens, but causes more requests to the store.
    */
   readonly batchMs?: number;
-  /** execute() waits up to so long for a token instead of failing. */
+  /** How long execute() waits for a token before it fails, in milliseconds. */
   readonly maxWaitMs?: number;
-  /** Calls that may wait so; 1,000 by default. */
+  /** How many calls may wait for a token. The default is 1,000. */
   readonly waitingMax?: number;
-  /** Calls a period that this member lets through while the store is unreachable; 0 by default. */
+  /** How many calls this program allows in each period while the store is unreachable. The default is 0. */
   readonly aloneLimit?: number;
 }
 
 export interface FleetRateState {
   readonly limit: number;
-  /** Calls that could be made here at once. */
+  /** The number of calls that this program could make right now. */
   readonly held: number;
-  /** Calls of execute() that wait. */
+  /** The number of calls of execute() that are waiting. */
   readonly waiting: number;
-  /** False from an ask that failed, or is not answered for a second, to the next that does not. */
+  /** False after a request to the store has failed or gone unanswered for a second, until one succeeds. */
   readonly isReachable: boolean;
-  /** Time until tokens are asked for again, when a call may succeed; 0 while there are tokens. */
+  /** Milliseconds until the program next asks the store for tokens, or 0 while it has tokens. */
   readonly retryAfterMs: number;
 }
 
 export interface FleetRateEvents {
   readonly refused: { readonly retryAfterMs: number };
   readonly granted: { readonly tokens: number };
-  /** The store did not answer, or holds something else under the key. */
+  /** The store did not answer, or the key holds something other than a rate limit. */
   readonly unreachable: { readonly error: Error };
   readonly reachable: Record<never, never>;
 }
 
 export interface FleetRateLimit extends Policy, Observable<FleetRateEvents> {
   readonly state: FleetRateState;
-  /** 0 when `tokens` (default 1) were taken, else the negative of a code's number. Never throws. */
+  /**
+   * Takes `tokens` (default 1). Returns 0 on success, and otherwise a negative error number. Never throws.
+   */
   tryAcquire(tokens?: number): number;
 }
 

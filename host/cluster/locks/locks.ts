@@ -9,15 +9,18 @@ export type LockSource = Pick<Coordination, "lock" | "close">;
 const NAME_CHARS_MAX = 128;
 const OPTIONS: Kinds<WaitOptions> = { ttlMs: "number", signal: "object" };
 
-/** Renewed until it is released or lost. */
+/** A lock that you hold. It is renewed automatically until it is released or lost. */
 export interface HeldLock extends AsyncDisposable {
-  /** Fencing token: above that of each holder before. Give it to what you write to. */
+  /** The fencing token, which is higher than that of every earlier holder. Send it with each write. */
   readonly token: number;
-  /** Aborts with LOCK_LOST when another may hold it. */
+  /** Aborts with LOCK_LOST as soon as another process could hold the lock. */
   readonly signal: AbortSignal;
-  /** By the clock: false after a pause even before the signal has had its turn. */
+  /**
+   * Whether the lock is still held. It checks the clock, so after a pause it turns false even before `signal`
+   * aborts.
+   */
   readonly isHeld: boolean;
-  /** Never rejects: where the server cannot be reached, the lock ends by itself. */
+  /** Releases the lock. It never rejects: if the server is unreachable, the lock expires by itself. */
   release(): Promise<void>;
 }
 
@@ -31,7 +34,8 @@ export class Locks {
   }
 
   /**
-   * Waits until it has the lock, or `signal` aborts. Rejects with TIMED_OUT when the server is out of reach.
+   * Waits until it has the lock, or until `signal` aborts. Rejects with TIMED_OUT if the server is
+   * unreachable.
    */
   async acquire(name: string, options: WaitOptions = {}): Promise<HeldLock> {
     checkOptions("locks", options, OPTIONS);
@@ -40,7 +44,7 @@ export class Locks {
     return new Held(name, await this.#source.lock(name, options), this.#held);
   }
 
-  /** Holds the lock while `work` runs. Rejects with LOCK_LOST when it did not last until the end. */
+  /** Holds the lock while `work` runs. Rejects with LOCK_LOST if the lock was lost before the work ended. */
   async using<T>(
     name: string,
     work: (lock: HeldLock) => T | Promise<T>,
@@ -56,7 +60,7 @@ export class Locks {
     }
   }
 
-  /** Ends all waits, aborts the holders' signals, and gives their locks back. */
+  /** Cancels all waits, aborts the signals of all held locks, and releases those locks. */
   async close(): Promise<void> {
     for (const abort of this.#held) abort();
     await this.#source.close();

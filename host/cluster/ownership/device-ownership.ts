@@ -59,7 +59,7 @@ const LOOKS_DURING_HANDOVER = 5;
 const GOODBYE_MS = 2_000;
 const BACKOFF = { baseMs: 50, capMs: 2_000 } as const;
 
-/** Joins at once. Throws ARGUMENT. */
+/** Divides devices among running programs. It joins the group as soon as it is created. Throws ARGUMENT. */
 export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDisposable {
   readonly #seams: PolicySeams;
   readonly #options: DeviceOwnershipOptions;
@@ -133,8 +133,8 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   }
 
   /**
-   * The fencing token under which this member owns the device, 0 when it does not. Ask again for
-   * everything that is done. Throws ARGUMENT for an id above 1,024 bytes.
+   * Returns the fencing token under which this member owns the device, or 0 if it is not the owner. Call it
+   * again before each action. Throws ARGUMENT for an id of more than 1,024 bytes.
    */
   epoch(device: string): number {
     return this.#isBelieved && !this.#locals.has(device) ? this.#assignment.epoch(device) : 0;
@@ -142,11 +142,14 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   owns(device: string): boolean {
     return this.epoch(device) > 0;
   }
-  /** Owner of the device by the last membership heard of, settled or not. Undefined while joining. */
+  /**
+   * Returns the device's owner according to the latest known membership, even during a handover. It is
+   * undefined while this member is joining.
+   */
   owner(device: string): string | undefined {
     return this.#isBelieved ? (this.#locals.get(device) ?? this.#assignment.owner(device)) : undefined;
   }
-  /** The other member that alone can reach the device, as it says itself. */
+  /** Returns the other member that has declared the device as local, so that only it can reach the device. */
   holder(device: string): string | undefined {
     return this.#isBelieved ? this.#locals.get(device) : undefined;
   }
@@ -158,13 +161,15 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     return this.#reporter.on(event, listener);
   }
 
-  /** Reads the membership now instead of after `lookMs`. For a caller that watches the store's keys. */
+  /**
+   * Reads the membership now, without waiting for `lookMs`. Use it if you watch the store's keys yourself.
+   */
   look(): void {
     this.#isLookDue = true;
     if (this.#isResting) this.#wake?.();
   }
 
-  /** Gives up all devices. Resolves after release(), waiting 2 s at most for the store's answer. */
+  /** Gives up all devices. It resolves after release() has finished, and waits at most 2 s for the store. */
   async close(): Promise<void> {
     if (this.#isOpen) {
       this.#isOpen = false;

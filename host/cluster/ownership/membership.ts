@@ -28,7 +28,7 @@ const ID = /^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$/;
 
 export interface Member {
   readonly id: string;
-  /** Its share beside the others'. */
+  /** The member's share of the devices, relative to the other members' weights. */
   readonly weight: number;
 }
 

@@ -7,62 +7,84 @@ export type OwnershipStore = Pick<KvClient, "put" | "range" | "grantLease" | "ke
 
 export interface DeviceOwnershipOptions extends CommonOptions {
   readonly kv: OwnershipStore;
-  /** Before all keys; those who share devices have the same. 1 to 200 characters, "ownership" by default. */
+  /**
+   * The prefix of all keys in the store, with 1 to 200 characters (default "ownership"). Programs that share
+   * devices must use the same one.
+   */
   readonly prefix?: string;
-  /** This gateway: 1 to 63 letters, digits, dots, underscores and dashes. No other that lives may have it. */
+  /**
+   * This member's id, with 1 to 63 letters, digits, dots, underscores and dashes. No other running member may
+   * have it.
+   */
   readonly id: string;
-  /** Its share beside the others'; above 0, 1,000,000 at most, 1 by default. */
+  /**
+   * This member's share of the devices, relative to the others. It must be above 0 and at most 1,000,000. The
+   * default is 1.
+   */
   readonly weight?: number;
-  /** After a gateway's death its devices wait for so long, 1,000 to 600,000; 10,000 by default. */
+  /**
+   * How long the devices of a failed member wait for a new owner, from 1,000 to 600,000 ms. The default is
+   * 10,000.
+   */
   readonly leaseMs?: number;
   /**
-   * How often the lease is renewed within its time, 2 to 20; 4 by default. More ride out a longer outage of
-   * the store.
+   * How often the lease is renewed within its duration, from 2 to 20 (default 4). More renewals survive a
+   * longer outage of the store.
    */
   readonly renewals?: number;
-  /** Part of the lease's time that clocks may drift apart in, 0.001 to 0.5; 0.05 by default. */
+  /**
+   * The fraction of the lease time by which clocks may drift apart, from 0.001 to 0.5. The default is 0.05.
+   */
   readonly clockShare?: number;
   /**
-   * Lease of this gateway's last run, as onLease told it, where that run has ended for certain: it is given
-   * back at once, instead of waited for.
+   * The lease of this member's previous run, as reported by onLease. It is revoked at once, so pass it only
+   * if that run has certainly ended.
    */
   readonly formerLease?: number;
-  /** Told of each lease before anything is owned under it. */
+  /** Called with each new lease, before any device is owned under it. */
   readonly onLease?: (lease: number) => void;
-  /** Time between reads of the membership, 20 to 60,000; 500 by default. A fifth during a handover. */
+  /**
+   * Milliseconds between two reads of the membership, from 20 to 60,000 (default 500). During a handover it
+   * is read five times as often.
+   */
   readonly lookMs?: number;
-  /** Devices that are served at the moment; release() gets those that go. */
+  /** Returns the devices that this member currently serves. Those that move away are passed to release(). */
   readonly devices?: () => Iterable<string>;
   /**
-   * Devices that only this gateway can reach, such as those at its ports: no other owns them. 256 at most.
+   * Returns up to 256 devices that only this member can reach, such as those on its serial ports. No other
+   * member will own them.
    */
   readonly local?: () => Iterable<string>;
   /**
-   * Called with devices that are owned no more, as epoch() says already. Resolves when nothing is done for
-   * them any more; others wait for it. After a rejection it is called again.
+   * Called with devices that this member no longer owns. Resolve when all work for them has finished, because
+   * the next owner waits for that. If it rejects, it is called again.
    */
   readonly release?: (devices: readonly string[]) => Promise<void> | void;
 }
 
 export interface OwnershipState {
   readonly status: "joining" | "member" | "closed";
-  /** Members by the last membership adopted. */
+  /** The members, according to the membership that this member last adopted. */
   readonly members: readonly Member[];
   /** False during a handover. */
   readonly isSettled: boolean;
 }
 
 export interface OwnershipEvents {
-  /** A membership is settled: what it gives to this member may be served. */
+  /** A handover has finished, so this member may serve all devices that it owns. */
   readonly settled: { readonly epoch: number; readonly members: readonly Member[] };
   /**
-   * Before a membership is settled: what it gives may be served, unless a member in `waitsFor` may have it.
+   * A handover is in progress. This member may already serve its new devices, except those that a member in
+   * `waitsFor` may still have.
    */
   readonly gained: { readonly epoch: number; readonly waitsFor: readonly string[] };
-  /** Devices went to others. */
+  /** Devices have moved to other members. */
   readonly released: { readonly devices: readonly string[] };
-  /** The lease is over, and nothing is owned; the member joins again. */
+  /** The lease has expired, so this member owns no devices. It joins again automatically. */
   readonly lost: Record<never, never>;
-  /** A failure that is retried: the store's errors, MEMBER_TAKEN, FORMAT_VERSION, release()'s rejection. */
+  /**
+   * A failure occurred and will be retried: an error of the store, MEMBER_TAKEN, FORMAT_VERSION, or a
+   * rejection of release().
+   */
   readonly problem: { readonly error: Error };
 }

@@ -30,7 +30,7 @@ export interface Socket {
 export interface ConnectionOptions {
   /** Actors that the peer may spawn here, and references that it may look up. */
   readonly offer?: object;
-  /** Until a silent peer counts as gone; default 15,000. */
+  /** Milliseconds of silence after which the peer counts as gone. The default is 15,000. */
   readonly silenceMs?: number;
   readonly clock?: ActorClock;
 }
@@ -40,7 +40,9 @@ export interface ActorConnection extends Host, AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** Call it at both ends. Messages have up to 1 MiB. */
+/**
+ * Connects the actors of two machines over a socket. Call it at both ends. A message can have up to 1 MiB.
+ */
 export function connectActors(socket: Socket, options: ConnectionOptions = {}): ActorConnection {
   if (typeof socket?.write !== "function")
     throw argument("connectActors() takes a socket of node:tls or node:net.");

@@ -6,7 +6,7 @@ import { Supervisor } from "./supervisor.ts";
 import type { Parent, Supervision } from "./types.ts";
 
 export interface SystemOptions extends Supervision {
-  /** Default: `console.error`. */
+  /** Called when an actor fails. The default is `console.error`. */
   readonly onFailure?: (error: unknown, actor: string) => void;
   readonly clock?: ActorClock;
 }
@@ -16,7 +16,7 @@ export interface ActorSystem extends Parent, AsyncDisposable {
   stop(): Promise<void>;
 }
 
-/** The root of a tree. */
+/** Creates the root of a supervision tree. */
 export function actorSystem(options: SystemOptions = {}): ActorSystem {
   const runtime = new Runtime(options.clock ?? portableClock(), options.onFailure);
   const stopped = Promise.withResolvers<unknown>();

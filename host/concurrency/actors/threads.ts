@@ -14,7 +14,7 @@ const IDLE_MS = 1000;
 
 export interface ActorThreads extends Host, AsyncDisposable {
   readonly threadCount: number;
-  /** Ends even threads that hang. */
+  /** Terminates the threads, even if they hang. */
   close(): Promise<void>;
 }
 
@@ -25,7 +25,10 @@ interface Member {
   disarmIdle?: () => void;
 }
 
-/** Runs actors that `module` exports. `threads`: up to 64; default: the cores. */
+/**
+ * Creates worker threads for the actors that `module` exports. `threads` can be up to 64, and defaults to the
+ * number of cores.
+ */
 export function actorThreads(
   module: URL | string,
   options: { readonly threads?: number } = {},

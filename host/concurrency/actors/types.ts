@@ -17,11 +17,11 @@ export type AnyHandlers = Record<string, (message?: unknown) => unknown>;
 
 export interface Ref<Handlers = AnyHandlers> {
   readonly name: string;
-  /** Resolves at its end, with the failure if there was one. */
+  /** Resolves when the actor has stopped, with its failure if there was one. */
   readonly stopped: Promise<unknown>;
-  /** False if refused. */
+  /** Sends a message without waiting. Returns false if the message was refused. */
   tell<Name extends keyof Handlers>(name: Name, ...message: Sent<Handlers[Name]>): boolean;
-  /** Waits for room. */
+  /** Sends a message, and waits if the mailbox is full. */
   send<Name extends keyof Handlers>(name: Name, ...message: Awaiting<Handlers[Name]>): Promise<void>;
   ask<Name extends keyof Handlers>(
     name: Name,
@@ -32,23 +32,26 @@ export interface Ref<Handlers = AnyHandlers> {
 
 export interface Supervision {
   readonly strategy?: "one-for-one" | "one-for-all" | "rest-for-one";
-  /** Default 3, within 5,000 ms (at least 1,000). */
+  /**
+   * How many restarts are allowed within `withinMs` (default 3). That time defaults to 5,000 ms, and must be
+   * at least 1,000.
+   */
   readonly restartsMax?: number;
   readonly withinMs?: number;
-  /** Pause before a restart. */
+  /** The pause before a restart, in milliseconds. */
   readonly delayMs?: number;
 }
 
 export interface SpawnOptions {
   readonly name?: string;
-  /** Default 1,024. */
+  /** The maximum number of waiting messages. The default is 1,024. */
   readonly mailboxMax?: number;
   readonly whenFull?: "refuse" | "drop-oldest";
-  /** With false, a failure ends it. */
+  /** Set this to false to stop the actor after a failure, instead of restarting it. */
   readonly restart?: boolean;
-  /** For each step of stopping; default 5,000. */
+  /** The time limit for each step of stopping. The default is 5,000 ms. */
   readonly stopMs?: number;
-  /** Threads, or a connection. */
+  /** The threads or the connection on which the actor runs. */
   readonly on?: Host;
 }
 
@@ -57,7 +60,7 @@ type Start<Args> = undefined extends Args
   : [args: Args, options?: SpawnOptions];
 
 export interface Parent {
-  /** `spawn(actor, args, options)` */
+  /** Starts a child actor: `spawn(actor, args, options)`. */
   spawn<Handlers, Args = undefined>(
     actor: Actor<Handlers, Args>,
     ...start: Start<NoInfer<Args>>
@@ -66,7 +69,7 @@ export interface Parent {
 
 export interface Context extends Parent {
   readonly self: Ref;
-  /** Aborts at a restart or stop. */
+  /** Aborts when the actor restarts or stops. */
   readonly signal: AbortSignal;
   supervise(supervision: Supervision): void;
   after(delayMs: number, call: () => unknown): () => void;

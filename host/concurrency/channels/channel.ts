@@ -13,33 +13,36 @@ export type Case<Result> = Operation & { readonly result?: [Result] };
 
 export interface Channel<Value> extends AsyncIterable<Value> {
   readonly capacity: number;
-  /** Values in the buffer. */
+  /** The number of values in the buffer. */
   readonly length: number;
   send(value: Value, options?: WaitOptions): Promise<void>;
   receive(options?: WaitOptions): Promise<Value | undefined>;
-  /** False if it would wait. */
+  /** Sends a value if that is possible without waiting. Otherwise it returns false. */
   trySend(value: Value): boolean;
-  /** Undefined also if it would wait. */
+  /**
+   * Receives a value without waiting. Returns undefined if none is ready, or if the channel is closed and
+   * empty.
+   */
   tryReceive(): Value | undefined;
   sending(value: Value): Case<undefined>;
   receiving(): Case<Value | undefined>;
-  /** Iterates, with options for each receive. */
+  /** Iterates over the received values. The options apply to each receive. */
   values(options?: WaitOptions): AsyncIterableIterator<Value>;
   close(): void;
 }
 
 export interface SharedChannelOptions {
-  /** Default 0. */
+  /** The number of values that the channel buffers. The default is 0. */
   readonly capacity?: number;
-  /** A value's size when cloned: up to 16,384, default 256. */
+  /** The maximum size of a cloned value, up to 16,384 bytes. The default is 256. */
   readonly bytesMax?: number;
 }
 
 export interface SharedChannels<Values> {
   readonly channels: { readonly [Name in keyof Values]: Channel<Values[Name]> };
-  /** For `attach` in another thread. */
+  /** Pass this to another thread, which opens the channels with `attach`. */
   readonly handle: Handle<SharedChannels<Values>>;
-  /** When the worker ends, withdraws its waits and closes the channels named. */
+  /** When the worker exits, cancels its pending operations and closes the channels that you name. */
   abandonOnExit(worker: ExitingThread, close?: readonly (keyof Values)[]): void;
 }
 
@@ -47,12 +50,15 @@ const KIND = "channels";
 const CAPACITY = { min: 0, max: 2 ** 24 };
 const SENT = Promise.resolve();
 
-/** Within one thread; values are passed as they are. `capacity`: up to 2^24. */
+/** Creates a channel for use within one thread. Values are not copied. `capacity` can be up to 2^24. */
 export function channel<Value>(capacity: number = 0): Channel<Value> {
   return new AnyChannel(new LocalQueues(whole("A channel's capacity", capacity, CAPACITY)));
 }
 
-/** Up to 1,024 channels between threads. `waitersMax`: cases that wait at once; up to 4,096, default 256. */
+/**
+ * Creates up to 1,024 channels between threads. `waitersMax` limits the operations that wait at once, and can
+ * be up to 4,096 (default 256).
+ */
 export function sharedChannels<Values>(
   channels: { readonly [Name in keyof Values]: SharedChannelOptions },
   options: { readonly waitersMax?: number } = {},
@@ -76,7 +82,7 @@ export function sharedChannels<Values>(
   return attach(handle);
 }
 
-/** Opens what another thread created. */
+/** Opens the channels that another thread created. */
 export function attach<Values>(handle: Handle<SharedChannels<Values>>): SharedChannels<Values> {
   const region = new Region<Layout>(KIND, handle);
   const group = new Group(region);

@@ -15,7 +15,7 @@ type Selected<Given extends Cases, Otherwise> =
   | { readonly name: Otherwise; readonly value: undefined };
 type Named = Operation & { readonly name: string };
 
-/** Waits for one case, and gives its `name` and `value`. */
+/** Waits until one case is ready, performs it, and returns its `name` and `value`. */
 export async function select<Given extends Cases>(
   cases: Given,
   options?: WaitOptions,
@@ -27,7 +27,7 @@ export async function select<Given extends Cases>(
   return selected(operations, chosen, "timeout") as Selected<Given, "timeout">;
 }
 
-/** A select with a default: it never waits. */
+/** Performs a case that is ready, and never waits, like a select with a default case in Go. */
 export function trySelect<Given extends Cases>(cases: Given): Selected<Given, "default"> {
   const operations = shuffled(cases, "default");
   return selected(operations, new Choice(operations).poll(), "default") as Selected<Given, "default">;

@@ -8,25 +8,25 @@ import { pack, readPacked, roomFor, unpack, writePacked } from "./packed.ts";
 import { createRegion, Region, TURN_MS } from "./region.ts";
 
 declare const VALUE: unique symbol;
-/** Read and written through a transaction. */
+/** A shared variable, which you read and write through a transaction. */
 export type Variable<Value> = { readonly [VALUE]: (value: Value) => Value };
 
 export interface Transaction {
   get<Value>(variable: Variable<Value>): Value;
   set<Value>(variable: Variable<Value>, value: NoInfer<Value>): void;
-  /** Drops the writes, and runs again when something that was read has changed. */
+  /** Discards the transaction's writes, and runs it again when a value that it has read changes. */
   retry(): never;
-  /** `first`; or if that retries, `second` without the writes of `first`. */
+  /** Runs `first`. If that calls retry(), it discards the writes of `first` and runs `second`. */
   orElse<First, Second>(first: () => First, second: () => Second): First | Second;
 }
 
 export interface SharedVariables<Shape> {
   readonly variables: Variables<Shape>;
-  /** For `attach` in another thread. */
+  /** Pass this to another thread, which opens the variables with `attach`. */
   readonly handle: Handle<SharedVariables<Shape>>;
-  /** Rejects with what the body throws, or TIMED_OUT; nothing is written then. */
+  /** Runs `body` as a transaction. If it rejects, with the body's error or TIMED_OUT, nothing is written. */
   atomically<Result>(body: (tx: Transaction) => Result, options?: WaitOptions): Promise<Result>;
-  /** The same, but `retry` blocks the thread. */
+  /** Works like `atomically`, but `retry` blocks the thread. */
   atomicallySync<Result>(
     body: (tx: Transaction) => Result,
     options?: { readonly timeoutMs?: number },
@@ -63,8 +63,8 @@ const WRITES_MAX = 8192;
 const UNCHANGED = "What the transaction waits for did not happen";
 
 /**
- * A variable for each number, boolean or `cloned` value, also within arrays. `turnMs`: 1 to 60,000, default
- * 100.
+ * Creates a shared variable for each number, boolean or `cloned` value, also inside arrays. `turnMs` can be
+ * from 1 to 60,000 (default 100).
  */
 export function sharedVariables<Shape extends Record<string, Initial | readonly Initial[]>>(
   initial: Shape,
@@ -91,12 +91,15 @@ export function sharedVariables<Shape extends Record<string, Initial | readonly 
   return shared;
 }
 
-/** Text, objects and other plain data, copied at each `get` and `set`. `bytesMax`: up to 16,384. */
+/**
+ * Declares a variable for a string, an object or other plain data, which is copied at each `get` and `set`.
+ * `bytesMax` can be up to 16,384.
+ */
 export function cloned<Value>(initial: Value, bytesMax: number = 256): Cloned<Value> {
   return { initial, bytesMax };
 }
 
-/** Opens what another thread created. */
+/** Opens the variables that another thread created. */
 export function attach<Shape>(handle: Handle<SharedVariables<Shape>>): SharedVariables<Shape> {
   const region = new Region<Layout>(KIND, handle);
   const { engine } = region;

@@ -16,7 +16,7 @@ const THREADS_MAX = 64;
 const STREAK_MAX = 64;
 const NO_OPTIONS: RunOptions = {};
 
-/** Runs the functions that `module`, a URL or path, exports. */
+/** Creates a pool of threads that run the functions which `module`, a URL or a path, exports. */
 export function taskPool<Module = Record<string, (input: unknown) => unknown>>(
   module: URL | string,
   options: PoolOptions = {},

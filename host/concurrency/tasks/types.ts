@@ -2,7 +2,7 @@
 import type { WaitOptions } from "../waiting.ts";
 
 export interface ForkOptions {
-  /** Runs again when its thread dies, three times in all. */
+  /** Whether the task may run again if its thread dies. It runs at most three times. */
   readonly idempotent?: boolean;
   /** Buffers of the input that are moved, not copied. */
   readonly transfer?: readonly ArrayBuffer[];
@@ -13,32 +13,32 @@ export interface RunOptions extends ForkOptions, WaitOptions {
   readonly onProgress?: (progress: number) => void;
 }
 
-/** A task's second argument. */
+/** The context that a task receives as its second argument. */
 export interface Task<Shared = unknown> {
   readonly shared: Shared;
   readonly isCancelled: boolean;
-  /** Queues another export of the module; await it to join. */
+  /** Queues another function of the module as a subtask. Await the result to join it. */
   fork<Input, Output>(
     task: (input: Input, task: Task<Shared>) => Output,
     input: NoInfer<Input>,
     options?: ForkOptions,
   ): Promise<Awaited<Output>>;
-  /** The newest value reaches `onProgress`. */
+  /** Reports progress. The caller's `onProgress` receives the newest value. */
   progress(value: number): void;
-  /** Moves a buffer of the result. */
+  /** Marks a buffer of the result to be moved, and not copied. */
   transfer(buffer: ArrayBuffer): void;
 }
 
 export interface PoolOptions {
-  /** Up to 64; default: the cores. */
+  /** The number of threads, up to 64. The default is the number of cores. */
   readonly threads?: number;
-  /** Cloned to each thread, as `task.shared`. */
+  /** A value that is cloned to each thread, where tasks read it as `task.shared`. */
   readonly shared?: unknown;
-  /** Unfinished runs; more get QUEUE_FULL. Default 100,000. */
+  /** The maximum number of unfinished runs (default 100,000). Further runs fail with QUEUE_FULL. */
   readonly pendingMax?: number;
-  /** Default 1,000. */
+  /** How long an idle thread waits for work before it ends. The default is 1,000 ms. */
   readonly idleMs?: number;
-  /** Default 5,000. */
+  /** How long a cancelled task may keep running before its thread is terminated. The default is 5,000 ms. */
   readonly graceMs?: number;
 }
 
@@ -52,6 +52,6 @@ export interface TaskPool<Module> extends AsyncDisposable {
     input: InputOf<Module[Name]>,
     options?: RunOptions,
   ): Promise<OutputOf<Module[Name]>>;
-  /** Ends the threads; unfinished runs get SHARED_CLOSED. */
+  /** Terminates the threads. Unfinished runs reject with SHARED_CLOSED. */
   close(): Promise<void>;
 }

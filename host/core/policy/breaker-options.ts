@@ -5,55 +5,66 @@ import { COMMON, checkOptions, type Kinds } from "./options.ts";
 import { argument, type CommonOptions, milli, type PolicySeams, whole } from "./policy.ts";
 
 export const OUTCOMES = { success: 0, failure: 1, cancelled: 2, ignored: 3, timeout: 4 } as const;
-/** Cancelled and ignored calls give their permit back and count as nothing; a timeout is a failure. */
+/**
+ * How a call ended. Cancelled and ignored calls return their permit and are not counted. A timeout counts as
+ * a failure.
+ */
 export type Outcome = keyof typeof OUTCOMES;
 
 export interface CircuitBreakerOptions extends CommonOptions, AnswerOptions {
-  /** How long it stays open before it lets probes through, 0 to 2^32 - 1. Default 10,000. */
+  /** How long the breaker stays open before it allows probes, from 0 to 2^32 - 1 ms. Default 10,000. */
   readonly openMs?: number;
   /**
-   * Half-open for so long without a verdict, it opens again: probes that never answer do not block it. 1 to
-   * 2^32 - 1, default 60,000.
+   * How long the breaker stays half-open without a result before it opens again, so that a hung probe cannot
+   * block it. From 1 to 2^32 - 1 ms, default 60,000.
    */
   readonly halfOpenMs?: number;
-  /** Opens after so many failures in a row, at most 65,535. Default 5 when no rate is given, else off. */
+  /**
+   * The breaker opens after this many failures in a row, at most 65,535. The default is 5 if you give no
+   * rate, and otherwise off.
+   */
   readonly consecutiveFailures?: number;
-  /** Opens when this share (0.001 to 1) of the window failed. */
+  /** The breaker opens when this fraction (0.001 to 1) of the calls in the window has failed. */
   readonly failureRate?: number;
-  /** Opens when this share (0.001 to 1) of the window took slowCallMs or longer. */
+  /**
+   * The breaker opens when this fraction (0.001 to 1) of the calls in the window took slowCallMs or longer.
+   */
   readonly slowCallRate?: number;
-  /** What is slow, above 0, up to 4,294,967. */
+  /** The duration from which a call counts as slow, above 0 and up to 4,294,967 ms. */
   readonly slowCallMs?: number;
-  /** The window of rates: the last calls, 1 to 256. Default 100 when windowMs is not given. */
+  /**
+   * Measures rates over this many recent calls, from 1 to 256. The default is 100 unless you give windowMs.
+   */
   readonly windowCalls?: number;
-  /** The window of rates: a span of time, in tenths of which it is forgotten; up to 4,294,967. */
+  /** Measures rates over this time, up to 4,294,967 ms. The window moves in steps of a tenth. */
   readonly windowMs?: number;
-  /** Rates are judged from so many calls in the window on. Default 10, at most windowCalls. */
+  /**
+   * The window must hold this many calls before a rate can open the breaker. Default 10, at most windowCalls.
+   */
   readonly callsMin?: number;
-  /** Calls let through at once while half-open, at most 65,535. Default 1. */
+  /** How many calls may run at once while the breaker is half-open, at most 65,535. Default 1. */
   readonly probes?: number;
-  /** Successful probes that close it, at most 65,535. Default 1. */
+  /** How many successful probes close the breaker, at most 65,535. Default 1. */
   readonly successesToClose?: number;
   /**
-   * While a probe is out, other calls of execute() wait for what becomes of it instead of being refused,
-   * 10,000 at most; they then go on or are refused. Default false. executeSync() never waits.
+   * Whether up to 10,000 other calls of execute() wait for the result of a running probe, instead of being
+   * refused at once. Default false. executeSync() never waits.
    */
   readonly waitForProbe?: boolean;
   /**
-   * Adaptive threshold: refuses calls at random, the more the fewer are accepted (client-side throttling of
-   * "Site Reliability Engineering", ch. 21). A call counts when it has ended: a success as accepted, a
-   * failure or timeout as not. k: how many times what is accepted may be asked, 1 to 100, default 2;
-   * windowMs: default 120,000.
+   * Refuses calls at random, more often as fewer calls succeed (the client-side throttling of "Site
+   * Reliability Engineering", ch. 21). Throttling begins when there are `k` times as many calls as successes;
+   * `k` is from 1 to 100, default 2. Calls are counted when they end, over `windowMs`, default 120,000.
    */
   readonly throttle?: { readonly k?: number; readonly windowMs?: number };
   /**
-   * Which errors count as failures; the others are ignored. Default all but refusals of policies inside, for
-   * which no call was made.
+   * Selects the errors that count as failures, and the others are ignored. By default all count, except
+   * refusals by inner policies, which made no call.
    */
   readonly isFailure?: (error: unknown) => boolean;
   /**
-   * What an error counts as, in place of isFailure: an error of the caller's making may show that the other
-   * side is well.
+   * Returns the outcome for an error, in place of isFailure. For example, an error that the caller caused can
+   * count as a success, because the service did respond.
    */
   readonly classify?: (error: unknown) => Outcome;
 }

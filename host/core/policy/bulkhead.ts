@@ -34,44 +34,59 @@ const ALGORITHMS = { aimd: 0, vegas: 1, gradient: 2 } as const;
 
 export interface AdaptiveConcurrency {
   /**
-   * `gradient` and `vegas` go by how long calls take beside what they take at best, `aimd` by drops and
-   * `slowMs`. Default `gradient`.
+   * How the limit is adapted. `gradient` (the default) and `vegas` compare the latency with the best observed
+   * latency. `aimd` reacts to dropped calls and to `slowMs`.
    */
   readonly algorithm?: keyof typeof ALGORITHMS;
-  /** Default 1 and 1,000; 100,000 at most. */
+  /** The lowest and highest limit. The defaults are 1 and 1,000, and the maximum is 100,000. */
   readonly min?: number;
   readonly max?: number;
-  /** How often the limit may change. Default 1,000. */
+  /** The time between two changes of the limit. Default 1,000. */
   readonly windowMs?: number;
   /**
-   * How often what calls take at best is measured anew, during which the limit is `min`. Default 60,000; 0
-   * never.
+   * How often the best latency is measured again. The limit drops to `min` during that measurement. Default
+   * 60,000; 0 means never.
    */
   readonly measureEveryMs?: number;
-  /** For `gradient`: how many times that is still no congestion, 1 to 10. Default 1.5. */
+  /**
+   * For `gradient`: the multiple of the best latency that does not yet count as congestion, from 1 to 10.
+   * Default 1.5.
+   */
   readonly tolerance?: number;
-  /** For `aimd`: a mean above it lowers the limit. Default: drops alone do. */
+  /** For `aimd`: a mean latency above this lowers the limit. By default only dropped calls lower it. */
   readonly slowMs?: number;
-  /** Which errors say that the other side has too much. Default timeouts, and refusals of policies inside. */
+  /**
+   * Selects the errors that mean that the other side is overloaded. By default these are timeouts and
+   * refusals by inner policies.
+   */
   readonly isDropped?: (error: unknown) => boolean;
 }
 
 export interface BulkheadOptions extends CommonOptions {
-  /** Calls at once, 1 to 100,000; where it begins when it is adaptive. Default 10. */
+  /**
+   * How many calls may run at once, from 1 to 100,000. For an adaptive bulkhead this is the initial limit.
+   * Default 10.
+   */
   readonly limit?: number;
-  /** Calls that may wait, 0 to 65,534. Default 0. */
+  /** How many calls may wait, from 0 to 65,534. Default 0. */
   readonly queue?: number;
-  /** Longest wait in the queue, above 0, up to 4,294,967; then TIMED_OUT. Default: no end. */
+  /**
+   * The longest wait in the queue before a call fails with TIMED_OUT, above 0 and up to 4,294,967 ms. By
+   * default there is no limit.
+   */
   readonly queueMs?: number;
-  /** Share of the limit up to which calls of priority 0 to 3 are let in, above 0 to 1. Default 1 each. */
+  /**
+   * For each priority from 0 to 3, the fraction of the limit up to which its calls are admitted, above 0 and
+   * at most 1. Default 1 for each.
+   */
   readonly shares?: readonly [number, number, number, number];
-  /** A limit that follows how calls fare. */
+  /** Adapts the limit to the calls' latency or errors. */
   readonly adaptive?: AdaptiveConcurrency;
 }
 
 export interface BulkheadEvents {
   readonly refused: { readonly priority: number };
-  /** A waiting call lost its place to a more important one. */
+  /** A waiting call was dropped in favour of one with a higher priority. */
   readonly shed: { readonly priority: number };
   readonly limitChange: { readonly from: number; readonly to: number };
 }
@@ -85,11 +100,11 @@ export interface BulkheadState {
 export interface Bulkhead extends Policy, Observable<BulkheadEvents> {
   readonly state: BulkheadState;
   /**
-   * 0 when a call may be made now, to be given back with release(); else the negative of a code's number.
-   * Never waits, allocates nothing.
+   * Returns 0 if a call may start now, and you must then call release(). Otherwise it returns a negative
+   * error number. It never waits or allocates.
    */
   tryAcquire(priority?: number): number;
-  /** Gives back what tryAcquire granted. 0, or the negative of a code's number when nothing is out. */
+  /** Returns a permit from tryAcquire. The result is 0, or a negative error number if no permit is held. */
   release(): number;
 }
 

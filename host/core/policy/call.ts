@@ -6,20 +6,23 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { contextOfNow, within } from "./context.ts";
 
-/** What work is told about its call. */
+/** The context that your function receives for each call. */
 export interface Call {
-  /** 1 for the first attempt. */
+  /** The number of this attempt, starting at 1. */
   readonly attempt: number;
-  /** Aborted when the caller gives up, or a policy around the work does. Work that heeds it ends early. */
+  /** Aborts when the caller or a surrounding policy gives up. Pass it on, so that your work ends early. */
   readonly signal: AbortSignal;
 }
 
 export type Work<T> = (call: Call) => T;
 
 export interface ExecuteOptions {
-  /** Aborting rejects with its reason; to stop work that is under way, the work must heed its own signal. */
+  /**
+   * Aborting it rejects the call with its reason. Running work stops only if it observes the signal that it
+   * was given.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** For bulkheads: 0 (first) to 3. Default 0. */
+  /** The priority in a bulkhead, from 0 (served first) to 3. Default 0. */
   readonly priority?: number;
 }
 

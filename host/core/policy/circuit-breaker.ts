@@ -55,27 +55,27 @@ export interface BreakerEvents {
 
 export interface CircuitBreaker extends SyncPolicy, Observable<BreakerEvents> {
   /**
-   * A permit above 0, to give back once with `report`, or the negative of a code's number. Allocates nothing,
-   * never throws.
+   * Returns a permit above 0, which you must pass to `report` once, or a negative error number. It never
+   * allocates or throws.
    */
   tryAcquire(): number;
   /**
-   * Gives a permit back; tookMs: how long the call took, for slow calls. 0, or the negative of a code's
-   * number: no such permit is out.
+   * Returns a permit and records the call's outcome. `tookMs` is the call's duration, for detecting slow
+   * calls. The result is 0, or a negative error number for an unknown permit.
    */
   report(permit: number, outcome: Outcome, tookMs?: number): number;
   readonly state: BreakerState;
   /** Milliseconds until an open breaker lets a probe through; Infinity when it was forced open. */
   readonly waitMs: number;
-  /** Lets nothing through until reset() or another of these. */
+  /** Refuses all calls until you call reset(), disable() or open(). */
   forceOpen(): void;
-  /** Lets everything through and only counts. */
+  /** Allows all calls, and only counts them. */
   disable(): void;
-  /** Opens for openMs. */
+  /** Opens the breaker for openMs. */
   open(): void;
-  /** Closed, as if nothing had been. */
+  /** Closes the breaker and clears its history. */
   reset(): void;
-  /** Handle of its struct in the core. */
+  /** The handle of the breaker's state in the WebAssembly core. */
   readonly handle: number;
 }
 

@@ -3,8 +3,8 @@ import type { CommonOptions, PolicyMeter } from "./policy.ts";
 
 export interface Observable<Events> {
   /**
-   * Calls for every such event until it is disposed of. What a listener throws becomes an unhandled rejection
-   * and changes no decision.
+   * Adds a listener, and returns the function that removes it. An exception in a listener becomes an
+   * unhandled rejection, and does not affect the policy.
    */
   on<Name extends keyof Events>(event: Name, listener: (detail: Events[Name]) => void): Disposable;
 }

@@ -9,9 +9,9 @@ import { retryAfterOf } from "./retry-after.ts";
 
 export interface AnswerOptions {
   /**
-   * Which answers are failures: the call then fails with ANSWER_FAILED, whose `cause` is the answer, for this
-   * policy and all around it. A Retry-After of its headers is heeded. `failWhen: (response: Response) =>
-   * response.status >= 500`.
+   * Selects the results that count as failures, as in `failWhen: (response: Response) => response.status >=
+   * 500`. Such a call fails with ANSWER_FAILED, whose `cause` is the result, for this policy and all outer
+   * ones. A Retry-After header of the result is honoured.
    */
   failWhen?(answer: unknown): boolean;
 }

@@ -22,8 +22,8 @@ import {
 } from "./policy.ts";
 
 /**
- * One thing to fall back on: a value, a function that gets the error (plain or async), or the last good value
- * if it is not older than so many milliseconds.
+ * One fallback: a value, a plain or async function that receives the error, or the last good result if it is
+ * recent enough.
  */
 export type FallbackStep =
   | { readonly value: unknown }
@@ -32,17 +32,20 @@ export type FallbackStep =
 
 export type FallbackOptions = CommonOptions &
   AnswerOptions & {
-    /** Which errors are worth a fallback. Default all; an abort by the caller never is. */
+    /**
+     * Selects the errors for which the fallback is used. By default it is used for all, but never when the
+     * caller aborts.
+     */
     readonly fallbackIf?: (error: unknown) => boolean;
     /**
-     * When nothing has a value, it throws the last error as it is, such as a failing `call`'s own, not as the
-     * cause of NO_FALLBACK. Default false.
+     * If no fallback has a value, throws the last error itself, and not NO_FALLBACK with that error as its
+     * cause. Default false.
      */
     readonly rethrow?: boolean;
   } & (
     | FallbackStep
     | {
-        /** In this order, until one has a value; a function that throws has none. */
+        /** The fallbacks, which are tried in order until one has a value. A function that throws has none. */
         readonly chain: readonly FallbackStep[];
       }
   );
@@ -53,11 +56,11 @@ export interface FallbackEvents {
 }
 
 export interface FallbackState {
-  /** Whether there is a last good value that may stand in now. */
+  /** Whether a last good result exists that is recent enough to be used. */
   readonly hasLastGood: boolean;
 }
 
-/** What a fallback of these options may answer with; a last good value is the work's own. */
+/** The type that a fallback with these options can return in place of the call's own result. */
 export type InsteadBy<Options> = Options extends { readonly chain: readonly (infer Step)[] }
   ? InsteadOfStep<Step>
   : InsteadOfStep<Options>;

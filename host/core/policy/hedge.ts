@@ -24,18 +24,21 @@ import { createRetryBudget, type RetryBudget, type RetryBudgetOptions } from "./
 import { type PolicyTimers, timersOf } from "./timers.ts";
 
 export interface HedgeOptions extends CommonOptions, AnswerOptions {
-  /** Another call is made when there is no answer for so long, above 0. One of `delayMs` and `adaptive`. */
+  /**
+   * Starts another call after this many milliseconds (above 0) without a result. Give either `delayMs` or
+   * `adaptive`.
+   */
   readonly delayMs?: number;
   /**
-   * Late is what takes longer than this share of the calls (default 0.95), within minMs (default 1) and
-   * maxMs, which also counts until 16 calls were seen.
+   * Sets the delay to a quantile of the observed latency (default 0.95), between minMs (default 1) and maxMs.
+   * The delay is maxMs until 16 calls have been seen.
    */
   readonly adaptive?: AdaptiveHedge;
-  /** Calls at once at most, the first included, 2 to 10. Default 2. */
+  /** The maximum number of concurrent calls, including the first, from 2 to 10. Default 2. */
   readonly attempts?: number;
   /**
-   * Hedges for each call: { share: 0.1, perSecond: 1 } by default. Over it, the calls under way are waited
-   * for.
+   * Limits the extra calls. The default is { share: 0.1, perSecond: 1 }. When it is used up, the policy only
+   * waits for the running calls.
    */
   readonly budget?: RetryBudget | RetryBudgetOptions | false;
 }
@@ -47,14 +50,14 @@ interface AdaptiveHedge {
 }
 
 export interface HedgeEvents {
-  /** Another call is made. */
+  /** An extra call has started. */
   readonly hedge: { readonly attempt: number };
   /** Which attempt answered first. */
   readonly success: { readonly attempt: number; readonly tookMs: number };
 }
 
 export interface HedgeState {
-  /** For a call that begins now. */
+  /** The delay that a call would get if it began now. */
   readonly delayMs: number;
   readonly budgetLeft: number;
 }

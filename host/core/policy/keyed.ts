@@ -8,7 +8,7 @@ import { argument, whole } from "./policy.ts";
 const KEYS_MAX = 1024;
 
 export interface KeyedOptions {
-  /** 1 to 1,000,000. Default 1,024. */
+  /** The maximum number of keys, from 1 to 1,000,000. Default 1,024. */
   readonly keysMax?: number;
 }
 
@@ -32,7 +32,7 @@ export class Keyed<P> implements Iterable<readonly [string, P]> {
     return this.#policies.size;
   }
 
-  /** The key's own, made when it is new. */
+  /** Returns the key's policy, and creates it if the key is new. */
   of(key: string): P {
     const known = this.#policies.get(key);
     if (known !== undefined) this.#policies.delete(key);
@@ -45,12 +45,12 @@ export class Keyed<P> implements Iterable<readonly [string, P]> {
     return policy;
   }
 
-  /** The key's own if it has one; no use of it. */
+  /** Returns the key's policy if it has one. This does not count as a use of the key. */
   peek(key: string): P | undefined {
     return this.#policies.get(key);
   }
 
-  /** Forgets a key's; false when it had none. */
+  /** Removes the key's policy. Returns false if it had none. */
   delete(key: string): boolean {
     return this.#policies.delete(key);
   }
@@ -59,7 +59,7 @@ export class Keyed<P> implements Iterable<readonly [string, P]> {
     this.#policies.clear();
   }
 
-  /** Keys and policies, longest unused first. */
+  /** Yields the keys and their policies, least recently used first. */
   [Symbol.iterator](): Iterator<readonly [string, P]> {
     return this.#policies.entries();
   }

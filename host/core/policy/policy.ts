@@ -15,12 +15,12 @@ export interface Turn {
   readonly endedMs: number | undefined;
 }
 
-/** The part of the Clock seam that policies use. */
+/** The part of the Clock interface that policies use. */
 export interface PolicyClock {
   monotonicMs(): number;
-  /** The time itself, of a clock whose monotonicMs() is the time of the turn's begin. */
+  /** Returns the exact time, for a clock whose monotonicMs() is cached for each turn of the event loop. */
   exactMs?(): number;
-  /** The turn that such a clock is in. */
+  /** Returns the current turn of such a clock. */
   turn?(): Turn;
   alarm(delayMs: number, call: () => void, options?: { readonly background?: boolean }): () => void;
 }
@@ -30,13 +30,13 @@ export function exactMs(clock: PolicyClock): number {
   return clock.exactMs === undefined ? clock.monotonicMs() : clock.exactMs();
 }
 
-/** The part of the Random seam that policies use. */
+/** The part of the Random interface that policies use. */
 export interface PolicyRandom {
   /** Uniform in [0, 2^32). */
   u32(): number;
 }
 
-/** The part of the Meter seam that policies use. */
+/** The part of the Meter interface that policies use. */
 export interface PolicyMeter {
   count(name: string, labels?: Readonly<Record<string, string>>, by?: number): void;
 }
@@ -50,9 +50,9 @@ export interface PolicySeams {
   readonly random: PolicyRandom;
 }
 
-/** What every policy can be told. */
+/** The options that every policy takes. */
 export interface CommonOptions {
-  /** Names it in errors and metrics. Default its kind. */
+  /** The policy's name in errors and metrics. The default is its kind. */
   readonly name?: string;
   /** Counts tardigrade_policy_results_total by policy and result. */
   readonly meter?: PolicyMeter;
@@ -61,18 +61,18 @@ export interface CommonOptions {
 export interface Policy extends Disposable {
   readonly name: string;
   /**
-   * Runs the work, plain or async, as the policy allows; always a promise. Rejects with the work's own error,
-   * with the reason of an aborted signal, or with a TardigradeError of a policy's code.
+   * Runs a plain or async function under the policy, and always returns a promise. It rejects with the
+   * function's own error, with the reason of an aborted signal, or with a TardigradeError from the policy.
    */
   execute<T>(work: Work<T>, options?: ExecuteOptions): Promise<Awaited<T>>;
   /**
-   * As execute within a call that is under way: what wrap() and policies of your own build on. Plain work
-   * that need not wait stays plain, and throws.
+   * Works like execute, but inside a call that is already running. Use it to build your own policies. A plain
+   * function that need not wait returns or throws synchronously.
    */
   run<T>(work: Work<T>, call: CallScope): T | Promise<Awaited<T>>;
   /**
-   * Gives up what it holds; calls that wait reject with POLICY_CLOSED, and so do all later ones. Calls under
-   * way go on.
+   * Releases the policy's resources. Waiting and later calls reject with POLICY_CLOSED, and running calls
+   * continue.
    */
   close(): void;
 }
@@ -80,7 +80,8 @@ export interface Policy extends Disposable {
 /** A policy that never waits. */
 export interface SyncPolicy extends Policy {
   /**
-   * Plain work gives its value at once, and throws what execute rejects with; async work gives its promise.
+   * Runs a plain function and returns its value at once, or throws the error with which execute would reject.
+   * For an async function it returns the promise.
    */
   executeSync<T>(work: Work<T>, options?: ExecuteOptions): T;
 }

@@ -39,28 +39,29 @@ const KINDS = {
 export type RateAlgorithm = keyof typeof KINDS;
 
 export interface RateLimitOptions extends CommonOptions {
-  /** Calls let through each period, 1 to 2^32 - 1; 65,536 at most with a sliding log. */
+  /** The number of calls allowed in each period, from 1 to 2^32 - 1. A sliding log allows at most 65,536. */
   readonly limit: number;
-  /** 0.001 to 4,294,967 (71 minutes). Default 1,000. */
+  /** The length of a period, from 0.001 to 4,294,967 ms (71 minutes). Default 1,000. */
   readonly periodMs?: number;
   /**
-   * Calls that may come at once after a quiet time: of token bucket, GCRA and leaky bucket. Default `limit`.
+   * How many calls may be made at once after an idle time. It applies to the token bucket, GCRA and the leaky
+   * bucket. Default `limit`.
    */
   readonly burst?: number;
   /**
-   * `token-bucket` by default. `gcra` and `leaky-bucket` are one algorithm, which decides as the token bucket
-   * does and can also reserve(); `fixed-window` lets twice the limit through around a boundary;
-   * `sliding-counter` estimates, `sliding-log` is exact over any period.
+   * The default is `token-bucket`. `gcra` and `leaky-bucket` make the same decisions, and also support
+   * reserve(). `fixed-window` can allow twice the limit around the boundary of two windows. `sliding-counter`
+   * estimates the count in any period, and `sliding-log` is exact.
    */
   readonly algorithm?: RateAlgorithm;
   /**
-   * For `gcra` and `leaky-bucket`: execute() waits up to so long for its turn instead of failing, and calls
-   * leave one after another at the rate. Then plain work is waited for too, and there is no executeSync().
+   * For `gcra` and `leaky-bucket`: execute() waits up to this long for its turn instead of failing, and calls
+   * start at even intervals. Such a policy has no executeSync().
    */
   readonly maxWaitMs?: number;
 }
 
-/** For calls that wait for their turn. */
+/** The options of a rate limit whose calls wait for their turn. */
 export interface QueuedRateLimitOptions extends RateLimitOptions {
   readonly maxWaitMs: number;
 }
@@ -85,14 +86,14 @@ const OPTIONS: Kinds<RateLimitOptions> = {
   ...COMMON,
 };
 
-/** What the headers RateLimit-Limit, -Remaining, -Reset and Retry-After want to know. */
+/** The values for the headers RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset and Retry-After. */
 export interface RateState {
   readonly limit: number;
-  /** Calls that could be made at once now. */
+  /** The number of calls that could be made right now. */
   readonly remaining: number;
-  /** Until it is as if nothing had been taken. */
+  /** Milliseconds until the full limit is available again. */
   readonly resetMs: number;
-  /** Until the next call could be made; 0 when now. */
+  /** Milliseconds until the next call is allowed, or 0 if it is allowed now. */
   readonly retryAfterMs: number;
 }
 
@@ -104,24 +105,23 @@ export interface RateLimit extends SyncPolicy, Observable<RateLimitEvents> {
   readonly algorithm: RateAlgorithm;
   readonly state: RateState;
   /**
-   * 0 when `tokens` (default 1) were taken, else the negative of a code's number. Allocates nothing, never
-   * throws.
+   * Takes `tokens` (default 1). Returns 0 on success, and otherwise a negative error number. It never
+   * allocates or throws.
    */
   tryAcquire(tokens?: number): number;
   /**
-   * For `gcra` and `leaky-bucket`: takes a place in the queue and says how many milliseconds to wait for it,
-   * so that what comes in bursts leaves evenly; the negative of a code's number when the queue is full.
-   * ARGUMENT for other algorithms.
+   * Reserves a place in the queue, and returns how many milliseconds to wait for it. Returns a negative error
+   * number if the queue is full, or that of ARGUMENT unless the algorithm is `gcra` or `leaky-bucket`.
    */
   reserve(tokens?: number): number;
   /**
-   * Milliseconds until `tokens` could be taken if nobody else took any; Infinity for more than it can ever
-   * give at once.
+   * Returns the milliseconds until `tokens` are available if nobody else takes any. Returns Infinity if that
+   * many are never available at once.
    */
   waitMs(tokens?: number): number;
 }
 
-/** Over a queue, execute() may wait. */
+/** A rate limit with a queue, whose execute() may wait. */
 export type QueuedRateLimit = Omit<RateLimit, "executeSync">;
 
 const OF_QUEUES = KINDS.gcra;

@@ -10,20 +10,20 @@ import { COMMON, checkOptions, type Kinds } from "./options.ts";
 import { milli, type PolicyClock, whole } from "./policy.ts";
 
 export interface RetryBudgetOptions {
-  /** Retries for each call, 0 to 10. Default 0.2. */
+  /** The number of retries allowed for each call, from 0 to 10. Default 0.2. */
   readonly share?: number;
-  /** Retries a second besides, 0 to 1,000,000. Default 10. */
+  /** Additional retries allowed each second, from 0 to 1,000,000. Default 10. */
   readonly perSecond?: number;
-  /** What is looked back on, up to 4,294,967. Default 10,000. */
+  /** The time over which calls and retries are counted, up to 4,294,967 ms. Default 10,000. */
   readonly spanMs?: number;
 }
 
 export interface RetryBudget extends Disposable {
-  /** A call is made; not its retries. */
+  /** Counts a call. Do not call this for retries. */
   call(): void;
-  /** Whether a retry may be made now; then it is counted. */
+  /** Returns whether a retry is allowed now, and counts it if so. */
   tryRetry(): boolean;
-  /** Retries that could be made now. */
+  /** The number of retries that are allowed right now. */
   readonly left: number;
   close(): void;
 }

@@ -31,57 +31,60 @@ const ADAPTIVE_CALLS = 64;
 const ADAPTIVE_CALLS_MIN = 10;
 
 export interface RetryOptions extends CommonOptions, AnswerOptions {
-  /** Attempts in all, the first included, at least 1. Default 5. */
+  /** The total number of attempts, including the first. It must be at least 1. Default 5. */
   readonly attempts?: number;
   /**
-   * How waits grow: base, 2 base, 4 base (`exponential`, default), base (`constant`), base, 2 base, 3 base
-   * (`linear`), or like Fibonacci's numbers; `none`: the next attempt is made at once.
+   * How the delay grows, in multiples of baseMs: 1, 2, 4 (`exponential`, the default), always 1 (`constant`),
+   * 1, 2, 3 (`linear`), or as the Fibonacci numbers. With `none`, the next attempt starts at once.
    */
   readonly backoff?: keyof typeof BACKOFFS | "none";
-  /** Wait after the first failure. Default 100. */
+  /** The delay after the first failure. Default 100. */
   readonly baseMs?: number;
-  /** Longest wait, at most 4,294,967. Default 30,000. */
+  /** The longest delay, at most 4,294,967 ms. Default 30,000. */
   readonly capMs?: number;
   /**
-   * Default `full`. `decorrelated` takes the place of a backoff: between the base and three times the wait
-   * before.
+   * How delays are randomised. Default `full`. `decorrelated` replaces the backoff, and picks each delay
+   * between baseMs and three times the previous delay.
    */
   readonly jitter?: keyof typeof JITTERS;
-  /** Which errors are worth another attempt. Default all; an abort never is, nor what closed policies say. */
+  /**
+   * Selects the errors that are retried. By default all are, except aborts and the errors of closed policies.
+   */
   readonly retryIf?: (error: unknown, attempt: number) => boolean;
   /**
-   * Holds retries to a share of the calls: { share: 0.2, perSecond: 10 } by default, one of your own
-   * (retryBudget()) to share it, false for none. Over it, the failure stands, as cause of RETRY_BUDGET.
+   * Limits retries to a fraction of the calls. The default is { share: 0.2, perSecond: 10 }. Pass a
+   * retryBudget() to share one between policies, or false for no limit. When it is used up, the call fails
+   * with RETRY_BUDGET, whose cause is the last error.
    */
   readonly budget?: RetryBudget | RetryBudgetOptions | false;
   /**
-   * Makes fewer attempts the fewer of the last 64 succeeded: retries help only against faults that pass.
-   * Default false.
+   * Makes fewer attempts when fewer of the last 64 have succeeded, because retries help only against brief
+   * faults. Default false.
    */
   readonly adaptive?: boolean;
   /**
-   * How long an error asks to wait, in milliseconds: at least so long is waited. By default what a
-   * TardigradeError's retryAfterMs says, or a Retry-After header of its `response` or itself.
+   * Returns the minimum delay that an error asks for, in milliseconds. By default this is a TardigradeError's
+   * retryAfterMs, or the Retry-After header of the error or of its `response`.
    */
   readonly retryAfter?: (error: unknown) => number | undefined;
-  /** Longer than this is not waited for an error that asks for it: the failure stands. Default 60,000. */
+  /** If an error asks for a longer delay than this, the call fails without a retry. Default 60,000. */
   readonly retryAfterMaxMs?: number;
   /**
-   * Given up, it throws the last error as it is, not as the cause of RETRIES_EXHAUSTED or RETRY_BUDGET.
-   * Default false.
+   * After the last attempt, throws the last error itself, and not RETRIES_EXHAUSTED or RETRY_BUDGET with that
+   * error as the cause. Default false.
    */
   readonly rethrow?: boolean;
 }
 
 export interface RetryEvents {
-  /** Before a wait. */
+  /** An attempt has failed, and the delay before the next one begins. */
   readonly retry: { readonly attempt: number; readonly delayMs: number; readonly error: unknown };
   readonly success: { readonly attempts: number };
   readonly giveUp: { readonly attempts: number; readonly error: unknown };
 }
 
 export interface RetryState {
-  /** Attempts that are made as things are. */
+  /** The number of attempts that a call would get now. */
   readonly attempts: number;
   /** Retries that the budget has left; Infinity without one. */
   readonly budgetLeft: number;
@@ -90,9 +93,9 @@ export interface RetryState {
 export interface Retry extends Policy, Observable<RetryEvents> {
   readonly state: RetryState;
   /**
-   * The synchronous form, for loops of your own: milliseconds to wait after `failures` failed attempts (1 at
-   * first) and after `lastMs`, the wait before, or the negative of a code's number: RETRIES_EXHAUSTED or
-   * RETRY_BUDGET. Allocates nothing.
+   * Returns the delay before the next attempt in milliseconds, for use in your own loop. `failures` counts
+   * the failed attempts from 1, and `lastMs` is the previous delay. A negative result is the error number of
+   * RETRIES_EXHAUSTED or RETRY_BUDGET. It never allocates.
    */
   nextDelay(failures: number, lastMs?: number): number;
 }

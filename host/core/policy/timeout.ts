@@ -23,30 +23,30 @@ import { type PolicyTimers, timersOf } from "./timers.ts";
 export const TIMEOUT_MS_MAX = SPAN_MS_MAX;
 
 export interface AdaptiveTimeout {
-  /** Share of calls that are in time by far, 0.001 to 0.999. Default 0.99. */
+  /** The latency quantile on which the timeout is based, from 0.001 to 0.999. Default 0.99. */
   readonly quantile?: number;
-  /** The timeout is so many times that quantile, 1 to 1,000. Default 2. */
+  /** The timeout is this multiple of that quantile, from 1 to 1,000. Default 2. */
   readonly factor?: number;
-  /** Default 1. */
+  /** The shortest timeout. Default 1. */
   readonly minMs?: number;
-  /** Also the timeout until 16 calls were seen; up to 4,294,967. */
+  /** The longest timeout, up to 4,294,967 ms. It also applies until 16 calls have been seen. */
   readonly maxMs: number;
 }
 
 export interface TimeoutOptions extends CommonOptions {
   /**
-   * Above 0, up to 4,294,967. One of `ms` and `adaptive`. It counts until the work has answered, which
-   * fetch() does when the headers have come: a body that is read within the work is in time too, `async ({
-   * signal }) => (await fetch(url, { signal })).json()`. One that is read later may take as long as it likes,
-   * as a download or a stream of events does; the caller's signal still ends it.
+   * The timeout, above 0 and up to 4,294,967 ms. Give either `ms` or `adaptive`. It ends when your function
+   * returns, and fetch() returns as soon as the headers have arrived. To limit the body too, read it inside
+   * the function: `async ({ signal }) => (await fetch(url, { signal })).json()`. A body that you read later
+   * has no time limit, but the caller's signal still cancels it.
    */
   readonly ms?: number;
-  /** A timeout that follows how long calls take. */
+  /** Adapts the timeout to the observed latency. */
   readonly adaptive?: AdaptiveTimeout;
   /**
-   * `forced` (default) rejects in time, whatever the work does, and aborts its signal; what it gives later is
-   * dropped. `cooperative` aborts the signal and waits for the work to end, so that nothing goes on unseen:
-   * for work that heeds its signal.
+   * `forced` (the default) aborts the signal and rejects on time, and drops a result that comes later.
+   * `cooperative` aborts the signal and waits until the function has ended, so use it only for functions that
+   * observe their signal.
    */
   readonly strategy?: "forced" | "cooperative";
 }
@@ -69,7 +69,7 @@ export interface TimeoutEvents {
 }
 
 export interface TimeoutState {
-  /** For a call that begins now. */
+  /** The timeout that a call would get if it began now. */
   readonly timeoutMs: number;
   readonly underWay: number;
 }
@@ -77,11 +77,11 @@ export interface TimeoutState {
 export interface Timeout extends Policy, Observable<TimeoutEvents> {
   readonly state: TimeoutState;
   /**
-   * The synchronous form: calls `expire` in timeoutMs unless it is stopped. A timer above 0, or the negative
-   * of a code's number. Allocates nothing.
+   * Starts a timer that calls `expire` after timeoutMs, unless you stop it. Returns the timer's id, which is
+   * above 0, or a negative error number. It never allocates.
    */
   start(expire: () => void): number;
-  /** False when it is not running any more. */
+  /** Stops a timer. Returns false if it is no longer running. */
   stop(timer: number): boolean;
 }
 

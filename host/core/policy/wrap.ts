@@ -18,8 +18,9 @@ type InsteadOf<P> = P extends { readonly instead?: infer Phantom }
   : never;
 
 /**
- * Combines policies, the first outermost: wrap(retry, breaker) asks the breaker again at each attempt. It
- * owns none of them, so that one may be part of several: close() closes the combination alone.
+ * Combines policies, with the first as the outermost. For example, wrap(retry, breaker) asks the breaker at
+ * each attempt. A policy can be part of several combinations, so close() does not close the policies
+ * themselves.
  */
 export function wrap<Policies extends readonly SyncPolicy[]>(
   ...policies: Policies

@@ -15,65 +15,80 @@ import {
 
 export interface ReplicaOptions {
   /**
-   * 1 to 255 bytes, and no other replica's. After a restart merge its last `bytes()` first, or take a new
-   * name.
+   * This replica's unique name, with 1 to 255 bytes. After a restart, first merge its last `bytes()`, or use
+   * a new name.
    */
   readonly node: string;
-  /** Whole numbers that rank concurrent writes, the highest first. Default: the wall clock's milliseconds. */
+  /**
+   * Returns a whole number that ranks concurrent writes, where the highest wins. The default is the wall
+   * clock in milliseconds.
+   */
   readonly now?: () => number;
 }
 
 export interface Replica {
-  /** The whole state, to store or send; 16 MiB at most. Replicas that agree have equal bytes. */
+  /**
+   * Returns the whole state, of at most 16 MiB, for storing or sending. Replicas that agree return equal
+   * bytes.
+   */
   bytes(): Uint8Array;
-  /** Takes in another's `bytes()`, in any order and any number of times. Throws ARGUMENT, POOL_FULL. */
+  /**
+   * Merges another replica's `bytes()`. The order and number of merges do not matter. Throws ARGUMENT or
+   * POOL_FULL.
+   */
   merge(bytes: Uint8Array): void;
 }
 
 /** One of several concurrent writes. */
 export interface Sibling<Value> {
   readonly node: string;
-  /** Undefined for a deletion. */
+  /** The written value, or undefined for a deletion. */
   readonly value: Value | undefined;
 }
 
 export interface ReplicatedRegister<Value> extends Replica {
-  /** The last writer's value. */
+  /** Returns the value of the last writer. */
   get(): Value | undefined;
-  /** Replaces all values seen here. Kept as JSON of at most 65,535 bytes. */
+  /** Replaces all values that this replica has seen. The value is stored as JSON of at most 65,535 bytes. */
   set(value: Value): void;
-  /** Concurrent writes that differ, the winner first; empty without. */
+  /**
+   * Returns the concurrent writes that differ, with the winner first. The list is empty if there is no
+   * conflict.
+   */
   conflict(): readonly Sibling<Value>[];
 }
 
 export interface ReplicatedMap<Value> extends Replica {
-  /** The last writer's value. */
+  /** Returns the value that the last writer gave the key. */
   get(key: string): Value | undefined;
-  /** As a register's; a key has at most 255 bytes. */
+  /** Sets a key of at most 255 bytes, in the same way as a register is set. */
   set(key: string, value: Value): void;
-  /** Leaves a tombstone in the state. */
+  /** Deletes a key. This leaves a tombstone in the state. */
   delete(key: string): void;
   /** All keys that have a value. */
   entries(): Map<string, Value>;
-  /** Keys with concurrent writes that differ, the winner first. Writing a key resolves it. */
+  /**
+   * Returns the keys that have differing concurrent writes, with the winner first. Writing a key resolves its
+   * conflict.
+   */
   conflicts(): Map<string, readonly Sibling<Value>[]>;
 }
 
 export interface ReplicatedCounter extends Replica {
-  /** The sum of all nodes. */
+  /** Returns the sum of all nodes' additions. */
   get(): number;
-  /** A whole number, also a negative one. Default 1. */
+  /** Adds a whole number, which may be negative. Default 1. */
   add(amount?: number): void;
 }
 
 export interface ReplicatedSet extends Replica {
-  /** At most 255 bytes. Wins over a concurrent deletion. */
+  /** Adds an element of at most 255 bytes. An addition wins over a concurrent deletion. */
   add(element: string): void;
-  /** Leaves a tombstone in the state. */
+  /** Deletes an element. This leaves a tombstone in the state. */
   delete(element: string): void;
-  /** Whether some addition is not deleted. */
+  /** Returns whether the set contains the element. */
   has(element: string): boolean;
-  /** In the order of their UTF-8. */
+  /** Returns the elements in UTF-8 order. */
   values(): string[];
 }
 

@@ -8,11 +8,14 @@ import { mean, quantile } from "../numbers.ts";
 import type { Model, ModelName, Models } from "./model.ts";
 
 export interface ForecastOptions {
-  /** Steps ahead, 1 to 1,000. */
+  /** How many steps to forecast, from 1 to 1,000. */
   readonly horizon: number;
-  /** Steps after which it repeats, such as 24 for hours; none by default. */
+  /**
+   * The number of steps after which the series repeats, such as 24 for hourly values. By default there is no
+   * season.
+   */
   readonly season?: number;
-  /** Share of values that the interval holds, 0.5 to 0.95; 0.8 by default. */
+  /** The fraction of future values that the interval should contain, from 0.5 to 0.95. The default is 0.8. */
   readonly level?: number;
 }
 
@@ -21,12 +24,15 @@ export interface Forecast {
   readonly low: readonly number[];
   readonly high: readonly number[];
   readonly level: number;
-  /** Whose mean it is. */
+  /** The models of which the forecast is the mean. */
   readonly models: readonly ModelName[];
-  /** Mean absolute error in the back-test; and of each model that could be fitted, the best first. */
+  /**
+   * The mean absolute error in the back-test: of the forecast, and of each model that could be fitted, best
+   * first.
+   */
   readonly error: number;
   readonly errors: readonly { readonly model: ModelName; readonly error: number }[];
-  /** Steps that the back-test looked ahead. Beyond them the interval is drawn out, and unproven. */
+  /** How many steps ahead the back-test looked. Beyond that, the interval is extrapolated and untested. */
   readonly tested: number;
 }
 
@@ -151,14 +157,14 @@ function check(values: readonly number[], { horizon, season, level }: Required<F
 }
 
 export interface Crossing {
-  /** Steps until the forecast is at the limit; absent where it is not within the horizon. */
+  /** The steps until the forecast reaches the limit. It is absent if that is beyond the horizon. */
   readonly steps?: number;
-  /** The same of the interval's two edges. */
+  /** The steps until each edge of the interval reaches the limit. */
   readonly earliest?: number;
   readonly latest?: number;
 }
 
-/** When it rises to `above`, or falls to `below`. */
+/** Returns when a forecast rises to `above` or falls to `below`. */
 export function crossing(
   forecast: Forecast,
   limit: { readonly above?: number; readonly below?: number },

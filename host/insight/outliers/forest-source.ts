@@ -5,8 +5,8 @@ const LEAF = 0x8000;
 const FEATURE_SHIFT = 10;
 
 /**
- * AssemblyScript that exports `isOdd(x0: f32, x1: f32, …)`, with the forest's verdicts. A node takes six
- * bytes: 20 trees of a sample of 64 some 5 KB.
+ * Returns AssemblyScript source that exports `isOdd(x0: f32, x1: f32, …)` with the forest's verdicts. Each
+ * tree node takes six bytes, so 20 trees with a sample of 64 take about 5 KB.
  */
 export function forestSource({ features, trees, oddBelow }: IsolationForest): string {
   const [nodes, cuts]: [number[], number[]] = [[], []];

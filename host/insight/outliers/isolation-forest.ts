@@ -7,11 +7,11 @@ import { dice, quantile } from "../numbers.ts";
 import { checkPoint, checkPoints, FEATURES_MAX, type OutlierModel, type Point, sampleOf } from "./points.ts";
 
 export interface ForestOptions {
-  /** 1 to 1,000; 100 by default. */
+  /** The number of trees, from 1 to 1,000. The default is 100. */
   readonly trees?: number;
-  /** Points that a tree learns from, 16 to 256 (the default). */
+  /** The number of points from which each tree learns, from 16 to 256. The default is 256. */
   readonly sample?: number;
-  /** Of the points that are learnt, so many count as odd; 0.01 by default. */
+  /** The fraction of the training points that count as outliers. The default is 0.01. */
   readonly share?: number;
   readonly seed?: number;
 }
@@ -24,7 +24,7 @@ export type Tree =
 export interface IsolationForest extends OutlierModel {
   readonly features: number;
   readonly trees: readonly Tree[];
-  /** A point whose paths sum to less is odd. */
+  /** A point is an outlier if its path lengths in all trees add up to less than this. */
   readonly oddBelow: number;
 }
 
@@ -35,7 +35,8 @@ const JUDGED_MAX = 4096;
 const LANES = 4;
 
 /**
- * Learns what is usual. A score is near 1 for what is odd, and 0.5 or less for what is not. Throws ARGUMENT.
+ * Trains an Isolation Forest. Its score is near 1 for an outlier, and 0.5 or less for a normal point. Throws
+ * ARGUMENT.
  */
 export function isolationForest(points: readonly Point[], options: ForestOptions = {}): IsolationForest {
   const { trees: count = 100, sample = 256, share = 0.01, seed = 1 } = options;

@@ -4,7 +4,7 @@ import { deviation, dice, mean } from "../numbers.ts";
 import { checkPoint, checkPoints, type OutlierModel, type Point, sampleOf } from "./points.ts";
 
 export interface SvmOptions {
-  /** Of the points that are learnt, about so many count as odd; 0.01 by default. */
+  /** The approximate fraction of the training points that count as outliers. The default is 0.01. */
   readonly share?: number;
   readonly seed?: number;
 }

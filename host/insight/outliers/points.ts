@@ -1,13 +1,13 @@
 /** What outliers are learnt from, and what is learnt. */
 import { argument } from "../../core/policy/policy.ts";
 
-/** One number a feature, such as the newest readings of a device. */
+/** One number for each feature, such as the latest readings of a device. */
 export type Point = readonly number[];
 
 export interface OutlierModel {
-  /** Higher is odder. */
+  /** Returns a score that is higher for a more unusual point. */
   score(point: Point): number;
-  /** Odder than all but `share` of what was learnt. */
+  /** Returns whether the point is more unusual than all but `share` of the training points. */
   isOdd(point: Point): boolean;
 }
 

@@ -58,10 +58,10 @@ export interface ClusterWorldOptions {
 export interface ClusterWorldReport {
   readonly seed: number;
   readonly nodes: number;
-  /** Absent when nothing was violated. */
+  /** The violated guarantee. It is absent if there was none. */
   readonly violation?: { readonly atMs: number; readonly what: string };
   readonly virtualMs: number;
-  /** Nodes times seconds with faults armed. */
+  /** The number of nodes multiplied by the seconds during which faults were injected. */
   readonly faultSeconds: number;
   readonly faults: number;
   readonly crashes: number;
@@ -71,7 +71,7 @@ export interface ClusterWorldReport {
   readonly snapshots: number;
   readonly operations: { readonly ok: number; readonly uncertain: number; readonly refused: number };
   readonly locked: number;
-  /** Equal for equal runs: of what was committed, of all faults, and of what clients were told. */
+  /** A digest of all commits, faults and client responses. Identical runs have the same digest. */
   readonly digest: string;
 }
 

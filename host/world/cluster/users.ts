@@ -13,19 +13,24 @@ import type { SimulatedNode } from "./simulated-node.ts";
 import { worldClient } from "./world-client.ts";
 
 export interface WorldUserContext {
-  /** The shipped client; its calls fail as in a real outage. */
+  /** The real client of the store. Its calls fail as they would in a real outage. */
   readonly kv: KvClient;
-  /** Random numbers of this user alone, from the seed. */
+  /** This user's own random number generator, which is derived from the seed. */
   readonly random: Random;
-  /** Virtual milliseconds since the world began. */
+  /** Returns the simulated milliseconds since the run began. */
   nowMs(): number;
-  /** Lets virtual time pass. Await nothing real: timers and files would make each run differ. */
+  /** Waits in simulated time. Do not await real timers or files, because runs would then differ. */
   sleep(ms: number): Promise<void>;
-  /** Faults go on. Afterwards the cluster is whole again, and a user should come to its end. */
+  /**
+   * Returns true while faults are being injected. After that the cluster is healed, and your function should
+   * finish.
+   */
   isRunning(): boolean;
 }
 
-/** Rejecting, or throwing, is a violation. Resolves when it has nothing more to do. */
+/**
+ * Your client code. It resolves when it has finished, and an exception or rejection counts as a violation.
+ */
 export type WorldUser = (context: WorldUserContext) => Promise<void>;
 
 export interface UsersOptions {

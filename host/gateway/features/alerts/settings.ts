@@ -5,7 +5,7 @@ import type { AlertMatch, AlertView } from "../../alert-service.ts";
 
 export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
 
-/** Broken when any of its bounds is. */
+/** An alert rule, which is violated when any of its limits is exceeded. */
 export interface Rule extends DeviceMatch {
   readonly name: string;
   readonly metric: string;
@@ -14,7 +14,10 @@ export interface Rule extends DeviceMatch {
   readonly risesPerMinute?: number;
   readonly fallsPerMinute?: number;
   readonly staleSeconds?: number;
-  /** Percent of the time that the bounds are to hold; then the burn rate is judged, not each breach. */
+  /**
+   * The percentage of the time for which the limits should hold. If it is set, the rule alerts on the burn
+   * rate, and not on each violation.
+   */
   readonly objective?: number;
   readonly forSeconds?: number;
   readonly severity?: Severity;
@@ -22,30 +25,38 @@ export interface Rule extends DeviceMatch {
 }
 
 export interface Notification {
-  /** The same at each attempt, from whichever box. */
+  /** The notification's id, which is the same for every delivery attempt from any node. */
   readonly id: string;
   readonly site: string;
   readonly status: "firing" | "resolved";
-  /** Code and severity are those of its first notification: receivers know an alert by them. */
+  /**
+   * The alert. It keeps the code and severity of its first notification, because receivers identify it by
+   * them.
+   */
   readonly alert: AlertView;
 }
 
 export interface Receiver extends DeviceMatch {
   readonly name: string;
-  /** The least that it gets; warning by default. */
+  /** The lowest severity that the receiver is notified of. The default is warning. */
   readonly severity?: Severity;
-  /** It gets only what nobody has acknowledged for so long. */
+  /** If set, the receiver gets only alerts that nobody has acknowledged for this many minutes. */
   readonly afterMinutes?: number;
-  /** Resolves when the other side has it. Must end by itself; REQUEST_INVALID says that it never will. */
+  /**
+   * Resolves when the notification is delivered. It must time out by itself. Reject with REQUEST_INVALID if a
+   * retry cannot succeed.
+   */
   send(notification: Notification): Promise<void>;
-  /** Called each minute with what is still firing, for a receiver that forgets. */
+  /** Called every minute with the open alerts, for a receiver that lets alerts expire. */
   refresh?(firing: readonly Notification[]): Promise<void>;
 }
 
 export interface AlertSettings {
-  /** No shorter silence is an alert. */
+  /** A device must be silent for at least this many seconds before an alert is raised. */
   readonly silentSeconds: number;
-  /** Before an alert is sent: more of its kind join it, and a blip wakes nobody. */
+  /**
+   * The delay before an alert is sent, so that related problems join it and a brief fault notifies nobody.
+   */
   readonly waitSeconds: number;
   readonly rules: readonly Rule[];
   readonly ignore: readonly AlertMatch[];
