@@ -57,6 +57,8 @@ test("a taken port and a crash are taken back by themselves, and the gateway ser
       version: 0,
       versions: [{ state: "taken back", reason: { message: "a bug" } }, { state: "taken back" }],
     });
+    const history = await run(process.execPath, [MAIN, "config", "history"], { cwd: folder });
+    expect(history.stdout).toMatch(/ rolled back +mqtt\.port/);
   } finally {
     gateway.kill("SIGTERM");
     await ended(gateway);
