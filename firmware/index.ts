@@ -89,6 +89,6 @@ export {
   WARNING,
 } from "./sdk/telemetry";
 export { Text } from "./sdk/text-buffer";
-export { every, exactNow, now, random } from "./sdk/timer";
+export { every, exactNow, now, random, waitMicroseconds } from "./sdk/timer";
 export { UART_8E1, UART_8N1, UART_8N2, UART_8O1, Uart } from "./sdk/uart";
 export { HOLD_ALL, HOLD_NONE, HOLD_RESTART, holdUpdates, reportHealth } from "./sdk/updates";

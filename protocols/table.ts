@@ -47,6 +47,8 @@ export const LIMITS = {
   /** Longest histogram in a message: its head of 18 bytes, and 2 to 8 for each bucket in use. */
   HISTOGRAM_BYTES_MAX: 512,
   PINS_MAX: 32,
+  /** Periodic timers of an app. */
+  TIMERS_MAX: 16,
   NAME_BYTES_MAX: 24,
   LABEL_BYTES_MAX: 96,
   TEXT_VALUE_BYTES_MAX: 48,
@@ -944,6 +946,10 @@ export const ERRORS = {
   BUILD_BOARD: build(606, "The board type is unknown."),
   BUILD_SIZE: build(607, "The app is too large for the board."),
   BUILD_MANIFEST: build(608, "The app's app.json is missing or invalid."),
+  BUILD_DECLARATION: build(
+    609,
+    "The board refuses something that the app declares; the message shows the line.",
+  ),
   KEY_INVALID: build(610, "The file is not an Ed25519 key; create one with `tardi key new`."),
   RELEASE_INVALID: build(611, "The file is not a release; create one with `tardi release`."),
   RELEASE_DIFFERS: build(

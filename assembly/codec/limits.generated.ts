@@ -20,6 +20,7 @@ export const DECLARED_ARGS_MAX: i32 = 8;
 export const SHADOW_ENTRIES_MAX: i32 = 16;
 export const HISTOGRAM_BYTES_MAX: i32 = 512;
 export const PINS_MAX: i32 = 32;
+export const TIMERS_MAX: i32 = 16;
 export const NAME_BYTES_MAX: i32 = 24;
 export const LABEL_BYTES_MAX: i32 = 96;
 export const TEXT_VALUE_BYTES_MAX: i32 = 48;

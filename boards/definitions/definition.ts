@@ -21,12 +21,22 @@ export interface TestedOn {
   readonly silicon: "yes" | "not yet";
 }
 
-interface Common {
+export interface BoardPins {
+  /** Pins are numbered from 0. */
+  readonly pins: number;
+  /** Pins that the base or the board itself uses, and an app cannot. */
+  readonly reservedPins: readonly number[];
+  readonly adcChannels: number;
+  /** The pin of ADC channel 0, on a board whose channels are at pins. */
+  readonly firstAdcPin?: number;
+  /** Whether it has I2C, SPI, a UART, 1-Wire, timed pulses, edge detection and PWM frequencies. */
+  readonly hasPeripherals: boolean;
+}
+
+interface Common extends BoardPins {
   readonly name: BoardName;
   readonly title: string;
   readonly tried: TestedOn;
-  readonly pins: number;
-  readonly adcChannels: number;
   /** RAM that keeps unacknowledged messages over a warm reset. */
   readonly retainedBytes: number;
 }
@@ -135,7 +145,12 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
       silicon: text(tried, "silicon"),
     } as TestedOn,
     pins: number(top, "pins"),
+    reservedPins: ("reservedPins" in top ? list(top, "reservedPins") : []).map((pin) =>
+      number({ reservedPins: pin }, "reservedPins"),
+    ),
     adcChannels: number(top, "adcChannels"),
+    ...("firstAdcPin" in top && { firstAdcPin: number(top, "firstAdcPin") }),
+    hasPeripherals: top.hasPeripherals === true,
     retainedBytes: number(top, "retainedBytes"),
   };
   if (common.retainedBytes < 4096 || common.retainedBytes % 8 !== 0)

@@ -4,12 +4,12 @@ import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
-import { measureSetup } from "./arena.ts";
-import { allocationPath, lateDeclarationPath } from "./call-graph.ts";
+import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
+import { checkRefusals, type Rehearsed, rehearse } from "./rehearsal/rehearse.ts";
 import type { SourceLines } from "./source-map.ts";
 import { checkWear } from "./wear.ts";
 
@@ -81,11 +81,19 @@ export async function buildApp(
       `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
     );
   const manifest = readManifest(path);
-  const { wasm, watched, names, lines, text: listing } = await compileApp(path, options.path, options);
+  const compiled = await compileApp(path, options.path, options);
+  const { wasm, watched, names, lines, text: listing } = compiled;
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
-  const { arenaBytes, stored } = await measureSetup({ watched, listing, names, shown: options.path });
-  checkWear(stored, options.path);
+  const rehearsed = await rehearse({
+    form: compiled.rehearsal,
+    board: boardNamed(board),
+    system: (await buildSystem()).wasm,
+    listing,
+    shown: options.path,
+  });
+  checkRefusals(rehearsed);
+  checkWear(rehearsed.stored, options.path);
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
   return {
@@ -96,17 +104,24 @@ export async function buildApp(
     watched,
     names,
     lines,
-    arenaBytes,
+    arenaBytes: rehearsed.arenaBytes,
     used,
     warnings: [
       ...undeclared.map(
         (capability) =>
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
+      ...rehearsed.warnings,
+      ...assemblyScriptWarnings(compiled, rehearsed),
       ...lateDeclaration(listing),
       ...uncalledLoop(path, options.path),
     ],
   };
+}
+
+/** Warns where AssemblyScript builds something that a TypeScript programmer would not expect. */
+function assemblyScriptWarnings({ pitfalls }: Compiled, { allocationWarning }: Rehearsed): readonly string[] {
+  return allocationWarning === undefined ? pitfalls : [...pitfalls, allocationWarning];
 }
 
 /** What is declared when set-up is over is refused with a status that few look at. */
@@ -140,16 +155,19 @@ async function compileApp(path: string, shown: string, edit: EditOptions): Promi
     root,
     virtual: new Map([[entry, text]]),
     isWatched: true,
+    stackUse: async (wasm) =>
+      (await import("./watched/stack.ts")).picoStackUse(wasm, (await buildOwn("runtime")).wasm),
   });
   const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);
   const allocation = allocationPath(compiled.text);
-  if (allocation) throw allocates(shown, allocation);
+  const place = allocation && lastOwnPlace(compiled.text, allocation);
+  if (allocation) throw allocates(place ? `${place.file}:${place.line}` : shown, allocation);
   return compiled;
 }
 
 function refused(shown: string, errors: readonly Explained[]): TardigradeError {
-  const noSetup = errors.find((error) => error.file.includes("tardigrade-entry"));
+  const noSetup = errors.find((error) => error.code !== 0 && error.file.includes("tardigrade-entry"));
   const lines = noSetup
     ? [`${shown} must export a function setup(): \`export function setup(): void { … }\``]
     : errors.map(formatExplained);

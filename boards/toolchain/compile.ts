@@ -7,9 +7,10 @@ import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
-import { withCallHooks } from "./call-hooks.ts";
 import { fromCache } from "./compile-cache.ts";
+import type { RehearsalForm } from "./rehearsal/form.ts";
 import { type Declared, MAP_URL, type SourceLines, withoutMapUrl } from "./source-map.ts";
+import type { StackUse } from "./watched/form.ts";
 
 export interface Diagnostic {
   readonly file: string;
@@ -26,8 +27,12 @@ export interface Diagnostic {
 
 export interface Compiled {
   readonly wasm: Uint8Array<ArrayBuffer>;
-  /** The form that can be ended (call-hooks.ts), where it was asked for. */
+  /** The form that a virtual board runs (watched/form.ts), where it was asked for. */
   readonly watched: Uint8Array<ArrayBuffer>;
+  /** The form whose setup() the build runs. It comes with `watched`, and has its own source map. */
+  readonly rehearsal: RehearsalForm;
+  /** Warnings about arithmetic that differs from TypeScript's (pitfalls.ts). They come with `watched`. */
+  readonly pitfalls: readonly string[];
   /** Text before optimization, with every function's own name: which call-graph.ts walks. */
   readonly text: string;
   /** Names of the functions by index, imports first, as they are after optimization. */
@@ -90,7 +95,7 @@ interface AscProgram {
 
 const CATEGORY_ERROR = 3;
 /** Changes when `Compiled` does, so that older entries of the cache are not taken. */
-const CACHE_FORMAT = "with lines";
+const CACHE_FORMAT = "with a rehearsal";
 
 let ownRoot: string | undefined;
 
@@ -121,12 +126,14 @@ export interface EditOptions {
   readonly beforeRead?: (path: string) => void;
 }
 
-interface CompileOptions extends EditOptions {
+export interface CompileOptions extends EditOptions {
   readonly entry: string;
   readonly root: string;
   readonly virtual?: ReadonlyMap<string, string>;
   readonly flags?: readonly string[];
   readonly isWatched?: boolean;
+  /** Says what the watched form must count. */
+  readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
 }
 
 /**
@@ -160,22 +167,24 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);
     },
-    make: async (read) => {
-      const made = await compileAnew({ ...options, flags }, read);
-      return isWatched && made.wasm.length > 0 ? { ...made, watched: await withCallHooks(made.wasm) } : made;
-    },
-    names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm"] : [])],
-    encode: ({ wasm, watched, ...rest }) =>
+    make: (read) => compileAnew({ ...options, flags }, read),
+    names: ["out.wasm", "out.json", ...(isWatched ? ["watched.wasm", "rehearsal.wasm"] : [])],
+    encode: ({ wasm, watched, rehearsal, ...rest }) =>
       new Map<string, Uint8Array | string>([
         ["out.wasm", wasm],
         ["watched.wasm", watched],
-        ["out.json", JSON.stringify(rest)],
+        ["rehearsal.wasm", rehearsal.wasm],
+        ["out.json", JSON.stringify({ ...rest, rehearsal: { ...rehearsal, wasm: undefined } })],
       ]),
-    decode: ([wasm, rest, watched = new Uint8Array(0)]) => ({
-      ...(JSON.parse(new TextDecoder().decode(rest)) as Omit<Compiled, "wasm" | "watched">),
-      wasm: wasm as Uint8Array<ArrayBuffer>,
-      watched,
-    }),
+    decode: ([wasm, json, watched = new Uint8Array(0), rehearsal = new Uint8Array(0)]) => {
+      const rest = JSON.parse(new TextDecoder().decode(json)) as Compiled;
+      return {
+        ...rest,
+        wasm: wasm as Compiled["wasm"],
+        watched,
+        rehearsal: { ...rest.rehearsal, wasm: rehearsal },
+      };
+    },
     isKept: ({ diagnostics }) => !isDraft && !diagnostics.some(({ isError }) => isError),
   });
 }
@@ -190,6 +199,9 @@ async function compileAnew(
   const sources = new Map<string, string>();
   let text = "";
   let instances: AscProgram["instancesByName"] = new Map();
+  const forms = options.isWatched
+    ? new (await import("./app-forms.ts")).AppForms(!!options.isDraft)
+    : undefined;
   const { root } = options;
   const readFile = (name: string, baseFolder: string): string | null => {
     const path = resolve(baseFolder, name);
@@ -223,9 +235,11 @@ async function compileAnew(
       },
       transforms: [
         class {
+          declare readonly binaryen: unknown;
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
             instances = program.instancesByName;
+            forms?.beforeCompile(program);
           }
           afterCompile(module: {
             emitText(): string;
@@ -234,6 +248,7 @@ async function compileAnew(
             text = module.emitText();
             // Where the heap ends after set-up is the size of the arena that a board must give.
             if (text.includes(`(global ${HEAP_END} `)) module.addGlobalExport(HEAP_END.slice(1), "heap_end");
+            forms?.beforeOptimize(module, this.binaryen, text);
           }
         },
       ],
@@ -257,15 +272,18 @@ async function compileAnew(
     });
   }
   const { sources: files = [], mappings = "" } = JSON.parse(`${outputs.get(MAP_URL) ?? "{}"}`);
-  return {
+  const plain: Compiled = {
     wasm: wasm instanceof Uint8Array ? Uint8Array.from(withoutMapUrl(wasm)) : new Uint8Array(0),
     watched: new Uint8Array(0),
+    rehearsal: { wasm: new Uint8Array(0), names: [] },
+    pitfalls: [],
     text,
     names,
     diagnostics,
     sources: [...sources.keys()].map((path) => relative(root, path).replaceAll("\\", "/")).sort(),
     lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };
+  return forms?.finish(plain, options.stackUse) ?? plain;
 }
 
 function declaredFunctions(instances: AscProgram["instancesByName"]): readonly Declared[] {

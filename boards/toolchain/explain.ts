@@ -123,7 +123,7 @@ const RULES: readonly Rule[] = [
     matches: ({ message }) => /not assignable to type|Conversion from type/.test(message),
     error: "BUILD_FAILED",
     advice: () =>
-      "Numbers have sizes here (i32, u32, u64, f64). Convert where you mean it: f64(count), i32(value).",
+      "Numbers have sizes here (i32, u32, u64, f64). Convert where you mean it: f64(count), i32(value). A float that does not fit the integer type, or is NaN, traps, so limit it first.",
   },
 ];
 

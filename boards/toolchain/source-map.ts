@@ -30,6 +30,17 @@ export function withoutMapUrl(wasm: Uint8Array): Uint8Array {
     : wasm;
 }
 
+/** Whether the app's author wrote a file or a function. The compiler puts all packages under `~lib/`. */
+export function isOwn(name: string): boolean {
+  return !/^(start:)?~lib\//.test(name);
+}
+
+/** Returns a function that gives the source file of an instruction. */
+export function fileLocator(lines: SourceLines | undefined): (at: number) => string | undefined {
+  const locate = locator({ names: [], ...(lines && { lines }) });
+  return (at) => locate(0, at)[0]?.place?.file;
+}
+
 /** Gives the frames of an instruction, innermost first: two where the optimizer has inlined a function. */
 export function locator(app: { readonly names: readonly string[]; readonly lines?: SourceLines }) {
   const { files = [], mappings = "", functions = [] } = app.lines ?? {};

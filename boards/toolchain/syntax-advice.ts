@@ -22,6 +22,7 @@ const says = (pattern: RegExp) => (place: Place) => pattern.test(place.message);
 const at = (before: RegExp, rest: RegExp) => (place: Place) =>
   before.test(place.before) && rest.test(place.rest);
 const ANY = /^/;
+const FIELD = /^(?:(?:private|protected|public|static|readonly)\s+)*\w+\s*=[^=>]/;
 const CLASS = "Declare a class with a value for each field: class Point { x: f64 = 0; y: f64 = 0; }";
 const LOOP = "Count instead: for (let i = 0; i < list.length; i += 1) { const item = list[i]; }";
 const CALLER =
@@ -66,6 +67,11 @@ const ROWS: readonly Row[] = [
     when: at(ANY, /^#\w/),
     words: /#(\w+)/,
     advice: "Write `private $1` instead of `#$1`.",
+  },
+  {
+    when: (place) => /Type expected/.test(place.message) && FIELD.test(place.before + place.rest),
+    words: /(\w+)\s*=\s*([^;]*[^;\s])/,
+    advice: "A field needs its type: write `$1: f64 = $2`, or i32, bool, string or a class in place of f64.",
   },
   {
     when: (place) => /Type expected/.test(place.message) && /^\{/.test(place.rest),
@@ -184,6 +190,7 @@ const ROWS: readonly Row[] = [
 const KNOWN_ELSEWHERE: Readonly<Record<string, string>> = {
   delay:
     "Nothing waits on a device: return, and go on in a callback of after(ms, callback) or every(periodMs, callback).",
+  delayMicroseconds: 'Write waitMicroseconds(us), and import it from "tardigrade/firmware".',
   digitalWrite: "Pins are objects: const led = new Output(25); led.write(true);",
   digitalRead: "Pins are objects: const button = new Input(3, PULL_UP); then button.read()",
   analogRead: "Channels are objects: const probe = new Analog(0); then probe.scaled(0, 100)",
@@ -195,7 +202,6 @@ const KNOWN_ELSEWHERE: Readonly<Record<string, string>> = {
 const SAME_AS: Readonly<Record<string, string>> = {
   sleep: "delay",
   wait: "delay",
-  delayMicroseconds: "delay",
   analogWrite: "digitalWrite",
   micros: "millis",
   print: "Serial",

@@ -1,76 +1,86 @@
-/** A trap in words: "app.ts:31, division by zero, in ohm() called by tick()". */
+/** A trap in words: "app.ts:31, division by zero, in ohm(), called by tick()". */
 import { basename } from "node:path";
-import { TRAP_KINDS, type TrapKind } from "../../protocols/table.ts";
+import { TRAP_KINDS } from "../../protocols/table.ts";
 import { TRAP_WORDS, trapDetailIn } from "../../protocols/trap-detail.ts";
-import { trapKindOf } from "../simulators/virtual/traps.ts";
+import { meterFactsOf, wasmFrames } from "../simulators/virtual/meter.ts";
+import { outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
 import type { BuiltApp } from "./build.ts";
-import type { AppImage } from "./native/image.ts";
-import { locator, type SourceFrame, shortName } from "./source-map.ts";
-import { decode, flatten, type Module, type Node } from "./thumb/decode.ts";
+import { isOwn, locator, type SourceFrame, shortName } from "./source-map.ts";
+import { decode } from "./thumb/decode.ts";
+
+/** Knows where in the source the traps of one build are. A native board's AppImage is one. */
+export interface TrapPlaces {
+  /** Takes the detail of an APP_TRAP, and returns the frames innermost first. */
+  readonly framesOf: (detail: number) => readonly SourceFrame[];
+}
 
 /** Functions that are named; a recursion has thousands. */
 const FRAMES_MAX = 4;
 
-/** `detail` is that of a native board's APP_TRAP. */
-export function nativeTrapText(image: AppImage, detail: number): string {
-  return trapText(TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none", image.framesOf(detail));
+/** `detail` is that of an APP_TRAP. */
+export function detailedTrapText(places: TrapPlaces, detail: number): string {
+  return trapText(TRAP_WORDS[TRAP_KINDS[Math.floor(detail / 2 ** 32)] ?? "none"], places.framesOf(detail));
 }
 
 /** The same from a gateway's record, whose text contains the detail; undefined for any other record. */
 export function recordedTrapText(
-  image: AppImage,
+  places: TrapPlaces,
   { name, text = "" }: { readonly name: string; readonly text?: string },
 ): string | undefined {
   const detail = trapDetailIn(text);
-  return name === "APP_TRAP" && detail !== undefined ? nativeTrapText(image, detail) : undefined;
+  return name === "APP_TRAP" && detail !== undefined ? detailedTrapText(places, detail) : undefined;
+}
+
+/** A virtual board's detail holds the offset of one instruction in the app's WebAssembly. */
+export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines">): TrapPlaces {
+  const { functions } = decode(app.wasm);
+  const locate = locator(app);
+  return {
+    framesOf: (detail) => {
+      const at = detail % 2 ** 32;
+      const found = functions.findLast(({ imported, body }) => !imported && (body[0]?.at ?? at + 1) <= at);
+      return found === undefined ? [] : locate(found.index, at);
+    },
+  };
 }
 
 /** `error` is what the app's watched form threw on a virtual board. */
 export function virtualTrapText(app: BuiltApp, error: Error): string {
   const kind = trapKindOf(error);
-  const calls = [...(error.stack ?? "").matchAll(/wasm:\/\/wasm\/(\w+):wasm-function\[(\d+)\]:(0x\w+)/g)];
   // What the board throws itself says all in its message.
   const isFromApp = kind === "stack" || error.stack?.split("\n")[1]?.includes("wasm://");
   if (kind === undefined || !isFromApp) return error.message;
-  const [plain, watched] = [decode(app.wasm), decode(app.watched)];
   const locate = locator(app);
-  // Further down the stack is the system, another module. The hook's import has moved each function by one.
-  const frames = calls
-    .filter(([, module]) => module === calls[0]?.[1])
-    .flatMap(([, , index, at]) =>
-      locate(Number(index) - 1, plainOffset({ plain, watched }, Number(index), Number(at))),
-    );
-  return trapText(kind, frames);
-}
-
-/** The watched form has no source map, but has the same instructions between its hooks; 0 if it has not. */
-function plainOffset(
-  { plain, watched }: { plain: Module; watched: Module },
-  index: number,
-  at: number,
-): number {
-  const hook = watched.functions.findLastIndex(({ imported }) => imported !== undefined);
-  const nodes = flatten(watched.functions[index]?.body ?? []).filter(
-    (node) => node.op !== "call" || node.index !== hook,
+  const calls = wasmFrames(error, meterFactsOf(new WebAssembly.Module(app.watched)));
+  const range = outOfRangeOf(error);
+  return trapText(
+    range === undefined ? TRAP_WORDS[kind] : `index ${range.index} of ${range.length}`,
+    calls.flatMap(({ functionIndex, at }) => locate(functionIndex, at)),
   );
-  const found = nodes.find((node) => node.at === at);
-  const alike = (all: readonly Node[]) => all.filter(({ op }) => op === found?.op);
-  const [these, those] = [alike(nodes), alike(flatten(plain.functions[index - 1]?.body ?? []))];
-  return these.length === those.length ? (those[these.indexOf(found as Node)]?.at ?? 0) : 0;
 }
 
-/** The line is the innermost of the app's own, since that is the one to change. */
-function trapText(kind: TrapKind, all: readonly SourceFrame[]): string {
-  const isOwn = ({ name }: SourceFrame) => !name.startsWith("~lib/");
-  const frames = all.some(isOwn) ? all.slice(0, all.findLastIndex(isOwn) + 1) : all;
-  const placed = frames.filter(({ place }) => place !== undefined);
-  const place = (placed.find(isOwn) ?? placed[0])?.place;
+/** Shows the app's own functions and its innermost line, since that is the one to change. */
+function trapText(words: string, all: readonly SourceFrame[]): string {
+  // The optimizer merges equal library functions, so the line of a real caller is surer than the line that
+  // caller-lines.ts gave to library code.
+  const isBorrowed = (at: number) => all[at + 1]?.place === undefined && !isOwn(all[at + 1]?.name ?? "");
+  const own = all.filter(({ name }) => isOwn(name));
+  const sure = all.filter(({ name }, at) => isOwn(name) && !isBorrowed(at));
+  const hasOwnLine = ({ place }: SourceFrame) => place !== undefined && isOwn(place.file);
+  const frames = sure.some(hasOwnLine) ? sure : own.some(hasOwnLine) ? own : withoutDispatch(all);
+  const place = (frames.find(hasOwnLine) ?? frames.find((frame) => frame.place !== undefined))?.place;
   const names = [...new Set(frames.map(spoken))];
   return [
     ...(place === undefined ? [] : [`${basename(place.file)}:${place.line}`]),
-    TRAP_WORDS[kind],
-    ...(names.length === 0 ? [] : [`in ${names.slice(0, FRAMES_MAX).join(" called by ")}`]),
+    words,
+    ...(names.length === 0 ? [] : [`in ${names.slice(0, FRAMES_MAX).join(", called by ")}`]),
   ].join(", ");
+}
+
+/** Leaves out the library's functions that called the app's. */
+function withoutDispatch(frames: readonly SourceFrame[]): readonly SourceFrame[] {
+  const last = frames.findLastIndex(({ name }) => isOwn(name));
+  return last < 0 ? frames : frames.slice(0, last + 1);
 }
 
 function spoken({ name }: SourceFrame): string {

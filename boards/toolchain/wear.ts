@@ -9,16 +9,13 @@ export interface StoredNumber {
 
 /** Throws BUILD_SIZE. */
 export function checkWear(stored: readonly StoredNumber[], shown: string): void {
-  const { STORED_MAX, STORED_WRITES_A_DAY_MAX } = LIMITS;
-  const refuse = (problem: string): never => {
-    throw new TardigradeError("BUILD_SIZE", `${shown} ${problem}`, { context: { component: "toolchain" } });
-  };
-  if (stored.length > STORED_MAX)
-    refuse(`stores ${stored.length} numbers, but a board can keep only ${STORED_MAX}.`);
+  const { STORED_WRITES_A_DAY_MAX } = LIMITS;
   const sum = stored.reduce((writes, { writesADay }) => writes + writesADay, 0);
   if (sum <= STORED_WRITES_A_DAY_MAX) return;
   const each = stored.map(({ name, writesADay }) => `${name} ${writesADay}`).join(", ");
-  refuse(
-    `may write to flash ${sum} times a day (${each}), but the limit is ${STORED_WRITES_A_DAY_MAX}, at which the flash lasts ten years. Lower writesADay of stored().`,
+  throw new TardigradeError(
+    "BUILD_SIZE",
+    `${shown} may write to flash ${sum} times a day (${each}), but the limit is ${STORED_WRITES_A_DAY_MAX}, at which the flash lasts ten years. Lower writesADay of stored().`,
+    { context: { component: "toolchain" } },
   );
 }

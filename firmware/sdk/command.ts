@@ -2,6 +2,7 @@
 
 import { TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
+import { announce, USES_WRONG_ARGUMENT } from "./announce";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 import { Text } from "./text-buffer";
@@ -79,6 +80,7 @@ export function onCommand(name: string, handler: (args: Args) => i32): i32 {
  */
 export function commandArgument(name: string, low: f64, high: f64): i32 {
   const at = declared(name, low, high);
+  if (at == 0) announce(USES_WRONG_ARGUMENT, 0);
   return at == 0 ? -ARGUMENT : tardi.command_argument(at);
 }
 
@@ -88,6 +90,7 @@ export function commandArgument(name: string, low: f64, high: f64): i32 {
  */
 export function commandText(name: string, bytesMax: i32 = 48): i32 {
   const at = bytesMax > TEXT_VALUE_BYTES_MAX ? 0 : declared(name, 0, bytesMax);
+  if (at == 0) announce(USES_WRONG_ARGUMENT, 0);
   return at == 0 ? -ARGUMENT : tardi.command_text_argument(at);
 }
 

@@ -1,6 +1,7 @@
 /** I2C, with the board as the only controller. */
 import { CAPABILITY_I2C } from "../../assembly/codec/limits.generated";
 import { ARGUMENT, PART_MISSING } from "../../assembly/errors/codes.generated";
+import { announce, USES_I2C_HZ, USES_I2C_TIMEOUT_MS } from "./announce";
 import { claimTwo } from "./claim";
 import * as tardi from "./tardi";
 
@@ -27,6 +28,8 @@ export class I2c {
     private readonly hz: u32 = 100_000,
     private readonly timeoutMs: u32 = 25,
   ) {
+    announce(USES_I2C_HZ, hz);
+    announce(USES_I2C_TIMEOUT_MS, timeoutMs);
     this.pins = sda | (scl << 8);
     this.status = claimTwo(sda, scl, CAPABILITY_I2C);
   }

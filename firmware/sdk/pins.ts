@@ -1,5 +1,6 @@
 /** Pins and ADC channels. They have the board's own numbers. */
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
+import { announce, USES_ADC_CHANNEL, USES_PIN } from "./announce";
 import * as tardi from "./tardi";
 
 const MODE_INPUT: u32 = 1;
@@ -81,7 +82,9 @@ export class Input {
  * return 0 or -PIN_INVALID.
  */
 export class Pin {
-  constructor(readonly pin: u32) {}
+  constructor(readonly pin: u32) {
+    announce(USES_PIN, pin);
+  }
   /** Makes the pin an output that has `level` from the first moment. */
   drive(level: bool): i32 {
     return tardi.pin_mode(this.pin, level ? MODE_OUTPUT_HIGH : MODE_OUTPUT);
@@ -140,9 +143,11 @@ export class Pwm {
   }
 }
 
-/** An ADC channel. */
+/** An ADC channel. On a Pico, channels 0 to 3 are at pins 26 to 29. */
 export class Analog {
-  constructor(readonly channel: u32) {}
+  constructor(readonly channel: u32) {
+    announce(USES_ADC_CHANNEL, channel);
+  }
   /** Returns the reading, from 0 to 65535 (full scale), or a negative error code. */
   read(): i32 {
     return tardi.adc_read(this.channel);

@@ -1,6 +1,7 @@
 /** SPI, with the board as controller. */
 import { CAPABILITY_SPI } from "../../assembly/codec/limits.generated";
 import { ARGUMENT, PIN_INVALID } from "../../assembly/errors/codes.generated";
+import { announce, USES_PIN_TWICE, USES_SPI_HZ, USES_SPI_MODE } from "./announce";
 import { claimTwo } from "./claim";
 import * as tardi from "./tardi";
 
@@ -23,6 +24,9 @@ export class Spi {
   ) {
     this.pins = sck | (mosi << 8) | (miso << 16) | (cs << 24);
     const areApart = sck != miso && sck != cs && mosi != miso && mosi != cs;
+    if (!areApart) announce(USES_PIN_TWICE, sck == miso || sck == cs ? sck : mosi);
+    announce(USES_SPI_HZ, hz);
+    announce(USES_SPI_MODE, mode);
     const status = areApart ? claimTwo(cs, miso, CAPABILITY_SPI) : -PIN_INVALID;
     this.status = status < 0 ? status : claimTwo(sck, mosi, CAPABILITY_SPI);
   }

@@ -1,6 +1,7 @@
 /** Numbers that survive a power failure. Each has a budget of writes to flash. */
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { Alarm, AlarmListener } from "./alarm";
+import { announce, USES_WRITES_A_DAY } from "./announce";
 import * as tardi from "./tardi";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
@@ -85,6 +86,7 @@ export class Stored implements AlarmListener {
 export function stored(name: string, initial: f64, writesADay: u32 = 288): Stored {
   textStart();
   textAppend(name);
+  announce(USES_WRITES_A_DAY, writesADay);
   const index = writesADay == 0 ? -ARGUMENT : tardi.stored_declare(textPtr(), textLength(), writesADay);
   return new Stored(index, initial, DAY_MS / max<u32>(writesADay, 1));
 }

@@ -1,14 +1,15 @@
 /** Periodic timers, the clock and random numbers. */
+import { TIMERS_MAX } from "../../assembly/codec/limits.generated";
 import * as tardi from "./tardi";
 
-/** Callback ids that follow those of the eight timers. */
+/** Callback ids between those of the eighth and the ninth timer. */
 export const CALLBACK_ALARM: i32 = 8;
 export const CALLBACK_EDGE: i32 = 9;
-const callbacks = new StaticArray<() => void>(CALLBACK_EDGE + 1);
+const callbacks = new StaticArray<() => void>(TIMERS_MAX + 2);
 
 /**
  * Calls `callback` every `periodMs` (1 ms to 7 days), starting one period from now. Call this in setup()
- * only, for at most eight timers. Returns the timer's id, or a negative error code. Inside the callback,
+ * only, for at most 16 timers. Returns the timer's id, or a negative error code. Inside the callback,
  * `now()` is the time at which it was due.
  */
 export function every(periodMs: u32, callback: () => void): i32 {
@@ -25,6 +26,17 @@ export function now(): u64 {
 /** Returns the actual time in microseconds since boot. Use it to measure how long something takes. */
 export function exactNow(): u64 {
   return tardi.exact_us();
+}
+
+/**
+ * Waits for at least `us` microseconds without returning, for example to time a short pulse. A Pico waits up
+ * to two microseconds longer, or more if an interrupt comes. Nothing else runs meanwhile, so use `after()`
+ * for waits of a millisecond or more.
+ */
+export function waitMicroseconds(us: u32): void {
+  const endUs = tardi.exact_us() + us;
+  // The first look may have come at the very end of its microsecond.
+  while (tardi.exact_us() <= endUs);
 }
 
 /** Returns 32 random bits. */

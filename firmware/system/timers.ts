@@ -3,13 +3,13 @@
  * so the same app computes the same on every board. A deadline that lies more than a period back (the board
  * slept, or a callback took too long) is skipped forward: a backlog of calls would only add to the overload.
  */
+import { TIMERS_MAX } from "../../assembly/codec/schema.generated";
 import { POOL_FULL } from "../../assembly/errors/codes.generated";
 import { reserve } from "./memory";
 
-export const TIMERS_MAX: u32 = 8;
-/** Ids of the app's `on_timer` behind those of its timers. */
-const CALLBACK_ALARM: u32 = TIMERS_MAX;
-export const CALLBACK_EDGE: u32 = TIMERS_MAX + 1;
+/** Ids of the app's `on_timer`. Apps in the field count on them, so the timers' ids leave them out. */
+const CALLBACK_ALARM: u32 = 8;
+export const CALLBACK_EDGE: u32 = 9;
 export const NEVER: u64 = u64.MAX_VALUE;
 /** A chain of alarms that takes longer than it waits falls behind, and all else waits for it: so far only. */
 const ALARM_LAG_US_MAX: u64 = 500_000;
@@ -21,12 +21,19 @@ let alarmAt: u64 = NEVER;
 let isPaused: bool = false;
 
 export function timerAdd(periodUs: u64, now: u64): i32 {
-  if (count == TIMERS_MAX) return -POOL_FULL;
+  if (count == <u32>TIMERS_MAX) return -POOL_FULL;
   const at = table + <usize>count * 16;
   store<u64>(at, periodUs);
   store<u64>(at, now + periodUs, 8);
   count += 1;
-  return <i32>(count - 1);
+  return <i32>idOf(count - 1);
+}
+
+function idOf(index: u32): u32 {
+  return index < CALLBACK_ALARM ? index : index + 2;
+}
+function entryOf(id: u32): usize {
+  return table + <usize>(id < CALLBACK_ALARM ? id : id - 2) * 16;
 }
 
 /** Forgets all timers: the app starts again. */
@@ -53,19 +60,19 @@ export function timersResume(now: u64): void {
 /** Id of the timer that is due first. Of equals it is the lowest, and the alarm last. */
 export function timerFirst(): u32 {
   let first = CALLBACK_ALARM;
-  for (let id = isPaused ? -1 : <i32>count - 1; id >= 0; id -= 1)
-    if (timerDeadline(id) <= timerDeadline(first)) first = id;
+  for (let index = isPaused ? -1 : <i32>count - 1; index >= 0; index -= 1)
+    if (timerDeadline(idOf(index)) <= timerDeadline(first)) first = idOf(index);
   return first;
 }
 
 export function timerDeadline(id: u32): u64 {
-  return id == CALLBACK_ALARM ? alarmAt : load<u64>(table + <usize>id * 16, 8);
+  return id == CALLBACK_ALARM ? alarmAt : load<u64>(entryOf(id), 8);
 }
 
 /** Sets the next deadline of a timer that is due. */
 export function timerTake(id: u32, now: u64): void {
   if (id == CALLBACK_ALARM) return timerAlarm(NEVER, now);
-  const at = table + <usize>id * 16;
+  const at = entryOf(id);
   const period = load<u64>(at);
   const deadline = load<u64>(at, 8);
   const next = deadline + period;

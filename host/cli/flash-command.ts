@@ -99,7 +99,7 @@ export async function onlyFlasherOf(drive: string): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: lock.release };
 }
 
-function flashable(definition: BoardDefinition): Required<NativeDefinition> {
+function flashable(definition: BoardDefinition): NativeDefinition & Required<Pick<NativeDefinition, "uf2">> {
   if (definition.kind === "native" && definition.uf2 !== undefined)
     return { ...definition, uf2: definition.uf2 };
   const what = {

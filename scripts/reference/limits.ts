@@ -1,4 +1,14 @@
-/** docs/reference/limits.md: the fixed bounds of gateway, broker and cluster. */
+/** docs/reference/limits.md: the fixed bounds of apps, boards, gateway, broker and cluster. */
+import {
+  BOARDS,
+  type BoardDefinition,
+  boardNamed,
+  type NativeDefinition,
+} from "../../boards/definitions/definition.ts";
+import { WATCHDOG_MS } from "../../boards/simulators/virtual/running-app.ts";
+import { SAFE_OUTPUTS_MAX, usablePins } from "../../boards/toolchain/rehearsal/refusals.ts";
+import { APP_MEMORY_BYTES } from "../../boards/toolchain/rehearsal/rehearse.ts";
+import { appStackBytes } from "../../boards/toolchain/watched/stack.ts";
 import { RECEIVE_MAX } from "../../host/broker/client.ts";
 import { SUBSCRIPTIONS_MAX } from "../../host/broker/client-subscriptions.ts";
 import { SESSION_EXPIRY_S_MAX } from "../../host/broker/connection.ts";
@@ -21,7 +31,35 @@ const count = (value: number): string => value.toLocaleString("en");
 const mib = (bytes: number): string => `${count(bytes / 2 ** 20)} MiB`;
 const seconds = (ms: number): string => `${ms / 1000} s`;
 
+const FAILS = "the build fails";
+
 const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
+  Apps: [
+    ["memory", `${count(APP_MEMORY_BYTES)} bytes`, FAILS],
+    ["timers of `every()`, and their period", `${LIMITS.TIMERS_MAX}; 1 ms to 7 days`, FAILS],
+    ["waiting callbacks of `after()`", "16", "`-POOL_FULL`"],
+    ["metrics", count(LIMITS.METRICS_MAX), FAILS],
+    [
+      "commands, and the declared arguments of all together",
+      `${LIMITS.COMMANDS_MAX}, ${LIMITS.DECLARED_ARGS_MAX}`,
+      FAILS,
+    ],
+    [
+      "settings, and those that are strings",
+      `${LIMITS.SHADOW_ENTRIES_MAX}, ${LIMITS.SHADOW_TEXTS_MAX}`,
+      FAILS,
+    ],
+    [
+      "stored numbers, and their writes a day",
+      `${LIMITS.STORED_MAX}, ${count(LIMITS.STORED_WRITES_A_DAY_MAX)}`,
+      FAILS,
+    ],
+    ["a declared name; a unit", `${LIMITS.NAME_BYTES_MAX} bytes; ${LIMITS.UNIT_BYTES_MAX} bytes`, FAILS],
+    ["the name of an event", `${LIMITS.NAME_BYTES_MAX} bytes`, "`-ARGUMENT`"],
+    ["outputs with a safe level or `maxOnMs`", count(SAFE_OUTPUTS_MAX), FAILS],
+    ["one transfer on a bus", `${LIMITS.TRANSFER_BYTES_MAX} bytes`, "`-ARGUMENT`"],
+    ["the time of callbacks that are due together", seconds(WATCHDOG_MS), "the watchdog resets the board"],
+  ],
   Gateway: [
     ["a device's message", `${count(LIMITS.MESSAGE_BYTES_MAX)} bytes`, "refused"],
     ["one MQTT packet", "1 MB", "the connection is closed"],
@@ -87,6 +125,29 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
   ],
 };
 
+const BOARD_COLUMNS: readonly { readonly title: string; readonly of: (board: BoardDefinition) => string }[] =
+  [
+    { title: "board", of: ({ name }) => `\`${name}\`` },
+    { title: "pins for apps", of: usablePins },
+    {
+      title: "ADC channels",
+      of: ({ adcChannels }) => (adcChannels === 0 ? "none" : `0 to ${adcChannels - 1}`),
+    },
+    { title: "buses and edges", of: ({ hasPeripherals }) => (hasPeripherals ? "yes" : "no") },
+    {
+      title: "stack for an app",
+      of: (board) => {
+        if (board.kind === "hosted") return "not a fixed size";
+        return `${count(appStackBytes(board.kind === "native" ? board : (boardNamed("pico") as NativeDefinition)))} bytes`;
+      },
+    },
+    {
+      title: "flash for an app",
+      of: (board) =>
+        board.kind === "native" ? `${count(board.flash.slots[0]?.bytes ?? 0)} bytes` : "no limit",
+    },
+  ];
+
 export function limitsPage(): string {
   const columns = ["subject", "limit", "what happens beyond it"].map((title, at) => ({
     title,
@@ -94,6 +155,9 @@ export function limitsPage(): string {
   }));
   return page("scripts/reference/limits.ts", "Limits", [
     "This page lists the fixed limits. Limits that you can change are keys of [tardigrade.yaml](configuration.md).",
+    "## Boards",
+    "A pin or an ADC channel that the board lacks fails the build, and so does code that is too large. A stack overflow is a trap.",
+    table(BOARDS.map(boardNamed), BOARD_COLUMNS),
     ...Object.entries(SECTIONS).flatMap(([title, rows]) => [`## ${title}`, table(rows, columns)]),
   ]);
 }

@@ -126,10 +126,10 @@ test("a pin that the app no longer declares is released when it starts again", a
   rig.board.powerOn();
   rig.board.setLink(true);
   await rig.clock.advance(500);
-  expect([rig.board.pins.mode(5), rig.board.pins.level(5)]).toEqual(["output", 1]);
+  expect([rig.board.pins.mode(15), rig.board.pins.level(15)]).toEqual(["output", 1]);
   hasLamp = 0;
   await command(rig, "restart-app");
-  expect([rig.board.pins.mode(5), rig.board.pins.level(5)]).toEqual(["off", 0]);
+  expect([rig.board.pins.mode(15), rig.board.pins.level(15)]).toEqual(["off", 0]);
 });
 
 describe("levels of outputs", () => {

@@ -137,6 +137,7 @@ describe("says what to write instead of", () => {
     ["function f({ x }: P): void {}", /one name and a type/],
     ["type P = { x: number };", /class Point/],
     ["function noResult() {}", /void for nothing/],
+    ["class Pid {\n  private sum = 0;\n}", /app\.ts:2:11 .*write `sum: f64 = 0`.*private sum = 0;/s],
     ["class A { #n: i32 = 0; }", /`private n`/],
     ['import type { Args } from "tardigrade/firmware";', /word `type` out/],
   ])("%s, at top level", async (line, words) => {
@@ -191,7 +192,7 @@ describe("says what to write instead of", () => {
     ],
   ])("%s in setup()", async (_name, source) => {
     await expect(build(source)).rejects.toEqual(
-      refused("BUILD_FAILED", /does not end within.*every\(.*In .*setup/s),
+      refused("BUILD_FAILED", /app\.ts:2: .*does not end within.*every\(/s),
     );
   });
   test("a short wait in setup() is one", async () => {
@@ -209,7 +210,9 @@ describe("says what to write instead of", () => {
 
   test("a string built in a callback", async () => {
     const source = `import { every, event } from "tardigrade/firmware";\nlet n = 0;\nfunction tick(): void { n += 1; event("n" + n.toString()); }\nexport function setup(): void { every(1000, tick); }`;
-    await expect(build(source)).rejects.toEqual(refused("BUILD_ALLOCATION", /tick allocates.*fixed buffer/s));
+    await expect(build(source)).rejects.toEqual(
+      refused("BUILD_ALLOCATION", /app\.ts:3: .*tick allocates.*fixed buffer/s),
+    );
   });
   test("an object made in a callback", async () => {
     const source = `import { every } from "tardigrade/firmware";\nclass Point { constructor(public x: f64) {} }\nlet last = new Point(0);\nfunction tick(): void { last = new Point(1); }\nexport function setup(): void { every(1000, tick); }`;

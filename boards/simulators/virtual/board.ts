@@ -8,22 +8,16 @@
  *                       HAL: pins, ADC, journal, clock (this file); buses (peripherals.ts)
  */
 
-import {
-  ERRORS,
-  RESET_REASONS,
-  type ResetReason,
-  TRAP_KINDS,
-  type TrapKind,
-} from "../../../protocols/table.ts";
+import { ERRORS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
+import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
 import { US } from "../../parts/timeline.ts";
-import type { AppExports, SystemExports } from "./exports.ts";
-import { functionIn, HungApp, TURN, TURNS_MAX } from "./hung-app.ts";
+import type { SystemExports } from "./exports.ts";
 import type { BoardImage } from "./image.ts";
 import { VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
+import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
-import { checkArena, trapKindOf } from "./traps.ts";
 import { type BoardClock, SLEEP_MS_MAX, WireClock } from "./wire-clock.ts";
 
 export type { BoardClock, BoardImage };
@@ -54,6 +48,9 @@ export interface VirtualBoardOptions {
   readonly onReset?: (figures: BoardFigures) => void;
   /** Asked at each write that changes the journal or the slots; an answer cuts the power. */
   readonly onFlashWrite?: () => "cut-before" | "cut-after" | undefined;
+  /** The pins and ADC channels of the board that it stands for. The default is a Pico's. */
+  readonly target?: BoardPins;
+  /** Gives the board this many pins without reserving any, and any ADC channel, in place of `target`. */
   readonly pinCount?: number;
   /** What the hello says of the chip; none unless given, for there is none. */
   readonly chipId?: bigint;
@@ -62,8 +59,8 @@ export interface VirtualBoardOptions {
   /** Journal of an earlier life of the board, as `journal()` gave it. */
   readonly journal?: ReadonlyMap<number, bigint>;
   /**
-   * Turns of loops that one call of an app may take, 20 million unless told otherwise; more is no return. For
-   * apps in their watched form.
+   * How long the app may compute before the watchdog resets the board, in loop turns of 25 cycles. The
+   * default is 20 million, which are a Pico's four seconds. It applies to apps in their watched form.
    */
   readonly turnsMax?: number;
   /**
@@ -71,6 +68,8 @@ export interface VirtualBoardOptions {
    * record.
    */
   readonly onTrap?: (error: unknown) => void;
+  /** Replaces functions that the app imports. The build uses it to watch setup(). */
+  readonly intercept?: RunningAppOptions["intercept"];
 }
 
 export interface BoardFigures {
@@ -91,7 +90,7 @@ export interface BoardFigures {
 
 const RESOURCE_FLASH_WRITES = 3;
 const BOARD_NAME = "virtual";
-const PINS_DEFAULT = 30;
+const PICO_PINS: BoardPins = boardNamed("virtual");
 const RETAINED_BYTES = 8192;
 const STREAM_ROOM = 65_536;
 const NEVER = 0xffff_ffff_ffff_ffffn;
@@ -109,9 +108,9 @@ export class VirtualBoard {
   readonly #peripherals: VirtualPeripherals;
   readonly #options: VirtualBoardOptions;
   readonly #journal: Map<number, bigint>;
+  readonly #app: RunningApp;
   #image: BoardImage;
   #system: SystemExports | undefined;
-  #app: AppExports | undefined;
   #flashWrites = 0;
   #bootedNs = 0;
   #reason: ResetReason = "power-on";
@@ -119,10 +118,6 @@ export class VirtualBoard {
   #cancel: () => void = () => {};
   #running = false;
   #paused = false;
-  #trap: TrapKind = "none";
-  /** Turns of loops that are left to the call of the app that runs. */
-  #turns = 0;
-  readonly #turnsMax: number;
   /** Calls for a poll so far; one that comes during a poll makes it go round again. */
   #calls = 0;
 
@@ -130,14 +125,16 @@ export class VirtualBoard {
     this.id = options.id;
     this.#options = options;
     this.#image = options.image;
-    this.#turnsMax = options.turnsMax ?? TURNS_MAX;
     this.#journal = new Map(options.journal);
     const circuit = options.circuit ?? new Circuit();
     this.circuit = circuit;
     this.#time = new WireClock(options.clock, circuit.time);
+    const { id, turnsMax, onTrap, intercept, pinCount, target = PICO_PINS } = options;
+    this.#app = new RunningApp({ id, clock: this.#time, turnsMax, onTrap, intercept });
     this.pins = new VirtualPins({
       circuit,
-      pinCount: options.pinCount ?? PINS_DEFAULT,
+      pinCount: pinCount ?? target.pins,
+      ...(pinCount === undefined && { target }),
       analog: options.analog ?? (() => Number.NaN),
     });
     this.#peripherals = new VirtualPeripherals({
@@ -178,7 +175,7 @@ export class VirtualBoard {
     this.#peripherals.reset();
     this.#cancel();
     this.#system = undefined;
-    this.#app = undefined;
+    this.#app.stop();
     this.pins.reset();
   }
 
@@ -288,6 +285,7 @@ export class VirtualBoard {
   #enter<T>(call: (system: SystemExports) => T): T | undefined {
     if (this.#system === undefined) return undefined;
     this.#time.enter();
+    this.#app.feedWatchdog();
     try {
       return call(this.#system);
     } catch (error) {
@@ -350,16 +348,16 @@ export class VirtualBoard {
       hal_journal_prepare: () => {},
       hal_retained_bytes: () => options.retainedBytes ?? RETAINED_BYTES,
       hal_panic: () => 0n,
-      hal_app_trap: () => BigInt(TRAP_KINDS.indexOf(this.#trap)) << 32n,
+      hal_app_trap: () => this.#app.trapDetail,
       hal_app_read: (app: number, ptr: number, length: number) => this.#copy("read", app, ptr, length),
       hal_app_write: (app: number, ptr: number, length: number) => this.#copy("write", app, ptr, length),
-      hal_app_setup: () => this.#setup(),
+      hal_app_setup: () => this.#app.setup(this.#image, this.#system as SystemExports),
       hal_app_timer: (id: number) =>
-        this.#paused ? 0 : this.#call("a callback of every()", (app) => app.on_timer(id)),
+        this.#paused ? 0 : this.#app.call("a timer's callback", (app) => app.on_timer(id)),
       hal_app_command: (ptr: number, length: number) =>
-        this.#call("a command", (app) => app.on_command(ptr, length)),
+        this.#app.call("a command", (app) => app.on_command(ptr, length)),
       hal_app_shadow: (ptr: number, length: number) =>
-        this.#call("the callback of onShadow()", (app) => app.on_shadow(ptr, length)),
+        this.#app.call("the callback of onShadow()", (app) => app.on_shadow(ptr, length)),
       hal_pin_mode: (pin: number, mode: number) => this.pins.setMode(pin, mode),
       hal_pin_write: (pin: number, value: number) => this.pins.write(pin, value),
       hal_pin_read: (pin: number) => this.pins.read(pin),
@@ -373,7 +371,7 @@ export class VirtualBoard {
   }
 
   #appBytes(ptr: number, length: number): Uint8Array | undefined {
-    const memory = this.#app?.memory.buffer;
+    const memory = this.#app.memory?.buffer;
     if (memory === undefined || length < 0 || (ptr >>> 0) + length > memory.byteLength) return undefined;
     return new Uint8Array(memory, ptr >>> 0, length);
   }
@@ -408,53 +406,5 @@ export class VirtualBoard {
     if (direction === "read") this.#bytes(ptr, length).set(app);
     else app.set(this.#bytes(ptr, length));
     return 0;
-  }
-
-  /** A fresh instance each time: an app starts again with fresh memory after a trap. */
-  #setup(): number {
-    return this.#call("setup()", () => {
-      const tardi = { ...this.#system, [TURN]: () => this.#turn() } as unknown as WebAssembly.ModuleImports;
-      const instance = new WebAssembly.Instance(this.#image.app, { tardi });
-      const app = instance.exports as unknown as AppExports;
-      this.#app = app;
-      app.start?.();
-      app.setup();
-      checkArena(app.heap_end?.value ?? 0, this.#image);
-      return 0;
-    });
-  }
-
-  /**
-   * A wasm trap is a RuntimeError, stack exhaustion a RangeError; anything else is a bug of ours and goes up.
-   */
-  #call(what: string, run: (app: AppExports) => number | undefined): number {
-    this.#turns = this.#turnsMax;
-    try {
-      return run(this.#app as AppExports) ?? 0;
-    } catch (error) {
-      if (error instanceof HungApp) throw this.#hung(what, error);
-      const kind = trapKindOf(error);
-      if (kind === undefined) throw error;
-      this.#trap = kind;
-      this.#options.onTrap?.(error);
-      return -ERRORS.APP_TRAP.number;
-    }
-  }
-
-  #turn(): void {
-    this.#turns -= 1;
-    if (this.#turns < 0) throw new HungApp();
-  }
-
-  #hung(what: string, cause: HungApp): HungApp {
-    const { name, functions = [] } = this.#image;
-    const where = functionIn(cause, functions);
-    const problem = `${what}${where && `, in ${where},`} does not return. The watchdog starts the board again`;
-    return new HungApp(
-      `${this.id}: ${name}: ${problem}; on a real device, the watchdog waits four seconds.`,
-      {
-        cause,
-      },
-    );
   }
 }

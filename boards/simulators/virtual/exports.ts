@@ -11,6 +11,8 @@ export interface SystemExports {
   receive_buffer(): number;
   receive_capacity(): number;
   send_batch(): number;
+  exact_us(): bigint;
+  pin_read(pin: number): number;
   retained_base(): number;
   retained_bytes(): number;
   figure(which: number): number;

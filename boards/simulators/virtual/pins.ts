@@ -1,5 +1,6 @@
 /** Pins and ADC of a virtual board: what the app drives can be read, what it reads can be driven. */
 import { ERRORS } from "../../../protocols/table.ts";
+import type { BoardPins } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
 import type { Level } from "../../parts/wire.ts";
 
@@ -26,6 +27,7 @@ export class VirtualPins {
   /** By slice, where it is not the first. */
   #frequencies: number[] = [];
   readonly #count: number;
+  readonly #target: BoardPins | undefined;
   readonly #modes: PinMode[];
   readonly #isPulledUp: boolean[] = [];
   readonly #levels: Uint16Array;
@@ -33,6 +35,8 @@ export class VirtualPins {
 
   constructor(options: {
     readonly pinCount: number;
+    /** Without it, no pin is reserved and every ADC channel exists. */
+    readonly target?: BoardPins;
     readonly analog: AnalogSource;
     readonly circuit?: Circuit;
   }) {
@@ -43,6 +47,7 @@ export class VirtualPins {
         ? { hz: this.#frequencies[sliceOf(pin)] ?? PWM_HZ, duty: this.level(pin) / 65_535 }
         : undefined;
     this.#count = options.pinCount;
+    this.#target = options.target;
     this.#modes = new Array<PinMode>(options.pinCount).fill("off");
     this.#levels = new Uint16Array(options.pinCount);
     this.#analog = options.analog;
@@ -78,7 +83,8 @@ export class VirtualPins {
   /** An input keeps what drives it from outside, until its pull changes. */
   setMode(pin: number, mode: number): number {
     const name = MODES[mode & ~BEGINS_HIGH];
-    if (pin >= this.#count || name === undefined || (name === "pwm" && this.mode(pin ^ PWM_TWIN) === "pwm"))
+    const isMissing = pin >= this.#count || this.#target?.reservedPins.includes(pin);
+    if (isMissing || name === undefined || (name === "pwm" && this.mode(pin ^ PWM_TWIN) === "pwm"))
       return -ERRORS.PIN_INVALID.number;
     const isHigh = (mode & BEGINS_HIGH) !== 0;
     if (name !== "input" || this.mode(pin) !== "input" || isHigh !== this.#isPulledUp[pin])
@@ -106,6 +112,10 @@ export class VirtualPins {
     return pin < this.#count && this.mode(pin) !== "off" ? this.level(pin) : -ERRORS.PIN_INVALID.number;
   }
   readAnalog(channel: number, uptimeUs: number): number {
+    const { adcChannels = Number.POSITIVE_INFINITY, firstAdcPin } = this.#target ?? {};
+    // A pin that drives something cannot be measured.
+    const mode = firstAdcPin === undefined ? "off" : this.mode(firstAdcPin + channel);
+    if (channel >= adcChannels || mode === "output" || mode === "pwm") return -ERRORS.PIN_INVALID.number;
     const share = this.#analog(channel, uptimeUs);
     if (Number.isNaN(share)) return -ERRORS.PIN_INVALID.number;
     return Math.round(Math.min(1, Math.max(0, share)) * 65535);

@@ -27,3 +27,18 @@ export function checkArena(usedBytes: number, { arenaBytes }: { readonly arenaBy
     `memory access out of bounds: setup() took ${usedBytes} bytes, but only ${arenaBytes} during the build. It must create the same objects regardless of what a bus, a pin or a stored number returns`,
   );
 }
+
+export interface OutOfRange {
+  readonly index: number;
+  readonly length: number;
+}
+const outOfRange = new WeakMap<Error, OutOfRange>();
+
+export function noteOutOfRange(trap: Error, operands: OutOfRange): void {
+  outOfRange.set(trap, operands);
+}
+
+/** Returns the operands of the bounds check that caused a trap, or undefined for any other trap. */
+export function outOfRangeOf(trap: Error): OutOfRange | undefined {
+  return outOfRange.get(trap);
+}

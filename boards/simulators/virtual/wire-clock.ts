@@ -15,6 +15,8 @@ export interface BoardClock {
 export const SLEEP_MS_MAX = 2 ** 31 - 1;
 
 export class WireClock {
+  /** The sum of all waits. */
+  spentNs = 0;
   readonly #clock: BoardClock;
   readonly #time: Timeline;
   /** The wires count from here, so that a double holds their nanoseconds for months. */
@@ -42,6 +44,7 @@ export class WireClock {
   }
   /** The board waits without sleeping. */
   spend(ns: number): void {
+    this.spentNs += ns;
     this.#reach(this.#ns + ns);
   }
 

@@ -3,7 +3,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Module, WasmFunction } from "../thumb/decode.ts";
 import { Interpreter, type Trace } from "./interpreter.ts";
 import { type Footprint, Memory, newFootprint } from "./memory.ts";
-import { ARGUMENTS, SystemCalls, type Touch } from "./system-calls.ts";
+import { ARGUMENTS, SystemCalls, type Touch, timerId } from "./system-calls.ts";
 import { anything, exactly, only } from "./values.ts";
 
 /** A way into the app. */
@@ -68,7 +68,9 @@ export function reachOf(module: Module): Reach {
     const before = progress();
     const { timer, command, shadow } = system.declared;
     const callbacks = [
-      ...timer.map((period, id) => callback(period ? `every ${period}` : `timer ${id}`, "on_timer", id)),
+      ...timer.map((period, index) =>
+        callback(period ? `every ${period}` : `timer ${index}`, "on_timer", timerId(index)),
+      ),
       ...(system.hasAlarm ? [callback("after() and drivers", "on_timer", CALLBACK_ALARM)] : []),
       ...(system.watched.size > 0 ? [callback("edges", "on_timer", CALLBACK_EDGE)] : []),
       ...command.map((name, id) => {

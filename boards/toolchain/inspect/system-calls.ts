@@ -184,10 +184,11 @@ export class SystemCalls {
     if (!this.isSetup) return anything();
     if (control !== 0n) this.#unsure.add(kind);
     const names = this.declared[kind];
-    if (!this.#unsure.has(kind)) return exactly(names.push(name) - 1);
+    const idOf = kind === "timer" ? timerId : (index: number) => index;
+    if (!this.#unsure.has(kind)) return exactly(idOf(names.push(name) - 1));
     if (names.length < DECLARED_MAX[kind]) names.push(undefined);
     return oneOf(
-      names.map((_, id) => BigInt(id)),
+      names.map((_, index) => BigInt(idOf(index))),
       0n,
     );
   }
@@ -215,7 +216,9 @@ export class SystemCalls {
 }
 
 export const ARGUMENTS = "command arguments";
-const DECLARED_MAX = { timer: 8, command: 8, metric: 16, shadow: 16, stored: 32 };
+/** The ids of timers leave out those of the alarm and of edges (firmware/system/timers.ts). */
+export const timerId = (index: number): number => (index < 8 ? index : index + 2);
+const DECLARED_MAX = { timer: 16, command: 8, metric: 16, shadow: 16, stored: 32 };
 
 function named({ among }: Value, some: string, name: (number: number) => string): string[] {
   return among?.map((bits) => name(Number(bits))) ?? [some];

@@ -11,7 +11,8 @@ import { capabilityBits } from "../manifest.ts";
 import { compileApp } from "../native/image.ts";
 import { abiEntries } from "../native/module.ts";
 import { placeOf, updateRegions } from "../native/slot.ts";
-import { customSection, type ReleasedApp } from "./file.ts";
+import { customSection } from "../watched/edit.ts";
+import type { ReleasedApp } from "./file.ts";
 
 export const UPDATABLE_BOARDS: readonly string[] = ["virtual", "pico"];
 type Updatable = NativeDefinition | VirtualDefinition;

@@ -21,6 +21,7 @@ import {
 } from "../../../protocols/manifest.ts";
 import { type Manifest, parseManifest } from "../manifest.ts";
 import type { SourceLines } from "../source-map.ts";
+import { customSection } from "../watched/edit.ts";
 import { isSignedBy, type SigningKey } from "./keys.ts";
 
 export interface ReleasedApp {
@@ -100,14 +101,6 @@ export function readRelease(file: Uint8Array, { trusted }: Trust = {}): Release 
   } catch (cause) {
     throw isTardigradeError(cause) ? cause : invalid("its sections cannot be read", cause);
   }
-}
-
-/** WebAssembly core specification, 5.5.3; a name has less than 128 bytes here. */
-export function customSection(name: string, content: Uint8Array): Uint8Array {
-  const head = [0];
-  for (let left = 1 + name.length + content.length; left > 0; left >>>= 7)
-    head.push((left & 0x7f) | (left > 0x7f ? 0x80 : 0));
-  return Buffer.concat([Uint8Array.of(...head, name.length), Buffer.from(name), content]);
 }
 
 function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {

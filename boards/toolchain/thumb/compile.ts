@@ -65,6 +65,8 @@ export interface Routine {
   readonly label: Label;
   readonly name: string;
   readonly frameBytes: number;
+  /** The stack that must be free when it is called, or 0 if it does not check. */
+  readonly neededBytes: number;
   readonly items: readonly Item[];
   readonly callees: readonly Label[];
 }
@@ -219,5 +221,6 @@ function routineOf(unit: Unit, around: Surroundings, stackLimit: number): Routin
     { is: "label", label: unit },
   ];
   const callees = unit.callees.map(({ label }) => label);
-  return { label: unit.label, name: unit.name, frameBytes: frame.bytes, items, callees };
+  const neededBytes = asks ? frame.bytes + below : 0;
+  return { label: unit.label, name: unit.name, frameBytes: frame.bytes, neededBytes, items, callees };
 }

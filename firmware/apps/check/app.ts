@@ -86,7 +86,7 @@ function analog(args: Args): i32 {
   }
   release();
   if (count == 0) return -ARGUMENT;
-  args.answer(f64(sum / count) * SECOND + f64(most - least));
+  args.answer(f64(u64(sum / count)) * SECOND + f64(most - least));
   return 0;
 }
 

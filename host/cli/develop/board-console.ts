@@ -1,5 +1,5 @@
 /** A serial monitor for one board, without a gateway: it shows what the board says, and sends it commands. */
-import { nativeTrapText } from "../../../boards/toolchain/trap-text.ts";
+import { detailedTrapText } from "../../../boards/toolchain/trap-text.ts";
 import { errorCodeOf, TardigradeError } from "../../../protocols/error.ts";
 import type { Message, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
@@ -90,7 +90,7 @@ export class BoardConsole {
         const { image } = this.#board;
         if (code !== ERRORS.APP_TRAP.number)
           show(uptimeUs, SEVERITIES[severity], `${errorCodeOf(code) ?? "ERROR_UNKNOWN"} ${textOf(message)}`);
-        else if (image !== undefined) this.#trapped(uptimeUs, nativeTrapText(image, detail));
+        else if (image !== undefined) this.#trapped(uptimeUs, detailedTrapText(image, detail));
         return;
       }
       default:

@@ -2,9 +2,9 @@
 
 import { boardNamed } from "../../../boards/definitions/definition.ts";
 import { buildApp } from "../../../boards/toolchain/build.ts";
-import { type AppImage, compileApp } from "../../../boards/toolchain/native/image.ts";
+import { compileApp } from "../../../boards/toolchain/native/image.ts";
 import { baseKindOf } from "../../../boards/toolchain/native/module.ts";
-import { recordedTrapText } from "../../../boards/toolchain/trap-text.ts";
+import { recordedTrapText, type TrapPlaces, virtualTrapPlaces } from "../../../boards/toolchain/trap-text.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { Level, LogEntry, LogQuery, LogResults } from "../../gateway/log-search.ts";
@@ -126,9 +126,9 @@ class LogTail {
   }
 }
 
-async function imageOf(path: string, device: DeviceSummary): Promise<AppImage> {
+async function imageOf(path: string, device: DeviceSummary): Promise<TrapPlaces> {
   const board = boardNamed(device.board);
-  if (board.kind !== "native")
+  if (board.kind === "hosted")
     throw new TardigradeError(
       "ARGUMENT",
       `${device.id} is a ${board.name} board, whose errors do not include a code address. Use \`tardi run ` +
@@ -141,5 +141,6 @@ async function imageOf(path: string, device: DeviceSummary): Promise<AppImage> {
       "ARGUMENT",
       `${device.id} runs ${runs}, but ${path} is ${given}. Give --app the source that the device runs.`,
     );
+  if (board.kind === "virtual") return virtualTrapPlaces(app);
   return compileApp(board, app, device.firmware ? "updatable" : baseKindOf(app.wasm));
 }

@@ -1,15 +1,16 @@
 /** `tardi inspect`: what a firmware may touch, or what a newer one changes. */
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { measureSetup } from "../../../boards/toolchain/arena.ts";
-import { buildApp } from "../../../boards/toolchain/build.ts";
-import { withCallHooks } from "../../../boards/toolchain/call-hooks.ts";
+import { boardNamed } from "../../../boards/definitions/definition.ts";
+import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { type Inspectable, inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import { checkIsApp } from "../../../boards/toolchain/inspect/reach.ts";
+import { rehearse } from "../../../boards/toolchain/rehearsal/rehearse.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { decode } from "../../../boards/toolchain/thumb/decode.ts";
+import { watchedForm } from "../../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { note, print, printJson } from "../output.ts";
 import { changesText, inspectionText } from "./inspection-text.ts";
@@ -61,10 +62,13 @@ async function appIn(path: string): Promise<Inspectable> {
     return readRelease(wasm).app;
   checkIsApp(decode(wasm));
   const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
-  const built = join(dirname(path), "watched.wasm");
-  const watched =
-    names.length > 0 && existsSync(built) ? new Uint8Array(readFileSync(built)) : await withCallHooks(wasm);
-  const { arenaBytes } = await measureSetup({ watched, listing: "", names, shown: path });
+  const { arenaBytes } = await rehearse({
+    form: { wasm: watchedForm({ wasm, names }), names },
+    board: boardNamed("pico"),
+    system: (await buildSystem()).wasm,
+    listing: "",
+    shown: path,
+  });
   return { wasm, arenaBytes, names, manifest: { name, version } };
 }
 

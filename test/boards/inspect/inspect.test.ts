@@ -36,17 +36,17 @@ async function printed(...given: Parameters<typeof inspectCommand>): Promise<str
 
 test("each callback has its own pins: both that a jumper chooses from, and all of an array", () => {
   expect(touches("every 100 ms")).toEqual(["drives pin 7", "drives pin 8", "reads ADC 0", "reads ADC 1"]);
-  expect(touches("every 200 ms")).toEqual(["drives pin 5", "drives pin 6"]);
+  expect(touches("every 200 ms")).toEqual(["drives pin 6", "drives pin 15"]);
   expect(entry("command any")?.touches).toEqual([{ verb: "drives", what: "some pin", isExact: false }]);
   expect(inspection.doubts).toEqual([]);
 });
 
 test("an input acts on an output by value, and by a test in another callback", () => {
   expect(inspection.flows).toEqual([
-    { from: ["ADC 1", "pin 4"], to: "pin 5" },
-    { from: ["ADC 1", "pin 4"], to: "pin 6" },
+    { from: ["ADC 1", "pin 14"], to: "pin 6" },
     { from: ["ADC 0"], to: "pin 7" },
     { from: ["ADC 0"], to: "pin 8" },
+    { from: ["ADC 1", "pin 14"], to: "pin 15" },
     { from: ["command arguments"], to: "some pin" },
   ]);
 });

@@ -4,13 +4,16 @@ import { buildFirmware } from "../../../host/testing/firmware.ts";
 
 describe.each(["virtual", "pico"] as const)("on %s", async (board) => {
   const app = await buildFirmware("test/fixtures/apps/ohm/app.ts", { board });
-  const index = "a throw, a null or an index out of range, in StaticArray.__get() called by tick()";
+  // A Pico's record of a trap has no room for the index.
+  const outside = (index: number) =>
+    board === "virtual" ? `index ${index} of 4` : "a throw, a null or an index out of range";
 
   test.each([
-    [{ milliamps: 0 }, "app.ts:7, division by zero, in ohm() called by tick()"],
+    [{ milliamps: 0 }, "app.ts:7, division by zero, in ohm(), called by tick()"],
     [{ milliamps: 1e12 }, "app.ts:11, a number that does not fit its integer type, in tick()"],
-    [{ first: 4 }, `app.ts:12, ${index}`],
-    [{ second: -1 }, `app.ts:13, ${index}`],
+    [{ first: 4 }, `app.ts:12, ${outside(4)}, in tick()`],
+    [{ second: -1 }, `app.ts:13, ${outside(-1)}, in tick()`],
+    [{ byte: 4 }, `app.ts:26, ${outside(4)}, in read(), called by tick()`],
     [{ address: 70_000 }, "app.ts:14, an access outside the app's memory, in tick()"],
   ])("%o", async (args, text) => {
     const { gateway, clock } = await app.start();

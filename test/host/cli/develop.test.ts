@@ -66,7 +66,7 @@ test.each([[[]], [["--emulated"]]])(
     for (const line of ["tock", "tick milliamps=3", "tick milliamps=0"]) run.type(line);
     await run.says("The app has tick.");
     await run.says("tick: 1100");
-    await run.says("APP_TRAP app.ts:7, division by zero, in ohm() called by tick()");
+    await run.says("APP_TRAP app.ts:7, division by zero, in ohm(), called by tick()");
     expect(await run.interrupt()).toBe(1);
   },
 );

@@ -1,0 +1,181 @@
+/** Says why a board refuses a declaration, and what to write instead. The system itself decides whether. */
+import { errorCodeOf } from "../../../protocols/error.ts";
+import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
+import type { BoardPins } from "../../definitions/definition.ts";
+
+export interface Problem {
+  readonly text: string;
+  /** The board lacks a whole kind of hardware, which an app that is meant for several boards may expect. */
+  readonly isWarning?: boolean;
+}
+
+type Board = BoardPins & { readonly name: string };
+
+/** A call of the system and its result. */
+export interface Declaration {
+  readonly name: string;
+  readonly values: readonly number[];
+  readonly status: number;
+  /** Reads UTF-8 from the app's memory. */
+  readonly text: (at: number, length: number) => string;
+  readonly board: Board;
+}
+
+interface Refused extends Omit<Declaration, "values"> {
+  readonly code: ErrorCode | undefined;
+  readonly values: readonly [number, number, number, number];
+}
+
+/** As firmware/system/fail-safe.ts, pins.ts and app-peripherals.ts have them. */
+export const SAFE_OUTPUTS_MAX = 16;
+const MAX_ON_MS = 86_400_000;
+const MODE_PWM = 3;
+const SHADOW_TEXT = 3;
+const PWM_TWIN = 16;
+const BUS_HZ_MIN = 10_000;
+const I2C_HZ_MAX = 400_000;
+const I2C_TIMEOUT_MS_MAX = 500;
+
+const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
+  every: ({ code, values: [periodUs] }) =>
+    code === "POOL_FULL"
+      ? `${tooMany(LIMITS.TIMERS_MAX, "timers")} Let one callback do the work of several, or use after().`
+      : `The period of every() must be 1 ms to 7 days, not ${Number(periodUs) / 1000} ms.`,
+  metric: ({ code, values: [name, length, unit, unitLength], text }) => {
+    if (code === "POOL_FULL")
+      return `${tooMany(LIMITS.METRICS_MAX, "metrics")} Send rare values with eventWith().`;
+    return unitLength > LIMITS.UNIT_BYTES_MAX
+      ? `The unit "${text(unit, unitLength)}" is longer than ${LIMITS.UNIT_BYTES_MAX} bytes. Use a short one, such as "Cel".`
+      : wrongName("metric", text(name, length));
+  },
+  shadow_declare: ({ code, values: [name, length, type], text }) => {
+    if (code !== "POOL_FULL") return wrongName("setting", text(name, length));
+    const strings = type === SHADOW_TEXT ? `, of which ${LIMITS.SHADOW_TEXTS_MAX} can be strings` : "";
+    return `${tooMany(LIMITS.SHADOW_ENTRIES_MAX, `settings${strings}`)} Remove one, or make it a constant.`;
+  },
+  command: ({ code, values: [name, length], text }) =>
+    code === "POOL_FULL"
+      ? `${tooMany(LIMITS.COMMANDS_MAX, "commands")} Join similar commands, and tell them apart by an argument.`
+      : wrongName("command", text(name, length)),
+  command_argument: tooManyArguments,
+  command_text_argument: tooManyArguments,
+  stored_declare: ({ code, values: [at, length], text }) => {
+    if (code === "POOL_FULL") return `${tooMany(LIMITS.STORED_MAX, "stored numbers")} Store fewer.`;
+    const name = text(at, length);
+    return length < 1 || length > LIMITS.NAME_BYTES_MAX
+      ? wrongName("stored number", name)
+      : `The stored number "${name}" is declared twice. Declare it once, and share the result.`;
+  },
+  pin_mode: wrongPin,
+  pin_output: wrongPin,
+  pin_claim: ({ values: [pin], board }) => missingPin(pin >>> 0, board) ?? takenPin(pin),
+  edge_watch: ({ values: [pin] }) => takenPin(pin),
+  uart_open: ({ code, values: [tx, rx, baud, format] }) => {
+    if (code === "POOL_FULL") return "A board has one UART for the app, and another Uart has it already.";
+    return code === "PIN_INVALID"
+      ? `A Uart needs tx on pin 8 or 20 and rx on pin 9 or 21, not on ${tx} and ${rx}.`
+      : `A Uart runs at 1,200 to 460,800 baud in a format such as UART_8N1, not at ${baud} in format ${format}.`;
+  },
+  pwm_frequency: ({ code, values: [pin, hz] }) =>
+    code === "ARGUMENT"
+      ? `A PWM frequency must be 10 to 1,000,000 Hz, not ${hz}.`
+      : `Pin ${pin} shares its PWM frequency with pins ${pin ^ 1} and ${pin ^ 1 ^ PWM_TWIN}, and one of them has another. Choose other pins, or set the frequency before you create the second Pwm.`,
+};
+const NEED_PERIPHERALS = ["pin_claim", "edge_watch", "pwm_frequency"];
+
+/** The imports through which an app declares something. */
+export const DECLARATIONS = Object.keys(REASONS);
+
+export function refusalOf(call: Declaration): Problem | undefined {
+  if (NEED_PERIPHERALS.includes(call.name) && !call.board.hasPeripherals)
+    return lacking(call.board, "buses, edge detection or PWM frequencies");
+  if (call.status >= 0) return undefined;
+  const code = errorCodeOf(-call.status);
+  const reason = REASONS[call.name]?.({ ...call, code, values: call.values as Refused["values"] });
+  return { text: reason ?? ERRORS[code ?? "ERROR_UNKNOWN"].help };
+}
+
+/** By the numbers of firmware/sdk/announce.ts. */
+const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string | false | undefined>> = {
+  1: (channel, board) => channel >= board.adcChannels && missingChannel(channel, board),
+  2: missingPin,
+  3: (pin) => `Pin ${pin} is given twice, but each line of a bus needs its own pin.`,
+  4: (hz) => (hz < BUS_HZ_MIN || hz > I2C_HZ_MAX) && `An I2c runs at 10,000 to 400,000 Hz, not at ${hz}.`,
+  5: (ms) => ms > I2C_TIMEOUT_MS_MAX && `The timeout of an I2c can be up to 500 ms, not ${ms}.`,
+  6: (hz) => hz < BUS_HZ_MIN && `An Spi runs at 10,000 Hz or more, not at ${hz}.`,
+  7: (mode) => mode > 3 && `The mode of an Spi must be 0 to 3, not ${mode}.`,
+  8: () =>
+    `An argument must follow an onCommand() that succeeded, and needs a name of 1 to ${LIMITS.NAME_BYTES_MAX} bytes. A number needs a finite range from low to high, and a string can have up to ${LIMITS.TEXT_VALUE_BYTES_MAX} bytes.`,
+  9: (writes) => writes === 0 && "writesADay of stored() must be at least 1.",
+};
+
+export function announcedProblem(what: number, value: number, board: Board): Problem | undefined {
+  if (what === 1 && board.adcChannels === 0) return lacking(board, "ADC");
+  const text = ANNOUNCED[what]?.(value, board);
+  return text ? { text } : undefined;
+}
+
+/** Returns the pins that an app may use as ranges, such as "2, 3, 6 to 22". */
+export function usablePins({ pins, reservedPins }: BoardPins): string {
+  const edges = [-1, ...reservedPins, pins];
+  return edges
+    .slice(1)
+    .map((end, index) => [(edges[index] as number) + 1, end - 1] as const)
+    .filter(([first, last]) => first <= last)
+    .map(([first, last]) =>
+      first === last ? `${first}` : `${first}${last > first + 1 ? " to" : ","} ${last}`,
+    )
+    .join(", ");
+}
+
+function tooMany(most: number, what: string): string {
+  return `An app can have at most ${most} ${what}, and this is one more.`;
+}
+
+function tooManyArguments(): string {
+  return `${tooMany(LIMITS.DECLARED_ARGS_MAX, "declared arguments in all its commands")} A number can be read without a declaration.`;
+}
+
+function wrongName(what: string, name: string): string {
+  return `The name of a ${what} must have 1 to ${LIMITS.NAME_BYTES_MAX} bytes, but "${name}" has ${Buffer.byteLength(name)}.`;
+}
+
+function wrongPin({ code, values: [pin, mode, , maxOnMs], board }: Refused): string {
+  const missing = missingPin(pin >>> 0, board);
+  if (missing !== undefined) return missing;
+  if (maxOnMs >>> 0 > MAX_ON_MS) return `maxOnMs can be up to a day (86,400,000), not ${maxOnMs >>> 0}.`;
+  if (code === "POOL_FULL")
+    return `${tooMany(SAFE_OUTPUTS_MAX, "outputs with a safe level (LOW or HIGH) or maxOnMs")} Leave both out where the pin may float.`;
+  if (code === "ARGUMENT")
+    return `Pin ${pin} is declared a second time with a safe level or maxOnMs, or its level is not LOW, HIGH or RELEASED. Declare each output once.`;
+  return mode === MODE_PWM
+    ? `Pin ${pin} belongs to a bus, or pin ${pin ^ PWM_TWIN} is a Pwm too and shares its PWM channel. Choose another pin.`
+    : takenPin(pin);
+}
+
+function takenPin(pin: number): string {
+  return `Pin ${pin} is already used for something else. Choose another pin.`;
+}
+
+function missingPin(pin: number, board: Board): string | undefined {
+  const isReserved = board.reservedPins.includes(pin);
+  if (pin < board.pins && !isReserved) return undefined;
+  const problem = isReserved ? `uses pin ${pin} itself` : `has no pin ${pin | 0}`;
+  return `${titleOf(board)} ${problem}. An app can use pins ${usablePins(board)}.`;
+}
+
+function missingChannel(channel: number, board: Board): string {
+  const { adcChannels, firstAdcPin = Number.NaN } = board;
+  const meant = channel - firstAdcPin;
+  const hint = meant >= 0 && meant < adcChannels ? ` For pin ${channel}, write new Analog(${meant}).` : "";
+  return `${titleOf(board)} has ADC channels 0 to ${adcChannels - 1}, not ${channel | 0}.${hint}`;
+}
+
+function lacking(board: Board, what: string): Problem {
+  return { text: `${titleOf(board)} has no ${what}, so this returns -NOT_SUPPORTED there.`, isWarning: true };
+}
+
+function titleOf({ name }: Board): string {
+  if (name === "virtual") return "The virtual board, like a Pico,";
+  return name === "pico" ? "A Pico" : `The board ${name}`;
+}

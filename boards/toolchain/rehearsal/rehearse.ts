@@ -1,0 +1,149 @@
+/**
+ * Checks an app's top-level code and setup() by running them during the build. This finds the declarations
+ * that the board refuses, and measures the app's memory: nothing allocates after setup() (../call-graph.ts),
+ * so what is taken by then is all that the app will ever take.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { ErrorCode } from "../../../protocols/table.ts";
+import { HungApp } from "../../simulators/virtual/running-app.ts";
+import { outOfRangeOf } from "../../simulators/virtual/traps.ts";
+import type { SourceFrame } from "../source-map.ts";
+import type { StoredNumber } from "../wear.ts";
+import { FIRST_START, LATER_STARTS } from "./inputs.ts";
+import { type Run, runSetup, type Stage } from "./run.ts";
+
+export interface RehearsalOptions extends Pick<Stage, "form" | "board"> {
+  readonly system: Uint8Array<ArrayBuffer>;
+  /** The compiler's text, which says where the static data ends. */
+  readonly listing: string;
+  /** The app's path, for a message without a line. */
+  readonly shown: string;
+}
+
+export interface Rehearsed {
+  readonly arenaBytes: number;
+  readonly stored: readonly StoredNumber[];
+  /** Declarations that the board refuses, each with its line. */
+  readonly refusals: readonly string[];
+  readonly warnings: readonly string[];
+  /** Set if the memory that setup() takes depends on what it reads. */
+  readonly allocationWarning: string | undefined;
+}
+
+/** An app has one page of WebAssembly. */
+export const APP_MEMORY_BYTES = 65_536;
+/** A native board keeps the app's globals in the same RAM. */
+const ROOM_BYTES_MAX = APP_MEMORY_BYTES - 1024;
+/** Marks a declaration whose status the app checks itself. */
+const EXPECTED = "tardi-expect-refusal";
+const SPARE_BYTES_MIN = 1024;
+const ALIGN = 8;
+
+const count = (value: number): string => value.toLocaleString("en");
+
+/** Throws BUILD_FAILED if setup() traps or hangs, and BUILD_SIZE if it needs too much memory. */
+export async function rehearse(options: RehearsalOptions): Promise<Rehearsed> {
+  const { form, board, listing, shown } = options;
+  const app = await WebAssembly.compile(form.wasm);
+  if (!WebAssembly.Module.exports(app).some(({ name, kind }) => name === "setup" && kind === "function"))
+    throw failed(
+      "BUILD_FAILED",
+      `${shown}: setup is not a function. Write \`export function setup(): void { … }\``,
+    );
+  const stage = { form, app, board, system: await WebAssembly.compile(options.system) };
+  const where = (frame: SourceFrame | undefined) =>
+    frame?.place ? `${frame.place.file}:${frame.place.line}` : shown;
+  const first = runSetup(stage, FIRST_START);
+  if (first.failure !== undefined) throw setupFailure(first, where(first.failure.frame));
+  const later = first.hasReadInput ? LATER_STARTS.map((inputs) => runSetup(stage, inputs)) : [];
+  const finished = later.filter(({ failure }) => failure === undefined);
+  // A declaration that is refused for some inputs only may be right for those that the device will read.
+  const problems = first.problems.filter(
+    ({ frame }) =>
+      !isExpected(frame) &&
+      finished.every((run) => run.problems.some((other) => where(other.frame) === where(frame))),
+  );
+  const told = (isWarning: boolean) => [
+    ...new Set(
+      problems
+        .filter((one) => !!one.isWarning === isWarning)
+        .map((one) => `${where(one.frame)}: ${one.text}`),
+    ),
+  ];
+  const most = Math.max(first.heapEnd, ...later.map(({ heapEnd }) => heapEnd));
+  const other = later.findIndex((run) => isDifferent(run, first));
+  const spareBytes = other < 0 ? 0 : Math.max(SPARE_BYTES_MIN, most - first.heapEnd);
+  const heapBase = Number(
+    /\(global \$~lib\/memory\/__heap_base i32 \(i32\.const (\d+)/.exec(listing)?.[1] ?? 0,
+  );
+  const end = Math.max(heapBase, first.heapEnd, Math.min(most + spareBytes, ROOM_BYTES_MAX));
+  const arenaBytes = Math.ceil(end / ALIGN) * ALIGN;
+  return {
+    arenaBytes,
+    stored: first.stored,
+    refusals: told(false),
+    warnings: told(true),
+    allocationWarning:
+      other < 0
+        ? undefined
+        : `${where(firstDifference(stage, [first, later[other] as Run], other))}: the memory that setup() allocates here depends on what it reads. The build leaves ${count(arenaBytes - first.heapEnd)} spare bytes, and a start that needs more stops the app. Allocate the largest size every time, and write numbers with line("text ").number(value).`,
+  };
+}
+
+/** Throws BUILD_DECLARATION. */
+export function checkRefusals({ refusals }: Rehearsed): void {
+  if (refusals.length === 0) return;
+  const advice = `If the app checks the status of a declaration itself, write // ${EXPECTED} on its line.`;
+  throw failed("BUILD_DECLARATION", [...refusals, advice].join("\n"));
+}
+
+/** Looks for the mark on the declaration's line, and in a comment directly above it. */
+function isExpected(frame: SourceFrame | undefined): boolean {
+  if (frame?.place === undefined || !existsSync(frame.place.file)) return false;
+  const lines = readFileSync(frame.place.file, "utf8").split("\n");
+  const [above = "", own = ""] = [lines[frame.place.line - 2], lines[frame.place.line - 1]];
+  return own.includes(EXPECTED) || (above.trimStart().startsWith("//") && above.includes(EXPECTED));
+}
+
+/** A run that trapped has allocated only a part of what it would have. */
+function isDifferent(run: Run, first: Run): boolean {
+  return run.failure === undefined ? run.heapEnd !== first.heapEnd : run.heapEnd > first.heapEnd;
+}
+
+/** Repeats the run that allocates more, to find the line of the first allocation that differs. */
+function firstDifference(stage: Stage, [first, later]: readonly [Run, Run], index: number) {
+  const [more, less] = later.heapEnd > first.heapEnd ? [later, first] : [first, later];
+  const allocation = more.heapEnds.findIndex((end, at) => end !== less.heapEnds[at]);
+  return runSetup(stage, (more === later && LATER_STARTS[index]) || FIRST_START, allocation).traced;
+}
+
+function setupFailure({ failure, heapEnds }: Run, place: string): TardigradeError {
+  const { error } = failure as NonNullable<Run["failure"]>;
+  const needed = heapEnds.at(-1) ?? 0;
+  if (needed > APP_MEMORY_BYTES)
+    return failed(
+      "BUILD_SIZE",
+      `${place}: with this allocation the app needs ${count(needed)} bytes of memory, and may have ${count(APP_MEMORY_BYTES)}. Use smaller arrays, or smaller elements such as u8 or f32.`,
+    );
+  const problem =
+    error instanceof HungApp
+      ? "does not end within the four seconds that a device gives it, and would start again and again.\n  An app must not wait in a loop, because now() does not advance until it returns. Return from setup(), and continue in a callback of after(ms, callback) or every(periodMs, callback)."
+      : `traps: ${error.message}.\n  ${trapAdvice(error)}`;
+  return failed("BUILD_FAILED", `${place}: top level or setup() ${problem}`, error);
+}
+
+function trapAdvice(error: Error): string {
+  const range = outOfRangeOf(error);
+  if (range !== undefined) return `The code uses index ${range.index} of an array of length ${range.length}.`;
+  if (error instanceof RangeError) return "A function calls itself without end.";
+  if (/unreachable/.test(error.message)) return "The code reaches a `throw`, or uses a null.";
+  if (/zero/.test(error.message)) return "A whole number is divided by 0.";
+  if (/unrepresentable/.test(error.message))
+    return "A number does not fit the integer type that it is converted to.";
+  return "The code accesses memory that is not its own, through an index outside a StaticArray or through null.";
+}
+
+function failed(code: ErrorCode, message: string, cause?: Error): TardigradeError {
+  return new TardigradeError(code, message, { cause, context: { component: "toolchain" } });
+}

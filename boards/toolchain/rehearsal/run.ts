@@ -1,0 +1,128 @@
+/** Runs an app's top-level code and setup() once on a virtual board, and notes what they ask for. */
+import { ERRORS } from "../../../protocols/table.ts";
+import type { BoardPins } from "../../definitions/definition.ts";
+import { VirtualBoard } from "../../simulators/virtual/board.ts";
+import type { AppExports } from "../../simulators/virtual/exports.ts";
+import { meterFactsOf, type WasmFrame, wasmFrames } from "../../simulators/virtual/meter.ts";
+import { type AppImports, HungApp, TURNS_MAX, WATCHDOG_MS } from "../../simulators/virtual/running-app.ts";
+import { isOwn, locator, type SourceFrame } from "../source-map.ts";
+import type { StoredNumber } from "../wear.ts";
+import { ANNOUNCE_IMPORT, HEAP_GROWS, type RehearsalForm } from "./form.ts";
+import { type Inputs, inputImports } from "./inputs.ts";
+import { announcedProblem, DECLARATIONS, type Problem, refusalOf } from "./refusals.ts";
+
+export interface Stage {
+  readonly form: RehearsalForm;
+  readonly app: WebAssembly.Module;
+  readonly system: WebAssembly.Module;
+  readonly board: BoardPins & { readonly name: string };
+}
+
+export interface Run {
+  /** What ended it early: a trap, or HungApp. */
+  readonly failure: { readonly error: Error; readonly frame: SourceFrame | undefined } | undefined;
+  readonly problems: readonly (Problem & { readonly frame: SourceFrame | undefined })[];
+  readonly stored: readonly StoredNumber[];
+  /** The end of the heap after each allocation, including one that did not fit. */
+  readonly heapEnds: readonly number[];
+  readonly heapEnd: number;
+  /** The app's own call that made allocation number `tracedAllocation`. */
+  readonly traced: SourceFrame | undefined;
+  readonly hasReadInput: boolean;
+}
+
+const ALL_CAPABILITIES = 0x00ff_ffff;
+/** The form is not optimized and the cycles are an estimate, so the build leaves a margin. */
+const WATCHDOG_MARGIN = 2;
+/** Each look at the clock takes a microsecond at first, and longer in a long wait. */
+const LOOKS = { short: 100_000, longUs: 100 };
+const NEAR_BYTES = 200;
+const STACK_FRAMES_MAX = 100;
+/** An app that declares in an endless loop has said enough by then. */
+const PROBLEMS_MAX = 50;
+
+export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): Run {
+  const facts = meterFactsOf(stage.app);
+  const locate = locator(stage.form);
+  // A call that the compiler adds, as for a template string, has no line. The expression around it follows.
+  const locateNear = ({ functionIndex, at }: WasmFrame, bytes = 0): readonly SourceFrame[] => {
+    const frames = locate(functionIndex, at + bytes);
+    return frames[0]?.place || bytes === NEAR_BYTES ? frames : locateNear({ functionIndex, at }, bytes + 1);
+  };
+  const ownFrame = (error: unknown): SourceFrame | undefined =>
+    wasmFrames(error, facts)
+      .flatMap((frame) => locateNear(frame))
+      .find(({ name, place }) => isOwn(name) && isOwn(place?.file ?? ""));
+  const problems: Run["problems"][number][] = [];
+  const stored: StoredNumber[] = [];
+  const heapEnds: number[] = [];
+  let failure: Run["failure"];
+  let traced: SourceFrame | undefined;
+  let hasReadInput = false;
+  let exports: () => AppExports | undefined = () => undefined;
+  const bytes = (at: number, length: number) =>
+    new Uint8Array((exports() as AppExports).memory.buffer, at, length);
+  const text = (at: number, length: number) => new TextDecoder().decode(bytes(at, length));
+  const note = (problem: Problem | undefined): void => {
+    if (problem && problems.length < PROBLEMS_MAX)
+      problems.push({ ...problem, frame: ownFrame(new Error()) });
+  };
+  const watched = (name: string, system: AppImports) =>
+    function declare(...values: number[]): number {
+      const status = (system[name] as (...values: number[]) => number)(...values);
+      const [first = 0, second = 0, third = 0] = values;
+      if (name === "stored_declare" && status >= 0)
+        stored.push({ name: text(first, second), writesADay: third >>> 0 });
+      if (status !== -ERRORS.CAPABILITY_DENIED.number)
+        note(refusalOf({ name, values, status, text, board: stage.board }));
+      return status;
+    };
+  const announce = (what: number, value: number): void => {
+    if (what !== HEAP_GROWS) note(announcedProblem(what, value >>> 0, stage.board));
+    else if (heapEnds.push(value >>> 0) - 1 === tracedAllocation) traced = ownFrame(new Error());
+  };
+  const board = new VirtualBoard({
+    id: "build",
+    system: stage.system,
+    image: { app: stage.app, name: "app", version: "0.0.0", capabilities: ALL_CAPABILITIES },
+    target: stage.board,
+    turnsMax: TURNS_MAX * WATCHDOG_MARGIN,
+    clock: { monotonicMs: () => 0, alarm: () => () => {} },
+    random: () => 0,
+    link: { kind: "message", send: () => true },
+    onTrap: (error) => {
+      throw error;
+    },
+    intercept: (system, app) => {
+      exports = app;
+      return {
+        ...system,
+        ...Object.fromEntries(DECLARATIONS.map((name) => [name, watched(name, system)])),
+        ...inputImports(inputs, bytes, () => (hasReadInput = true)),
+        exact_us: fastClock(inputs),
+        [ANNOUNCE_IMPORT]: announce,
+      };
+    },
+  });
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = STACK_FRAMES_MAX;
+  try {
+    board.powerOn();
+  } catch (error) {
+    failure = { error: error as Error, frame: ownFrame(error instanceof HungApp ? error.cause : error) };
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+  const heapEnd = exports()?.heap_end?.value ?? 0;
+  return { failure, problems, stored, heapEnds, heapEnd, traced, hasReadInput };
+}
+
+function fastClock({ uptimeUs }: Inputs): () => bigint {
+  let [looks, waitedUs] = [0, 0];
+  return () => {
+    looks += 1;
+    waitedUs += looks > LOOKS.short ? LOOKS.longUs : 1;
+    if (waitedUs > WATCHDOG_MS * 1000) throw new HungApp();
+    return BigInt(uptimeUs + waitedUs);
+  };
+}

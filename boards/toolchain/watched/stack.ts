@@ -1,0 +1,50 @@
+/** Reads the stack that each function of an app uses on a Pico from its machine code. */
+import { isTardigradeError } from "../../../protocols/error.ts";
+import { boardNamed, type NativeDefinition } from "../../definitions/definition.ts";
+import { baseAddresses, placeOf } from "../native/slot.ts";
+import { APP_MEMORY_BYTES } from "../rehearsal/rehearse.ts";
+import { compileThumb } from "../thumb/compile.ts";
+import { decode } from "../thumb/decode.ts";
+import type { StackUse } from "./form.ts";
+
+/** What the Pico's base holds while it calls into the app: about 240 bytes were measured, plus a margin. */
+const BASE_STACK_BYTES = 336;
+
+/** Returns the bytes of stack that every callback of an app can count on. */
+export function appStackBytes({ stackBytes, stackReserveBytes }: NativeDefinition): number {
+  return stackBytes - stackReserveBytes - BASE_STACK_BYTES;
+}
+
+/** Returns undefined for an app that cannot be compiled for a Pico. Its build for a Pico says why. */
+export function picoStackUse(
+  wasm: Uint8Array<ArrayBuffer>,
+  runtime: Uint8Array<ArrayBuffer>,
+): StackUse | undefined {
+  const pico = boardNamed("pico") as NativeDefinition;
+  const { symbols } = placeOf(pico);
+  const module = decode(wasm);
+  try {
+    const { routines } = compileThumb({
+      wasm,
+      module,
+      runtime,
+      flashAddress: symbols.SLOT_ADDRESS,
+      ramAddress: symbols.RAM_ADDRESS,
+      // The real size is measured later, and does not change the frames.
+      arenaBytes: APP_MEMORY_BYTES,
+      stackLimit: symbols.app_stack_limit,
+      base: baseAddresses(pico),
+      entries: [],
+      names: [],
+      locate: () => [],
+    });
+    const functions = module.functions.flatMap((one) => {
+      const routine = routines.get(one);
+      return routine === undefined ? [] : [[one.index, routine] as const];
+    });
+    return { freeBytes: appStackBytes(pico), functions: new Map(functions) };
+  } catch (error) {
+    if (isTardigradeError(error)) return undefined;
+    throw error;
+  }
+}

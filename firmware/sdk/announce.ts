@@ -1,0 +1,17 @@
+/**
+ * Tells the build about declarations that never reach the system, so that it can refuse a wrong one with its
+ * line (boards/toolchain/rehearsal/refusals.ts has the same numbers).
+ */
+
+export const USES_ADC_CHANNEL: u32 = 1;
+export const USES_PIN: u32 = 2;
+export const USES_PIN_TWICE: u32 = 3;
+export const USES_I2C_HZ: u32 = 4;
+export const USES_I2C_TIMEOUT_MS: u32 = 5;
+export const USES_SPI_HZ: u32 = 6;
+export const USES_SPI_MODE: u32 = 7;
+export const USES_WRONG_ARGUMENT: u32 = 8;
+export const USES_WRITES_A_DAY: u32 = 9;
+
+/** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
+export function announce(_what: u32, _value: u32): void {}
