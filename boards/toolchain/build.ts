@@ -166,7 +166,7 @@ async function compileApp(path: string, shown: string, edit: EditOptions): Promi
   return compiled;
 }
 
-function refused(shown: string, errors: readonly Explained[]): TardigradeError {
+export function refused(shown: string, errors: readonly Explained[]): TardigradeError {
   const noSetup = errors.find((error) => error.code !== 0 && error.file.includes("tardigrade-entry"));
   const lines = noSetup
     ? [`${shown} must export a function setup(): \`export function setup(): void { … }\``]
@@ -198,7 +198,7 @@ function allocates(shown: string, path: readonly string[]): TardigradeError {
 }
 
 /** The compiler turns some globals of the web into imports; a board has none of them. */
-function checkImports(module: WebAssembly.Module, shown: string): void {
+export function checkImports(module: WebAssembly.Module, shown: string): void {
   const foreign = WebAssembly.Module.imports(module).filter((entry) => entry.module !== SYSTEM_MODULE);
   if (foreign.length === 0) return;
   const lines = foreign.map(

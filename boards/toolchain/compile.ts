@@ -38,6 +38,8 @@ export interface Compiled {
   /** Names of the functions by index, imports first, as they are after optimization. */
   readonly names: readonly string[];
   readonly diagnostics: readonly Diagnostic[];
+  /** The JavaScript of the flag `--bindings`, or empty. */
+  readonly bindings: string;
   /** Files that were read, relative to the root. */
   readonly sources: readonly string[];
   /** Empty unless the watched form was asked for. */
@@ -95,7 +97,7 @@ interface AscProgram {
 
 const CATEGORY_ERROR = 3;
 /** Changes when `Compiled` does, so that older entries of the cache are not taken. */
-const CACHE_FORMAT = "with a rehearsal";
+const CACHE_FORMAT = "with rehearsal and bindings";
 
 let ownRoot: string | undefined;
 
@@ -122,6 +124,8 @@ function findPackageRoot(): string {
 export interface EditOptions {
   /** Not optimized, in a fraction of the time; nor cached, so the first one has the compiler loaded. */
   readonly isDraft?: boolean;
+  /** The draft keeps the names of its functions and variables, for a debugger. */
+  readonly isDebug?: boolean;
   /** Hears of each file outside this package that the compiler looks for. */
   readonly beforeRead?: (path: string) => void;
 }
@@ -146,7 +150,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     root,
     virtual,
     isDraft,
-    flags = isDraft ? DRAFT_FLAGS : DEVICE_FLAGS,
+    flags = isDraft ? [...DRAFT_FLAGS, ...(options.isDebug ? ["--debug"] : [])] : DEVICE_FLAGS,
     isWatched = false,
   } = options;
   const { version } = createRequire(import.meta.url)("assemblyscript/package.json") as { version: string };
@@ -280,6 +284,7 @@ async function compileAnew(
     text,
     names,
     diagnostics,
+    bindings: `${outputs.get("out.js") ?? ""}`,
     sources: [...sources.keys()].map((path) => relative(root, path).replaceAll("\\", "/")).sort(),
     lines: { files, mappings, functions: options.isWatched ? declaredFunctions(instances) : [] },
   };

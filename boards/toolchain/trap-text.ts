@@ -45,7 +45,7 @@ export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines"
 }
 
 /** `error` is what the app's watched form threw on a virtual board. */
-export function virtualTrapText(app: BuiltApp, error: Error): string {
+export function virtualTrapText(app: Pick<BuiltApp, "watched" | "names" | "lines">, error: Error): string {
   const kind = trapKindOf(error);
   // What the board throws itself says all in its message.
   const isFromApp = kind === "stack" || error.stack?.split("\n")[1]?.includes("wasm://");

@@ -29,7 +29,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   start: ["tardi start", "tardi start --gateways 3 --kill-gateway 20 --for 120"],
   init: ["tardi init lamp"],
-  dev: ["tardi dev app.ts"],
+  dev: ["tardi dev app.ts", "tardi dev app.ts --inspect"],
   run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
   build: ["tardi build app.ts --out image", "tardi build app.ts --board pico --stats"],
   test: ["tardi test", "tardi test lamp.test.yaml --board pico --junit junit.xml"],

@@ -13,6 +13,12 @@ export interface ReleaseTools {
   /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
   changes?(files: { readonly before: Uint8Array; readonly after: Uint8Array }): Promise<readonly string[]>;
   inspect?(file: Uint8Array): Promise<ReleaseInspection>;
+  /** Returns text such as "app.ts:7, division by zero, in ohm()" for the detail of an APP_TRAP. */
+  readonly trapText?: (trap: {
+    readonly file: Uint8Array;
+    readonly board: string;
+    readonly detail: number;
+  }) => Promise<string>;
 }
 
 /** What a release may touch: of `tardi inspect`, what a page shows. */

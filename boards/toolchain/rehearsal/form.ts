@@ -3,7 +3,7 @@
  * before optimization, so every call is still on the stack with its own line. It also has one more import,
  * through which the SDK and the allocator announce what the system would never see.
  */
-import { MAP_URL, type SourceLines } from "../source-map.ts";
+import { MAP_URL, type SourceLines, withoutMapUrl } from "../source-map.ts";
 
 export interface RehearsalForm {
   /** A watched form (../watched/form.ts). */
@@ -56,7 +56,7 @@ export function emitRehearsal(module: BinaryenModule, binaryen: Binaryen, text: 
   const named = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name as string);
   const { sources: files, mappings } = JSON.parse(sourceMap) as { sources: string[]; mappings: string };
   return {
-    wasm: Uint8Array.from(binary),
+    wasm: Uint8Array.from(withoutMapUrl(binary)),
     names: [
       ...named(/^ \(import .*\(func \$([^\s)]+)/gm),
       ANNOUNCE,

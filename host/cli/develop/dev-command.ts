@@ -4,11 +4,13 @@
  */
 import { dirname, resolve } from "node:path";
 import { buildApp } from "../../../boards/toolchain/build.ts";
+import { debugForm } from "../../../boards/toolchain/debug-form.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { systemClock } from "../../io/clock.ts";
 import { appPath } from "../flash-command.ts";
 import { green, note, printError, yellow } from "../output.ts";
 import { BoardConsole } from "./board-console.ts";
+import { openDebugger } from "./debugger.ts";
 import { Ending } from "./ending.ts";
 import { type AttachedBoard, localBoard } from "./local-board.ts";
 import type { RunOptions } from "./run-command.ts";
@@ -17,13 +19,24 @@ import { eachTypedLine } from "./typed-lines.ts";
 
 const BESIDE = ["app.json", "wiring.yaml", "wiring.yml"];
 
-export async function devCommand(named: string, options: RunOptions): Promise<void> {
+export interface DevOptions extends RunOptions {
+  readonly inspect?: boolean;
+  readonly inspectPort?: number;
+}
+
+export async function devCommand(named: string, options: DevOptions): Promise<void> {
+  if (options.inspect && (options.board === "pico" || options.emulated))
+    throw new TardigradeError(
+      "ARGUMENT",
+      "--inspect works on a virtual board only; leave out --board and --emulated.",
+    );
   if (options.board === "pico" && !options.emulated)
     throw new TardigradeError(
       "ARGUMENT",
       "A real Pico needs its BOOTSEL button pressed for every change: use `tardi run`, or add --emulated.",
     );
   const path = appPath(named);
+  using _debugger = options.inspect ? await openDebugger(options.inspectPort) : undefined;
   const clock = systemClock();
   const ending = new Ending();
   const watch = new SourceWatch();
@@ -59,7 +72,11 @@ export async function devCommand(named: string, options: RunOptions): Promise<vo
 }
 
 /** Each file is watched before it is read, so that a save during the build is not missed. */
-async function built(path: string, watch: SourceWatch, { emulated }: RunOptions): Promise<AttachedBoard> {
+async function built(
+  path: string,
+  watch: SourceWatch,
+  { emulated, inspect = false }: DevOptions,
+): Promise<AttachedBoard> {
   watch.clear();
   watch.add(resolve(path));
   for (const name of BESIDE) watch.add(resolve(dirname(path), name));
@@ -67,8 +84,9 @@ async function built(path: string, watch: SourceWatch, { emulated }: RunOptions)
     path,
     board: emulated ? "pico" : "virtual",
     isDraft: !emulated,
+    isDebug: inspect,
     beforeRead: watch.add,
   });
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
-  return localBoard(app, path);
+  return localBoard(inspect ? { ...app, watched: debugForm(app) } : app, path);
 }

@@ -23,6 +23,12 @@ export function addDevelop(program: Command): void {
     });
   running(program.command("dev [app]"))
     .description("run an app on a simulated board, and restart it whenever you save one of its files")
+    .option("--inspect", "let VS Code or Chrome attach, to set breakpoints and step through the app")
+    .addOption(
+      new Option("--inspect-port <port>", "port of the debugger on this machine (default: 9229)")
+        .argParser(integer(0, 65_535))
+        .implies({ inspect: true }),
+    )
     .action(async (app = "app.ts", options) => (await import("./dev-command.ts")).devCommand(app, options));
   fleet(program.command("logs [device]"))
     .description("search and follow the log lines, events and errors of a device or of the whole site")

@@ -3,8 +3,12 @@ import { hash } from "node:crypto";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
 import { inspect as inspectApp } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
+import { capabilityBits } from "../../../boards/toolchain/manifest.ts";
+import { compileApp } from "../../../boards/toolchain/native/image.ts";
+import { updatableBoard } from "../../../boards/toolchain/release/board-image.ts";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
+import { detailedTrapText, virtualTrapPlaces } from "../../../boards/toolchain/trap-text.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import type { KeptRelease, ReleaseInspection } from "../../gateway/rollout-service.ts";
 
@@ -58,4 +62,19 @@ export function prepare({
   readonly board: string;
 }): Promise<PreparedUpdate> {
   return prepareUpdate(file, board);
+}
+
+export async function trapText(trap: {
+  readonly file: Uint8Array;
+  readonly board: string;
+  readonly detail: number;
+}): Promise<string> {
+  const { app } = readRelease(trap.file);
+  const board = updatableBoard(trap.board);
+  const capabilities = capabilityBits(app.manifest.capabilities);
+  const places =
+    board.kind === "virtual"
+      ? virtualTrapPlaces(app)
+      : await compileApp(board, { ...app, capabilities }, "updatable");
+  return detailedTrapText(places, trap.detail);
 }

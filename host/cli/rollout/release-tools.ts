@@ -25,5 +25,6 @@ export function releaseTools(): ReleaseTools {
     prepare: async (file, board) => (await pool()).run("prepare", { file, board }, RUN),
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
     inspect: async (file) => (await pool()).run("inspect", file, RUN),
+    trapText: async (trap) => (await pool()).run("trapText", trap, RUN),
   };
 }

@@ -1,4 +1,5 @@
 /** The Pico's loader and base, as they are shipped, through an update of both base and app. */
+
 import { hash } from "node:crypto";
 import { beforeAll, expect, test } from "vitest";
 import { type FlashOperation, NorFlash } from "../../../boards/simulators/pico/flash.ts";
@@ -6,10 +7,12 @@ import { buildSystem } from "../../../boards/toolchain/build.ts";
 import { buildBase } from "../../../boards/toolchain/native/gcc.ts";
 import { baseImage } from "../../../boards/toolchain/native/image.ts";
 import { IMAGE_AT, updateRegions } from "../../../boards/toolchain/native/slot.ts";
+import { trapText } from "../../../host/cli/rollout/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
+import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/serial-world.ts";
-import { flipped, partsOf, updateOf, withParts } from "../../support/updates/releases.ts";
+import { flipped, partsOf, releaseOf, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
 const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
@@ -120,6 +123,16 @@ test("after a bad release the image before comes back from the spare slot, unles
   const world = await UpdateWorld.withPico({ flash: flashAt(story.confirmedAt), harsh: IS_DEEP });
   world.newMood = "traps";
   expect(await world.update(await updateOf("pico", 6))).toBe("reverted APP_TRAP");
+  // The release alone leads from the record to the line.
+  const [record] = world.gateway
+    .logs({ text: "APP_TRAP", type: "error", limit: 10 })
+    .entries.filter(({ name }) => name === "APP_TRAP");
+  const trap = {
+    file: await releaseOf(6, { boards: ["pico"] }),
+    board: "pico",
+    detail: trapDetailIn(record?.text ?? "") ?? 0,
+  };
+  expect(await trapText(trap)).toMatch(/^app\.ts:28, a throw.*, in tick\(\)$/);
   const damaged = await UpdateWorld.withPico({ flash: flipped(world.pico.flashImage(), SPARE + 9000) });
   expect([await world.revert(5), runs(world)]).toEqual(["reverted UPDATE_TAKEN_BACK", "old"]);
   expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);

@@ -9,6 +9,7 @@ import { initCommand } from "../../../host/cli/develop/init-command.ts";
 import { logsCommand } from "../../../host/cli/develop/logs-command.ts";
 import { runCommand } from "../../../host/cli/develop/run-command.ts";
 import type { LogEntry } from "../../../host/gateway/log-search.ts";
+import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { bridgeRig } from "../../support/bridge-rig.ts";
 import { fakeService } from "../../support/fake-service.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
@@ -74,6 +75,9 @@ test.each([[[]], [["--emulated"]]])(
 test("what does not go together is refused with what does", async () => {
   await expect(runCommand("blink", { board: "virtual", port: "COM3" })).rejects.toThrow("--board pico");
   await expect(devCommand("blink", { board: "pico" })).rejects.toThrow("--emulated");
+  await expect(devCommand("blink", { board: "pico", emulated: true, inspect: true })).rejects.toThrow(
+    "virtual board only",
+  );
   await expect(runCommand("none.ts", { board: "virtual" })).rejects.toThrow("tardi init");
 });
 
@@ -110,6 +114,34 @@ test("logs shows the last lines, then each new one once and in order, as text", 
   await expect(logsCommand("gh-9", { ...rig.reach, lines: 1, follow: false })).rejects.toMatchObject({
     code: "DEVICE_UNKNOWN",
   });
+});
+
+test("logs --app shows the line of a virtual board's trap", async () => {
+  const app = "test/fixtures/apps/ohm/app.ts";
+  const { gateway, clock } = await (await buildFirmware(app, { board: "virtual" })).start({
+    allowTraps: true,
+  });
+  await gateway.command("tick", { byte: 4 }).catch(() => undefined);
+  await clock.advance("1s");
+  const text = gateway.records.find(({ name }) => name === "APP_TRAP")?.text ?? "";
+  const entry: LogEntry = {
+    id: "1",
+    timeMs: 0,
+    device: "board",
+    type: "error",
+    level: "critical",
+    name: "APP_TRAP",
+    text,
+  };
+  await using rig = await bridgeRig({
+    ...fakeService(),
+    device: gateway.device,
+    logs: () => ({ entries: [entry] }),
+  });
+  const logs = watchedCommand(["logs", "board", "--app", app, "--no-follow", "--url", rig.reach.url]);
+  await logs.says(
+    "APP_TRAP app.ts:26, a throw, a null or an index out of range, in read(), called by tick()",
+  );
 });
 
 test("logs searches the whole site by words, level and time, and follows what fits", async () => {

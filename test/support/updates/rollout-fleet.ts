@@ -3,12 +3,14 @@ import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { changes, inspect, prepare, read } from "../../../host/cli/rollout/release-tasks.ts";
+import { changes, inspect, prepare, read, trapText } from "../../../host/cli/rollout/release-tasks.ts";
 import "../../../host/gateway/features/rollouts/open-rollouts.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/gateway/rollout-service.ts";
+import type { Logger } from "../../../host/io/seams.ts";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
 import { builtApp, systemModule } from "../board-rig.ts";
 import { GatewayWorld, SITE } from "../gateway-world.ts";
+import { quietLogger } from "../quiet.ts";
 import { APP, KEY, releaseOf } from "./releases.ts";
 
 /** What the app does, by its analog input. */
@@ -19,17 +21,21 @@ const releases = {
   prepare: async (file: Uint8Array, board: string) => prepare({ file, board }),
   changes,
   inspect,
+  trapText,
 };
 
 export class RolloutFleet extends GatewayWorld {
   readonly boards = new Map<string, VirtualBoard>();
+  /** What the gateway has logged, each behind its device. */
+  readonly warnings: string[] = [];
   dial = (_id: string, _isNew: boolean) => DIAL.well;
   #life = new SkewedClock(this.clock);
   #clients = new Map<string, ReturnType<GatewayWorld["broker"]["connect"]>>();
 
   static async of(count: number, seed = 1): Promise<RolloutFleet> {
     const fleet = new RolloutFleet(seed);
-    await fleet.open({ releases, clock: fleet.#life });
+    const warn: Logger["warn"] = (message, fields) => fleet.warnings.push(`${fields?.device}: ${message}`);
+    await fleet.open({ releases, clock: fleet.#life, logger: { ...quietLogger, warn } });
     for (let n = 0; n < count; n += 1) await fleet.#add(`b${n}`);
     await fleet.#connect();
     await fleet.clock.advance(3000);

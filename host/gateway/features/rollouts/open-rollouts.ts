@@ -9,6 +9,7 @@ import { RolloutStore } from "./rollout-store.ts";
 
 export interface OpenRollouts {
   readonly store: Store;
+  readonly records: RolloutStore;
   readonly requests: RolloutService;
   readonly driver: RolloutDriver;
   close(): Promise<void>;
@@ -26,7 +27,10 @@ export async function openRollouts(
   const records = new RolloutStore(store);
   const driver = new RolloutDriver(host, records, tools);
   return {
-    ...{ store, driver, requests: new RolloutRequests(host, records, tools) },
+    store,
+    records,
+    driver,
+    requests: new RolloutRequests(host, records, tools),
     close: async () => {
       driver.close();
       if (store !== where) await (store as FolderStore).close();

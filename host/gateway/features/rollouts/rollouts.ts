@@ -5,6 +5,7 @@ import { isOpen, type ReleaseTools, type RolloutService } from "../../rollout-se
 import type { Feature, GatewayHost } from "../feature.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
 import { LIST_KEY, parseList, type Rollout } from "./records.ts";
+import { TrapLines } from "./trap-lines.ts";
 
 const FOLDER = "rollouts";
 const ALERT_MS = 86_400_000;
@@ -41,6 +42,7 @@ export function rollouts(shared: Store | undefined, tools: ReleaseTools | undefi
     };
     // A store that does not answer has its own alert, and is asked again at the next tick.
     const tick = (): void => void (mayHaveAny() && look().catch(() => undefined));
+    const traps = tools?.trapText && new TrapLines(host, tools.trapText, async () => (await open()).records);
     const answers: RolloutService = {
       firmware: async () =>
         mayHaveAny() ? (await open()).requests.firmware() : { releases: [], rollouts: [] },
@@ -50,7 +52,16 @@ export function rollouts(shared: Store | undefined, tools: ReleaseTools | undefi
       steerRollout: async (...asked) => (await open()).requests.steerRollout(...asked).finally(tick),
     };
     return {
-      ...{ name: "rollouts", answers, tick, brokerUp: tick, ownershipGained: tick },
+      name: "rollouts",
+      answers,
+      tick: () => {
+        tick();
+        if (mayHaveAny() && !isClosed) void traps?.tick();
+      },
+      brokerUp: tick,
+      ownershipGained: tick,
+      applied: (applied) => void (mayHaveAny() && traps?.applied(applied)),
+      updateStatus: (device, status) => traps?.updateStatus(device, status),
       close: async () => {
         isClosed = true;
         await (await opened)?.close();

@@ -42,6 +42,22 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   });
 });
 
+test("the gateway logs the source line of a trap, although the board has rolled back by then", async () => {
+  const fleet = await RolloutFleet.of(1);
+  fleet.dial = (_id, isNew) => (isNew ? DIAL.traps : DIAL.well);
+  await fleet.start();
+  await fleet.until("reverted");
+  await fleet.clock.advance(20_000);
+  const lines = () => fleet.warnings.filter((line) => line.includes("trapped"));
+  expect(lines()).toEqual([
+    expect.stringMatching(/^b0: The app updated 1\.1\.0 trapped: app\.ts:28, a throw.*, in tick\(\)\.$/),
+  ]);
+  // The firmware that was flashed has no release, so no other release's line is given for it.
+  fleet.dial = () => DIAL.traps;
+  await fleet.clock.advance(20_000);
+  expect(lines()).toHaveLength(1);
+});
+
 test("a crash after the board has confirmed is seen by the watch", async () => {
   const fleet = await RolloutFleet.of(1);
   await fleet.start();
