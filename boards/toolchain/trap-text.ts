@@ -3,6 +3,7 @@ import { basename } from "node:path";
 import { TRAP_KINDS } from "../../protocols/table.ts";
 import { TRAP_WORDS, trapDetailIn } from "../../protocols/trap-detail.ts";
 import { meterFactsOf, wasmFrames } from "../simulators/virtual/meter.ts";
+import { HungApp } from "../simulators/virtual/running-app.ts";
 import { outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
 import type { BuiltApp } from "./build.ts";
 import { isOwn, locator, type SourceFrame, shortName } from "./source-map.ts";
@@ -14,6 +15,8 @@ export interface TrapPlaces {
   readonly framesOf: (detail: number) => readonly SourceFrame[];
 }
 
+const HUNG = "no return within the four seconds of a Pico's watchdog";
+const SPLIT = "Split long work into steps with after(ms, callback).";
 /** Functions that are named; a recursion has thousands. */
 const FRAMES_MAX = 4;
 
@@ -46,17 +49,25 @@ export function virtualTrapPlaces(app: Pick<BuiltApp, "wasm" | "names" | "lines"
 
 /** `error` is what the app's watched form threw on a virtual board. */
 export function virtualTrapText(app: Pick<BuiltApp, "watched" | "names" | "lines">, error: Error): string {
+  const locate = locator(app);
+  const framesAt = (trap: unknown) =>
+    wasmFrames(trap, meterFactsOf(new WebAssembly.Module(app.watched))).flatMap(({ functionIndex, at }) =>
+      locate(functionIndex, at),
+    );
+  if (error instanceof HungApp && isFromApp(error.cause))
+    return `${trapText(HUNG, framesAt(error.cause))}. ${SPLIT}`;
   const kind = trapKindOf(error);
   // What the board throws itself says all in its message.
-  const isFromApp = kind === "stack" || error.stack?.split("\n")[1]?.includes("wasm://");
-  if (kind === undefined || !isFromApp) return error.message;
-  const locate = locator(app);
-  const calls = wasmFrames(error, meterFactsOf(new WebAssembly.Module(app.watched)));
+  if (kind === undefined || (kind !== "stack" && !isFromApp(error))) return error.message;
   const range = outOfRangeOf(error);
   return trapText(
     range === undefined ? TRAP_WORDS[kind] : `index ${range.index} of ${range.length}`,
-    calls.flatMap(({ functionIndex, at }) => locate(functionIndex, at)),
+    framesAt(error),
   );
+}
+
+function isFromApp(error: unknown): boolean {
+  return error instanceof Error && error.stack?.split("\n")[1]?.includes("wasm://") === true;
 }
 
 /** Shows the app's own functions and its innermost line, since that is the one to change. */

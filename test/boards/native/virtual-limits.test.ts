@@ -27,9 +27,7 @@ test("a callback that would outlast a Pico's watchdog fails the test, and a shor
   expect(await gateway.command("work", { kind: 0, count: 20_000 })).toBeGreaterThan(2_000_000);
   await expect(
     gateway.command("work", { kind: 0, count: 40_000 }).finally(() => clock.advance("1s")),
-  ).rejects.toThrow(
-    /a command, in .*work, does not return within the four seconds that a Pico would give it/,
-  );
+  ).rejects.toThrow(/app\.ts:\d+, no return within the four seconds of a Pico's watchdog, in .*work\(\)/);
 });
 
 test("time on a bus counts towards the watchdog", async () => {
