@@ -20,7 +20,7 @@ export interface SystemExports {
 
 export interface AppExports {
   readonly memory: WebAssembly.Memory;
-  readonly heap_end?: WebAssembly.Global<"i32">;
+  readonly heap_end?: { readonly value: number };
   start?(): void;
   setup(): void;
   on_timer(id: number): undefined;

@@ -42,20 +42,21 @@ test("a trap in a later wave takes the earlier ones back, spares the rest, and r
   });
 });
 
-test("the gateway logs the source line of a trap, although the board has rolled back by then", async () => {
+test("the gateway logs the source line of a trap from the release that ran, although it is rolled back", async () => {
   const fleet = await RolloutFleet.of(1);
+  const later = await fleet.release(2, "1.2.0");
   fleet.dial = (_id, isNew) => (isNew ? DIAL.traps : DIAL.well);
-  await fleet.start();
-  await fleet.until("reverted");
+  for (const request of [{}, { release: later }]) {
+    await fleet.start(request);
+    await fleet.until("reverted");
+  }
   await fleet.clock.advance(20_000);
-  const lines = () => fleet.warnings.filter((line) => line.includes("trapped"));
-  expect(lines()).toEqual([
-    expect.stringMatching(/^b0: The app updated 1\.1\.0 trapped: app\.ts:28, a throw.*, in tick\(\)\.$/),
-  ]);
-  // The firmware that was flashed has no release, so no other release's line is given for it.
-  fleet.dial = () => DIAL.traps;
-  await fleet.clock.advance(20_000);
-  expect(lines()).toHaveLength(1);
+  expect(fleet.warnings.filter((line) => line.includes("trapped"))).toEqual(
+    [NEW, "1.2.0"].map(
+      (version) =>
+        `b0: The app updated ${version} trapped: app.ts:28, a throw, a null or an index out of range, in tick().`,
+    ),
+  );
 });
 
 test("a crash after the board has confirmed is seen by the watch", async () => {
