@@ -34,6 +34,8 @@ function wordPattern(word: string, index: number, words: readonly string[]): str
   // Any node may win an election.
   if (word === "leads" || word === "follows") return "(?:leads|follows)";
   if (TIME.test(word)) return "[\\dTZ:.-]+";
+  // A count of one may be higher on a slow machine, and its noun is then in the plural.
+  if (words[index - 1] === "1" && /^[a-z]+$/.test(word)) return `${word}s?`;
   const [number = ""] = NUMBER.exec(word) ?? [];
   if (number === "") return escaped(word);
   if (/^m?s\b/.test(words[index + 1] ?? "") || number.includes(".")) return "[\\d.]+";
