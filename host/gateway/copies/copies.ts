@@ -107,6 +107,8 @@ export class Copies implements Cover {
   /** Since when nothing more was covered although something waits. */
   #stalledMs: number | undefined;
   #coveredBefore = 0;
+  /** Places that somebody waits for and that no other node has, although some are heard; and since when. */
+  #lacked: { readonly places: ReadonlyMap<number, number>; readonly sinceMs: number } | undefined;
   #stopTick: Dispose = () => undefined;
 
   constructor(options: CopiesOptions, parts: CopiesParts) {
@@ -124,9 +126,7 @@ export class Copies implements Cover {
     this.#mirrors = new Mirrors({
       clock,
       ask: () => this.#sayAll(true),
-      isMirrored: (places) =>
-        isLevel(this.#synced, places) &&
-        (this.#isAlone || this.#heard().some(({ have }) => isLevel(have, places))),
+      isMirrored: (places) => isLevel(this.#synced, places) && (this.#isAlone || this.#isElsewhere(places)),
     });
   }
 
@@ -394,8 +394,9 @@ export class Copies implements Cover {
     const nowMs = clock.monotonicMs();
     const covered = Math.max(0, ...this.#heard().map((peer) => peer.placeOf(this.#run)));
     if (this.#isAlone) {
+      if (this.#lacked !== undefined && this.#isElsewhere(this.#lacked.places)) this.#lacked = undefined;
       // Level with what was here a tick ago.
-      if (covered === 0 || covered < this.#coveredBefore)
+      if (covered === 0 || covered < this.#coveredBefore || this.#lacked !== undefined)
         this.#coveredBefore = this.#synced.get(this.#run) ?? 0;
       else {
         this.#isAlone = false;
@@ -407,16 +408,34 @@ export class Copies implements Cover {
     if (!appender.isUncovered || covered > this.#coveredBefore) this.#stalledMs = undefined;
     else this.#stalledMs ??= nowMs;
     this.#coveredBefore = covered;
-    if (this.#stalledMs === undefined || nowMs - this.#stalledMs < ALONE_MS) return;
+    this.#lookAtLacked(nowMs);
+    const isStalled = nowMs - (this.#stalledMs ?? nowMs) >= ALONE_MS;
+    if (!isStalled && nowMs - (this.#lacked?.sinceMs ?? nowMs) < ALONE_MS) return;
     this.#isAlone = true;
     this.#coveredBefore = this.#synced.get(this.#run) ?? 0;
     monitor.raise(ALERT, {
       code: "ONE_COPY",
-      message:
-        "No other node keeps a replica now, so new readings are stored only on this node's disk. Check the other nodes and the network.",
+      message: isStalled
+        ? "No other node keeps a replica now, so new readings are stored only on this node's disk. Check the other nodes and the network."
+        : "The other nodes are still copying this node's log, so some readings are stored only on this node's disk. This ends when one of them is in sync, which `tardi cluster status` shows.",
     });
     appender.covered();
     this.#mirrors.look();
+  }
+
+  /**
+   * A new node gets each new record at once, but may need minutes for the older logs. A device's welcome
+   * waits for all of them, so without a limit no device could connect until a node has caught up.
+   */
+  #lookAtLacked(nowMs: number): void {
+    const places = this.#mirrors.oldest;
+    if (places === undefined || this.#heard().length === 0 || !isLevel(this.#synced, places))
+      this.#lacked = undefined;
+    else if (this.#lacked?.places !== places) this.#lacked = { places, sinceMs: nowMs };
+  }
+
+  #isElsewhere(places: ReadonlyMap<number, number>): boolean {
+    return this.#heard().some(({ have }) => isLevel(have, places));
   }
 
   #peerOf(id: number): CopyPeer {

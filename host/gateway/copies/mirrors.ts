@@ -45,6 +45,11 @@ export class Mirrors {
     });
   }
 
+  /** The places that the oldest group of callers waits for. */
+  get oldest(): ReadonlyMap<number, number> | undefined {
+    return this.#groups[0]?.places;
+  }
+
   /** Somebody has more on the disk than before. */
   look(): void {
     if (this.#groups.length === 0) return;

@@ -131,3 +131,27 @@ test("a clock that is put right moves the readings before it, and those after it
     expect(clock.wallMs() - (points[0]?.[0] ?? 0)).toBeLessThan(2 * MINUTE_MS);
   }
 });
+
+test("a board is served, under ONE_COPY, while all other nodes still copy the older logs", async () => {
+  site = new TalkingSite({ logBytesMax: 1e9, everyMs: 100 });
+  await site.open("attic", { isAlone: true });
+  const board = await site.add("one", "attic");
+  await site.pass(6 * MINUTE_MS);
+  await site.stop("attic");
+  site.copies = { catchUpBytesPerSecond: 8_000 };
+  for (const name of BOXES) await site.open(name);
+  await site.give(["one"], "attic");
+  await site.pass(15_000);
+  const alerts = () =>
+    site
+      .gateway("attic")
+      .errorMonitor.raised()
+      .map(({ code }) => code);
+  expect([site.lacks("barn", "log"), site.lacks("cellar", "log")]).toEqual([true, true]);
+  expect([board.open, board.held < 5]).toEqual([true, true]);
+  expect(alerts()).toContain("ONE_COPY");
+  site.silent.add("one");
+  await caughtUp("barn");
+  expect(alerts()).not.toContain("ONE_COPY");
+  expect(site.differences("barn", "attic")).toEqual([]);
+});
