@@ -418,12 +418,16 @@ export class Raft implements Disposable {
   }
 }
 
+/** The most voters and learners that a cluster can have: MEMBERS_MAX in assembly/consensus/raft/layout.ts. */
+export const RAFT_MEMBERS_MAX = 16;
+
 /**
  * As a configuration stands in the log (assembly/consensus/raft/members.ts). Throws ARGUMENT above 16
  * members.
  */
 export function encodeMembers(members: readonly RaftMember[]): Uint8Array<ArrayBuffer> {
-  if (members.length > 16) throw new TardigradeError("ARGUMENT", "A cluster has at most 16 members.");
+  if (members.length > RAFT_MEMBERS_MAX)
+    throw new TardigradeError("ARGUMENT", `A cluster has at most ${RAFT_MEMBERS_MAX} members.`);
   const bytes = new Uint8Array(8 + members.length * 8);
   const view = new DataView(bytes.buffer);
   view.setUint32(0, members.length, true);

@@ -3,6 +3,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Admission, Request } from "../../cluster/members/greeting.ts";
 import { isInvited, redeem } from "../../cluster/members/invitations.ts";
 import { addMember, type Member, membersOf, nextNode, removeMember } from "../../cluster/members/member.ts";
+import { RAFT_MEMBERS_MAX } from "../../core/raft.ts";
 import type { Guest } from "../../io/member-port.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import type { BoxParts } from "./box-parts.ts";
@@ -20,7 +21,10 @@ export interface AdmissionParts extends Pick<BoxParts, "kv" | "coordination" | "
   readonly started: Promise<Pick<NodeGateway, "knows">>;
 }
 
-/** Rejects with INVITATION_INVALID, MEMBER_TAKEN, BOOT_STALE, and what the store says. */
+/**
+ * Rejects with INVITATION_INVALID, MEMBER_TAKEN, BOOT_STALE, REQUEST_INVALID if the site is full, and the
+ * errors of the store.
+ */
 export async function admit(
   { site, settings, own, kv, started, ...rest }: AdmissionParts,
   request: Request,
@@ -30,6 +34,7 @@ export async function admit(
   const parts = { ...rest, secrets: systemSecrets() };
   const { secret, gateway, port, host = guest.host, isWitness = false } = request;
   if (!(await isInvited(parts, secret))) throw notInvited();
+  if ((await membersOf(coordination)).length >= RAFT_MEMBERS_MAX) throw siteFull();
   if (request.devices !== undefined) mustBeUnknown(request.devices, await started);
   const address = addressAt(host, port);
   const node = await nextNode(coordination);
@@ -40,6 +45,11 @@ export async function admit(
       `The site already has a node ${gateway}. Choose another --name, or if that node is permanently ` +
         `lost, run \`tardi cluster remove ${gateway}\` first.`,
     );
+  // Another node may have taken the last place meanwhile. If both see that, both withdraw and can try again.
+  if ((await membersOf(coordination)).length > RAFT_MEMBERS_MAX) {
+    await removeMember(coordination, gateway);
+    throw siteFull();
+  }
   if (!(await redeem(parts, secret))) {
     await removeMember(coordination, gateway);
     throw notInvited();
@@ -63,6 +73,15 @@ function mustBeUnknown(devices: readonly string[], gateway: Pick<NodeGateway, "k
     "BOOT_STALE",
     "While the joining gateway ran alone, it stored messages from devices that the site also knows, so their message " +
       `numbers would collide: ${known.slice(0, NAMED_DEVICES_MAX).join(", ")}${more}.`,
+  );
+}
+
+function siteFull(): TardigradeError {
+  return new TardigradeError(
+    "REQUEST_INVALID",
+    `The site is full: it can have at most ${RAFT_MEMBERS_MAX} nodes, counting witnesses and nodes that are ` +
+      "joining. List them with `tardi cluster status`, remove one with `tardi cluster remove NAME`, and join " +
+      "again. This invitation has not been used up.",
   );
 }
 
