@@ -13,15 +13,16 @@ const COLOURS = new RegExp(`(${ESC.replace("[", "\\[")}(?:[012]|3[123])m)`);
 const hasColours = () => (process.stderr.isTTY || process.stdout.isTTY) && !process.env.NO_COLOR;
 const colour = (code: number) => (text: string) => (hasColours() ? `${ESC}${code}m${text}${ESC}0m` : text);
 
-function safe(text: string): string {
+/** Escapes control characters. Our own colours are kept for a terminal, and dropped for a pipe or file. */
+function safe(text: string, { isTTY }: { readonly isTTY?: boolean } = { isTTY: true }): string {
   if (!hasColours()) return escapeControls(text);
   return text
     .split(COLOURS)
-    .map((part, at) => (at % 2 === 0 ? escapeControls(part) : part))
+    .map((part, at) => (at % 2 === 0 ? escapeControls(part) : isTTY ? part : ""))
     .join("");
 }
-const toStdout = (text: string) => process.stdout.write(safe(text));
-const toStderr = (text: string) => process.stderr.write(safe(text));
+const toStdout = (text: string) => process.stdout.write(safe(text, process.stdout));
+const toStderr = (text: string) => process.stderr.write(safe(text, process.stderr));
 
 /** Writes over the terminal's current line of standard error. */
 export function rewriteLine(text: string): void {
@@ -66,7 +67,7 @@ export function progress(
       if (tty) draw(detail);
     },
     done(detail = "") {
-      if (tty) rewriteLine(`${green("✓")} ${text}${detail ? ` ${dim(detail)}` : ""}\n`);
+      if (tty) rewriteLine(`${green("✓")} ${text}${detail ? `: ${dim(detail)}` : ""}\n`);
       else if (detail) toStderr(`${text}: ${detail}\n`);
     },
     clear() {

@@ -56,10 +56,12 @@ export async function restoreCommand(backup: string, data: string, json: boolean
   await rm(work, { recursive: true });
   line?.done();
   if (json) printJson({ data: resolve(data) });
-  else
+  else {
+    const folder = /^[\w./-]+$/.test(data) ? data : `"${data}"`;
     print(
-      `The backup is restored into the folder "${data}". Start the gateway on it with \`tardi gateway run\`.`,
+      `The backup is restored into the folder "${data}". Start the gateway on it with \`tardi gateway run --data ${folder}\`.`,
     );
+  }
   if (hasNewerCredentials)
     note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
   else warnOfCredentials(data);

@@ -108,9 +108,12 @@ export class Sender {
     this.#wire?.tick();
     this.#silentTicks += 1;
     if (this.#silentTicks === AWAY_TICKS) {
-      logger.warn("the broker of another node does not answer; check that it runs with mqtt.mode embedded", {
-        box,
-      });
+      logger.warn(
+        "the broker of another node does not answer; that node is down or unreachable, or its mqtt.mode is not embedded",
+        {
+          box,
+        },
+      );
       for (const queued of this.#queue.values()) stopWaiting(queued);
       onAway();
     }

@@ -115,10 +115,12 @@ export function rolloutText(rollout: RolloutView): string {
   const { id, firmware, target, reason = "", waves, problems } = rollout;
   const lines = [
     `Rollout ${id}, ${firmware} to ${target}: ${stateText(rollout)}. ${reason}`,
-    ...(rollout.comparison ? [`${comparisonTitle(rollout)} ${rollout.comparison.changes.join("; ")}`] : []),
     ...waves.map((counts, wave) => `${waveName(wave)}: ${countsText(counts, rollout.state)}`),
     ...problems.map(({ device, problem }) => `${device}: ${problem}`),
   ];
+  const title = comparisonTitle(rollout);
+  if (title !== undefined)
+    lines.push(title, ...(rollout.comparison?.changes ?? []).map((change) => `- ${change}`));
   return lines.map((line) => oneLine(line).trim()).join("\n  ");
 }
 

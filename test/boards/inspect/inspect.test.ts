@@ -95,6 +95,6 @@ test("a rollout tells it too, where the gateway keeps the release that its devic
   const { id } = await fleet.settle(fleet.gateway.addRelease(release));
   await fleet.start({ release: id, force: true });
   expect(rolloutText(await fleet.newest())).toMatch(
-    /Compared with \S+ 1\.1\.0, inspected 1\.3\.0 .*now drives pin 7;/,
+    /Compared with \S+ 1\.1\.0, inspected 1\.3\.0\n( {2}- .*\n)* {2}- now drives pin 7\n/,
   );
 });

@@ -1,7 +1,8 @@
 /** Text from outside cannot steer a terminal, and a wrong configuration file never shows its passwords. */
-import { describe, expect, test } from "vitest";
+import { stripVTControlCharacters } from "node:util";
+import { describe, expect, test, vi } from "vitest";
 import { loadConfig } from "../../../host/cli/config.ts";
-import { note, print, printError, printJson, progress, table } from "../../../host/cli/output.ts";
+import { note, print, printError, printJson, progress, red, table } from "../../../host/cli/output.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { loginProblem } from "../../../host/io/mqtt-problem.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
@@ -23,6 +24,29 @@ function writtenBy(write: () => void): string {
   }
   return text;
 }
+
+/** Returns what is written while only standard error is a terminal, as in `tardi alerts | less`. */
+function writtenIntoPipe(write: () => void): string {
+  const [out, error] = [process.stdout.isTTY, process.stderr.isTTY];
+  [process.stdout.isTTY, process.stderr.isTTY] = [false, true];
+  vi.stubEnv("NO_COLOR", "");
+  try {
+    return writtenBy(write);
+  } finally {
+    [process.stdout.isTTY, process.stderr.isTTY] = [out, error];
+    vi.unstubAllEnvs();
+  }
+}
+
+test("a pipe gets no colours, although the terminal beside it does", () => {
+  expect(writtenIntoPipe(() => print(table(["state"], [[red("offline")]])))).toBe("state\noffline\n");
+  expect(writtenIntoPipe(() => note(red("offline")))).toBe("\u001b[31moffline\u001b[0m\n");
+});
+
+test("a finished step has a colon before its result on a terminal too", () => {
+  const text = writtenIntoPipe(() => progress("Joining").done("node 2"));
+  expect(stripVTControlCharacters(text)).toContain("✓ Joining: node 2\n");
+});
 
 describe("control characters in a name", () => {
   const sink = { write: (line: string) => process.stderr.write(line) };
