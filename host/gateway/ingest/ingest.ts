@@ -278,7 +278,7 @@ export class Ingest {
     this.#report(
       "SEQUENCE_GAP",
       device,
-      `${device} sent message ${message.seq} of boot ${message.boot}, but the gateway expected message ${session.seq + 1}.`,
+      `${device} sent message ${message.seq} of boot ${message.boot}, but the gateway expected message ${session.seq + 1}. The gateway asks the device to resend what is missing.`,
     );
     if (!mayAskResend(session, this.#options.clock.monotonicMs())) return;
     this.#options.send(device, {

@@ -89,7 +89,8 @@ export const NewRollout = Type.Object(
     target: Type.String({ description: "A device, or tag:NAME" }),
     waves: Type.Optional(
       Type.Array(Type.Number(), {
-        description: "Percentage of devices that are updated after each wave (default: 5, 10, 50)",
+        description:
+          "Cumulative percentage of devices updated by the end of each wave (default: 5, 10, 50); a last wave updates the rest",
       }),
     ),
     watchMs: optional("How long to monitor each wave (default: ten minutes)"),
