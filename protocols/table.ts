@@ -423,6 +423,24 @@ export const ERRORS = {
     "Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud " +
       "rate, and shorten the callbacks.",
   ),
+  APP_HEAP_HIGH: device(
+    237,
+    "warning",
+    "ignore",
+    "The app has used more than three quarters of its heap. The number is its peak in bytes. Keep less data, or raise heapBytes in app.json.",
+  ),
+  APP_EXCEPTION: device(
+    238,
+    "critical",
+    "restart",
+    "The app threw an exception that it did not catch. The source is its file and line, and the log has the message.",
+  ),
+  APP_OUT_OF_MEMORY: device(
+    239,
+    "critical",
+    "restart",
+    "The app's heap is full. The source is the file and line that needed more. Keep less data, or raise heapBytes in app.json.",
+  ),
   UPDATE_UNSUPPORTED: update(240, "The device does not accept updates; flash it once with --trust."),
   UPDATE_MANIFEST: update(241, "The release's manifest is truncated or malformed; build the release again."),
   UPDATE_SIGNATURE: update(

@@ -47,7 +47,8 @@ export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
 async function pages(): Promise<ReadonlyMap<string, string>> {
   const { referencePages } = await import("./reference/pages.ts");
   const { wiringPictures } = await import("./wiring-picture.ts");
-  return new Map([...(await referencePages()), ...wiringPictures()]);
+  const { SDK_DECLARATIONS, sdkDeclarations } = await import("./sdk-declarations.ts");
+  return new Map([...(await referencePages()), ...wiringPictures(), [SDK_DECLARATIONS, sdkDeclarations()]]);
 }
 
 function codeFiles(): ReadonlyMap<string, string> {

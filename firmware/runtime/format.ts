@@ -1,0 +1,136 @@
+/**
+ * Numbers as text, with exactly the digits that JavaScript gives (ECMA-262, Number::toString and toFixed).
+ */
+import {
+  beginDigits,
+  compareRestAbove,
+  compareRestBelow,
+  compareRestWithHalf,
+  dropMargin,
+  exponentOf,
+  mantissaOf,
+  nextDigit,
+} from "./digits";
+import { extend } from "./memory";
+import { toInt32 } from "./numbers";
+import { newString, referenceText, setCodeUnit, signedText } from "./strings";
+import { isNumber, sizeOf } from "./values";
+
+/** `toFixed(100)` of a number below 1e21 has the most digits. */
+const digits = memory.data(124);
+let count = 0;
+/** The number is 0.digits × 10^point. */
+let point = 0;
+/** The string that is being written. It is the last object in the heap, so it can grow. */
+let text: u32 = 0;
+
+/** Converts any value other than an object to a string. */
+export function primitiveText(box: u64): u32 {
+  return isNumber(box) ? numberText(reinterpret<f64>(box)) : referenceText(u32(box));
+}
+
+export function numberText(value: f64): u32 {
+  if (f64(toInt32(value)) == value) return signedText(toInt32(value));
+  if (!isFinite(value)) return changetype<u32>(isNaN(value) ? "NaN" : value < 0 ? "-Infinity" : "Infinity");
+  findShortest(value);
+  return point > 21 || point < -5 ? exponential(value, count) : positional(value, max(count - point, 0));
+}
+
+export function fixedText(value: f64, decimals: i32): u32 {
+  if (!(abs(value) < 1e21)) return numberText(value);
+  begin(value);
+  roundTo(value, point + decimals);
+  return positional(value, decimals);
+}
+
+export function precisionText(value: f64, precision: i32): u32 {
+  begin(value);
+  roundTo(value, precision);
+  return point > precision || point < -5
+    ? exponential(value, precision)
+    : positional(value, precision - point);
+}
+
+/** `decimals` is -1 for as many as the number needs. */
+export function exponentialText(value: f64, decimals: i32): u32 {
+  if (decimals < 0 && value != 0) findShortest(value);
+  else {
+    begin(value);
+    roundTo(value, max(decimals, 0) + 1);
+  }
+  return exponential(value, max(count, max(decimals, 0) + 1));
+}
+
+function begin(value: f64): void {
+  const bits = reinterpret<u64>(abs(value));
+  count = 0;
+  point = bits == 0 ? 1 : beginDigits(mantissaOf(bits), exponentOf(bits));
+}
+
+/** Finds the fewest digits that are read back as the same number. */
+function findShortest(value: f64): void {
+  begin(value);
+  const bits = reinterpret<u64>(abs(value));
+  // The double below a power of two is only half as far away. A tie is read as the even mantissa.
+  const quartersBelow = bits << 12 == 0 && bits >> 52 > 1 ? 1 : 2;
+  const tie = i32((bits & 1) == 0);
+  while (true) {
+    const digit = nextDigit();
+    store<u8>(digits + count++, digit);
+    const fitsBelow = compareRestBelow(quartersBelow) < tie;
+    const fitsAbove = compareRestAbove(2) < tie;
+    if (fitsAbove && (!fitsBelow || compareRestWithHalf() + (digit & 1) > 0)) roundUp();
+    if (fitsBelow || fitsAbove) return;
+  }
+}
+
+function roundTo(value: f64, wanted: i32): void {
+  if (value == 0 || wanted < 0) return;
+  dropMargin();
+  while (count < wanted) store<u8>(digits + count++, nextDigit());
+  if (compareRestWithHalf() >= 0) roundUp();
+}
+
+function roundUp(): void {
+  while (count > 0 && digitAt(count - 1) == 9) count -= 1;
+  if (count == 0) {
+    store<u8>(digits + count++, 0);
+    point += 1;
+  }
+  store<u8>(digits + count - 1, digitAt(count - 1) + 1);
+}
+
+function digitAt(index: i32): i32 {
+  return index >= 0 && index < count ? load<u8>(digits + index) : 0;
+}
+
+function positional(value: f64, decimals: i32): u32 {
+  writeDigits(value, min(point - 1, 0), point, point + decimals);
+  return text;
+}
+
+function exponential(value: f64, precision: i32): u32 {
+  writeDigits(value, 0, 1, precision);
+  put(0x65);
+  put(point < 1 ? 0x2d : 0x2b);
+  const exponent = abs(point - 1);
+  if (exponent >= 100) put(0x30 + exponent / 100);
+  if (exponent >= 10) put(0x30 + ((exponent / 10) % 10));
+  put(0x30 + (exponent % 10));
+  return text;
+}
+
+function writeDigits(value: f64, from: i32, pointAt: i32, to: i32): void {
+  text = newString(0);
+  if (value < 0) put(0x2d);
+  for (let index = from; index < to; index += 1) {
+    if (index == pointAt) put(0x2e);
+    put(0x30 + digitAt(index));
+  }
+}
+
+function put(unit: u32): void {
+  const length = sizeOf(text) >> 1;
+  extend(text, (length + 1) << 1);
+  setCodeUnit(text, length, unit);
+}

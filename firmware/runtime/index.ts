@@ -1,0 +1,13 @@
+/** The run-time support of apps in TypeScript. The generated code imports all of it as `$`. */
+export * from "./arrays";
+export * from "./bridge";
+export * from "./callbacks";
+export * from "./collector";
+export * from "./failure";
+export * from "./format";
+export * from "./memory";
+export * from "./numbers";
+export * from "./parse";
+export * from "./strings";
+export * from "./usage";
+export * from "./values";

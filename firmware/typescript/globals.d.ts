@@ -1,0 +1,50 @@
+/** What an app in TypeScript can use without importing it, besides JavaScript's own library. */
+
+/**
+ * Sized numbers. A variable, parameter, class field or result that is declared with one of these types
+ * converts what is stored in it, as a typed array does: an integer wraps around. Arithmetic stays that of
+ * JavaScript.
+ */
+type i8 = number;
+type u8 = number;
+type i16 = number;
+type u16 = number;
+type i32 = number;
+type u32 = number;
+/** A whole number up to Number.MAX_SAFE_INTEGER. A larger one stops the app. */
+type i64 = number;
+type u64 = number;
+type f32 = number;
+type f64 = number;
+type bool = boolean;
+
+/** These convert a number in the same way: `u8(300)` is 44, and `i32(7 / 2)` is 3. */
+declare function i8(value: number | boolean): i8;
+declare function u8(value: number | boolean): u8;
+declare function i16(value: number | boolean): i16;
+declare function u16(value: number | boolean): u16;
+declare function i32(value: number | boolean): i32;
+declare function u32(value: number | boolean): u32;
+declare function i64(value: number | boolean): i64;
+declare function u64(value: number | boolean): u64;
+declare function f32(value: number | boolean): f32;
+declare function f64(value: number | boolean): f64;
+
+/**
+ * Writes to the board's log. It needs the capability `log`. Objects and arrays cannot be printed directly.
+ */
+declare const console: {
+  debug(...values: unknown[]): void;
+  log(...values: unknown[]): void;
+  info(...values: unknown[]): void;
+  warn(...values: unknown[]): void;
+  error(...values: unknown[]): void;
+};
+
+/** Calls `callback` once after `ms` milliseconds, but no sooner than after 1 ms. Returns the timer's id. */
+declare function setTimeout(callback: (...none: undefined[]) => void, ms?: number): number;
+/** Calls `callback` every `ms` milliseconds. Returns the timer's id. */
+declare function setInterval(callback: () => void, ms?: number): number;
+declare function clearTimeout(id: number | undefined): void;
+declare function clearInterval(id: number | undefined): void;
+declare function queueMicrotask(callback: () => void): void;

@@ -1,0 +1,141 @@
+/** The methods of arrays and typed arrays that only read them, in order. */
+import { isSameValueZero } from "./collections.ts";
+import { relativeIndex } from "./indexes.ts";
+import { ENTRIES, IndexIterator, KEYS, VALUES } from "./iterators.ts";
+import { hasElement, whole } from "./primitives";
+import { joinTexts } from "./string.ts";
+
+export type Visitor<T, Result> = (value: T, index: number, array: T[]) => Result;
+type Reducer<T, Result> = (result: Result, value: T, index: number, array: T[]) => Result;
+
+export class SequenceSearch<T> {
+  /** @specialize */
+  at(this: T[], index: number): T | undefined {
+    const at = whole(index);
+    return this[at < 0 ? at + this.length : at];
+  }
+
+  indexOf(this: T[], wanted: T, from?: number): number {
+    for (let index = relativeIndex(from, this.length, 0); index < this.length; index++)
+      if (hasElement(this, index) && this[index] === wanted) return index;
+    return -1;
+  }
+  lastIndexOf1(this: T[], wanted: T): number {
+    return this.lastIndexOf(wanted, -1);
+  }
+  lastIndexOf(this: T[], wanted: T, from: number): number {
+    const start = whole(from);
+    for (let index = start < 0 ? this.length + start : Math.min(start, this.length - 1); index >= 0; index--)
+      if (hasElement(this, index) && this[index] === wanted) return index;
+    return -1;
+  }
+  includes(this: T[], wanted: T, from?: number): boolean {
+    for (let index = relativeIndex(from, this.length, 0); index < this.length; index++)
+      if (isSameValueZero(this[index], wanted)) return true;
+    return false;
+  }
+
+  /** @specialize */
+  forEach(this: T[], visit: Visitor<T, void>): void {
+    const length = this.length;
+    for (let index = 0; index < length; index++) if (hasElement(this, index)) visit(this[index], index, this);
+  }
+  /** @specialize */
+  some(this: T[], test: Visitor<T, unknown>): boolean {
+    const length = this.length;
+    for (let index = 0; index < length; index++)
+      if (hasElement(this, index) && test(this[index], index, this)) return true;
+    return false;
+  }
+  /** @specialize */
+  every(this: T[], test: Visitor<T, unknown>): boolean {
+    const length = this.length;
+    for (let index = 0; index < length; index++)
+      if (hasElement(this, index) && !test(this[index], index, this)) return false;
+    return true;
+  }
+  /** @specialize */
+  find(this: T[], test: Visitor<T, unknown>): T | undefined {
+    const length = this.length;
+    for (let index = 0; index < length; index++) {
+      const value = this[index];
+      if (test(value, index, this)) return value;
+    }
+    return undefined;
+  }
+  /** @specialize */
+  findIndex(this: T[], test: Visitor<T, unknown>): number {
+    const length = this.length;
+    for (let index = 0; index < length; index++) if (test(this[index], index, this)) return index;
+    return -1;
+  }
+  /** @specialize */
+  findLast(this: T[], test: Visitor<T, unknown>): T | undefined {
+    for (let index = this.length - 1; index >= 0; index--) {
+      const value = this[index];
+      if (test(value, index, this)) return value;
+    }
+    return undefined;
+  }
+  /** @specialize */
+  findLastIndex(this: T[], test: Visitor<T, unknown>): number {
+    for (let index = this.length - 1; index >= 0; index--) if (test(this[index], index, this)) return index;
+    return -1;
+  }
+
+  /** @specialize */
+  reduce1(this: T[], combine: Reducer<T, T>): T {
+    const length = this.length;
+    let index = 0;
+    while (index < length && !hasElement(this, index)) index++;
+    if (index >= length) throw new TypeError("Reduce of empty array with no initial value");
+    let result = this[index];
+    for (index++; index < length; index++)
+      if (hasElement(this, index)) result = combine(result, this[index], index, this);
+    return result;
+  }
+  /** @specialize */
+  reduce<Result>(this: T[], combine: Reducer<T, Result>, initial: Result): Result {
+    const length = this.length;
+    let result = initial;
+    for (let index = 0; index < length; index++)
+      if (hasElement(this, index)) result = combine(result, this[index], index, this);
+    return result;
+  }
+  /** @specialize */
+  reduceRight1(this: T[], combine: Reducer<T, T>): T {
+    let index = this.length - 1;
+    while (index >= 0 && !hasElement(this, index)) index--;
+    if (index < 0) throw new TypeError("Reduce of empty array with no initial value");
+    let result = this[index];
+    for (index--; index >= 0; index--)
+      if (hasElement(this, index)) result = combine(result, this[index], index, this);
+    return result;
+  }
+  /** @specialize */
+  reduceRight<Result>(this: T[], combine: Reducer<T, Result>, initial: Result): Result {
+    let result = initial;
+    for (let index = this.length - 1; index >= 0; index--)
+      if (hasElement(this, index)) result = combine(result, this[index], index, this);
+    return result;
+  }
+
+  join(this: T[], separator = ","): string {
+    const texts = new Array<string>(this.length);
+    for (let index = 0; index < this.length; index++) texts[index] = `${this[index] ?? ""}`;
+    return joinTexts(texts, `${separator}`);
+  }
+  toString(this: T[]): string {
+    return this.join();
+  }
+
+  keys(this: T[]): IndexIterator {
+    return new IndexIterator(this, KEYS);
+  }
+  values(this: T[]): IndexIterator {
+    return new IndexIterator(this, VALUES);
+  }
+  entries(this: T[]): IndexIterator {
+    return new IndexIterator(this, ENTRIES);
+  }
+}

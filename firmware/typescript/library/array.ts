@@ -1,0 +1,295 @@
+/** The methods of arrays and typed arrays that change or copy them, and the static members of `Array`. */
+import { SequenceSearch, type Visitor } from "./array-search.ts";
+import { relativeIndex } from "./indexes.ts";
+import { appendAll, listOf } from "./iterators.ts";
+import {
+  bufferOf,
+  byteOffsetOf,
+  bytesPerElement,
+  copyElements,
+  createArray,
+  createLike,
+  createView,
+  hasElement,
+  isArray,
+  isTypedArray,
+  resize,
+  whole,
+} from "./primitives";
+import { sortList } from "./sort.ts";
+
+type Comparer<T> = (one: T, other: T) => number;
+
+/** What arrays and typed arrays have in common. */
+class Sequence<T> extends SequenceSearch<T> {
+  /** @specialize */
+  map<Result>(this: T[], convert: Visitor<T, Result>): Result[] {
+    const length = this.length;
+    const mapped = createLike<Result>(this, length);
+    for (let index = 0; index < length; index++)
+      if (hasElement(this, index)) mapped[index] = convert(this[index], index, this);
+    return mapped;
+  }
+  /** @specialize */
+  filter(this: T[], test: Visitor<T, unknown>): T[] {
+    const length = this.length;
+    const kept: T[] = [];
+    for (let index = 0; index < length; index++) {
+      const value = this[index];
+      if (hasElement(this, index) && test(value, index, this)) kept.push(value);
+    }
+    return isArray(this as unknown) ? kept : fillFrom(createLike<T>(this, kept.length), kept, 0);
+  }
+  slice(this: T[], start?: number, end?: number): T[] {
+    const from = relativeIndex(start, this.length, 0);
+    const count = Math.max(relativeIndex(end, this.length, this.length) - from, 0);
+    const part = createLike<T>(this, count);
+    for (let index = 0; index < count; index++)
+      if (hasElement(this, from + index)) part[index] = this[from + index];
+    return part;
+  }
+  fill(this: T[], value: T, start?: number, end?: number): T[] {
+    const to = relativeIndex(end, this.length, this.length);
+    for (let index = relativeIndex(start, this.length, 0); index < to; index++) this[index] = value;
+    return this;
+  }
+  sort(this: T[], compare?: Comparer<T>): T[] {
+    const sorted = sortedElements(this, compare);
+    if (isArray(this as unknown)) {
+      // Holes go to the end.
+      const length = this.length;
+      resize(this, 0);
+      resize(this, length);
+    }
+    return fillFrom(this, sorted, 0);
+  }
+  toSorted(this: T[], compare?: Comparer<T>): T[] {
+    return copyOf(this).sort(compare);
+  }
+  toReversed(this: T[]): T[] {
+    return copyOf(this).reverse();
+  }
+  with(this: T[], index: number, value: T): T[] {
+    const at = whole(index) < 0 ? whole(index) + this.length : whole(index);
+    if (at < 0 || at >= this.length) throw new RangeError("Invalid index");
+    const copy = copyOf(this);
+    copy[at] = value;
+    return copy;
+  }
+}
+
+export class ArrayObject<T> extends Sequence<T> {
+  static construct(...values: unknown[]): unknown[] {
+    const first = values[0];
+    if (values.length !== 1 || typeof first !== "number") return values;
+    const array: unknown[] = [];
+    setLength(array, first);
+    return array;
+  }
+  static isArray(value: unknown): boolean {
+    return isArray(value);
+  }
+  static of<T>(...values: T[]): T[] {
+    return values;
+  }
+  /** @specialize */
+  static from(source: unknown, convert?: (value: unknown, index: number) => unknown): unknown[] {
+    const list = elementsOf(source);
+    if (convert) for (let index = 0; index < list.length; index++) list[index] = convert(list[index], index);
+    return list;
+  }
+
+  push1(this: T[], value: T): number {
+    this[this.length] = value;
+    return this.length;
+  }
+  push(this: T[], ...values: T[]): number {
+    return appendAll(this, values).length;
+  }
+  pop(this: T[]): T | undefined {
+    const last = this[this.length - 1];
+    resize(this, Math.max(this.length - 1, 0));
+    return last;
+  }
+  shift(this: T[]): T | undefined {
+    const first = this[0];
+    if (this.length > 0) replaceRange(this, 0, 1, 0);
+    return first;
+  }
+  unshift(this: T[], ...values: T[]): number {
+    replaceRange(this, 0, 0, values.length);
+    return fillFrom(this, values, 0).length;
+  }
+  splice1(this: T[], start: number): T[] {
+    return this.splice(start, this.length);
+  }
+  splice(this: T[], start: number, count: number, ...values: T[]): T[] {
+    const from = relativeIndex(start, this.length, 0);
+    const removed = this.slice(from, from + Math.max(whole(count), 0));
+    replaceRange(this, from, removed.length, values.length);
+    fillFrom(this, values, from);
+    return removed;
+  }
+  toSpliced1(this: T[], start: number): T[] {
+    return this.toSpliced(start, this.length);
+  }
+  toSpliced(this: T[], start: number, count: number, ...values: T[]): T[] {
+    const copy = copyOf(this);
+    copy.splice(start, count, ...values);
+    return copy;
+  }
+  concat(this: T[], ...others: (T | T[])[]): T[] {
+    const joined = this.slice();
+    for (const other of others) {
+      const at = joined.length;
+      if (isArray(other)) {
+        resize(joined, at + other.length);
+        copyElements(joined, at, other, 0, other.length);
+      } else joined[at] = other;
+    }
+    return joined;
+  }
+  reverse(this: T[]): T[] {
+    const copy = this.slice();
+    for (let index = 0; index < copy.length; index++)
+      copyElements(this, copy.length - 1 - index, copy, index, 1);
+    return this;
+  }
+  copyWithin(this: T[], target: number, start: number, end?: number): T[] {
+    const to = relativeIndex(target, this.length, 0);
+    const from = relativeIndex(start, this.length, 0);
+    const count = Math.min(relativeIndex(end, this.length, this.length) - from, this.length - to);
+    if (count > 0) copyElements(this, to, this, from, count);
+    return this;
+  }
+  flat(this: T[], depth = 1): unknown[] {
+    return flatten([], this, whole(depth));
+  }
+  /** @specialize */
+  flatMap(this: T[], convert: Visitor<T, unknown>): unknown[] {
+    return flatten([], this.map(convert), 1);
+  }
+}
+
+export class TypedArrayObject<T> extends Sequence<T> {
+  /** `Uint8Array.from(…)` and `new Uint8Array(…)` call this on an empty array of that kind. @specialize */
+  from(this: T[], source: unknown, convert?: (value: unknown, index: number) => T): T[] {
+    const list = (isArray(source) || isTypedArray(source) ? source : elementsOf(source)) as T[];
+    const created = createLike<T>(this, list.length);
+    for (let index = 0; index < list.length; index++)
+      created[index] = convert ? convert(list[index], index) : list[index];
+    return created;
+  }
+  of(this: T[], ...values: T[]): T[] {
+    return fillFrom(createLike<T>(this, values.length), values, 0);
+  }
+
+  subarray(this: T[], start?: number, end?: number): T[] {
+    const from = relativeIndex(start, this.length, 0);
+    return createView(this, from, Math.max(relativeIndex(end, this.length, this.length) - from, 0));
+  }
+
+  /** A typed array stands for its own buffer, which only a DataView can use. */
+  get buffer(): object {
+    return bufferOf(this);
+  }
+  get byteLength(): number {
+    return (this as never as T[]).length * bytesPerElement(this);
+  }
+  get byteOffset(): number {
+    return byteOffsetOf(this);
+  }
+  get BYTES_PER_ELEMENT(): number {
+    return bytesPerElement(this);
+  }
+  set(this: T[], source: T[], offset?: number): void {
+    const at = whole(offset);
+    if (at < 0 || at + source.length > this.length) throw new RangeError("offset is out of bounds");
+    const isShared = isTypedArray(source) && bufferOf(source) === bufferOf(this);
+    fillFrom(this, isShared ? source.slice() : source, at);
+  }
+  reverse(this: T[]): T[] {
+    for (let low = 0, high = this.length - 1; low < high; low++, high--)
+      [this[low], this[high]] = [this[high], this[low]];
+    return this;
+  }
+  copyWithin(this: T[], target: number, start: number, end?: number): T[] {
+    const to = relativeIndex(target, this.length, 0);
+    const from = relativeIndex(start, this.length, 0);
+    const count = Math.min(relativeIndex(end, this.length, this.length) - from, this.length - to);
+    if (to < from) for (let index = 0; index < count; index++) this[to + index] = this[from + index];
+    else for (let index = count - 1; index >= 0; index--) this[to + index] = this[from + index];
+    return this;
+  }
+}
+
+/** Implements `array.length = length`. */
+export function setLength(array: unknown[], length: number): void {
+  if (length !== length >>> 0) throw new RangeError("Invalid array length");
+  resize(array, length);
+}
+
+/** Returns a new array with the elements of an iterable, or of an object that has a length. */
+function elementsOf(source: unknown): unknown[] {
+  const isIndexed = typeof source !== "string" && (source as ArrayLike<unknown>).length !== undefined;
+  if (!isIndexed) return listOf(source);
+  const like = source as ArrayLike<unknown>;
+  const list = createArray<unknown>(Math.max(whole(like.length), 0));
+  for (let index = 0; index < list.length; index++) list[index] = like[index];
+  return list;
+}
+
+/** @specialize */
+function fillFrom<T>(target: T[], source: readonly T[], at: number): T[] {
+  for (let index = 0; index < source.length; index++) target[at + index] = source[index];
+  return target;
+}
+
+/** Unlike `slice`, this turns holes into undefined. @specialize */
+function copyOf<T>(array: T[]): T[] {
+  return fillFrom(createLike<T>(array, array.length), array, 0);
+}
+
+/** Moves the end of an array so that `added` elements have room where `removed` elements were. */
+function replaceRange(array: unknown[], at: number, removed: number, added: number): void {
+  const length = array.length;
+  if (added > removed) resize(array, length + added - removed);
+  copyElements(array, at + added, array, at + removed, length - at - removed);
+  resize(array, length + added - removed);
+}
+
+function flatten(into: unknown[], array: unknown[], depth: number): unknown[] {
+  for (let index = 0; index < array.length; index++) {
+    const value = array[index];
+    if (depth > 0 && isArray(value)) flatten(into, value, depth - 1);
+    else if (hasElement(array, index)) into.push(value);
+  }
+  return into;
+}
+
+/** @specialize */
+function sortedElements<T>(array: T[], compare: Comparer<T> | undefined): T[] {
+  const defined: T[] = [];
+  let undefinedCount = 0;
+  for (let index = 0; index < array.length; index++) {
+    if (array[index] !== undefined) defined.push(array[index]);
+    else if (hasElement(array, index)) undefinedCount++;
+  }
+  const sorted = sortList(
+    defined,
+    compare ?? ((isTypedArray(array) ? compareNumbers : compareAsText) as Comparer<T>),
+  );
+  for (; undefinedCount > 0; undefinedCount--) sorted.push(undefined as T);
+  return sorted;
+}
+
+function compareAsText(one: unknown, other: unknown): number {
+  return `${one}` < `${other}` ? -1 : 0;
+}
+
+/** -0 comes before 0, and NaN comes last. */
+function compareNumbers(one: number, other: number): number {
+  const isBefore =
+    one < other || (Number.isNaN(other) && !Number.isNaN(one)) || (one === other && 1 / one < 1 / other);
+  return isBefore ? -1 : 0;
+}

@@ -1,0 +1,92 @@
+/** `DataView`, over the bytes of a typed array. */
+import { bitsOfFloat, byteAt, byteCount, floatFromBits, setByteAt, whole } from "./primitives";
+
+export class DataViewObject {
+  readonly byteOffset: number;
+  readonly byteLength: number;
+
+  constructor(
+    readonly buffer: object,
+    offset?: number,
+    length?: number,
+  ) {
+    const from = whole(offset);
+    const count = length === undefined ? byteCount(buffer) - from : whole(length);
+    if (from < 0 || count < 0 || from + count > byteCount(buffer))
+      throw new RangeError("The DataView lies outside the bounds of the buffer");
+    this.byteOffset = from;
+    this.byteLength = count;
+  }
+
+  getUint8(at: number): number {
+    return this.read(this.place(at, 1), 1, false) & 0xff;
+  }
+  getInt8(at: number): number {
+    return i8(this.getUint8(at));
+  }
+  getUint16(at: number, isLittleEndian?: boolean): number {
+    return this.read(this.place(at, 2), 2, isLittleEndian) & 0xffff;
+  }
+  getInt16(at: number, isLittleEndian?: boolean): number {
+    return i16(this.getUint16(at, isLittleEndian));
+  }
+  getInt32(at: number, isLittleEndian?: boolean): number {
+    return this.read(this.place(at, 4), 4, isLittleEndian);
+  }
+  getUint32(at: number, isLittleEndian?: boolean): number {
+    return this.getInt32(at, isLittleEndian) >>> 0;
+  }
+  getFloat32(at: number, isLittleEndian?: boolean): number {
+    return floatFromBits(0, this.getInt32(at, isLittleEndian), 4);
+  }
+  getFloat64(at: number, isLittleEndian?: boolean): number {
+    const place = this.place(at, 8);
+    const first = this.read(place, 4, isLittleEndian);
+    const second = this.read(place + 4, 4, isLittleEndian);
+    return isLittleEndian ? floatFromBits(second, first, 8) : floatFromBits(first, second, 8);
+  }
+
+  setUint8(at: number, value: number): void {
+    this.write(this.place(at, 1), 1, value | 0, false);
+  }
+  setInt8(at: number, value: number): void {
+    this.setUint8(at, value);
+  }
+  setUint16(at: number, value: number, isLittleEndian?: boolean): void {
+    this.write(this.place(at, 2), 2, value | 0, isLittleEndian);
+  }
+  setInt16(at: number, value: number, isLittleEndian?: boolean): void {
+    this.setUint16(at, value, isLittleEndian);
+  }
+  setUint32(at: number, value: number, isLittleEndian?: boolean): void {
+    this.write(this.place(at, 4), 4, value | 0, isLittleEndian);
+  }
+  setInt32(at: number, value: number, isLittleEndian?: boolean): void {
+    this.setUint32(at, value, isLittleEndian);
+  }
+  setFloat32(at: number, value: number, isLittleEndian?: boolean): void {
+    this.setUint32(at, bitsOfFloat(value, 4, false), isLittleEndian);
+  }
+  setFloat64(at: number, value: number, isLittleEndian?: boolean): void {
+    const place = this.place(at, 8);
+    this.write(place, 4, bitsOfFloat(value, 8, !isLittleEndian) | 0, isLittleEndian);
+    this.write(place + 4, 4, bitsOfFloat(value, 8, !!isLittleEndian) | 0, isLittleEndian);
+  }
+
+  private place(offset: number, bytes: number): number {
+    const at = whole(offset);
+    if (at < 0 || at + bytes > this.byteLength)
+      throw new RangeError("Offset is outside the bounds of the DataView");
+    return this.byteOffset + at;
+  }
+  private read(place: number, bytes: number, isLittleEndian: boolean | undefined): number {
+    let value = 0;
+    for (let index = 0; index < bytes; index++)
+      value = (value << 8) | byteAt(this.buffer, place + (isLittleEndian ? bytes - 1 - index : index));
+    return value;
+  }
+  private write(place: number, bytes: number, value: number, isLittleEndian: boolean | undefined): void {
+    for (let index = 0; index < bytes; index++)
+      setByteAt(this.buffer, place + (isLittleEndian ? index : bytes - 1 - index), value >> (8 * index));
+  }
+}

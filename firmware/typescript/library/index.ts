@@ -1,0 +1,23 @@
+/**
+ * JavaScript's library for apps in TypeScript. It is written in TypeScript itself, and is compiled with each
+ * app, which gets only the parts that it uses.
+ *
+ * The front end finds things here by name. The global `Map` is the class `MapObject`, and `parseFloat` is the
+ * function of that name. A class such as `StringObject` is never instantiated: it holds the methods of
+ * strings, and the static members of `String`. Its static `call` stands for `String(x)`, and `construct` for
+ * `new`. A method with a digit at its end, such as `push1`, is used for calls with that number of arguments.
+ */
+export * from "./array.ts";
+export * from "./collections.ts";
+export * from "./console.ts";
+export * from "./data-view.ts";
+export * from "./errors.ts";
+export * from "./iterators.ts";
+export * from "./json-parse.ts";
+export * from "./json-stringify.ts";
+export * from "./number.ts";
+export * from "./object.ts";
+export * from "./operators.ts";
+export * from "./promise.ts";
+export * from "./string.ts";
+export * from "./timers.ts";

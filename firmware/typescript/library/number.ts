@@ -1,0 +1,239 @@
+/** `Number`, `BigInt`, the parts of `Math` that are not compiled in place, and reading numbers from text. */
+import { random } from "tardigrade/firmware";
+import {
+  bigintNumber,
+  bigintOf,
+  bigintText,
+  decimalValue,
+  exponentialText,
+  fixedText,
+  isStringAt,
+  precisionText,
+  stop,
+  whole,
+  wholeNumberText,
+} from "./primitives";
+import { skipSpace, unitAt } from "./string.ts";
+
+const PLUS = 0x2b;
+const MINUS = 0x2d;
+const POINT = 0x2e;
+/** Setting this bit turns an ASCII letter into lower case. */
+const LOWER = 0x20;
+
+/** Where the last call of `readDecimal` or `readInteger` stopped. */
+let readEnd = 0;
+
+export class NumberObject {
+  static call(...values: unknown[]): number {
+    return values.length === 0 ? 0 : NumberObject.call1(values[0]);
+  }
+  /** @specialize */
+  static call1(value: unknown): number {
+    return typeof value === "bigint" ? bigintNumber(value) : +(value as never);
+  }
+  /** @specialize */
+  static isNaN(value: unknown): boolean {
+    // biome-ignore lint/suspicious/noSelfCompare: only NaN differs from itself.
+    return typeof value === "number" && value !== value;
+  }
+  /** @specialize */
+  static isFinite(value: unknown): boolean {
+    return typeof value === "number" && Math.abs(value) < Infinity;
+  }
+  /** @specialize */
+  static isInteger(value: unknown): boolean {
+    return typeof value === "number" && Math.abs(value) < Infinity && Math.trunc(value) === value;
+  }
+  /** @specialize */
+  static isSafeInteger(value: unknown): boolean {
+    return (
+      typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER && Math.trunc(value) === value
+    );
+  }
+  static parseFloat(text: string): number {
+    return parseFloat(text);
+  }
+  static parseInt(text: string, radix?: number): number {
+    return parseInt(text, radix);
+  }
+
+  toString(this: number, radix?: number): string {
+    if (radix === undefined || whole(radix) === 10) return `${this}`;
+    const base = checkedRadix(radix);
+    if (!Number.isFinite(this)) return this < 0 ? "-Infinity" : this > 0 ? "Infinity" : "NaN";
+    if (!Number.isSafeInteger(this)) stop("toString with a radix other than 10 supports only safe integers");
+    const digits = wholeNumberText(Math.abs(this), base);
+    return this < 0 ? `-${digits}` : digits;
+  }
+  toFixed(this: number, decimals?: number): string {
+    const count = whole(decimals);
+    if (count < 0 || count > 100) throw new RangeError("toFixed() digits argument must be between 0 and 100");
+    return fixedText(this, count);
+  }
+  toPrecision(this: number, precision?: number): string {
+    if (precision === undefined || !Number.isFinite(this)) return `${this}`;
+    const count = whole(precision);
+    if (count < 1 || count > 100) throw new RangeError("toPrecision() argument must be between 1 and 100");
+    return precisionText(this, count);
+  }
+  toExponential(this: number, decimals?: number): string {
+    if (!Number.isFinite(this)) return `${this}`;
+    const count = whole(decimals);
+    if (count < 0 || count > 100) throw new RangeError("toExponential() argument must be between 0 and 100");
+    return exponentialText(this, decimals === undefined ? -1 : count);
+  }
+}
+
+/** A bigint holds 64 bits without a sign. It carries addresses and hashes between calls of the SDK. */
+export class BigIntObject {
+  static call(value: number): bigint {
+    if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
+    return stop("BigInt() supports only safe integers from 0");
+  }
+  toString(this: bigint, radix = 10): string {
+    return bigintText(this, checkedRadix(radix));
+  }
+}
+
+export class MathObject {
+  static random(): number {
+    return ((random() >>> 5) * 2 ** 26 + (random() >>> 6)) / 2 ** 53;
+  }
+  static max(...values: number[]): number {
+    let result = -Infinity;
+    for (const value of values) result = Math.max(result, value);
+    return result;
+  }
+  static min(...values: number[]): number {
+    let result = Infinity;
+    for (const value of values) result = Math.min(result, value);
+    return result;
+  }
+  /** The values are scaled so that their squares cannot overflow, and added with Kahan's compensation. */
+  static hypot(...values: number[]): number {
+    let largest = 0;
+    for (const value of values) if (Math.abs(value) > largest) largest = Math.abs(value);
+    if (largest === Infinity) return largest;
+    let sum = 0;
+    let error = 0;
+    for (const value of values) {
+      const scaled = Math.abs(value) / (largest || 1);
+      const term = scaled * scaled - error;
+      const next = sum + term;
+      error = next - sum - term;
+      sum = next;
+    }
+    return Math.sqrt(sum) * largest;
+  }
+}
+
+/** @specialize */
+export function isNaN(value: number): boolean {
+  return Number.isNaN(+value);
+}
+/** @specialize */
+export function isFinite(value: number): boolean {
+  return Number.isFinite(+value);
+}
+
+export function parseFloat(given: string): number {
+  const text = `${given}`;
+  return readDecimal(text, skipSpace(text, 0));
+}
+
+export function parseInt(given: string, radix?: number): number {
+  const text = `${given}`;
+  const start = skipSpace(text, 0);
+  let at = afterSign(text, start);
+  let base = (radix as number) | 0;
+  if ((base === 0 || base === 16) && prefixRadix(text, at) === 16) {
+    base = 16;
+    at += 2;
+  }
+  const value = base === 1 || base < 0 || base > 36 ? Number.NaN : readInteger(text, at, base || 10);
+  return unitAt(text, start) === MINUS ? -value : value;
+}
+
+/** Implements `Number(text)`. */
+export function textToNumber(text: string): number {
+  const start = skipSpace(text, 0);
+  if (start === text.length) return 0;
+  const radix = prefixRadix(text, start);
+  const value = radix === 0 ? readDecimal(text, start) : readInteger(text, start + 2, radix);
+  return skipSpace(text, readEnd) === text.length ? value : Number.NaN;
+}
+
+/** Reads as much of a decimal number as there is. */
+export function readDecimal(text: string, start: number): number {
+  const from = afterSign(text, start);
+  const sign = unitAt(text, start) === MINUS ? -1 : 1;
+  if (isStringAt(text, from, "Infinity")) {
+    readEnd = from + 8;
+    return sign * Infinity;
+  }
+  const point = afterDigits(text, from);
+  const to = unitAt(text, point) === POINT ? afterDigits(text, point + 1) : point;
+  if (point === from && to <= point + 1) return Number.NaN;
+  readEnd = to;
+  let exponent = 0;
+  if ((unitAt(text, to) | LOWER) === 0x65) {
+    const first = afterSign(text, to + 1);
+    const last = afterDigits(text, first);
+    for (let at = first; at < last; at++)
+      exponent = Math.min(exponent * 10 + (unitAt(text, at) & 15), 1_000_000);
+    if (last > first) readEnd = last;
+  }
+  return sign * decimalValue(text, from, to, unitAt(text, to + 1) === MINUS ? -exponent : exponent);
+}
+
+export function afterDigits(text: string, from: number): number {
+  let at = from;
+  while (at < text.length && digitOf(unitAt(text, at)) < 10) at++;
+  return at;
+}
+
+/** Returns 36 for a character that is a digit in no radix. */
+export function digitOf(unit: number): number {
+  if (unit >= 0x30 && unit <= 0x39) return unit - 0x30;
+  const letter = unit | LOWER;
+  return letter >= 0x61 && letter <= 0x7a ? letter - 0x57 : 36;
+}
+
+function readInteger(text: string, from: number, radix: number): number {
+  let at = from;
+  let value = 0;
+  // Digits beyond the 53 bits of a double are collected apart, so that the result is rounded only once.
+  let rest = 0;
+  let scale = 1;
+  for (; at < text.length && digitOf(unitAt(text, at)) < radix; at++) {
+    const digit = digitOf(unitAt(text, at));
+    if (scale === 1 && value * radix + digit <= Number.MAX_SAFE_INTEGER) value = value * radix + digit;
+    else {
+      rest = scale < 2 ** 40 ? rest * radix + digit : rest * radix + (digit > 0 ? scale / 2 ** 44 : 0);
+      scale *= radix;
+    }
+  }
+  readEnd = at;
+  if (at === from) return Number.NaN;
+  if (scale === 1) return value;
+  if (radix === 10) return decimalValue(text, from, at, 0);
+  if ((radix & (radix - 1)) !== 0) stop("parseInt supports only safe integers in this radix");
+  return value * scale + rest;
+}
+
+function afterSign(text: string, at: number): number {
+  return unitAt(text, at) === PLUS || unitAt(text, at) === MINUS ? at + 1 : at;
+}
+
+/** Returns the radix that 0x, 0o or 0b stands for, or 0. */
+function prefixRadix(text: string, at: number): number {
+  const letter = unitAt(text, at) === 0x30 ? unitAt(text, at + 1) | LOWER : 0;
+  return letter === 0x78 ? 16 : letter === 0x6f ? 8 : letter === 0x62 ? 2 : 0;
+}
+
+function checkedRadix(radix: number): number {
+  const base = whole(radix);
+  if (base < 2 || base > 36) throw new RangeError("toString() radix must be between 2 and 36");
+  return base;
+}

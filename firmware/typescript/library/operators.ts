@@ -1,0 +1,64 @@
+/**
+ * Operators and conversions for values that can be of several kinds. The front end compiles the simple cases.
+ */
+import { textToNumber } from "./number.ts";
+import { stop } from "./primitives";
+
+export function valueToText(value: unknown): string {
+  if (
+    value === null ||
+    (typeof value !== "object" && typeof value !== "function" && typeof value !== "bigint")
+  )
+    return `${value}`;
+  const text: unknown = value.toString();
+  return typeof text === "string" ? text : stop("toString() must return a string");
+}
+
+export function valueToNumber(value: unknown): number {
+  const primitive = primitiveOf(value);
+  return typeof primitive === "string" ? textToNumber(primitive) : +(primitive as never);
+}
+
+export function addValues(one: unknown, other: unknown): unknown {
+  const left = primitiveOf(one);
+  const right = primitiveOf(other);
+  return typeof left === "string" || typeof right === "string"
+    ? `${left}${right}`
+    : +(left as never) + +(right as never);
+}
+
+/** Returns -1, 0 or 1, or NaN if the values have no order. */
+export function compareValues(one: unknown, other: unknown): number {
+  const left = primitiveOf(one);
+  const right = primitiveOf(other);
+  if (typeof left === "string" && typeof right === "string")
+    return left < right ? -1 : left === right ? 0 : 1;
+  const a = +(left as never);
+  const b = +(right as never);
+  return a < b ? -1 : a > b ? 1 : a === b ? 0 : Number.NaN;
+}
+
+/** Implements `==` for operands of different kinds. */
+export function areLooselyEqual(one: unknown, other: unknown): boolean {
+  if (one === undefined || one === null || other === undefined || other === null)
+    return (one ?? null) === (other ?? null);
+  const isObject =
+    (typeof one === "object" || typeof one === "function") &&
+    (typeof other === "object" || typeof other === "function");
+  return isObject || typeof one === typeof other ? one === other : compareValues(one, other) === 0;
+}
+
+export function throwNullishOnRead(value: unknown, key: string): never {
+  throw new TypeError(`Cannot read properties of ${value} (reading '${key}')`);
+}
+export function throwNullishOnWrite(value: unknown, key: string): never {
+  throw new TypeError(`Cannot set properties of ${value} (setting '${key}')`);
+}
+
+/** @specialize */
+function primitiveOf(value: unknown): unknown {
+  if (typeof value === "bigint") return stop("Arithmetic on a bigint is not supported");
+  return value !== null && (typeof value === "object" || typeof value === "function")
+    ? valueToText(value)
+    : value;
+}

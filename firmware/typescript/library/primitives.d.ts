@@ -1,0 +1,77 @@
+/**
+ * What the library is built on. The front end compiles the first group in place (primitives.ts). The others
+ * are the functions of firmware/runtime with the same names, which describes them.
+ */
+
+/** Converts as an index argument is converted: the fraction is dropped, and NaN and undefined give 0. */
+export declare function whole(value: unknown): number;
+export declare function isArray(value: unknown): value is unknown[];
+export declare function isTypedArray(value: unknown): boolean;
+/** The index must be below the length. The result is false for a hole. */
+export declare function hasElement(array: readonly unknown[], index: number): boolean;
+export declare function createArray<T>(length: number): T[];
+/** Creates an array or a typed array, whichever `model` is. */
+export declare function createLike<T>(model: readonly unknown[], length: number): T[];
+/** Returns a view of a typed array. The range must lie inside it. */
+export declare function createView<T>(array: T[], from: number, count: number): T[];
+/** Returns the typed array that holds the bytes of a view. Any other typed array holds its own. */
+export declare function bufferOf(array: unknown): object;
+export declare function byteOffsetOf(array: unknown): number;
+export declare function bytesPerElement(array: unknown): number;
+/** Returns the keys of an object that is not a dictionary. */
+export declare function fixedKeys(object: unknown): string[];
+/** Continues the async function that has this frame. */
+export declare function resume(frame: object): void;
+/** Stops the app. No `catch` sees it. */
+export declare function stop(message: string): never;
+/** Tells the front end that jobs must be run after each callback. */
+export declare function useJobs(): void;
+/** Tells the front end that values may come from JSON, and so need not be of their declared types. */
+export declare function useJson(): void;
+
+/** @allocates */
+export declare function resize(array: unknown[], length: u32): void;
+export declare function copyElements(
+  target: unknown[],
+  at: u32,
+  source: unknown[],
+  from: u32,
+  count: u32,
+): void;
+
+/** @allocates */
+export declare function newString(length: u32): string;
+export declare function codeUnitAt(text: string, index: u32): u16;
+export declare function setCodeUnit(text: string, index: u32, unit: u32): void;
+export declare function copyString(target: string, index: u32, piece: string): u16;
+/** @allocates */
+export declare function substring(text: string, from: u32, to: u32): string;
+export declare function isStringAt(text: string, index: u32, piece: string): boolean;
+
+/** @allocates */
+export declare function fixedText(value: f64, decimals: i32): string;
+/** @allocates */
+export declare function precisionText(value: f64, precision: i32): string;
+/** @allocates */
+export declare function exponentialText(value: f64, decimals: i32): string;
+/** @allocates */
+export declare function wholeNumberText(value: f64, radix: u32): string;
+export declare function decimalValue(text: string, from: u32, to: u32, exponent: i32): f64;
+export declare function floatFromBits(high: u32, low: u32, bytes: u32): f64;
+export declare function bitsOfFloat(value: f64, bytes: u32, isHigh: boolean): u32;
+
+/** @allocates */
+export declare function bigintOf(value: f64): bigint;
+/** @allocates */
+export declare function bigintText(value: bigint, radix: u32): string;
+export declare function bigintNumber(value: bigint): f64;
+
+export declare function byteCount(buffer: object): u16;
+export declare function byteAt(buffer: object, index: u32): u8;
+export declare function setByteAt(buffer: object, index: u32, value: u32): void;
+
+export declare function currentSite(): u32;
+export declare function restoreSite(saved: u32): void;
+export declare function writeLog(level: u32, text: string): void;
+export declare function heapPeakBytes(): u16;
+export declare function heapSizeBytes(): u16;

@@ -1,0 +1,292 @@
+/** Promises and their jobs. Jobs run in the order that ECMAScript prescribes, after each callback. */
+import { AggregateErrorObject, stopUncaught } from "./errors.ts";
+import { listOf } from "./iterators.ts";
+import { currentSite, restoreSite, resume, useJobs } from "./primitives";
+
+const PENDING = 0;
+const FULFILLED = 1;
+const REJECTED = 2;
+
+type Handler = ((value: unknown) => unknown) | null | undefined;
+type Settler = (value?: unknown) => void;
+
+/** Something to do later. It waits in the list of a promise, and then in the queue. */
+abstract class Job {
+  next: Job | undefined = undefined;
+  abstract run(): void;
+}
+
+class CallJob extends Job {
+  constructor(private readonly callback: () => void) {
+    super();
+  }
+  run(): void {
+    this.callback();
+  }
+}
+
+class ResumeJob extends Job {
+  constructor(private readonly frame: object) {
+    super();
+  }
+  run(): void {
+    resume(this.frame);
+  }
+}
+
+class ThenJob extends Job {
+  constructor(
+    private readonly source: PromiseObject,
+    private readonly target: PromiseObject,
+    private readonly onFulfilled: Handler,
+    private readonly onRejected: Handler,
+  ) {
+    super();
+  }
+  run(): void {
+    const { state, value } = this.source;
+    if (state === REJECTED) restoreSite(this.source.site);
+    const handler = state === FULFILLED ? this.onFulfilled : this.onRejected;
+    if (!handler) settle(this.target, state, value);
+    else
+      try {
+        resolvePromise(this.target, handler(value));
+      } catch (error) {
+        settle(this.target, REJECTED, error);
+      }
+  }
+}
+
+/** Makes a promise follow another one. */
+class AdoptJob extends Job {
+  constructor(
+    private readonly source: PromiseObject,
+    private readonly target: PromiseObject,
+  ) {
+    super();
+  }
+  run(): void {
+    whenSettled(this.source, new ThenJob(this.source, this.target, undefined, undefined));
+  }
+}
+
+let firstJob: Job | undefined;
+let lastJob: Job | undefined;
+/** The promises that were rejected during this callback while nothing waited for them. */
+let unhandled: PromiseObject | undefined;
+
+export class PromiseObject {
+  state = PENDING;
+  value: unknown = undefined;
+  isHandled = false;
+  /** The line of the app at which it was rejected. */
+  site = 0;
+  /** The jobs that wait for it, the newest first. */
+  waiting: Job | undefined = undefined;
+  nextUnhandled: PromiseObject | undefined = undefined;
+
+  /** @specialize */
+  static construct(executor: (resolve: Settler, reject: Settler) => void): PromiseObject {
+    const promise = newPromise();
+    let isResolved = false;
+    const reject = (error: unknown): void => {
+      if (!isResolved) settle(promise, REJECTED, error);
+      isResolved = true;
+    };
+    const resolve = (value: unknown): void => {
+      if (!isResolved) resolvePromise(promise, value);
+      isResolved = true;
+    };
+    try {
+      executor(resolve, reject);
+    } catch (error) {
+      reject(error);
+    }
+    return promise;
+  }
+  static resolve(value?: unknown): PromiseObject {
+    return promiseOf(value);
+  }
+  static reject(error: unknown): PromiseObject {
+    const promise = newPromise();
+    settle(promise, REJECTED, error);
+    return promise;
+  }
+  static race(values: unknown): PromiseObject {
+    const promise = newPromise();
+    for (const value of listOf(values))
+      promiseOf(value).then(
+        (result) => settle(promise, FULFILLED, result),
+        (error) => settle(promise, REJECTED, error),
+      );
+    return promise;
+  }
+  static all(values: unknown): PromiseObject {
+    return gather(
+      values,
+      (promise, state, result) => (state === REJECTED ? settle(promise, state, result) : result),
+      FULFILLED,
+    );
+  }
+  static allSettled(values: unknown): PromiseObject {
+    const describe = (_: PromiseObject, state: number, result: unknown): unknown =>
+      state === FULFILLED ? { status: "fulfilled", value: result } : { status: "rejected", reason: result };
+    return gather(values, describe, FULFILLED);
+  }
+  static any(values: unknown): PromiseObject {
+    return gather(
+      values,
+      (promise, state, result) => (state === FULFILLED ? settle(promise, state, result) : result),
+      REJECTED,
+    );
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: this is the promise itself.
+  then(onFulfilled?: Handler, onRejected?: Handler): PromiseObject {
+    const target = newPromise();
+    whenSettled(this, new ThenJob(this, target, onFulfilled, onRejected));
+    return target;
+  }
+  catch(onRejected?: Handler): PromiseObject {
+    return this.then(undefined, onRejected);
+  }
+  finally(callback?: (() => unknown) | null): PromiseObject {
+    if (!callback) return this.then();
+    return this.then(
+      (value) => promiseOf(callback()).then(() => value),
+      (error) =>
+        promiseOf(callback()).then(() => {
+          throw error;
+        }),
+    );
+  }
+  toString(): string {
+    return "[object Promise]";
+  }
+}
+
+export function newPromise(): PromiseObject {
+  useJobs();
+  return new PromiseObject();
+}
+
+export function promiseOf(value: unknown): PromiseObject {
+  if (value instanceof PromiseObject) return value;
+  const promise = newPromise();
+  settle(promise, FULFILLED, value);
+  return promise;
+}
+
+export function resolvePromise(promise: PromiseObject, value: unknown): void {
+  if (value instanceof PromiseObject) enqueue(new AdoptJob(value, promise));
+  else settle(promise, FULFILLED, value);
+}
+export function rejectPromise(promise: PromiseObject, error: unknown): void {
+  settle(promise, REJECTED, error);
+}
+/** Returns the `done` callback for a method of the SDK that is awaited. */
+export function resolverOf(promise: PromiseObject): (status: number) => void {
+  return (status) => settle(promise, FULFILLED, status);
+}
+
+export function suspendOn(promise: PromiseObject, frame: object): void {
+  whenSettled(promise, new ResumeJob(frame));
+}
+export function outcomeOf(promise: PromiseObject): unknown {
+  if (promise.state !== REJECTED) return promise.value;
+  restoreSite(promise.site);
+  throw promise.value;
+}
+
+export function queueMicrotask(callback: () => void): void {
+  useJobs();
+  enqueue(new CallJob(callback));
+}
+
+/** As in Node, a rejection that nothing has handled by the time the queue is empty ends the program. */
+export function runJobs(): void {
+  for (let job = firstJob; job !== undefined; job = firstJob) {
+    firstJob = job.next;
+    if (firstJob === undefined) lastJob = undefined;
+    job.run();
+  }
+  for (let promise = unhandled; promise !== undefined; promise = promise.nextUnhandled) {
+    if (promise.isHandled) continue;
+    restoreSite(promise.site);
+    stopUncaught(promise.value);
+  }
+  unhandled = undefined;
+}
+
+function settle(promise: PromiseObject, state: number, value: unknown): void {
+  if (promise.state !== PENDING) return;
+  promise.state = state;
+  promise.value = value;
+  promise.site = currentSite();
+  if (state === REJECTED && !promise.isHandled) {
+    promise.nextUnhandled = unhandled;
+    unhandled = promise;
+  }
+  let oldest: Job | undefined;
+  for (let job = promise.waiting; job !== undefined; job = promise.waiting) {
+    promise.waiting = job.next;
+    job.next = oldest;
+    oldest = job;
+  }
+  for (let job = oldest; job !== undefined; job = oldest) {
+    oldest = job.next;
+    enqueue(job);
+  }
+}
+
+function whenSettled(promise: PromiseObject, job: Job): void {
+  promise.isHandled = true;
+  if (promise.state !== PENDING) enqueue(job);
+  else {
+    job.next = promise.waiting;
+    promise.waiting = job;
+  }
+}
+
+function enqueue(job: Job): void {
+  job.next = undefined;
+  if (lastJob === undefined) firstJob = job;
+  else lastJob.next = job;
+  lastJob = job;
+}
+
+/**
+ * Waits for all values. `take` gives each one's entry in the result, or settles the promise early.
+ * @specialize
+ */
+function gather(
+  values: unknown,
+  take: (promise: PromiseObject, state: number, result: unknown) => unknown,
+  finalState: number,
+): PromiseObject {
+  const promise = newPromise();
+  const results = listOf(values);
+  let left = results.length;
+  const finish = (): void => {
+    if (left > 0) return;
+    settle(
+      promise,
+      finalState,
+      finalState === FULFILLED ? results : new AggregateErrorObject(results, "All promises were rejected"),
+    );
+  };
+  const note = (index: number, state: number, result: unknown): void => {
+    results[index] = take(promise, state, result);
+    left--;
+    finish();
+  };
+  for (let index = 0; index < results.length; index++) {
+    const at = index;
+    promiseOf(results[at]).then(
+      (result) => note(at, FULFILLED, result),
+      (error) => note(at, REJECTED, error),
+    );
+  }
+  finish();
+  return promise;
+}

@@ -1,0 +1,89 @@
+/**
+ * `setTimeout`, `setInterval` and `sleep`. All their timers wait in one list and share one timer of the SDK.
+ */
+import { after, cancel, now } from "tardigrade/firmware";
+import { stop } from "./primitives";
+import { newPromise, type PromiseObject, resolvePromise, runJobs } from "./promise.ts";
+
+/** Node treats a longer delay as 1 ms. */
+const DELAY_MS_MAX = 2 ** 31 - 1;
+
+class Timer {
+  next: Timer | undefined = undefined;
+  dueUs = 0;
+
+  constructor(
+    readonly id: number,
+    readonly callback: (() => void) | PromiseObject,
+    /** This is 0 for a timer that runs once. */
+    readonly periodMs: number,
+  ) {}
+}
+
+let first: Timer | undefined;
+let lastId = 0;
+let alarm = 0;
+
+export function setTimeout(callback: () => void, ms?: number): number {
+  return start(callback, delayOf(ms), 0);
+}
+export function setInterval(callback: () => void, ms?: number): number {
+  return start(callback, delayOf(ms), delayOf(ms));
+}
+export function sleep(ms: number): PromiseObject {
+  const promise = newPromise();
+  if (ms > DELAY_MS_MAX) stop("sleep() can wait for at most 2,147,483,647 ms");
+  start(promise, delayOf(ms), 0);
+  return promise;
+}
+
+export function clearTimeout(id: number | undefined): void {
+  let before: Timer | undefined;
+  for (let timer = first; timer !== undefined; timer = timer.next) {
+    if (timer.id !== id) before = timer;
+    else if (before === undefined) first = timer.next;
+    else before.next = timer.next;
+  }
+}
+export function clearInterval(id: number | undefined): void {
+  clearTimeout(id);
+}
+
+function delayOf(ms: number | undefined): number {
+  return ms !== undefined && ms >= 1 && ms <= DELAY_MS_MAX ? ms | 0 : 1;
+}
+
+function start(callback: Timer["callback"], ms: number, periodMs: number): number {
+  lastId = (lastId % DELAY_MS_MAX) + 1;
+  insert(new Timer(lastId, callback, periodMs), ms);
+  arm();
+  return lastId;
+}
+
+function insert(timer: Timer, ms: number): void {
+  timer.dueUs = now() + ms * 1000;
+  let before: Timer | undefined;
+  for (let other = first; other !== undefined && other.dueUs <= timer.dueUs; other = other.next)
+    before = other;
+  timer.next = before === undefined ? first : before.next;
+  if (before === undefined) first = timer;
+  else before.next = timer;
+}
+
+function arm(): void {
+  cancel(alarm);
+  if (first !== undefined) alarm = after(Math.ceil((first.dueUs - now()) / 1000), ring);
+  if (alarm < 0) stop("setTimeout needs one of the 16 timers of after(), and all are in use");
+}
+
+function ring(): void {
+  for (let timer = first; timer !== undefined && timer.dueUs <= now(); timer = first) {
+    first = timer.next;
+    if (timer.periodMs > 0) insert(timer, timer.periodMs);
+    const { callback } = timer;
+    if (typeof callback === "function") callback();
+    else resolvePromise(callback, undefined);
+    runJobs();
+  }
+  arm();
+}
