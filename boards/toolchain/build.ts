@@ -5,12 +5,13 @@ import { TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, boardNamed } from "../definitions/definition.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
-import { type Compiled, compile, type EditOptions, packageRoot } from "./compile.ts";
+import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkRefusals, type Rehearsed, rehearse } from "./rehearsal/rehearse.ts";
 import type { SourceLines } from "./source-map.ts";
+import { compileTypeScript } from "./typescript/compile.ts";
 import { checkWear } from "./wear.ts";
 
 export interface BuiltApp {
@@ -27,6 +28,10 @@ export interface BuiltApp {
   readonly lines?: SourceLines;
   /** Linear memory that it uses: data, and what top level and setup() allocate. */
   readonly arenaBytes: number;
+  /**
+   * The part of that memory that is a heap. Only an app in TypeScript that allocates after setup() has one.
+   */
+  readonly heapBytes?: number;
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
   readonly warnings: readonly string[];
@@ -65,6 +70,8 @@ export async function buildApp(
   options: EditOptions & {
     readonly path: string;
     readonly board: string;
+    /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
+    readonly wantsHeap?: boolean;
   },
 ): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
@@ -81,7 +88,10 @@ export async function buildApp(
       `${options.path} is a folder. Name the app in it: ${join(options.path, "app.ts")}`,
     );
   const manifest = readManifest(path);
-  const compiled = await compileApp(path, options.path, options);
+  const isTypeScript = manifest.language === "typescript";
+  const compiled: Compiled & Pick<BuiltApp, "heapBytes"> = isTypeScript
+    ? await compileTypeScript({ ...options, ...appOptions(), path, manifest })
+    : await compileApp(path, options.path, options);
   const { wasm, watched, names, lines, text: listing } = compiled;
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
@@ -93,6 +103,9 @@ export async function buildApp(
     shown: options.path,
   });
   checkRefusals(rehearsed);
+  // What setup() allocates can depend on what it reads. A heap has room for that.
+  if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
+    return buildApp({ ...options, wantsHeap: true });
   checkWear(rehearsed.stored, options.path);
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));
@@ -105,6 +118,7 @@ export async function buildApp(
     names,
     lines,
     arenaBytes: rehearsed.arenaBytes,
+    ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
     used,
     warnings: [
       ...undeclared.map(
@@ -112,8 +126,7 @@ export async function buildApp(
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
       ...rehearsed.warnings,
-      ...assemblyScriptWarnings(compiled, rehearsed),
-      ...lateDeclaration(listing),
+      ...(isTypeScript ? [] : [...assemblyScriptWarnings(compiled, rehearsed), ...lateDeclaration(listing)]),
       ...uncalledLoop(path, options.path),
     ],
   };
@@ -144,20 +157,23 @@ function uncalledLoop(path: string, shown: string): readonly string[] {
   return [`${shown}: nothing calls loop(). Write every(100, loop) in setup() to run it ten times a second.`];
 }
 
-async function compileApp(path: string, shown: string, edit: EditOptions): Promise<Compiled> {
+/** The entry is on no disk. Its text is made for each app. */
+function appOptions(): CompileOptions {
   const root = process.cwd();
-  const entry = join(root, "tardigrade-entry.ts");
-  const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
-  const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
-  const compiled = await compile({
-    ...edit,
-    entry,
+  return {
     root,
-    virtual: new Map([[entry, text]]),
+    entry: join(root, "tardigrade-entry.ts"),
     isWatched: true,
     stackUse: async (wasm) =>
       (await import("./watched/stack.ts")).picoStackUse(wasm, (await buildOwn("runtime")).wasm),
-  });
+  };
+}
+
+async function compileApp(path: string, shown: string, edit: EditOptions): Promise<Compiled> {
+  const { root, entry } = appOptions();
+  const imported = `./${relative(root, path).replaceAll("\\", "/").replace(/\.ts$/, "")}`;
+  const text = `export { setup } from "${imported}";\nexport { on_command, on_shadow, on_timer } from "tardigrade/firmware/sdk/dispatch";\n`;
+  const compiled = await compile({ ...edit, ...appOptions(), virtual: new Map([[entry, text]]) });
   const errors = withoutEchoes(compiled.diagnostics.filter((diagnostic) => diagnostic.isError).map(explain));
   if (errors.length > 0) throw refused(shown, errors);
   const allocation = allocationPath(compiled.text);

@@ -88,7 +88,10 @@ interface AscRange {
 }
 
 interface AscProgram {
-  readonly elementsByName: ReadonlyMap<string, { setType?(type: unknown): void }>;
+  readonly elementsByName: ReadonlyMap<
+    string,
+    { setType?(type: unknown): void; constantIntegerValue?: unknown }
+  >;
   readonly instancesByName: ReadonlyMap<
     string,
     { readonly declaration?: { readonly body?: unknown; readonly range: AscRange } }
@@ -135,6 +138,12 @@ export interface CompileOptions extends EditOptions {
   readonly root: string;
   readonly virtual?: ReadonlyMap<string, string>;
   readonly flags?: readonly string[];
+  /** These come after `flags`, or after the usual ones. */
+  readonly addedFlags?: readonly string[];
+  /**
+   * A draft then gets the same routines of `Math` as an optimized build. The others differ in their last bit.
+   */
+  readonly hasDeviceMath?: boolean;
   readonly isWatched?: boolean;
   /** Says what the watched form must count. */
   readonly stackUse?: (wasm: Uint8Array<ArrayBuffer>) => Promise<StackUse | undefined>;
@@ -162,6 +171,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
       relative(root, entry),
       virtual?.get(entry) ?? "",
       ...flags,
+      ...(options.addedFlags ?? []),
       ...(isWatched ? ["watched"] : []),
     ],
     root,
@@ -223,6 +233,7 @@ async function compileAnew(
       "--baseDir",
       root,
       ...(options.flags ?? []),
+      ...(options.addedFlags ?? []),
       ...(options.isWatched ? ["--sourceMap", MAP_URL] : []),
     ],
     {
@@ -242,6 +253,7 @@ async function compileAnew(
           declare readonly binaryen: unknown;
           afterInitialize(program: AscProgram): void {
             typeGlobalsOnce(program);
+            if (options.hasDeviceMath) chooseSmallMath(program);
             instances = program.instancesByName;
             forms?.beforeCompile(program);
           }
@@ -312,6 +324,15 @@ function typeGlobalsOnce(program: AscProgram): void {
       setType.call(element, type);
     };
   }
+}
+
+/**
+ * The library chooses its routines by this constant, and no flag sets it without also running the optimizer.
+ */
+function chooseSmallMath({ elementsByName }: AscProgram): void {
+  const level = elementsByName.get("ASC_SHRINK_LEVEL");
+  // The compiler defines this global function for its 64-bit integers.
+  if (level !== undefined) level.constantIntegerValue = Reflect.get(globalThis, "i64_new")(2);
 }
 
 function translate(diagnostic: AscDiagnostic, source: string): Diagnostic {

@@ -9,11 +9,18 @@ export interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly capabilities: readonly Capability[];
+  /** Without it, the app is compiled as AssemblyScript. */
+  readonly language?: (typeof LANGUAGES)[number];
+  /** The size of the heap of an app in TypeScript. */
+  readonly heapBytes?: number;
 }
+
+const LANGUAGES = ["typescript", "assemblyscript"] as const;
+const HEAP_BYTES = { min: 256, max: 63_488 };
 
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const VERSION = /^\d+\.\d+\.\d+(-[0-9a-z.-]+)?$/;
-const KEYS = ["name", "version", "capabilities"];
+const KEYS = ["name", "version", "capabilities", "language", "heapBytes"];
 
 const EXAMPLE = '{ "name": "greenhouse", "version": "1.0.0", "capabilities": ["telemetry", "adc"] }';
 
@@ -60,7 +67,22 @@ export function parseManifest(value: unknown, file: string): Manifest {
       );
     }
   }
-  return { name, version, capabilities: capabilities as Capability[] };
+  return { name, version, capabilities: capabilities as Capability[], ...languageOf(fields, wrong) };
+}
+
+function languageOf(
+  { language: given, heapBytes }: Record<string, unknown>,
+  wrong: (problem: string) => Error,
+): Pick<Manifest, "language" | "heapBytes"> {
+  const language = LANGUAGES.find((known) => known === given);
+  if (given !== undefined && language === undefined)
+    throw wrong(`"language" must be "typescript" or "assemblyscript"`);
+  if (heapBytes === undefined) return language === undefined ? {} : { language };
+  if (language !== "typescript") throw wrong(`"heapBytes" needs "language": "typescript"`);
+  const { min, max } = HEAP_BYTES;
+  if (typeof heapBytes !== "number" || !Number.isInteger(heapBytes) || heapBytes < min || heapBytes > max)
+    throw wrong(`"heapBytes" must be a whole number from ${min} to ${max}`);
+  return { language, heapBytes: heapBytes - (heapBytes % 8) };
 }
 
 export function capabilityBits(capabilities: readonly Capability[]): number {

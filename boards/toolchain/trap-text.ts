@@ -4,7 +4,7 @@ import { TRAP_KINDS } from "../../protocols/table.ts";
 import { TRAP_WORDS, trapDetailIn } from "../../protocols/trap-detail.ts";
 import { meterFactsOf, wasmFrames } from "../simulators/virtual/meter.ts";
 import { HungApp } from "../simulators/virtual/running-app.ts";
-import { outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
+import { failureOf, outOfRangeOf, trapKindOf } from "../simulators/virtual/traps.ts";
 import type { BuiltApp } from "./build.ts";
 import { isOwn, locator, type SourceFrame, shortName } from "./source-map.ts";
 import { decode } from "./thumb/decode.ts";
@@ -59,6 +59,8 @@ export function virtualTrapText(app: Pick<BuiltApp, "watched" | "names" | "lines
   const kind = trapKindOf(error);
   // What the board throws itself says all in its message.
   if (kind === undefined || (kind !== "stack" && !isFromApp(error))) return error.message;
+  const failure = failureOf(error);
+  if (failure !== undefined) return trapText(failure.message, framesAt(error), failure.place);
   const range = outOfRangeOf(error);
   return trapText(
     range === undefined ? TRAP_WORDS[kind] : `index ${range.index} of ${range.length}`,
@@ -71,7 +73,7 @@ function isFromApp(error: unknown): boolean {
 }
 
 /** Shows the app's own functions and its innermost line, since that is the one to change. */
-function trapText(words: string, all: readonly SourceFrame[]): string {
+function trapText(words: string, all: readonly SourceFrame[], knownPlace?: string): string {
   // The optimizer merges equal library functions, so the line of a real caller is surer than the line that
   // caller-lines.ts gave to library code.
   const isBorrowed = (at: number) => all[at + 1]?.place === undefined && !isOwn(all[at + 1]?.name ?? "");
@@ -80,9 +82,11 @@ function trapText(words: string, all: readonly SourceFrame[]): string {
   const hasOwnLine = ({ place }: SourceFrame) => place !== undefined && isOwn(place.file);
   const frames = sure.some(hasOwnLine) ? sure : own.some(hasOwnLine) ? own : withoutDispatch(all);
   const place = (frames.find(hasOwnLine) ?? frames.find((frame) => frame.place !== undefined))?.place;
-  const names = [...new Set(frames.map(spoken))];
+  const where = knownPlace ?? (place && `${basename(place.file)}:${place.line}`);
+  // An exception can have left the app's functions before it stops the app.
+  const names = [...new Set((knownPlace === undefined ? frames : own).map(spoken))];
   return [
-    ...(place === undefined ? [] : [`${basename(place.file)}:${place.line}`]),
+    ...(where === undefined ? [] : [where]),
     words,
     ...(names.length === 0 ? [] : [`in ${names.slice(0, FRAMES_MAX).join(", called by ")}`]),
   ].join(", ");

@@ -49,6 +49,8 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
   print(`${app.manifest.name} ${app.manifest.version}  ${app.wasm.length} bytes of wasm`);
   print(`capabilities: ${app.manifest.capabilities.join(", ") || "none"}`);
+  if (app.heapBytes !== undefined)
+    print(`heap: ${app.heapBytes} bytes, because the app allocates after setup()`);
   if (native) {
     print(`flash: base ${native.base.flashBytes}, app ${native.app.flashBytes} bytes`);
     print(`RAM:   base ${native.base.ramBytes}, app ${native.app.ramBytes} bytes`);

@@ -253,6 +253,11 @@ export class VirtualBoard {
     };
   }
 
+  /** The most bytes of its heap that the app has used since it started, if it has a heap. */
+  get heapPeakBytes(): number | undefined {
+    return this.#app.heapPeakBytes;
+  }
+
   /** Microseconds since boot. */
   get uptimeUs(): number {
     return Math.round((this.#time.now() - this.#bootedNs) / US);

@@ -21,6 +21,10 @@ export interface SystemExports {
 export interface AppExports {
   readonly memory: WebAssembly.Memory;
   readonly heap_end?: { readonly value: number };
+  /** An app in TypeScript has these (firmware/runtime/failure.ts and usage.ts). */
+  readonly failure_at?: { readonly value: number };
+  readonly failure_bytes?: { readonly value: number };
+  readonly heap_peak?: { readonly value: number };
   start?(): void;
   setup(): void;
   on_timer(id: number): undefined;

@@ -8,7 +8,7 @@ import { US } from "../../parts/timeline.ts";
 import type { AppExports, SystemExports } from "./exports.ts";
 import type { BoardImage } from "./image.ts";
 import { type MeterExports, meterFactsOf, wasmFrames } from "./meter.ts";
-import { checkArena, noteOutOfRange, trapKindOf } from "./traps.ts";
+import { checkArena, noteFailure, noteOutOfRange, trapKindOf } from "./traps.ts";
 import type { WireClock } from "./wire-clock.ts";
 
 /** The watchdog has ended an app. */
@@ -51,6 +51,10 @@ export class RunningApp {
   constructor(options: RunningAppOptions) {
     this.#options = options;
     this.#cyclesMax = Math.min(Math.floor((options.turnsMax ?? TURNS_MAX) * TURN_CYCLES), 2 ** 53);
+  }
+
+  get heapPeakBytes(): number | undefined {
+    return this.#exports?.heap_peak?.value;
   }
 
   get memory(): WebAssembly.Memory | undefined {
@@ -167,6 +171,7 @@ export class RunningApp {
       return Object.assign(new RangeError("The app needs more stack than a Pico has."), {
         stack: error.stack,
       });
+    noteFailure(error, app);
     if (meter.meter_is_out_of_range.value !== 0)
       noteOutOfRange(error, { index: meter.meter_index.value, length: meter.meter_length.value });
     return error;

@@ -1,5 +1,6 @@
 /** Traps of an app, in the terms that native boards have for them. */
 import type { TrapKind } from "../../../protocols/table.ts";
+import type { AppExports } from "./exports.ts";
 
 /** What V8 says of a trap; a stack that overflows is a RangeError instead. */
 const TRAPS: readonly (readonly [RegExp, TrapKind])[] = [
@@ -41,4 +42,23 @@ export function noteOutOfRange(trap: Error, operands: OutOfRange): void {
 /** Returns the operands of the bounds check that caused a trap, or undefined for any other trap. */
 export function outOfRangeOf(trap: Error): OutOfRange | undefined {
   return outOfRange.get(trap);
+}
+
+/** Why an app in TypeScript stopped itself. `place` is its file and line. */
+export interface Failure {
+  readonly place: string;
+  readonly message: string;
+}
+const failures = new WeakMap<Error, Failure>();
+
+/** Reads what the app has written into its memory before the trap, if anything. */
+export function noteFailure(trap: Error, { memory, failure_at, failure_bytes }: AppExports): void {
+  if (!failure_at?.value || !failure_bytes?.value) return;
+  const text = new TextDecoder().decode(new Uint8Array(memory.buffer, failure_at.value, failure_bytes.value));
+  const end = text.indexOf(": ");
+  failures.set(trap, { place: text.slice(0, end), message: text.slice(end + 2) });
+}
+
+export function failureOf(trap: Error): Failure | undefined {
+  return failures.get(trap);
 }

@@ -29,6 +29,8 @@ interface Refused extends Omit<Declaration, "values"> {
 /** As firmware/system/fail-safe.ts, pins.ts and app-peripherals.ts have them. */
 export const SAFE_OUTPUTS_MAX = 16;
 const MAX_ON_MS = 86_400_000;
+/** The highest of the levels LOW, HIGH and RELEASED. */
+const RELEASED = 2;
 const MODE_PWM = 3;
 const SHADOW_TEXT = 3;
 const PWM_TWIN = 16;
@@ -140,14 +142,16 @@ function wrongName(what: string, name: string): string {
   return `The name of a ${what} must have 1 to ${LIMITS.NAME_BYTES_MAX} bytes, but "${name}" has ${Buffer.byteLength(name)}.`;
 }
 
-function wrongPin({ code, values: [pin, mode, , maxOnMs], board }: Refused): string {
+function wrongPin({ code, values: [pin, mode, off, maxOnMs], board }: Refused): string {
   const missing = missingPin(pin >>> 0, board);
   if (missing !== undefined) return missing;
   if (maxOnMs >>> 0 > MAX_ON_MS) return `maxOnMs can be up to a day (86,400,000), not ${maxOnMs >>> 0}.`;
   if (code === "POOL_FULL")
     return `${tooMany(SAFE_OUTPUTS_MAX, "outputs with a safe level (LOW or HIGH) or maxOnMs")} Leave both out where the pin may float.`;
+  if (code === "ARGUMENT" && off >>> 0 > RELEASED)
+    return `The safe level of pin ${pin} must be LOW, HIGH or RELEASED, not ${off}.`;
   if (code === "ARGUMENT")
-    return `Pin ${pin} is declared a second time with a safe level or maxOnMs, or its level is not LOW, HIGH or RELEASED. Declare each output once.`;
+    return `Pin ${pin} is declared as an output twice. Create one Output or Pwm for it, and share that.`;
   return mode === MODE_PWM
     ? `Pin ${pin} belongs to a bus, or pin ${pin ^ PWM_TWIN} is a Pwm too and shares its PWM channel. Choose another pin.`
     : takenPin(pin);

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { HungApp } from "../../simulators/virtual/running-app.ts";
-import { outOfRangeOf } from "../../simulators/virtual/traps.ts";
+import { failureOf, outOfRangeOf } from "../../simulators/virtual/traps.ts";
 import type { SourceFrame } from "../source-map.ts";
 import type { StoredNumber } from "../wear.ts";
 import { FIRST_START, LATER_STARTS } from "./inputs.ts";
@@ -120,6 +120,14 @@ function firstDifference(stage: Stage, [first, later]: readonly [Run, Run], inde
 
 function setupFailure({ failure, heapEnds }: Run, place: string): TardigradeError {
   const { error } = failure as NonNullable<Run["failure"]>;
+  const stopped = failureOf(error);
+  if (stopped?.message.startsWith("out of memory"))
+    return failed(
+      "BUILD_SIZE",
+      `${stopped.place}: top level or setup() runs ${stopped.message}. Use smaller arrays or typed arrays such as Uint8Array. If the app has a heap, raise heapBytes in app.json.`,
+    );
+  if (stopped !== undefined)
+    return failed("BUILD_FAILED", `${stopped.place}: top level or setup() stops: ${stopped.message}`, error);
   const needed = heapEnds.at(-1) ?? 0;
   if (needed > APP_MEMORY_BYTES)
     return failed(

@@ -59,7 +59,17 @@ export function writeRelease(
   parts: ReadonlyMap<string, BoardParts>,
   key: SigningKey,
 ): Uint8Array<ArrayBuffer> {
-  const facts = { manifest, arenaBytes, names, lines, wasmBytes: wasm.length, boards: [...parts.keys()] };
+  // The keys that say how an app is compiled stay out, because older gateways refuse keys that they do not
+  // know.
+  const { name, version, capabilities } = manifest;
+  const facts = {
+    manifest: { name, version, capabilities },
+    arenaBytes,
+    names,
+    lines,
+    wasmBytes: wasm.length,
+    boards: [...parts.keys()],
+  };
   const file = new Uint8Array(
     Buffer.concat([
       wasm,

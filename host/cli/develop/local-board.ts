@@ -19,6 +19,8 @@ export interface AttachedBoard {
   readonly stream: ByteStream;
   /** What a native board runs, by which its records of traps are read. */
   readonly image?: AppImage;
+  /** Describes how much of its heap the app has used, where that is known. */
+  heapUse?(): string | undefined;
   /** A virtual board tells of its traps and hangs itself. */
   powerOn?(onTrap: (uptimeUs: number, text: string) => void): void;
 }
@@ -56,6 +58,12 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
   return {
     title: "a virtual board",
     stream,
+    heapUse: () => {
+      const peak = board.heapPeakBytes;
+      return peak === undefined
+        ? undefined
+        : `The app used at most ${peak} of its ${app.heapBytes} bytes of heap.`;
+    },
     powerOn: (onTrap) => {
       trapped = onTrap;
       board.powerOn();

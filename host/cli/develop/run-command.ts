@@ -39,6 +39,8 @@ export async function runCommand(
   try {
     await Promise.race([running, ending.over]);
   } finally {
+    const heapUse = board.heapUse?.();
+    if (heapUse !== undefined) note(heapUse);
     ending.end();
     monitor.close();
   }

@@ -1,0 +1,229 @@
+/**
+ * Arithmetic. Every operation has JavaScript's result. It is computed with integers if the ranges of the
+ * operands prove that this gives the same result, and with doubles otherwise.
+ */
+import type { Body } from "./body.ts";
+import { ANY_NUMBER, toSized } from "./conversions.ts";
+import {
+  constantOf,
+  FRACTION,
+  I32_MAX,
+  I32_MIN,
+  type Inferred,
+  isIntegerIn,
+  MINUS_ZERO,
+  NAN,
+  ofKinds,
+  ofRange,
+  representationOf,
+  U32_MAX,
+  WHOLE,
+  without,
+} from "./inferred.ts";
+import {
+  floatOf,
+  isCheapInteger,
+  low32Of,
+  numberValue,
+  simplified,
+  typedValue,
+  unguarded,
+  type Value,
+} from "./values.ts";
+
+const SAFE = Number.MAX_SAFE_INTEGER;
+
+const FOLDS = {
+  "+": (a: number, b: number) => a + b,
+  "-": (a: number, b: number) => a - b,
+  "*": (a: number, b: number) => a * b,
+  "/": (a: number, b: number) => a / b,
+  "%": (a: number, b: number) => a % b,
+  "**": (a: number, b: number) => a ** b,
+  "&": (a: number, b: number) => a & b,
+  "|": (a: number, b: number) => a | b,
+  "^": (a: number, b: number) => a ^ b,
+  "<<": (a: number, b: number) => a << b,
+  ">>": (a: number, b: number) => a >> b,
+  ">>>": (a: number, b: number) => a >>> b,
+} as const;
+export type ArithmeticOperator = keyof typeof FOLDS;
+
+export function isArithmetic(operator: string): operator is ArithmeticOperator {
+  return Object.hasOwn(FOLDS, operator);
+}
+
+/** Both operands must be numbers. */
+export function arithmetic(body: Body, operator: ArithmeticOperator, left: Value, right: Value): Value {
+  const [a, b] = [constantOf(left.type), constantOf(right.type)];
+  if (a !== undefined && b !== undefined) return numberValue(FOLDS[operator](a, b));
+  switch (operator) {
+    case "+":
+    case "-":
+      return exact(
+        operator,
+        left,
+        right,
+        sumType(left.type, operator === "+" ? right.type : negatedType(right.type)),
+      );
+    case "*":
+      return exact(operator, left, right, productType(left.type, right.type));
+    case "/":
+      return quotient(left, right);
+    case "%":
+      return remainder(left, right);
+    case "**":
+      return power(body, left, right);
+    default:
+      return bitwise(body, operator, left, right);
+  }
+}
+
+export function negation(value: Value): Value {
+  const low32 = isCheapInteger(value, -SAFE, SAFE) ? `(i32(0) - ${low32Of(value)})` : undefined;
+  const result = numberResult(negatedType(value.type), `(-${floatOf(value)})`, low32);
+  return constantOf(value.type) === undefined ? result : numberValue(-(constantOf(value.type) as number));
+}
+
+/**
+ * Chooses between the two forms of a result. `low32` must equal the result whenever that is a 32-bit integer.
+ */
+export function numberResult(type: Inferred, float: string, low32: string | undefined): Value {
+  const representation = representationOf(type);
+  if ((representation === "i32" || representation === "u32") && low32 !== undefined)
+    return simplified({ type, representation, code: low32 });
+  return simplified({ type, representation: "f64", code: float, low32 });
+}
+
+/**
+ * Sums and products of integers are exact up to 2^53, so their lowest 32 bits are those of 32-bit arithmetic.
+ */
+function exact(operator: "+" | "-" | "*", left: Value, right: Value, type: Inferred): Value {
+  const { one, other, guard } = unguarded(left, right);
+  const isExact = [one.type, other.type, without(type, NAN)].every((each) => isIntegerIn(each, -SAFE, SAFE));
+  const integer = `(${low32Of(one)} ${operator} ${low32Of(other)})`;
+  const float = `(${floatOf(left)} ${operator} ${floatOf(right)})`;
+  if (isExact && guard !== undefined)
+    return { ...numberResult(type, float, `(${guard} ? ${integer} : 0)`), guard };
+  const result = numberResult(type, float, isExact ? integer : undefined);
+  // What is less than a length stays so when something is taken away. The length itself becomes so.
+  if (operator !== "-" || right.type.kinds & NAN || right.type.low < 0) return result;
+  return { ...result, below: left.below ?? (right.type.low >= 1 ? left.lengthOf : undefined) };
+}
+
+function negatedType(type: Inferred): Inferred {
+  const zeros =
+    (hasZero(type) && type.kinds & WHOLE ? MINUS_ZERO : 0) | (type.kinds & MINUS_ZERO ? WHOLE : 0);
+  return ofRange(-type.high, -type.low, (type.kinds & ~MINUS_ZERO) | zeros);
+}
+
+function sumType(a: Inferred, b: Inferred): Inferred {
+  const isNan = (a.high === Infinity && b.low === -Infinity) || (a.low === -Infinity && b.high === Infinity);
+  const kinds = WHOLE | ((a.kinds | b.kinds) & (FRACTION | NAN)) | (a.kinds & b.kinds & MINUS_ZERO);
+  return spanned([a, b], [a.low + b.low, a.high + b.high], kinds | (isNan ? NAN : 0));
+}
+
+function productType(a: Inferred, b: Inferred): Inferred {
+  const isNan = (isUnbounded(a) && hasZero(b)) || (isUnbounded(b) && hasZero(a));
+  const mayBeZero = hasZero(a) || hasZero(b) || ((a.kinds | b.kinds) & FRACTION) !== 0;
+  const kinds = WHOLE | ((a.kinds | b.kinds) & (FRACTION | NAN)) | (isNan ? NAN : 0);
+  const corners = [a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high];
+  const bounds = corners.map((corner) => (Number.isNaN(corner) ? 0 : corner));
+  return spanned([a, b], bounds, kinds | (mayBeZero && maySignsDiffer(a, b) ? MINUS_ZERO : 0));
+}
+
+function quotient(left: Value, right: Value): Value {
+  const [a, b] = [left.type, right.type];
+  const code = `(${floatOf(left)} / ${floatOf(right)})`;
+  if (hasZero(b) || isUnbounded(b)) return typedValue(ANY_NUMBER, code);
+  const kinds = WHOLE | FRACTION | ((a.kinds | b.kinds) & NAN) | (maySignsDiffer(a, b) ? MINUS_ZERO : 0);
+  const type = spanned([a, b], [a.low / b.low, a.low / b.high, a.high / b.low, a.high / b.high], kinds);
+  return numberResult(type, code, integerDivision("div", left, right));
+}
+
+function remainder(left: Value, right: Value): Value {
+  const [a, b] = [left.type, right.type];
+  const fractions = (a.kinds | b.kinds) & FRACTION;
+  const largest =
+    Math.max(Math.abs(b.low), Math.abs(b.high)) - (fractions || b.high > SAFE || b.low < -SAFE ? 0 : 1);
+  const isNan = hasZero(b) || isUnbounded(a) || (a.kinds | b.kinds) & NAN;
+  const kinds = WHOLE | fractions | (isNan ? NAN : 0) | (mayBeNegative(a) ? MINUS_ZERO : 0);
+  const bounds = [Math.min(Math.max(a.low, -largest), 0), Math.max(Math.min(a.high, largest), 0)];
+  const low32 = integerDivision("rem", left, right);
+  const isSigned = low32?.includes("rem_s") && (a.kinds & MINUS_ZERO) === 0;
+  const float = isSigned
+    ? `$.signedRemainder(${low32Of(left)}, ${low32Of(right)})`
+    : `(${floatOf(left)} % ${floatOf(right)})`;
+  const result = numberResult(spanned([a, b], bounds, kinds), float, low32);
+  return isNan ? result : { ...result, below: right.lengthOf };
+}
+
+function integerDivision(name: "div" | "rem", left: Value, right: Value): string | undefined {
+  const fits = (low: number, high: number): boolean =>
+    isIntegerIn(left.type, low, high) && isIntegerIn(right.type, 1, high);
+  const sign = fits(0, U32_MAX) ? "u" : fits(I32_MIN, I32_MAX) ? "s" : undefined;
+  return sign && `i32.${name}_${sign}(${low32Of(left)}, ${low32Of(right)})`;
+}
+
+function power(body: Body, left: Value, right: Value): Value {
+  if (constantOf(right.type) === 2) {
+    const base = body.hold(left);
+    return arithmetic(body, "*", base, base);
+  }
+  const isWhole = isIntegerIn(right.type, -1100, 1100);
+  const code = isWhole
+    ? `$.wholePower(${floatOf(left)}, ${low32Of(right)})`
+    : `$.power(${floatOf(left)}, ${floatOf(right)})`;
+  return typedValue(ANY_NUMBER, code);
+}
+
+function bitwise(
+  body: Body,
+  operator: "&" | "|" | "^" | "<<" | ">>" | ">>>",
+  left: Value,
+  right: Value,
+): Value {
+  const one = toSized(body, left, operator === ">>>" ? "u32" : "i32");
+  const other = toSized(body, right, "i32");
+  const [a, b] = [one.type, other.type];
+  const code = `(${low32Of(one)} ${operator} ${low32Of(other)})`;
+  const result = (low: number, high: number): Value => simplified(typedValue(ofRange(low, high), code));
+  if (operator === "&") {
+    const limits = [a, b].filter(({ low }) => low >= 0).map(({ high }) => high);
+    return limits.length > 0 ? result(0, Math.min(...limits)) : result(I32_MIN, I32_MAX);
+  }
+  if (operator === "|" || operator === "^") {
+    if (constantOf(b) === 0) return one;
+    const isPositive = a.low >= 0 && b.low >= 0;
+    return isPositive ? result(0, 2 ** (32 - Math.clz32(a.high | b.high)) - 1) : result(I32_MIN, I32_MAX);
+  }
+  const count = constantOf(b);
+  const counts = count !== undefined ? [count & 31] : b.low >= 0 && b.high <= 31 ? [b.low, b.high] : [0, 31];
+  const shifted = (bound: number, by: number): number =>
+    Math.floor(bound * 2 ** (operator === "<<" ? by : -by));
+  const bounds = counts.flatMap((by) => [shifted(a.low, by), shifted(a.high, by)]);
+  const [low, high] = [Math.min(...bounds), Math.max(...bounds)];
+  return operator === "<<" && (low < I32_MIN || high > I32_MAX)
+    ? result(I32_MIN, I32_MAX)
+    : result(low, high);
+}
+
+/** Returns the type that spans these bounds. An operand that is always NaN has no range, and gives NaN. */
+function spanned(operands: readonly Inferred[], bounds: readonly number[], kinds: number): Inferred {
+  if (operands.some(({ low, high }) => low > high)) return ofKinds(NAN);
+  if (bounds.some(Number.isNaN)) return ofKinds(kinds);
+  return ofRange(Math.min(...bounds), Math.max(...bounds), kinds);
+}
+
+function hasZero({ low, high }: Inferred): boolean {
+  return low <= 0 && high >= 0;
+}
+function isUnbounded({ low, high }: Inferred): boolean {
+  return low === -Infinity || high === Infinity;
+}
+function mayBeNegative({ low, kinds }: Inferred): boolean {
+  return low < 0 || (kinds & MINUS_ZERO) !== 0;
+}
+function maySignsDiffer(a: Inferred, b: Inferred): boolean {
+  return (mayBeNegative(a) && b.high >= 0) || (mayBeNegative(b) && a.high >= 0);
+}

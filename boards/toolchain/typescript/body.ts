@@ -1,0 +1,344 @@
+/**
+ * Collects the statements of one function while it is lowered, and tracks what is known at the current point.
+ * Where no path leads, `facts` is undefined, and nothing that is emitted or written has any effect.
+ */
+import type ts from "typescript";
+import type { Label, Statement } from "./code.ts";
+import {
+  type Inferred,
+  isNever,
+  join,
+  NEVER,
+  ofKinds,
+  type Representation,
+  representationOf,
+  TRUE,
+} from "./inferred.ts";
+import { Refusal } from "./problems.ts";
+import type { Slot } from "./slot.ts";
+import type { Unit, Variable } from "./unit.ts";
+import { codeAs, NO_VALUE, simplified, typedValue, type Value } from "./values.ts";
+import type { World } from "./world.ts";
+
+/** What is known about a variable beyond the type of its slot. */
+export type Fact = Pick<Value, "type" | "below" | "lengthOf">;
+export type Facts = ReadonlyMap<Variable, Fact> | undefined;
+
+/** A test, and the facts on each of its two ways. A way that is never taken has none. */
+export interface Condition {
+  readonly code: string;
+  readonly whenTrue: Facts;
+  readonly whenFalse: Facts;
+}
+
+/** Statements that were lowered into a list of their own, and the state after them. */
+interface Part<Result> {
+  readonly statements: Statement[];
+  readonly facts: Facts;
+  readonly site: number | undefined;
+  readonly result: Result;
+}
+
+export interface Target extends Label {
+  /** The facts of all jumps to it so far. */
+  arrivals: Facts;
+}
+
+/** A construct that `break`, `continue`, `return` or an exception may leave. */
+export type Enclosing =
+  | { readonly kind: "break" | "continue"; readonly statement: ts.Node; readonly target: Target }
+  | { readonly kind: "catch"; readonly target: Target }
+  | { readonly kind: "finally"; readonly block: ts.Block };
+
+/**
+ * The parts of lowering that call each other. They are handed in, so that their files import one way only.
+ */
+export interface Lowering {
+  expression(body: Body, node: ts.Expression): Value;
+  statement(body: Body, node: ts.Statement): void;
+  /** Calls a function of firmware/typescript/library, or creates an object of one of its classes. */
+  library(body: Body, name: string, values: readonly Value[]): Value;
+  /** Calls a method. */
+  method(body: Body, receiver: Value, name: string, values: readonly Value[]): Value;
+}
+
+/** How to lower each function that the front end has made up, and that has no source. */
+export const GENERATED: WeakMap<Unit, (body: Body) => void> = new WeakMap();
+
+export class Body {
+  readonly world: World;
+  readonly unit: Unit;
+  facts: Facts = new Map();
+  /** The node that is being lowered. */
+  node: ts.Node;
+  enclosing: readonly Enclosing[] = [];
+  /** The promise that an async function returns. */
+  promise: Value | undefined;
+  readonly #lowering: Lowering;
+  #statements: Statement[];
+  #count = 0;
+  /** The value that `$.site` is known to have. */
+  #site: number | undefined;
+
+  constructor(world: World, unit: Unit, lowering: Lowering) {
+    this.world = world;
+    this.unit = unit;
+    this.node = unit.node;
+    this.#lowering = lowering;
+    this.#statements = unit.output.statements;
+  }
+
+  get isReachable(): boolean {
+    return this.facts !== undefined;
+  }
+
+  expression(node: ts.Expression): Value {
+    return this.at(node, () =>
+      this.checked(this.isReachable ? this.#lowering.expression(this, node) : NO_VALUE),
+    );
+  }
+  statement(node: ts.Statement): void {
+    if (this.isReachable) this.at(node, () => this.#lowering.statement(this, node));
+  }
+  library(name: string, ...values: readonly Value[]): Value {
+    return this.isReachable ? this.#lowering.library(this, name, values) : NO_VALUE;
+  }
+  method(receiver: Value, name: string, ...values: readonly Value[]): Value {
+    return this.isReachable ? this.#lowering.method(this, receiver, name, values) : NO_VALUE;
+  }
+
+  at<Result>(node: ts.Node, lower: () => Result): Result {
+    const outer = this.node;
+    this.node = node;
+    try {
+      return lower();
+    } finally {
+      this.node = outer;
+    }
+  }
+
+  /** Reports that the current node cannot be compiled. */
+  refuse(message: string): Value {
+    if (this.isReachable) throw new Refusal(this.node, message);
+    return NO_VALUE;
+  }
+
+  read(slot: Slot): Inferred {
+    return this.world.read(slot, this.unit);
+  }
+  write(slot: Slot, type: Inferred): void {
+    if (this.isReachable) this.world.write(slot, type);
+  }
+  isSet(flag: Slot): boolean {
+    return !isNever(this.read(flag));
+  }
+  set(flag: Slot): void {
+    this.write(flag, ofKinds(TRUE));
+  }
+  /** Writes a value's type to a slot, and returns the value's code in the slot's representation. */
+  codeFor(slot: Slot, value: Value): string {
+    this.write(slot, value.type);
+    return codeAs(value, representationOf(this.read(slot)));
+  }
+
+  add(statement: Statement): void {
+    if (this.isReachable) this.#statements.push(statement);
+  }
+  emit(text: string): void {
+    this.add({ kind: "line", text, node: this.node });
+  }
+  /** Emits a statement after which nothing runs. */
+  end(text: string): Value {
+    this.emit(text);
+    this.facts = undefined;
+    return NO_VALUE;
+  }
+  /** Ends the path if the value can never exist. */
+  checked(value: Value): Value {
+    return isNever(value.type) ? this.end("unreachable();") : value;
+  }
+
+  temporary(representation: Representation, code?: string): string {
+    const name = `$${this.#count++}`;
+    this.unit.output.locals.set(name, representation);
+    if (code !== undefined) this.emit(`${name} = ${code};`);
+    return name;
+  }
+  /** Evaluates code now. Use it for code that has an effect or reads something that can change. */
+  compute(type: Inferred, code: string, representation: Representation = representationOf(type)): Value {
+    return this.checked(simplified({ type, representation, code: this.temporary(representation, code) }));
+  }
+  /** Works like `compute` for code that only reads, which is left out if the value is known. */
+  load(type: Inferred, code: string, representation: Representation = representationOf(type)): Value {
+    const known = simplified({ type, representation, code });
+    return known.code === code ? this.compute(type, code, representation) : known;
+  }
+  /** Makes a value cheap to use more than once. */
+  hold(value: Value): Value {
+    if (isSimple(value.code) || !this.isReachable) return value;
+    const low32 = value.low32 === undefined ? undefined : this.once("i32", value.low32);
+    return { ...value, code: this.temporary(value.representation, value.code), low32 };
+  }
+  once(representation: Representation, code: string): string {
+    return isSimple(code) ? code : this.temporary(representation, code);
+  }
+
+  /** Notes the app's current line before something that can stop the app. */
+  markSite(): void {
+    const { modules } = this.world.program;
+    const file = this.node.getSourceFile();
+    if (!modules.includes(file) || !this.isReachable) return;
+    const { line } = file.getLineAndCharacterOfPosition(this.node.getStart());
+    const site = (line + 1) * modules.length + modules.indexOf(file);
+    if (site !== this.#site) this.emit(`$.site = ${site};`);
+    this.#site = site;
+    this.set(this.unit.marksSite);
+  }
+  /** Says that something has run which may have noted another line. */
+  forgetSite(): void {
+    this.set(this.unit.marksSite);
+    this.#site = undefined;
+  }
+  /** Evaluates code that allocates. */
+  allocate(type: Inferred, code: string): Value {
+    this.noteAllocation();
+    return this.compute(type, code);
+  }
+  noteAllocation(): void {
+    this.markSite();
+    if (this.isReachable) this.unit.output.allocates = true;
+  }
+
+  /** Makes a condition of code about which nothing else is known. */
+  test(code: string | boolean): Condition {
+    const text = `${code}`;
+    const { facts } = this;
+    return {
+      code: text,
+      whenTrue: text === "false" ? undefined : facts,
+      whenFalse: text === "true" ? undefined : facts,
+    };
+  }
+
+  /** Lowers something into a list of its own, starting from the given facts. */
+  apart<Result>(facts: Facts, lower: () => Result): Part<Result> {
+    const outer = {
+      statements: this.#statements,
+      facts: this.facts,
+      enclosing: this.enclosing,
+      site: this.#site,
+    };
+    let isSiteKept = false;
+    const statements: Statement[] = [];
+    this.#statements = statements;
+    this.facts = facts;
+    try {
+      const result = lower();
+      isSiteKept = this.#site === outer.site;
+      return { statements, facts: this.facts, result, site: this.#site };
+    } finally {
+      this.#statements = outer.statements;
+      this.facts = outer.facts;
+      this.enclosing = outer.enclosing;
+      this.#site = isSiteKept ? outer.site : undefined;
+    }
+  }
+
+  branch(condition: Condition, yes: () => unknown, no: () => unknown = () => undefined): void {
+    const valueless = (lower: () => unknown) => (): Value => {
+      lower();
+      return typedValue(ofKinds(TRUE), "true");
+    };
+    this.select(condition, valueless(yes), valueless(no));
+  }
+
+  /** Lowers `condition ? yes : no`. */
+  select(condition: Condition, yes: () => Value, no: () => Value): Value {
+    if (!this.isReachable) return NO_VALUE;
+    if (condition.whenTrue === undefined || condition.whenFalse === undefined) {
+      this.facts = condition.whenTrue ?? condition.whenFalse;
+      if (!this.isReachable) return NO_VALUE;
+      return condition.whenTrue === undefined ? no() : yes();
+    }
+    const site = this.#site;
+    const one = this.apart(condition.whenTrue, () => this.checked(yes()));
+    this.#site = site;
+    const other = this.apart(condition.whenFalse, () => this.checked(no()));
+    const ways = [one, other].filter(({ facts }) => facts !== undefined);
+    const type = ways.reduce((all, { result }) => join(all, result.type), NEVER);
+    let result = ways.length === 1 ? (ways[0]?.result as Value) : simplified(typedValue(type, ""));
+    if (result.code === "" && ways.length > 0) {
+      const { representation } = result;
+      result = { ...result, code: this.temporary(representation) };
+      for (const way of ways) {
+        const text = `${result.code} = ${codeAs(way.result, representation)};`;
+        way.statements.push({ kind: "line", text, node: this.node });
+      }
+    }
+    if (one.statements.length + other.statements.length > 0)
+      this.add({
+        kind: "if",
+        test: condition.code,
+        yes: one.statements,
+        no: other.statements,
+        node: this.node,
+      });
+    this.facts = joinFacts(one.facts, other.facts);
+    this.#site = ways.every((way) => way.site === ways[0]?.site) ? ways[0]?.site : undefined;
+    return this.isReachable ? result : NO_VALUE;
+  }
+
+  /** Lowers a construct that ends when `lower` ends or jumps to the target. A loop starts again instead. */
+  enclose(kind: "block" | "loop", lower: (target: Target) => void): void {
+    if (!this.isReachable) return;
+    const target: Target = { id: this.#count++, arrivals: undefined };
+    if (kind === "loop") this.#site = undefined;
+    const inner = this.apart(this.facts, () => lower(target));
+    if (kind === "block" && target.arrivals === undefined) this.#statements.push(...inner.statements);
+    else this.add({ kind, label: target, body: inner.statements, node: this.node });
+    this.#site = target.arrivals === undefined ? inner.site : undefined;
+    this.facts = kind === "loop" ? target.arrivals : joinFacts(target.arrivals, inner.facts);
+  }
+
+  jump(target: Target): void {
+    this.add({ kind: "jump", label: target, node: this.node });
+    target.arrivals = joinFacts(target.arrivals, this.facts);
+    this.facts = undefined;
+  }
+}
+
+export function negated({ code, whenTrue, whenFalse }: Condition): Condition {
+  return { code: `!${code}`, whenTrue: whenFalse, whenFalse: whenTrue };
+}
+
+export function joinFacts(one: Facts, other: Facts): Facts {
+  if (one === undefined || other === undefined || one === other) return one ?? other;
+  const joined = new Map<Variable, Fact>();
+  for (const [variable, fact] of one) {
+    const second = other.get(variable);
+    if (second === undefined) continue;
+    joined.set(variable, {
+      type: join(fact.type, second.type),
+      below: fact.below === second.below ? fact.below : undefined,
+      lengthOf: fact.lengthOf === second.lengthOf ? fact.lengthOf : undefined,
+    });
+  }
+  return joined;
+}
+
+/** Returns the facts on a way where the value is known to be of a narrower type. */
+export function narrowed(
+  facts: Facts,
+  value: Value,
+  type: Inferred,
+  below: Fact["below"] = value.below,
+): Facts {
+  if (facts === undefined || isNever(type)) return undefined;
+  const { origin, lengthOf } = value;
+  if (origin === undefined || origin.version !== origin.variable.version) return facts;
+  return new Map(facts).set(origin.variable, { type, below, lengthOf });
+}
+
+function isSimple(code: string): boolean {
+  return /^([\w$]+|\w+\([-+\w.]+\))$/.test(code) && !/^\w+\(\$/.test(code);
+}

@@ -1,0 +1,178 @@
+/** Calls of the program's own functions, and functions as values. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { dispatch } from "./dispatch.ts";
+import { arrayOf, readElement } from "./elements.ts";
+import { propagate, resultType, throwError } from "./exceptions.ts";
+import { representationOf } from "./inferred.ts";
+import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
+import { unitNodeOf } from "./scopes.ts";
+import type { Field, Shape } from "./shapes.ts";
+import type { Slot } from "./slot.ts";
+import { type FunctionNode, isAsync, nameOf, parametersOf } from "./syntax.ts";
+import type { Unit } from "./unit.ts";
+import {
+  codeAs,
+  NO_VALUE,
+  numberValue,
+  simplified,
+  typedValue,
+  UNDEFINED_VALUE,
+  type Value,
+} from "./values.ts";
+import { capturedPart, variableOf } from "./variables.ts";
+import type { World } from "./world.ts";
+
+/** The arguments of a call. If one of them is spread, they are all in an array. */
+export type Arguments = readonly Value[] | { readonly packed: Value };
+
+export interface Call {
+  readonly given: Arguments;
+  readonly receiver?: Value | undefined;
+  readonly closure?: Value | undefined;
+}
+
+/** Returns the function for a declaration that captures nothing. Each `context` has a function of its own. */
+export function unitOf(world: World, node: ts.Node, context: unknown = "plain"): Unit {
+  return world.memo(node, context, () => world.newUnit(titleOf(node), node));
+}
+
+/**
+ * Calls a function that is declared at the top level, or a method. A function of the library that is tagged
+ * `@specialize` is compiled for each call, so that its callbacks and numbers do not mix with other callers'.
+ */
+export function callDeclared(body: Body, node: ts.Node, call: Call, context?: unknown): Value {
+  const { world } = body;
+  const isSpecialized = world.memo(node, "specialized", () => {
+    const trivia = node.getSourceFile().text.slice(node.pos, node.getStart());
+    return world.program.originOf(node) === "library" && trivia.includes("@specialize");
+  });
+  const place = (): unknown =>
+    world.memo(
+      world.memo(body.unit, body.node, () => ({})),
+      context,
+      () => ({}),
+    );
+  return callUnit(body, unitOf(world, node, isSpecialized ? place() : context), call);
+}
+
+export function callUnit(
+  body: Body,
+  unit: Unit,
+  { given, receiver = UNDEFINED_VALUE, closure }: Call,
+): Value {
+  const values = parametersOf(unit.node).map((parameter, index) => argumentAt(body, given, index, parameter));
+  if (!body.isReachable) return NO_VALUE;
+  const codes = [
+    ...(closure !== undefined && unit.captured.size > 0 ? [codeAs(closure, "reference")] : []),
+    ...(body.world.scopes.usesThis(unit.node) ? [body.codeFor(unit.receiver, receiver)] : []),
+    ...values.map((value, index) => body.codeFor(unit.parameter(index), value)),
+    ...(isAsync(unit.node) ? ["u32(0)"] : []),
+  ];
+  return emitCall(body, unit, codes);
+}
+
+/** Returns the slots of a function's parameters in the generated code, without the closure and the frame. */
+export function parameterSlots(world: World, unit: Unit): readonly Slot[] {
+  const receiver = world.scopes.usesThis(unit.node) ? [unit.receiver] : [];
+  return [...receiver, ...parametersOf(unit.node).map((_, index) => unit.parameter(index))];
+}
+
+export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const { world } = body;
+  world.reach(unit);
+  body.unit.output.callees.add(unit);
+  const isLibrary = world.program.originOf(unit.node) === "library";
+  if (isLibrary) body.markSite();
+  const call = `${unit.name}(${codes.join(", ")})`;
+  const type = body.read(unit.result);
+  let code = "";
+  if (resultType(body, unit.result) === "void") body.emit(`${call};`);
+  else code = body.temporary(representationOf(type), call);
+  if (body.isSet(unit.marksSite)) body.forgetSite();
+  if (body.isSet(unit.throws)) body.branch(body.test("$.isThrown"), () => propagate(body));
+  return body.checked(simplified(typedValue(type, code)));
+}
+
+export function callValue(body: Body, callee: Value, call: Omit<Call, "closure">, name = "the value"): Value {
+  return dispatch(body, callee, (variant) => {
+    const unit =
+      typeof variant !== "number" && variant.kind === "closure"
+        ? body.world.functionOf.get(variant)
+        : undefined;
+    if (unit === undefined)
+      return { key: "other", run: () => throwError(body, "TypeError", `${name} is not a function`) };
+    return { key: unit, run: (closure) => callUnit(body, unit, { ...call, closure }) };
+  });
+}
+
+/** Returns a top-level function or a method as a value. */
+export function functionValue(world: World, unit: Unit): Value {
+  return staticObject(world, closureShapeOf(world, unit));
+}
+
+export function createClosure(body: Body, node: FunctionNode): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const { world } = body;
+  const unit = world.memo(node, body.unit, () => world.newUnit(titleOf(node), node, body.unit));
+  const shape = closureShapeOf(world, unit);
+  const variables = world.scopes.capturesOf(node).map((declaration) => variableOf(body, declaration));
+  if (variables.length === 0 && (runsOnce(node) || isOnlyCalled(world, node)))
+    return staticObject(world, shape);
+  const closure = allocateObject(body, shape);
+  for (const variable of variables) {
+    const content = variable.cell === undefined ? variable.slot : "reference";
+    if (!unit.captured.has(variable))
+      unit.captured.set(variable, addField(world, shape, variable.name + shape.fields.size, { content }));
+    const { representation, code } = capturedPart(body, variable);
+    body.emit(storeCode(representation, closure.code, unit.captured.get(variable) as Field, code));
+  }
+  return closure;
+}
+
+/** Whether a node lies at the top level of a file, or of the function `within`, and not in a loop. */
+export function runsOnce(node: ts.Node, within?: ts.Node): boolean {
+  const owner = unitNodeOf(node);
+  const loop = ts.findAncestor(
+    node.parent,
+    (above) => above === owner || ts.isIterationStatement(above, false),
+  );
+  return loop === owner && (ts.isSourceFile(owner) || owner === within);
+}
+
+function closureShapeOf(world: World, unit: Unit): Shape {
+  unit.closure ??= world.shapes.add({ name: "Function", kind: "closure" });
+  world.functionOf.set(unit.closure, unit);
+  return unit.closure;
+}
+
+/** A function that is handed to the library or the SDK as a callback is never compared with another. */
+function isOnlyCalled({ program }: World, node: FunctionNode): boolean {
+  const call = node.parent;
+  if (!ts.isCallExpression(call) || call.expression === node) return false;
+  const signature = program.checker.getResolvedSignature(call)?.declaration;
+  if (signature === undefined || program.originOf(signature) === "app") return false;
+  const parameter = parametersOf(signature)[call.arguments.indexOf(node as ts.Expression)];
+  return parameter?.type?.getText().includes("=>") ?? false;
+}
+
+export function argumentAt(
+  body: Body,
+  given: Arguments,
+  index: number,
+  parameter?: ts.ParameterDeclaration,
+): Value {
+  if (!("packed" in given))
+    return parameter?.dotDotDotToken ? arrayOf(body, given.slice(index)) : (given[index] ?? UNDEFINED_VALUE);
+  if (parameter?.dotDotDotToken)
+    return index === 0 ? given.packed : body.method(given.packed, "slice", numberValue(index));
+  return readElement(body, body.world.shapes.array, given.packed, numberValue(index));
+}
+
+function titleOf(node: ts.Node): string {
+  if (ts.isSourceFile(node)) return "~start";
+  if (ts.isClassDeclaration(node)) return `${nameOf(node)}#constructor`;
+  const name = ts.isConstructorDeclaration(node) ? "constructor" : nameOf(node)?.replace("#", "");
+  return ts.isClassDeclaration(node.parent) ? `${nameOf(node.parent)}#${name}` : (name ?? "~anonymous");
+}

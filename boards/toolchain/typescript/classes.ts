@@ -1,0 +1,228 @@
+/** Classes: their shapes, their members, and the construction of their objects. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { type Arguments, callDeclared } from "./calls.ts";
+import { asAnnotated } from "./conversions.ts";
+import { addField, allocateObject, storeField } from "./objects.ts";
+import { Refusal } from "./problems.ts";
+import { type Field, lineageOf, type Shape } from "./shapes.ts";
+import { hasModifier, isFunctionNode, isStatic, keyOf, unwrapped, walk } from "./syntax.ts";
+import { UNDEFINED_VALUE, type Value } from "./values.ts";
+import { readVariable } from "./variables.ts";
+import type { World } from "./world.ts";
+
+type FieldNode = ts.PropertyDeclaration | ts.ParameterDeclaration;
+
+/** The library calls its class for JavaScript's `Map` `MapObject`, and so on. */
+export const LIBRARY_SUFFIX = "Object";
+
+/**
+ * Returns the class that a name refers to: one of the app or the SDK, or the library's for a standard one.
+ */
+export function classNamed(world: World, name: ts.Expression): ts.ClassDeclaration | undefined {
+  const { declarationOf, originOf, libraryExport } = world.program;
+  const declared = declarationOf(ts.isPropertyAccessExpression(name) ? name.name : name);
+  const isStandard = declared !== undefined && originOf(declared) === "standard" && ts.isIdentifier(name);
+  const declaration = isStandard ? libraryExport(name.text + LIBRARY_SUFFIX) : declared;
+  return declaration && ts.isClassDeclaration(declaration) ? declaration : undefined;
+}
+
+export function libraryClass(world: World, name: string): ts.ClassDeclaration {
+  return world.program.libraryExport(name + LIBRARY_SUFFIX) as ts.ClassDeclaration;
+}
+
+export function baseClassOf(world: World, declaration: ts.ClassDeclaration): ts.ClassDeclaration | undefined {
+  const clause = declaration.heritageClauses?.find(({ token }) => token === ts.SyntaxKind.ExtendsKeyword);
+  const name = clause?.types[0]?.expression;
+  if (name === undefined) return undefined;
+  const base = classNamed(world, unwrapped(name));
+  const { originOf } = world.program;
+  const isAllowed =
+    base && (originOf(base) === originOf(declaration) || /ErrorObject$/.test(base.name?.text ?? ""));
+  if (isAllowed) return base;
+  throw new Refusal(
+    name,
+    `A class can extend only one of your own classes, or Error. Keep a ${name.getText()} in a field instead.`,
+  );
+}
+
+export function classShape(world: World, declaration: ts.ClassDeclaration): Shape {
+  return world.memo(declaration, "shape", () => {
+    const baseClass = baseClassOf(world, declaration);
+    const isLibrary = world.program.originOf(declaration) === "library";
+    const written = declaration.name?.text ?? "default";
+    const name = isLibrary ? written.replace(/Object$/, "") : written;
+    const shape = world.shapes.add({
+      name,
+      kind: "class",
+      declaration,
+      base: baseClass && classShape(world, baseClass),
+    });
+    for (const node of fieldsOf(declaration)) {
+      const key = keyOf(node.name) as string;
+      const isHidden = isLibrary || ts.isPrivateIdentifier(node.name);
+      if (!shape.fields.has(key)) addField(world, shape, key, { annotation: node.type, isHidden });
+    }
+    for (const key of assignedFieldsOf(world, declaration))
+      if (!shape.fields.has(key)) addField(world, shape, key);
+    return shape;
+  });
+}
+
+/**
+ * A class in JavaScript need not declare its fields. Those that its constructor always sets count as
+ * declared.
+ */
+function assignedFieldsOf(world: World, declaration: ts.ClassDeclaration): readonly string[] {
+  return (constructorOf(declaration)?.body?.statements ?? [])
+    .flatMap((statement) => assignedFieldOf(statement)?.name ?? [])
+    .map((name) => keyOf(name) as string)
+    .filter((key) => findMembers(world, declaration, key).length === 0);
+}
+
+/** Returns the declarations of a method or of a pair of accessors, from the nearest class that has them. */
+export function findMembers(
+  world: World,
+  declaration: ts.ClassDeclaration | undefined,
+  key: string,
+  wantsStatic = false,
+): readonly ts.ClassElement[] {
+  if (declaration === undefined) return [];
+  const isSdk = world.program.originOf(declaration) === "sdk";
+  const own = declaration.members.filter(
+    (member) =>
+      member.name !== undefined &&
+      keyOf(member.name) === key &&
+      isStatic(member) === wantsStatic &&
+      (isSdk || isFunctionNode(member) || (wantsStatic && ts.isPropertyDeclaration(member))),
+  );
+  return own.length > 0 ? own : findMembers(world, baseClassOf(world, declaration), key, wantsStatic);
+}
+
+export function instantiate(body: Body, declaration: ts.ClassDeclaration, given: Arguments): Value {
+  const shape = classShape(body.world, declaration);
+  const object = allocateObject(body, shape);
+  const { assigned } = earlyAssignments(body.world, shape);
+  for (const [key, field] of shape.fields)
+    if (!assigned.has(key)) storeField(body, object, field, UNDEFINED_VALUE);
+  construct(body, declaration, object, given);
+  return body.isReachable ? object : body.checked(object);
+}
+
+/** Runs the constructor of a class, or what stands for it in a class that has none. */
+export function construct(
+  body: Body,
+  declaration: ts.ClassDeclaration,
+  receiver: Value,
+  given: Arguments,
+): void {
+  const written = constructorOf(declaration);
+  if (written !== undefined) {
+    callDeclared(body, written, { receiver, given });
+    return;
+  }
+  const base = baseClassOf(body.world, declaration);
+  if (base !== undefined) construct(body, base, receiver, given);
+  initializeFields(body, declaration, receiver);
+}
+
+/** Runs the initializers of the fields, and inside the constructor sets those that are its parameters. */
+export function initializeFields(body: Body, declaration: ts.ClassDeclaration, receiver: Value): void {
+  const fields = fieldsOf(declaration);
+  if (fields.some(ts.isPropertyDeclaration)) callDeclared(body, declaration, { receiver, given: [] });
+  const shape = classShape(body.world, declaration);
+  for (const parameter of fields.filter(ts.isParameter))
+    storeField(body, receiver, fieldFor(shape, parameter), readVariable(body, parameter));
+}
+
+/** Lowers the function that holds the initializers of a class's fields. */
+export function lowerInitializers(body: Body, declaration: ts.ClassDeclaration): void {
+  const shape = classShape(body.world, declaration);
+  const { assigned } = earlyAssignments(body.world, shape);
+  for (const node of fieldsOf(declaration).filter(ts.isPropertyDeclaration)) {
+    const key = keyOf(node.name) as string;
+    // A field that is declared again starts again as undefined, unless it is set before anybody can look.
+    if (
+      node.initializer === undefined &&
+      (!shape.base?.fields.has(key) || assigned.has(`${shape.id} ${key}`))
+    )
+      continue;
+    const value = node.initializer
+      ? asAnnotated(body, body.expression(node.initializer), node.type)
+      : UNDEFINED_VALUE;
+    body.at(node, () => storeField(body, readVariable(body, declaration), fieldFor(shape, node), value));
+  }
+}
+
+function constructorOf(declaration: ts.ClassDeclaration): ts.ConstructorDeclaration | undefined {
+  return declaration.members.filter(ts.isConstructorDeclaration).find(({ body }) => body !== undefined);
+}
+
+function fieldsOf(declaration: ts.ClassDeclaration): readonly FieldNode[] {
+  const written = constructorOf(declaration);
+  const parameters =
+    written?.parameters.filter((one) => ts.isParameterPropertyDeclaration(one, written)) ?? [];
+  const isReal = (member: ts.Node): boolean =>
+    !isStatic(member) &&
+    !hasModifier(member, ts.SyntaxKind.DeclareKeyword) &&
+    !hasModifier(member, ts.SyntaxKind.AbstractKeyword);
+  return [...parameters, ...declaration.members.filter(ts.isPropertyDeclaration).filter(isReal)];
+}
+
+function fieldFor(shape: Shape, node: FieldNode): Field {
+  return shape.fields.get(keyOf(node.name) as string) as Field;
+}
+
+/**
+ * Finds the fields that construction sets before any code can read them. They need not be able to hold
+ * undefined. A field is listed by its key, and again with the id of the class that sets it.
+ */
+function earlyAssignments(world: World, shape: Shape): { readonly assigned: ReadonlySet<string> } {
+  return world.memo(shape, "early assignments", () => {
+    const assigned = new Set<string>();
+    let hasEscaped = false;
+    const note = (id: Shape["id"], name: ts.Node, code: ts.Node | undefined): void => {
+      hasEscaped ||= code !== undefined && mayExposeThis(code, assigned);
+      if (!hasEscaped) assigned.add(keyOf(name) as string).add(`${id} ${keyOf(name)}`);
+    };
+    const classes = lineageOf(shape).toReversed();
+    for (const { id, declaration } of classes) {
+      const fields = fieldsOf(declaration as ts.ClassDeclaration);
+      for (const node of fields.filter(ts.isPropertyDeclaration))
+        if (node.initializer) note(id, node.name, node);
+      for (const node of fields.filter(ts.isParameter)) note(id, node.name, undefined);
+      for (const statement of constructorOf(declaration as ts.ClassDeclaration)?.body?.statements ?? []) {
+        const target = assignedFieldOf(statement);
+        if (target !== undefined && shape.fields.has(keyOf(target.name) as string))
+          note(id, target.name, target.value);
+        else hasEscaped ||= mayExposeThis(statement, assigned);
+      }
+    }
+    return { assigned };
+  });
+}
+
+function assignedFieldOf(statement: ts.Statement): { name: ts.Node; value: ts.Node } | undefined {
+  if (!ts.isExpressionStatement(statement) || !ts.isBinaryExpression(statement.expression)) return undefined;
+  const { left, operatorToken, right } = statement.expression;
+  if (operatorToken.kind !== ts.SyntaxKind.EqualsToken || !ts.isPropertyAccessExpression(left))
+    return undefined;
+  return left.expression.kind === ts.SyntaxKind.ThisKeyword ? { name: left.name, value: right } : undefined;
+}
+
+/** Whether code uses `this` for more than the fields that are set already, or ends the constructor early. */
+function mayExposeThis(code: ts.Node, assigned: ReadonlySet<string>): boolean {
+  let isExposed = false;
+  const visit = (node: ts.Node): undefined => {
+    const { parent } = node;
+    const isCalled = ts.isCallExpression(parent.parent) && parent.parent.expression === parent;
+    if (node.kind === ts.SyntaxKind.ThisKeyword)
+      isExposed ||=
+        !ts.isPropertyAccessExpression(parent) || isCalled || !assigned.has(keyOf(parent.name) as string);
+    else if (node.kind === ts.SyntaxKind.SuperKeyword) isExposed ||= !ts.isCallExpression(parent);
+    else if (ts.isReturnStatement(node)) isExposed = true;
+  };
+  visit(code);
+  walk(code, visit);
+  return isExposed;
+}

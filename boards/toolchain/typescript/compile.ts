@@ -1,0 +1,123 @@
+/**
+ * Compiles an app in TypeScript: the front end translates it, AssemblyScript compiles the translation, and
+ * the source maps are rewritten to point into the app's own files. TypeScript itself is loaded only if the
+ * translation is not in the cache.
+ */
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join, relative } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { savedText } from "../../../protocols/saved-text.ts";
+import { digestOf } from "../cache.ts";
+import { type Compiled, type CompileOptions, compile, type Diagnostic, packageRoot } from "../compile.ts";
+import { fromCache } from "../compile-cache.ts";
+import type { Manifest } from "../manifest.ts";
+import { originalLines, originalNames } from "./source-map.ts";
+import type { Translation } from "./translate.ts";
+
+export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
+  /** The app's main file. `entry` is the path that the translation gets. */
+  readonly path: string;
+  readonly manifest: Manifest;
+  /** Gives the app a heap even if it does not allocate after setup(). */
+  readonly wantsHeap?: boolean;
+}
+
+const DEFAULT_HEAP_BYTES = 32_768;
+
+const MEMORY = "~lib/tardigrade/firmware/runtime/memory";
+const FLAGS = [
+  // The first bytes stay zero (firmware/runtime/values.ts).
+  ["--memoryBase", "40"],
+  ["--use", `__new=${MEMORY}/allocateForSdk`],
+  ["--use", `__alloc=${MEMORY}/allocateBytesForSdk`],
+].flat();
+
+/** Throws BUILD_TYPE with the file, line and remedy of each problem. */
+export async function compileTypeScript(
+  options: TypeScriptOptions,
+): Promise<Compiled & { readonly heapBytes: number }> {
+  const translation = await translated(options);
+  if (translation.diagnostics.length > 0) {
+    const context = { component: "toolchain", errors: translation.diagnostics.length };
+    throw new TardigradeError("BUILD_TYPE", translation.diagnostics.map(describe).join("\n"), { context });
+  }
+  const { entry, root } = options;
+  const compiled = await compile({
+    ...options,
+    virtual: new Map([[entry, translation.text]]),
+    addedFlags: FLAGS,
+    hasDeviceMath: true,
+  });
+  const error = compiled.diagnostics.find(({ isError }) => isError);
+  if (error !== undefined) {
+    const [file = relative(root, options.path), line = 0] = translation.origins[error.line - 1] ?? [];
+    const message = `${file}:${line + 1}: the compiler could not translate this code, which is a bug in Tardigrade. Please report it.`;
+    throw new TardigradeError(
+      "BUILD_FAILED",
+      `${message}\n  ${error.file}:${error.line} ${error.message}\n  ${error.excerpt}`,
+    );
+  }
+  const generated = { file: relative(root, entry), translation };
+  const { rehearsal } = compiled;
+  return {
+    ...compiled,
+    heapBytes: translation.heapBytes,
+    pitfalls: [],
+    names: originalNames(compiled.names, generated),
+    lines: originalLines(compiled.lines, generated),
+    rehearsal: {
+      ...rehearsal,
+      names: originalNames(rehearsal.names, generated),
+      ...(rehearsal.lines && { lines: originalLines(rehearsal.lines, generated) }),
+    },
+  };
+}
+
+function translated({
+  path,
+  root,
+  manifest,
+  wantsHeap = false,
+  isDraft,
+  beforeRead,
+}: TypeScriptOptions): Promise<Translation> {
+  const supportFolder = join(packageRoot(), "firmware/typescript");
+  const settings = {
+    heapBytes: manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
+    wantsHeap,
+    hasLog: manifest.capabilities.includes("log"),
+  };
+  return fromCache<Translation>({
+    key: ["translation", ownDigest(), relative(root, path), JSON.stringify(settings)],
+    root,
+    read: (file) => {
+      if (!file.startsWith(supportFolder)) beforeRead?.(file);
+      return existsSync(file) && statSync(file).isFile()
+        ? savedText(readFileSync(file), { name: file })
+        : null;
+    },
+    make: async (read) =>
+      (await import("./translate.ts")).translate({ ...settings, entry: path, root, supportFolder, read }),
+    names: ["translation.json"],
+    encode: (translation) => new Map([["translation.json", JSON.stringify(translation)]]),
+    decode: ([json]) => JSON.parse(new TextDecoder().decode(json)) as Translation,
+    isKept: ({ diagnostics }) => !isDraft && diagnostics.length === 0,
+  });
+}
+
+let digest: string | undefined;
+
+/**
+ * Changes when the front end does. In a bundle, the names of the files beside this one contain their digests.
+ */
+function ownDigest(): string {
+  const folder = import.meta.dirname;
+  const partOf = (name: string): string =>
+    name.endsWith(".ts") ? readFileSync(join(folder, name), "utf8") : name;
+  digest ??= digestOf(readdirSync(folder).sort().map(partOf));
+  return digest;
+}
+
+function describe({ file, line, column, code, message, excerpt }: Diagnostic): string {
+  return `${file}:${line}:${column}  ${message}${code ? ` (${code})` : ""}\n    ${excerpt}`;
+}

@@ -1,0 +1,159 @@
+/** Expressions that are used as tests: comparisons, `!`, `&&`, `||`, `typeof`, `instanceof` and `in`. */
+import ts from "typescript";
+import { type Body, type Condition, joinFacts, negated } from "./body.ts";
+import { classShape } from "./classes.ts";
+import { looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
+import { toText, truthOf } from "./conversions.ts";
+import { dispatch, isOf, type Variant } from "./dispatch.ts";
+import { stop } from "./exceptions.ts";
+import { byName } from "./indexing.ts";
+import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
+import { hasFixedKeys } from "./literals.ts";
+import { dictionaryShape } from "./members.ts";
+import { named } from "./names.ts";
+import { sdkShape } from "./sdk-values.ts";
+import { lineageOf } from "./shapes.ts";
+import { unwrapped } from "./syntax.ts";
+import { booleanValue, stringValue, type Value } from "./values.ts";
+
+const PRIMITIVE_TYPES: ReadonlyMap<number, string> = new Map([
+  [UNDEFINED, "undefined"],
+  [NULL, "object"],
+  [BOOLEAN, "boolean"],
+  [NUMBER, "number"],
+  [STRING, "string"],
+]);
+const TESTS = new Set(["<", "<=", ">", ">=", "==", "!=", "===", "!==", "instanceof", "in"]);
+
+export function isTest(operator: string): boolean {
+  return TESTS.has(operator);
+}
+
+export function lowerCondition(body: Body, expression: ts.Expression): Condition {
+  if (!body.isReachable) return body.test(false);
+  const node = unwrapped(expression);
+  if (ts.isPrefixUnaryExpression(node) && node.operator === ts.SyntaxKind.ExclamationToken)
+    return negated(lowerCondition(body, node.operand));
+  if (ts.isBinaryExpression(node)) {
+    const operator = node.operatorToken.getText();
+    if (operator === "&&")
+      return conjunction(body, lowerCondition(body, node.left), () => lowerCondition(body, node.right));
+    if (operator === "||")
+      return negated(
+        conjunction(body, negated(lowerCondition(body, node.left)), () =>
+          negated(lowerCondition(body, node.right)),
+        ),
+      );
+    if (isTest(operator)) return body.at(node, () => comparison(body, node, operator));
+  }
+  if (
+    ts.isCallExpression(node) &&
+    /^(Array\.isArray|isArray|isTypedArray)$/.test(node.expression.getText())
+  ) {
+    const origin = body.world.program.originOf(body.world.program.declarationOf(node.expression) ?? node);
+    const { array, typedBits } = body.world.shapes;
+    const shapes = node.expression.getText() === "isTypedArray" ? typedBits : array.bit;
+    if (origin !== "app" && node.arguments[0])
+      return isOf(body, body.expression(node.arguments[0]), 0, shapes);
+  }
+  return truthOf(body, body.expression(node));
+}
+
+export function typeOf(body: Body, value: Value): Value {
+  return dispatch(body, value, (variant) => {
+    const name = typeNameOf(body, variant);
+    return { key: name, run: () => stringValue(name) };
+  });
+}
+
+function conjunction(body: Body, left: Condition, lowerRight: () => Condition): Condition {
+  if (left.whenTrue === undefined) return left;
+  if (left.whenFalse === undefined) {
+    body.facts = left.whenTrue;
+    return lowerRight();
+  }
+  const { statements, result: right } = body.apart(left.whenTrue, lowerRight);
+  const facts = { whenTrue: right.whenTrue, whenFalse: joinFacts(left.whenFalse, right.whenFalse) };
+  const second = right.whenTrue === undefined ? "false" : right.whenFalse === undefined ? "true" : right.code;
+  if (statements.length === 0) return { ...facts, code: `(${left.code} && ${second})` };
+  const code = body.temporary("bool", "false");
+  const yes = [...statements, { kind: "line" as const, text: `${code} = ${second};`, node: body.node }];
+  body.add({ kind: "if", test: left.code, yes, no: [], node: body.node });
+  // The right side may have assigned to variables, so the facts from before it no longer hold.
+  body.facts = joinFacts(facts.whenTrue, facts.whenFalse);
+  return { ...facts, code };
+}
+
+function comparison(body: Body, node: ts.BinaryExpression, operator: string): Condition {
+  if (operator === "instanceof") return instanceOf(body, body.expression(node.left), node.right);
+  const [one, other] = [unwrapped(node.left), unwrapped(node.right)];
+  const isEquality = operator.startsWith("=") || operator.startsWith("!");
+  const finish = (condition: Condition): Condition =>
+    operator.startsWith("!") ? negated(condition) : condition;
+  if (isEquality && ts.isTypeOfExpression(one) && ts.isStringLiteralLike(other))
+    return finish(hasType(body, body.expression(one.expression), other.text));
+  const left = body.expression(one);
+  const right = body.expression(other);
+  if (!body.isReachable) return body.test(false);
+  if (operator === "in") return truthOf(body, hasProperty(body, right, body.hold(left)));
+  if (!isEquality) return relation(body, operator as Relation, left, right);
+  return finish(operator.length === 3 ? strictEquality(body, left, right) : looseEquality(body, left, right));
+}
+
+function hasType(body: Body, value: Value, name: string): Condition {
+  const kinds = [...PRIMITIVE_TYPES].reduce((all, [kind, type]) => (type === name ? all | kind : all), 0);
+  const shapes = body.world.shapes.where(value.type.shapes, (shape) => typeNameOf(body, shape) === name);
+  return isOf(body, value, kinds, shapes);
+}
+
+function typeNameOf(body: Body, variant: Variant): string {
+  if (typeof variant === "number") return PRIMITIVE_TYPES.get(variant) as string;
+  return variant.kind === "closure" ? "function" : variant === body.world.shapes.bigint ? "bigint" : "object";
+}
+
+function instanceOf(body: Body, value: Value, name: ts.Expression): Condition {
+  const { world } = body;
+  const target = named(body, name);
+  if (target?.kind === "typed array")
+    return isOf(
+      body,
+      value,
+      0,
+      world.shapes.where(world.shapes.typedBits, ({ name }) => name === target.shape.name),
+    );
+  if (target?.kind !== "class" || /^(Object|Function)$/.test(name.getText())) {
+    body.refuse("`instanceof` needs the name of a class. For other tests, use `typeof`.");
+    return body.test(false);
+  }
+  if (name.getText() === "Array") return isOf(body, value, 0, world.shapes.array.bit);
+  const isSdk = world.program.originOf(target.declaration) === "sdk";
+  const shape = (isSdk ? sdkShape : classShape)(world, target.declaration);
+  return isOf(
+    body,
+    value,
+    0,
+    world.shapes.where(value.type.shapes, (one) => lineageOf(one).includes(shape)),
+  );
+}
+
+function hasProperty(body: Body, object: Value, key: Value): Value {
+  const { world } = body;
+  return dispatch(body, object, (variant) => ({
+    key: variant,
+    run: (one) => {
+      if (variant === dictionaryShape(world)) return body.library("hasEntry", one, toText(body, key));
+      const isOwn =
+        typeof variant !== "number" &&
+        (hasFixedKeys(body, variant) || lineageOf(variant).at(-1)?.name === "Error");
+      if (!isOwn)
+        return stop(body, "`in` is supported only for object literals, your own classes and errors");
+      return byName(
+        body,
+        variant,
+        key,
+        () => booleanValue(true),
+        () => booleanValue(false),
+      );
+    },
+  }));
+}

@@ -1,0 +1,136 @@
+/**
+ * Uses TypeScript's types to narrow what inference has found. All arrays share one slot, for example, so an
+ * element could be anything that any array holds. If its declared type says that it is a number, only code
+ * for numbers is needed.
+ *
+ * A declared type can be wrong, after a cast for example. The narrowing is therefore checked when the app
+ * runs, and a value that contradicts its type stops the app. null and undefined are always let through.
+ */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { isOf, variantsOf } from "./dispatch.ts";
+import { stop } from "./exceptions.ts";
+import { ALL_KINDS, BOOLEAN, isNever, NULLISH, NUMBER, restrict, STRING, without } from "./inferred.ts";
+import { dictionaryShape, memberOf } from "./members.ts";
+import { lineageOf, type Shape } from "./shapes.ts";
+import { MACHINE_TYPES, stringValue, type Value, withType } from "./values.ts";
+
+const MISMATCH = "A value is not of its declared type";
+const NO_CLAIM = ts.TypeFlags.Any | ts.TypeFlags.Unknown | ts.TypeFlags.Void | ts.TypeFlags.Never;
+
+export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
+  const { world } = body;
+  if (!body.isReachable || variantsOf(body, without(value.type, NULLISH)).length < 2) return value;
+  if (node.getSourceFile().flags & ts.NodeFlags.JavaScriptFile) return value;
+  const parts = world.memo(node, "declared", () =>
+    partsOf(body, declaredTypeOf(world.program.checker, node)),
+  );
+  if (parts === undefined) return value;
+  const isJson = body.isSet(world.parsesJson) && world.program.originOf(node) === "app";
+  const kinds = parts.reduce((all, part) => all | kindsOf(body, part), isJson ? ALL_KINDS : NULLISH);
+  const shapes = world.shapes.where(value.type.shapes, (shape) => {
+    if (isJson && (shape === world.shapes.array || shape === dictionaryShape(world))) return true;
+    return parts.some((part) => world.memo(part, shape, () => admits(body, part, shape)));
+  });
+  return checkedAs(body, value, kinds, shapes);
+}
+
+/** The check is a function of its own, because a program has the same one in many places. */
+function checkedAs(body: Body, given: Value, kinds: number, shapes: bigint): Value {
+  const allowed = restrict(given.type, kinds, shapes);
+  if (isNever(allowed)) return stop(body, MISMATCH);
+  if (isNever(without(given.type, kinds, shapes))) return given;
+  const { world } = body;
+  const test = isOf(
+    body,
+    { type: given.type, representation: given.representation, code: "value" },
+    kinds,
+    shapes,
+  ).code;
+  const code = `(value: ${MACHINE_TYPES[given.representation]}): void { if (!${test}) $.fail(${stringValue(MISMATCH).code}); }`;
+  const name = world.memo("check", code, () => world.uniqueName("check"));
+  world.declarations.set(name, `function ${name}${code}`);
+  const value = body.hold(given);
+  body.markSite();
+  body.emit(`${name}(${value.code});`);
+  return withType(value, allowed);
+}
+
+/** A property's own type is used, because a call can make TypeScript's narrowing of it untrue. */
+function declaredTypeOf(checker: ts.TypeChecker, node: ts.Node): ts.Type {
+  if (!ts.isPropertyAccessExpression(node)) return checker.getTypeAtLocation(node);
+  const symbol = checker.getSymbolAtLocation(node.name);
+  return symbol && symbol.flags & ts.SymbolFlags.Property
+    ? checker.getTypeOfSymbol(symbol)
+    : checker.getTypeAtLocation(node);
+}
+
+/** Returns the members of a union, or undefined if the type allows everything. */
+function partsOf(body: Body, type: ts.Type): readonly ts.Type[] | undefined {
+  const { checker } = body.world.program;
+  const known = type.flags & ts.TypeFlags.Instantiable ? checker.getBaseConstraintOfType(type) : type;
+  if (known === undefined || known.flags & NO_CLAIM) return undefined;
+  if (!known.isUnion())
+    return known.flags & ts.TypeFlags.Instantiable && !(known.flags & ts.TypeFlags.StringLike)
+      ? undefined
+      : [known];
+  const parts = known.types.map((part) => partsOf(body, part));
+  return parts.includes(undefined) ? undefined : (parts.flat() as ts.Type[]);
+}
+
+function kindsOf(body: Body, type: ts.Type): number {
+  if (type.isIntersection()) return type.types.reduce((all, part) => all | kindsOf(body, part), 0);
+  if (type.flags & ts.TypeFlags.NumberLike) return NUMBER;
+  if (type.flags & ts.TypeFlags.StringLike) return STRING;
+  if (type.flags & ts.TypeFlags.BooleanLike) return BOOLEAN;
+  if (type.flags & ts.TypeFlags.Instantiable) return ALL_KINDS;
+  const { checker } = body.world.program;
+  return body.world.memo(type, "kinds", () => {
+    const primitives = [
+      [checker.getStringType(), STRING],
+      [checker.getNumberType(), NUMBER],
+      [checker.getBooleanType(), BOOLEAN],
+    ] as const;
+    // TypeScript cannot know that a string is an Iterable<T>, as T may be anything.
+    const text = /^(Iterable|ArrayLike)$/.test(type.symbol?.name ?? "") ? STRING : 0;
+    return primitives.reduce(
+      (all, [primitive, kind]) => all | (checker.isTypeAssignableTo(primitive, type) ? kind : 0),
+      text,
+    );
+  });
+}
+
+function admits(body: Body, type: ts.Type, shape: Shape): boolean {
+  const { world } = body;
+  const { checker, originOf } = world.program;
+  if (type.flags & ts.TypeFlags.BigIntLike) return shape === world.shapes.bigint;
+  if (type.isIntersection() || type.flags & ts.TypeFlags.NonPrimitive) return true;
+  if (!(type.flags & ts.TypeFlags.Object)) return false;
+  if (checker.isArrayType(type) || checker.isTupleType(type)) {
+    // The library declares the methods of typed arrays as those of arrays.
+    const element = checker.getTypeArguments(type as ts.TypeReference)[0];
+    const isOpen =
+      element !== undefined && (element.flags & (ts.TypeFlags.TypeParameter | ts.TypeFlags.Unknown)) !== 0;
+    return shape === world.shapes.array || (isOpen && shape.element !== undefined);
+  }
+  if (type.getCallSignatures().length > 0) return shape.kind === "closure";
+  const declaration = type.symbol?.declarations?.[0];
+  const origin = declaration && ts.isClassDeclaration(declaration) ? originOf(declaration) : undefined;
+  if (origin === "library" || origin === "sdk")
+    return lineageOf(shape).some((one) => one.declaration === declaration);
+  const name = type.symbol?.name.replace(/^Readonly/, "") ?? "";
+  const isStandard = declaration !== undefined && originOf(declaration) === "standard";
+  if (isStandard && (world.shapes.typedArrays.has(name) || ["Map", "Set", "Promise"].includes(name)))
+    return shape.name === name;
+  if (shape.isAsserted) return true;
+  return checker.getPropertiesOfType(type).every((property) => {
+    const declared = property.valueDeclaration;
+    const isPlain =
+      declared !== undefined && originOf(declared) !== "standard" && !/^(#|__)/.test(property.name);
+    return (
+      !isPlain ||
+      property.flags & ts.SymbolFlags.Optional ||
+      memberOf(body, shape, property.name).kind !== "missing"
+    );
+  });
+}

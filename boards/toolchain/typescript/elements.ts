@@ -1,0 +1,220 @@
+/** Arrays, typed arrays and strings: creating them, their lengths, and their elements by number. */
+import type { Body } from "./body.ts";
+import { ANY_NUMBER, ANY_STRING, INTEGER_RANGES, toNumber, toSized } from "./conversions.ts";
+import { dispatch, split } from "./dispatch.ts";
+import { stop, throwError } from "./exceptions.ts";
+import {
+  I32_MAX,
+  I32_MIN,
+  type Inferred,
+  isIntegerIn,
+  join,
+  LENGTH_MAX,
+  NUMBER,
+  ofKinds,
+  ofRange,
+  ofShapes,
+  STRING,
+  U32_MAX,
+  UNDEFINED,
+} from "./inferred.ts";
+import type { ElementType, Shape } from "./shapes.ts";
+import {
+  booleanValue,
+  codeAs,
+  floatOf,
+  low32Of,
+  simplified,
+  typedValue,
+  UNDEFINED_VALUE,
+  type Value,
+} from "./values.ts";
+
+/** A string, or the shape of an array or typed array. */
+export type Sequence = typeof STRING | Shape;
+
+export function newArray(body: Body, length: string): Value {
+  return body.allocate(ofShapes(body.world.shapes.array.bit), `$.newArray(${length})`);
+}
+
+export function arrayOf(body: Body, values: readonly Value[]): Value {
+  const array = newArray(body, `${values.length}`);
+  for (const [index, value] of values.entries()) storeInArray(body, array, `${index}`, value);
+  return array;
+}
+
+export function storeInArray(body: Body, array: Value, index: string, value: Value): void {
+  body.write(body.world.elements, value.type);
+  body.noteAllocation();
+  body.emit(`$.setElementAt(${codeAs(array, "reference")}, ${index}, ${codeAs(value, "box")});`);
+}
+
+/** `length` must be a number. */
+export function newTypedArray(body: Body, shape: Shape, given: Value): Value {
+  const length = body.hold(given);
+  const { low, high } = length.type;
+  const isValid = isIntegerIn(length.type, 0, U32_MAX);
+  if (low <= -1)
+    body.branch(body.test(`(${floatOf(length)} <= -1)`), () =>
+      throwError(body, "RangeError", "Invalid typed array length"),
+    );
+  const count = isValid ? low32Of(length) : `$.toWhole(${floatOf(length)})`;
+  const type = {
+    ...ofShapes(shape.bit),
+    ...(isValid && { shortest: low, longest: Math.min(high, LENGTH_MAX) }),
+  };
+  return body.allocate(type, `$.newTypedArray(${count}, ${shape.element?.shift}, ${shape.id})`);
+}
+
+export function lengthOf(body: Body, sequence: Sequence, value: Value): Value {
+  const reference = codeAs(value, "reference");
+  if (sequence === body.world.shapes.array)
+    return body.compute(ofRange(0, LENGTH_MAX), `i32($.arrayLength(${reference}))`);
+  const isString = typeof sequence === "number";
+  const known = value.text?.length;
+  const type = isString
+    ? ofRange(known ?? 0, known ?? LENGTH_MAX)
+    : ofRange(value.type.shortest, value.type.longest);
+  const size = `$.sizeOf(${reference}) >> ${isString ? 1 : sequence.element?.shift}`;
+  const code = `i32(${!isString && sequence.viewOf ? `$.arrayLength(${reference})` : size})`;
+  const variable = value.origin?.variable;
+  return simplified({ ...typedValue(type, code), lengthOf: variable?.isConstant ? variable : undefined });
+}
+
+/** Whether an index is known to lie inside a string or typed array. */
+export function isInside(sequence: Value, index: Value): boolean {
+  if (!isIntegerIn(index.type, 0, I32_MAX)) return false;
+  if (index.below !== undefined && index.below === sequence.origin?.variable) return true;
+  const shortest = sequence.type.kinds & STRING ? (sequence.text?.length ?? 0) : sequence.type.shortest;
+  return index.type.high < shortest;
+}
+
+export function readElement(
+  body: Body,
+  sequence: Sequence,
+  value: Value,
+  key: Value,
+  isChecked = false,
+): Value {
+  return withIndex(
+    body,
+    key,
+    () => UNDEFINED_VALUE,
+    (index) => {
+      const reference = codeAs(value, "reference");
+      const at = body.once("i32", indexCode(index));
+      if (sequence === body.world.shapes.array)
+        return body.compute(
+          join(body.read(body.world.elements), ofKinds(UNDEFINED)),
+          `$.elementAt(${reference}, ${at})`,
+          "box",
+        );
+      const isSure = isChecked || isInside(value, index);
+      const test = isSure ? "true" : body.temporary("bool", insideCode(body, sequence, value, at));
+      const guarded = (read: () => Value): Value => body.select(body.test(test), read, () => UNDEFINED_VALUE);
+      if (typeof sequence === "number")
+        return guarded(() => body.allocate(ANY_STRING, `$.substring(${reference}, ${at}, ${at} + 1)`));
+      const { name } = sequence.element as ElementType;
+      const load = `load<${name}>(${addressCode(sequence, value, at)})`;
+      if (name === "u64")
+        return guarded(() => body.allocate(ofShapes(body.world.shapes.bigint.bit), `$.newBigint(${load})`));
+      const range = INTEGER_RANGES[name];
+      if (range === undefined) return guarded(() => body.compute(ANY_NUMBER, `f64(${load})`));
+      const integer = body.compute(ofRange(...range), isSure ? `i32(${load})` : `${test} ? i32(${load}) : 0`);
+      if (isSure) return integer;
+      // Bit operations read undefined as 0, so they need only the integer.
+      const code = `(${test} ? ${codeAs(integer, "box")} : ${codeAs(UNDEFINED_VALUE, "box")})`;
+      return {
+        ...typedValue(join(integer.type, ofKinds(UNDEFINED)), code),
+        low32: integer.code,
+        guard: test,
+      };
+    },
+  );
+}
+
+export function writeElement(body: Body, shape: Shape, array: Value, key: Value, value: Value): Value {
+  const refused = (): Value => stop(body, "An array's index must be a whole number from 0");
+  return withIndex(body, key, refused, (index) => {
+    const at = body.once("i32", indexCode(index));
+    if (shape.element === undefined) {
+      if (!isIntegerIn(index.type, 0, I32_MAX)) body.branch(body.test(`(${at} < 0)`), refused);
+      storeInArray(body, array, at, value);
+      return UNDEFINED_VALUE;
+    }
+    const { name } = shape.element;
+    const code = storedCode(body, shape, value);
+    // A typed array ignores a store outside it.
+    const test = isInside(array, index) || insideCode(body, shape, array, at);
+    const address = addressCode(shape, array, at);
+    body.branch(body.test(test), () => body.emit(`store<${name}>(${address}, ${code});`));
+    return UNDEFINED_VALUE;
+  });
+}
+
+/** Whether an array has an element at an index below its length. Only a plain array can have holes. */
+export function hasElement(body: Body, array: Value, index: Value): Value {
+  const code = (plain: Value): string => `$.hasElementAt(${codeAs(plain, "reference")}, ${low32Of(index)})`;
+  return split(
+    body,
+    array,
+    { kinds: 0, shapes: body.world.shapes.array.bit },
+    (plain) => body.compute(booleanValue("").type, code(plain)),
+    () => booleanValue(true),
+  );
+}
+
+function addressCode({ element, viewOf }: Shape, array: Value, at: string): string {
+  const reference = codeAs(array, "reference");
+  const start = viewOf ? `$.viewBuffer(${reference}) + $.viewOffset(${reference})` : reference;
+  return `${start} + (u32(${at}) << ${element?.shift})`;
+}
+
+function storedCode(body: Body, shape: Shape, value: Value): string {
+  const { name } = shape.element as ElementType;
+  if (name === "u64") return longCode(body, value);
+  const number = toNumber(body, value);
+  if (shape.name === "Uint8ClampedArray") return `$.toClamped(${floatOf(number)})`;
+  if (name === "f32" || name === "f64") return `${name}(${floatOf(number)})`;
+  return `i32(${low32Of(toSized(body, number, "i32"))})`;
+}
+
+/** Returns the code of a u64 for a bigint or a number. */
+export function longCode(body: Body, value: Value): string {
+  const long = body.temporary("box");
+  dispatch(body, value, (variant) => ({
+    key: variant === body.world.shapes.bigint,
+    run: (one) => {
+      const isBigint = variant === body.world.shapes.bigint;
+      const number = isBigint ? undefined : toNumber(body, one);
+      if (number === undefined) body.emit(`${long} = load<u64>(${codeAs(one, "reference")});`);
+      else if (isIntegerIn(number.type, I32_MIN, I32_MAX))
+        body.emit(`${long} = u64(i64(i32(${low32Of(number)})));`);
+      else {
+        body.markSite();
+        body.emit(`${long} = u64($.toLong(${floatOf(number)}));`);
+      }
+      return UNDEFINED_VALUE;
+    },
+  }));
+  return long;
+}
+
+function withIndex(body: Body, key: Value, absent: () => Value, present: (index: Value) => Value): Value {
+  const other = (value: Value): Value =>
+    split(body, value, { kinds: UNDEFINED }, absent, () => stop(body, "An index must be a number here"));
+  return split(body, key, { kinds: NUMBER }, present, other);
+}
+
+/** The result is negative for a number that is no index. */
+function indexCode(index: Value): string {
+  return isWholeIndex(index.type) ? low32Of(index) : `$.toIndex(${floatOf(index)})`;
+}
+
+function isWholeIndex(type: Inferred): boolean {
+  return isIntegerIn(type, I32_MIN, U32_MAX);
+}
+
+function insideCode(body: Body, sequence: Sequence, value: Value, at: string): string {
+  return `(u32(${at}) < u32(${lengthOf(body, sequence, value).code}))`;
+}

@@ -1,0 +1,31 @@
+/** Enums. A member is a constant (names.ts), so only a lookup by a computed key needs code. */
+import type ts from "typescript";
+import type { Body } from "./body.ts";
+import { strictEquality } from "./comparisons.ts";
+import { toText } from "./conversions.ts";
+import { isOnly, NUMBER } from "./inferred.ts";
+import { keyOf } from "./syntax.ts";
+import { numberValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
+
+/** Lowers `Mode[key]`, which gives a member's value for its name, and the name for a number. */
+export function enumLookup(body: Body, declaration: ts.EnumDeclaration, key: Value): Value {
+  const entries = new Map<string, string | number>();
+  for (const member of declaration.members) {
+    const value = body.world.program.checker.getConstantValue(member) as string | number;
+    entries.set(keyOf(member.name) as string, value);
+    if (typeof value === "number") entries.set(`${value}`, keyOf(member.name) as string);
+  }
+  const isNumber = isOnly(key.type, NUMBER);
+  const given = isNumber ? key : body.hold(toText(body, key));
+  const lookUp = [...entries].reduceRight(
+    (otherwise: () => Value, [name, value]) =>
+      () =>
+        body.select(
+          strictEquality(body, given, isNumber ? numberValue(Number(name)) : stringValue(name)),
+          () => (typeof value === "string" ? stringValue(value) : numberValue(value)),
+          otherwise,
+        ),
+    () => UNDEFINED_VALUE,
+  );
+  return lookUp();
+}

@@ -1,0 +1,66 @@
+/**
+ * Exceptions. The boards cannot unwind a stack, so `throw` sets a flag and returns, and each call that may
+ * throw is followed by a test of that flag. A program that never catches pays nothing: `throw` stops the app.
+ */
+import type { Body } from "./body.ts";
+import { isNever, representationOf } from "./inferred.ts";
+import type { Slot } from "./slot.ts";
+import {
+  codeAs,
+  MACHINE_TYPES,
+  NO_VALUE,
+  simplified,
+  stringValue,
+  typedValue,
+  type Value,
+} from "./values.ts";
+
+export const EXCEPTION = "$exception";
+
+/** Stops the app. Use it for what the program cannot catch, because Node would not throw there. */
+export function stop(body: Body, message: string): Value {
+  body.markSite();
+  body.emit(`$.fail(${stringValue(message).code});`);
+  return body.end("unreachable();");
+}
+
+/** Throws one of JavaScript's own errors. */
+export function throwError(body: Body, name: string, message: string): Value {
+  if (!body.isSet(body.world.catches)) return stop(body, `${name}: ${message}`);
+  return throwValue(body, body.library(`${name}Object`, stringValue(message)));
+}
+
+/** An exception that is thrown again after `finally` keeps the line where it arose. */
+export function throwValue(body: Body, value: Value, { isAgain = false } = {}): Value {
+  if (!isAgain) body.markSite();
+  if (!body.isSet(body.world.catches)) return body.library("stopUncaught", value);
+  body.write(body.world.exception, value.type);
+  body.emit(`${EXCEPTION} = ${codeAs(value, "box")};`);
+  body.emit("$.isThrown = true;");
+  propagate(body);
+  return NO_VALUE;
+}
+
+/** Goes to the innermost `catch` or `finally`, or else returns to the caller. */
+export function propagate(body: Body): void {
+  const handler = body.enclosing.findLast((one) => one.kind === "catch");
+  if (handler !== undefined) body.jump(handler.target);
+  else {
+    body.set(body.unit.throws);
+    const result = resultType(body, body.unit.result);
+    body.end(result === "void" ? "return;" : `return ${result}(0);`);
+  }
+}
+
+/** Clears the pending exception, and returns it. */
+export function caught(body: Body): Value {
+  body.emit("$.isThrown = false;");
+  return body.compute(body.read(body.world.exception), EXCEPTION, "box");
+}
+
+/** Returns the AssemblyScript type of a function's result. One that is always the same is not passed. */
+export function resultType(body: Body, result: Slot): string {
+  const type = body.read(result);
+  if (isNever(type) || simplified(typedValue(type, "")).code !== "") return "void";
+  return MACHINE_TYPES[representationOf(type)];
+}

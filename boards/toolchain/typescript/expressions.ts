@@ -1,0 +1,183 @@
+/** Lowers an expression, by the kind of its node. */
+import ts from "typescript";
+import { lowerAccess, lowerNew, readThis } from "./access.ts";
+import { arithmetic, isArithmetic, negation } from "./arithmetic.ts";
+import type { Body } from "./body.ts";
+import { createClosure } from "./calls.ts";
+import { conditionValue, mayBeText } from "./comparisons.ts";
+import { isTest, lowerCondition, typeOf } from "./conditions.ts";
+import { asAnnotated, concatenate, toNumber, toText, truthOf } from "./conversions.ts";
+import { asDeclared } from "./declared-types.ts";
+import { dispatch, split } from "./dispatch.ts";
+import { FALSE, MINUS_ZERO, NAN, NULLISH, NUMBER, restrict, STRING, without } from "./inferred.ts";
+import { arrayLiteral, bigintLiteral, objectLiteral, templateString } from "./literals.ts";
+import { dictionaryShape, refuseNewKey } from "./members.ts";
+import { lowerAwait } from "./suspension.ts";
+import { isFunctionNode, isIncrement, keyOf, unwrapped } from "./syntax.ts";
+import { bind, bindLiteral, isPattern, placeOf } from "./targets.ts";
+import {
+  booleanValue,
+  NO_VALUE,
+  NULL_VALUE,
+  numberValue,
+  stringValue,
+  UNDEFINED_VALUE,
+  type Value,
+  withType,
+} from "./values.ts";
+
+export function lowerExpression(body: Body, given: ts.Expression): Value {
+  const node = unwrapped(given);
+  if (node !== given) return body.expression(node);
+  if (ts.isNumericLiteral(node)) return numberValue(Number(node.text));
+  if (ts.isStringLiteralLike(node)) return stringValue(node.text);
+  if (ts.isBigIntLiteral(node)) return bigintLiteral(body, node);
+  if (ts.isIdentifier(node) || ts.isCallExpression(node)) return lowerAccess(body, node);
+  if (ts.isPropertyAccessExpression(node) || ts.isElementAccessExpression(node))
+    return lowerAccess(body, node);
+  if (ts.isBinaryExpression(node)) return lowerBinary(body, node);
+  if (isIncrement(node)) return increment(body, node);
+  if (ts.isPrefixUnaryExpression(node as ts.Node)) return lowerPrefix(body, node as ts.PrefixUnaryExpression);
+  return lowerRare(body, given);
+}
+
+function lowerRare(body: Body, node: ts.Expression): Value {
+  if (ts.isConditionalExpression(node))
+    return body.select(
+      lowerCondition(body, node.condition),
+      () => body.expression(node.whenTrue),
+      () => body.expression(node.whenFalse),
+    );
+  if (ts.isNewExpression(node)) return lowerNew(body, node);
+  if (ts.isTemplateExpression(node)) return templateString(body, node);
+  if (ts.isArrayLiteralExpression(node)) return arrayLiteral(body, node.elements);
+  if (ts.isObjectLiteralExpression(node)) return objectLiteral(body, node);
+  if (ts.isAssertionExpression(node)) {
+    const value = asAnnotated(body, body.expression(node.expression), node.type);
+    return body.world.program.originOf(node) === "library" ? asDeclared(body, value, node) : value;
+  }
+  if (ts.isTypeOfExpression(node)) return typeOf(body, body.expression(node.expression));
+  if (ts.isAwaitExpression(node))
+    return asDeclared(body, lowerAwait(body, body.expression(node.expression)), node);
+  if (ts.isDeleteExpression(node)) return lowerDelete(body, unwrapped(node.expression));
+  if (ts.isExpressionWithTypeArguments(node)) return body.expression(node.expression);
+  if (ts.isVoidExpression(node)) body.expression(node.expression);
+  if (ts.isVoidExpression(node) || ts.isOmittedExpression(node)) return UNDEFINED_VALUE;
+  if (isFunctionNode(node)) return createClosure(body, node);
+  switch (node.kind) {
+    case ts.SyntaxKind.TrueKeyword:
+    case ts.SyntaxKind.FalseKeyword:
+      return booleanValue(node.kind === ts.SyntaxKind.TrueKeyword);
+    case ts.SyntaxKind.NullKeyword:
+      return NULL_VALUE;
+    case ts.SyntaxKind.ThisKeyword:
+      return readThis(body, node);
+    default:
+      return body.refuse(
+        "This kind of expression is not supported. The guide to the firmware language lists what is.",
+      );
+  }
+}
+
+function lowerPrefix(body: Body, node: ts.PrefixUnaryExpression): Value {
+  if (node.operator === ts.SyntaxKind.ExclamationToken) return testValue(body, node);
+  const value = toNumber(body, body.expression(node.operand));
+  if (node.operator === ts.SyntaxKind.MinusToken) return negation(value);
+  return node.operator === ts.SyntaxKind.TildeToken ? arithmetic(body, "^", value, numberValue(-1)) : value;
+}
+
+function increment(body: Body, node: ts.PrefixUnaryExpression | ts.PostfixUnaryExpression): Value {
+  const place = placeOf(body, node.operand);
+  const before = toNumber(body, place.read());
+  const after = arithmetic(
+    body,
+    node.operator === ts.SyntaxKind.PlusPlusToken ? "+" : "-",
+    before,
+    numberValue(1),
+  );
+  place.write(after);
+  return ts.isPrefixUnaryExpression(node) ? after : before;
+}
+
+function lowerBinary(body: Body, node: ts.BinaryExpression): Value {
+  const operator = node.operatorToken.getText();
+  if (isTest(operator)) return testValue(body, node);
+  if (operator === "=") return assignment(body, node);
+  const right = (): Value => body.expression(node.right);
+  if (!operator.endsWith("=")) {
+    const left = body.expression(node.left);
+    return operator === "," ? right() : combine(body, operator, left, right);
+  }
+  const place = placeOf(body, node.left);
+  const store = (value: Value): Value => {
+    place.write(value);
+    return value;
+  };
+  const plain = operator.slice(0, -1);
+  if (isArithmetic(plain)) return store(combine(body, plain, place.read(), right));
+  return combine(body, plain, place.read(), () => store(right()));
+}
+
+function assignment(body: Body, node: ts.BinaryExpression): Value {
+  if (ts.isExpressionStatement(node.parent) && bindLiteral(body, node.left, node.right))
+    return UNDEFINED_VALUE;
+  const place = isPattern(node.left) ? undefined : placeOf(body, node.left);
+  const value = body.expression(node.right);
+  if (place === undefined) bind(body, node.left, value);
+  else place.write(value);
+  return value;
+}
+
+function combine(body: Body, operator: string, left: Value, lowerRight: () => Value): Value {
+  if (operator === "??") return split(body, left, { kinds: NULLISH }, lowerRight, (value) => value);
+  if (operator === "&&" || operator === "||") {
+    const value = body.hold(left);
+    const falsy = (): Value =>
+      withType(value, restrict(value.type, NULLISH | FALSE | STRING | NUMBER, body.world.shapes.bigint.bit));
+    const truthy = (): Value => withType(value, without(value.type, NULLISH | FALSE | MINUS_ZERO | NAN));
+    return operator === "&&"
+      ? body.select(truthOf(body, value), lowerRight, falsy)
+      : body.select(truthOf(body, value), truthy, lowerRight);
+  }
+  const right = lowerRight();
+  if (!body.isReachable || !isArithmetic(operator)) return NO_VALUE;
+  if (
+    (left.type.shapes | right.type.shapes) === body.world.shapes.bigint.bit &&
+    (left.type.kinds | right.type.kinds) === 0
+  )
+    return body.refuse(
+      "Arithmetic on a bigint is not supported. Use numbers, which are exact up to 2 ** 53.",
+    );
+  return operator === "+"
+    ? sum(body, left, right)
+    : arithmetic(body, operator, toNumber(body, left), toNumber(body, right));
+}
+
+/** `+` joins if either side is a string or an object, and adds otherwise. */
+function sum(body: Body, left: Value, right: Value): Value {
+  const types = [left.type, right.type];
+  if (!types.some(mayBeText)) return arithmetic(body, "+", toNumber(body, left), toNumber(body, right));
+  if (types.some(({ kinds }) => (kinds & ~STRING) === 0))
+    return concatenate(body, [toText(body, left), toText(body, right)]);
+  return body.library("addValues", left, right);
+}
+
+function testValue(body: Body, node: ts.Expression): Value {
+  return conditionValue(body, lowerCondition(body, node));
+}
+
+function lowerDelete(body: Body, node: ts.Expression): Value {
+  if (!ts.isPropertyAccessExpression(node) && !ts.isElementAccessExpression(node))
+    return body.refuse("`delete` needs a property.");
+  const object = body.expression(node.expression);
+  const key = ts.isPropertyAccessExpression(node)
+    ? stringValue(keyOf(node.name) as string)
+    : toText(body, body.expression(node.argumentExpression));
+  return dispatch(body, object, (variant) => ({
+    key: variant,
+    run: (one) =>
+      variant === dictionaryShape(body.world)
+        ? body.library("deleteEntry", one, key)
+        : refuseNewKey(body, variant),
+  }));
+}

@@ -1,0 +1,128 @@
+/** Object literals, array literals, template strings and bigints. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { type Arguments, createClosure } from "./calls.ts";
+import { concatenate, toText } from "./conversions.ts";
+import { newArray, storeInArray } from "./elements.ts";
+import { ofShapes } from "./inferred.ts";
+import { readMember } from "./members.ts";
+import { addField, allocateObject, storeField } from "./objects.ts";
+import type { Field, Shape } from "./shapes.ts";
+import { Slot } from "./slot.ts";
+import { type FunctionNode, keyOf } from "./syntax.ts";
+import { constantTable } from "./tables.ts";
+import { NO_VALUE, stringValue, typedValue, type Value } from "./values.ts";
+
+/**
+ * A property of an object that is being built. Without a key, `value` is an object whose properties are
+ * copied.
+ */
+export interface Part {
+  readonly key?: Value;
+  readonly value: Value;
+}
+
+export function objectLiteral(body: Body, node: ts.ObjectLiteralExpression): Value {
+  const parts = node.properties.flatMap((property): readonly Part[] => {
+    if (ts.isSpreadAssignment(property)) return spreadParts(body, body.expression(property.expression));
+    const key = propertyKey(body, property.name);
+    if (ts.isPropertyAssignment(property)) return [{ key, value: body.expression(property.initializer) }];
+    if (ts.isShorthandPropertyAssignment(property)) return [{ key, value: body.expression(property.name) }];
+    return [{ key, value: createClosure(body, property as FunctionNode) }];
+  });
+  return buildObject(body, node, parts);
+}
+
+export function propertyKey(body: Body, name: ts.PropertyName): Value {
+  return ts.isComputedPropertyName(name)
+    ? toText(body, body.expression(name.expression))
+    : stringValue(keyOf(name) as string);
+}
+
+/** Reads the properties of an object now. If its shape is not known, they go into a dictionary. */
+export function spreadParts(body: Body, given: Value): readonly Part[] {
+  const source = body.hold(given);
+  const [shape, ...others] = body.world.shapes.in(source.type.shapes);
+  if (shape === undefined || others.length > 0 || source.type.kinds !== 0 || !hasFixedKeys(body, shape))
+    return [{ value: body.library("copyEntries", body.library("DictionaryObject"), source) }];
+  return ownKeysOf(shape).map((key) => ({ key: stringValue(key), value: readMember(body, source, key) }));
+}
+
+export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const { world } = body;
+  // Literals with the same keys share a shape, so that an access need not tell them apart.
+  const keys = JSON.stringify([...new Set(parts.map(({ key }) => key?.text))]);
+  const isDynamic = world.memo("is dynamic", keys, () => new Slot());
+  if (body.isSet(isDynamic) || parts.some(({ key }) => key?.text === undefined)) {
+    const dictionary = body.library("DictionaryObject");
+    for (const { key, value } of parts) {
+      if (key === undefined) body.library("copyEntries", dictionary, value);
+      else body.library("writeEntry", dictionary, key, value);
+    }
+    return dictionary;
+  }
+  const values = new Map(parts.map(({ key, value }) => [key?.text as string, value]));
+  const isAsserted = ts.isAssertionExpression(node.parent) && !ts.isConstTypeReference(node.parent.type);
+  const shape = world.memo(`literal ${isAsserted}`, keys, () => {
+    const made = world.shapes.add({ name: "Object", kind: "literal", isDynamic, isAsserted });
+    for (const key of values.keys()) addField(world, made, key);
+    return made;
+  });
+  const object = allocateObject(body, shape);
+  for (const [key, value] of values) storeField(body, object, shape.fields.get(key) as Field, value);
+  return object;
+}
+
+/** Whether the enumerable properties of a shape's objects are exactly its visible fields. */
+export function hasFixedKeys(body: Body, { kind, declaration }: Shape): boolean {
+  return (
+    kind === "literal" || (kind === "class" && body.world.program.originOf(declaration as ts.Node) === "app")
+  );
+}
+
+/** Returns the keys in JavaScript's order, in which integers come first. */
+export function ownKeysOf(shape: Shape): readonly string[] {
+  return Object.keys(Object.fromEntries([...shape.fields].filter(([, { isHidden }]) => !isHidden)));
+}
+
+export function arrayLiteral(body: Body, elements: readonly ts.Expression[]): Value {
+  const spreadAt = elements.findIndex(ts.isSpreadElement);
+  const leading = spreadAt < 0 ? elements : elements.slice(0, spreadAt);
+  const table = constantTable(body, elements);
+  if (table !== undefined) return table;
+  const array = newArray(body, `${leading.length}`);
+  for (const [index, element] of leading.entries())
+    if (!ts.isOmittedExpression(element)) storeInArray(body, array, `${index}`, body.expression(element));
+  for (const element of elements.slice(leading.length)) {
+    if (ts.isOmittedExpression(element))
+      body.refuse("An array with a spread cannot have a hole. Write undefined.");
+    if (ts.isSpreadElement(element)) body.library("appendAll", array, body.expression(element.expression));
+    else body.method(array, "push", body.expression(element));
+  }
+  return array;
+}
+
+export function templateString(body: Body, { head, templateSpans }: ts.TemplateExpression): Value {
+  const parts = templateSpans.flatMap(({ expression, literal }) => [
+    toText(body, body.expression(expression)),
+    stringValue(literal.text),
+  ]);
+  return body.isReachable ? concatenate(body, [stringValue(head.text), ...parts]) : NO_VALUE;
+}
+
+export function bigintLiteral(body: Body, node: ts.BigIntLiteral): Value {
+  const value = BigInt(node.text.slice(0, -1));
+  if (value >= 2n ** 64n) return body.refuse("A bigint can have at most 64 bits.");
+  const { bigint } = body.world.shapes;
+  const name = `$bigint${value}`;
+  const words = [bigint.id, 8, value & 0xffff_ffffn, value >> 32n].join(", ");
+  body.world.declarations.set(name, `@lazy const ${name}: u32 = u32(memory.data<u32>([${words}], 8)) + 8;`);
+  return typedValue(ofShapes(bigint.bit), name);
+}
+
+/** Evaluates the arguments of a call. */
+export function lowerArguments(body: Body, nodes: readonly ts.Expression[]): Arguments {
+  if (nodes.some(ts.isSpreadElement)) return { packed: arrayLiteral(body, nodes) };
+  return nodes.map((node) => body.expression(node));
+}

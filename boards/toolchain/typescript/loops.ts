@@ -1,0 +1,108 @@
+/** Loops. */
+import ts from "typescript";
+import { type Body, type Condition, negated, type Target } from "./body.ts";
+import { lowerCondition } from "./conditions.ts";
+import { truthOf } from "./conversions.ts";
+import { dispatch, split } from "./dispatch.ts";
+import { lengthOf, readElement } from "./elements.ts";
+import { throwError } from "./exceptions.ts";
+import { within } from "./exits.ts";
+import { LENGTH_MAX, NULLISH, ofRange } from "./inferred.ts";
+import { declaredIn } from "./scopes.ts";
+import type { Shape } from "./shapes.ts";
+import { bind } from "./targets.ts";
+import { low32Of, typedValue, type Value } from "./values.ts";
+import { enterScope, forgetAssigned, renewCells } from "./variables.ts";
+
+/** Gives the elements of a `for…of` loop. */
+interface Source {
+  hasNext(): Condition;
+  next(): Value;
+}
+
+export function lowerLoop(
+  body: Body,
+  node: ts.IterationStatement,
+  declare: (list: ts.VariableDeclarationList) => void,
+): void {
+  if (ts.isForOfStatement(node) || ts.isForInStatement(node)) {
+    lowerForOf(body, node);
+    return;
+  }
+  const { initializer, incrementor } = ts.isForStatement(node) ? node : ({} as Partial<ts.ForStatement>);
+  const test = ts.isForStatement(node) ? node.condition : (node as ts.WhileStatement).expression;
+  const declared = initializer ? declaredIn([initializer]) : [];
+  enterScope(body, declared);
+  if (initializer && ts.isVariableDeclarationList(initializer)) declare(initializer);
+  else if (initializer) body.expression(initializer);
+  renewCells(body, declared);
+  repeat(body, node, (exit) => {
+    const leaveUnless = (): void =>
+      test && body.at(test, () => body.branch(negated(lowerCondition(body, test)), () => body.jump(exit)));
+    if (!ts.isDoStatement(node)) leaveUnless();
+    lowerTurn(body, node, exit);
+    if (ts.isDoStatement(node)) leaveUnless();
+    renewCells(body, declared);
+    if (incrementor) body.expression(incrementor);
+  });
+}
+
+function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): void {
+  const given = body.expression(node.expression);
+  const source = sourceOf(
+    body,
+    ts.isForInStatement(node) ? body.library("keysOf", given) : given,
+    node.expression,
+  );
+  const { initializer } = node;
+  repeat(body, node, (exit) => {
+    body.branch(negated(source.hasNext()), () => body.jump(exit));
+    enterScope(body, declaredIn([initializer]));
+    const target = ts.isVariableDeclarationList(initializer)
+      ? initializer.declarations[0]?.name
+      : initializer;
+    bind(body, target as ts.BindingName, source.next());
+    lowerTurn(body, node, exit);
+  });
+}
+
+/** Arrays and typed arrays are read by index, which allocates nothing. Everything else has an iterator. */
+function sourceOf(body: Body, given: Value, node: ts.Node): Source {
+  const refuse = (): Value => throwError(body, "TypeError", `${node.getText()} is not iterable`);
+  const value = body.hold(split(body, given, { kinds: NULLISH }, refuse, (one) => one));
+  const { array, typedBits } = body.world.shapes;
+  if (value.type.kinds !== 0 || (value.type.shapes & ~(array.bit | typedBits)) !== 0n) {
+    const iterator = body.library("iterate", value);
+    return {
+      hasNext: () => truthOf(body, body.method(iterator, "advance")),
+      next: () => body.method(iterator, "take"),
+    };
+  }
+  const index = typedValue(ofRange(0, LENGTH_MAX), body.temporary("i32", "0"));
+  const each = (run: (shape: Shape, one: Value) => Value): Value =>
+    dispatch(body, value, (shape) => ({ key: shape, run: (one) => run(shape as Shape, one) }));
+  return {
+    hasNext: () =>
+      body.test(`(${index.code} < ${low32Of(each((shape, one) => lengthOf(body, shape, one)))})`),
+    next: () => {
+      const element = each((shape, one) => readElement(body, shape, one, index, true));
+      body.emit(`${index.code} += 1;`);
+      return element;
+    },
+  };
+}
+
+function repeat(body: Body, node: ts.Node, lower: (exit: Target) => void): void {
+  forgetAssigned(body, node);
+  body.enclose("loop", lower);
+}
+
+function lowerTurn(body: Body, statement: ts.IterationStatement, exit: Target): void {
+  body.enclose("block", (next) => {
+    const exits = [
+      { kind: "break", statement, target: exit },
+      { kind: "continue", statement, target: next },
+    ] as const;
+    within(body, exits, () => body.statement(statement.statement));
+  });
+}

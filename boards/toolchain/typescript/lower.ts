@@ -1,0 +1,97 @@
+/** The main pass: it lowers every function that the app can reach, until the inferred types are stable. */
+import ts from "typescript";
+import { createObject } from "./access.ts";
+import { Body, GENERATED, type Lowering } from "./body.ts";
+import { callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
+import { lowerExpression } from "./expressions.ts";
+import { lowerFunction } from "./functions.ts";
+import { callMember } from "./members.ts";
+import { type Problem, problemAt } from "./problems.ts";
+import type { Program } from "./program.ts";
+import { outermost } from "./sdk-callbacks.ts";
+import { lowerDeclaration, lowerStatement } from "./statements.ts";
+import { emptyOutput, type Unit } from "./unit.ts";
+import { readVariable } from "./variables.ts";
+import { World } from "./world.ts";
+
+export interface Lowered {
+  readonly world: World;
+  /** The functions that the generated code needs. */
+  readonly units: readonly Unit[];
+  /** They run the top level, `setup`, and the promise jobs that are due after a callback. */
+  readonly start: Unit;
+  readonly setup: Unit;
+  readonly afterCallback: Unit;
+  /** Whether anything can allocate after setup() has returned. */
+  readonly needsHeap: boolean;
+  readonly problems: readonly Problem[];
+}
+
+const LOWERING: Lowering = {
+  expression: lowerExpression,
+  statement: lowerStatement,
+  method: (body, receiver, name, given) => callMember(body, receiver, name, () => given),
+  library: (body, name, given) => {
+    const declaration = body.world.program.libraryExport(name) as ts.Declaration;
+    return ts.isClassDeclaration(declaration)
+      ? createObject(body, declaration, given)
+      : callDeclared(body, declaration, { given });
+  },
+};
+
+/** `setup` is the declaration of what the app exports under that name. */
+export function lowerProgram(program: Program, setupDeclaration: ts.Declaration): Lowered {
+  const world = new World(program);
+  world.setup = ts.isVariableDeclaration(setupDeclaration) ? setupDeclaration.initializer : setupDeclaration;
+  const entry = (title: string, lower: (body: Body) => void): Unit => {
+    const unit = world.newUnit(`~lib/${title}`, program.library[0] as ts.Node);
+    GENERATED.set(unit, (body) => outermost(body, () => lower(body)));
+    world.reach(unit);
+    return unit;
+  };
+  const runJobs = (body: Body): unknown => body.isSet(world.hasJobs) && body.library("runJobs");
+  const start = entry("start", (body) => {
+    for (const declaration of [...world.globals.keys()].filter(ts.isVariableDeclaration))
+      if (program.originOf(declaration) === "library") lowerDeclaration(body, declaration);
+    for (const file of program.modules) callDeclared(body, file, { given: [] });
+  });
+  const setup = entry("setup", (body) => {
+    const callee = ts.isFunctionDeclaration(setupDeclaration)
+      ? functionValue(world, unitOf(world, setupDeclaration))
+      : readVariable(body, setupDeclaration);
+    callValue(body, callee, { given: [] }, "setup");
+    runJobs(body);
+  });
+  const afterCallback = entry("afterCallback", runJobs);
+  world.settle((unit) => {
+    unit.output = emptyOutput();
+    (GENERATED.get(unit) ?? lowerFunction)(new Body(world, unit, LOWERING));
+  });
+  const callbacks = world.units.filter(({ isCallback }) => isCallback);
+  const units = reachedFrom([start, setup, afterCallback, ...callbacks]);
+  const late = reachedFrom([afterCallback, ...callbacks]);
+  const lateCalls = reachedFrom(callbacks, (unit) => program.originOf(unit.node) !== "library").flatMap(
+    ({ output }) => output.setupOnlyCall ?? [],
+  );
+  const advice =
+    "This call of the SDK does not work in a callback. Make it once, at the top level or in setup().";
+  return {
+    world,
+    units,
+    start,
+    setup,
+    afterCallback,
+    needsHeap: late.some(({ output }) => output.allocates),
+    problems: [
+      ...units.flatMap(({ output }) => output.problems),
+      ...lateCalls.map((node) => problemAt(node, advice)),
+    ],
+  };
+}
+
+function reachedFrom(roots: readonly Unit[], follows: (unit: Unit) => boolean = () => true): readonly Unit[] {
+  const reached = new Set(roots);
+  for (const unit of reached)
+    for (const callee of unit.output.callees) if (follows(callee)) reached.add(callee);
+  return [...reached];
+}

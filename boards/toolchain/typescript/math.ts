@@ -1,0 +1,107 @@
+/** The functions of `Math` that are compiled in place, so that the range of their results is known. */
+import { arithmetic, numberResult } from "./arithmetic.ts";
+import type { Body } from "./body.ts";
+import { ANY_NUMBER, toSized } from "./conversions.ts";
+import {
+  constantOf,
+  FRACTION,
+  I32_MAX,
+  I32_MIN,
+  isIntegerIn,
+  MINUS_ZERO,
+  NAN,
+  ofRange,
+  U32_MAX,
+  WHOLE,
+} from "./inferred.ts";
+import {
+  floatOf,
+  isCheapInteger,
+  low32Of,
+  numberValue,
+  simplified,
+  typedValue,
+  type Value,
+} from "./values.ts";
+
+type MathFunction = (body: Body, one: Value, other: Value) => Value;
+
+/** These come from AssemblyScript's library. ECMAScript lets implementations differ in their last bit. */
+const APPROXIMATED =
+  "sin cos tan asin acos atan sinh cosh tanh asinh acosh atanh exp expm1 log log1p log2 log10 cbrt";
+
+const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
+  floor: (_, value) => rounded(value, Math.floor, "floor<f64>"),
+  ceil: (_, value) => rounded(value, Math.ceil, "ceil<f64>"),
+  trunc: (_, value) => rounded(value, Math.trunc, "trunc<f64>"),
+  round: (_, value) => rounded(value, Math.round, "$.roundHalfUp"),
+  abs: (_, value) => {
+    const { low, high, kinds } = value.type;
+    const zero = kinds & MINUS_ZERO ? WHOLE : 0;
+    const type = ofRange(Math.max(low, -high, 0), Math.max(-low, high), (kinds & ~MINUS_ZERO) | zero);
+    const low32 = isCheapInteger(value, I32_MIN, I32_MAX) ? `abs<i32>(${low32Of(value)})` : undefined;
+    return numberResult(type, `abs<f64>(${floatOf(value)})`, low32);
+  },
+  sign: (body, given) => {
+    const value = body.hold(given);
+    const { low, high, kinds } = value.type;
+    const type = ofRange(Math.sign(low), Math.sign(high), (kinds & ~FRACTION) | WHOLE);
+    const code = low32Of(value);
+    const low32 = isCheapInteger(value, I32_MIN, I32_MAX)
+      ? `(i32(${code} > 0) - i32(${code} < 0))`
+      : undefined;
+    return numberResult(type, `$.signOf(${floatOf(value)})`, low32);
+  },
+  min: (_, one, other) => extreme("min", one, other),
+  max: (_, one, other) => extreme("max", one, other),
+  imul: (_, one, other) => typedValue(ofRange(I32_MIN, I32_MAX), `(${low32Of(one)} * ${low32Of(other)})`),
+  clz32: (_, value) => typedValue(ofRange(0, 32), `clz<i32>(${low32Of(value)})`),
+  fround: (body, value) => toSized(body, value, "f32"),
+  sqrt: (_, value) => typedValue(ANY_NUMBER, `sqrt<f64>(${floatOf(value)})`),
+  pow: (body, one, other) => arithmetic(body, "**", one, other),
+  atan2: (_, one, other) => typedValue(ANY_NUMBER, `NativeMath.atan2(${floatOf(one)}, ${floatOf(other)})`),
+  ...Object.fromEntries(
+    APPROXIMATED.split(" ").map((name): [string, MathFunction] => [
+      name,
+      (_, value) => typedValue(ANY_NUMBER, `NativeMath.${name}(${floatOf(value)})`),
+    ]),
+  ),
+};
+
+export function isMathFunction(name: string): boolean {
+  return Object.hasOwn(FUNCTIONS, name);
+}
+
+/** The arguments must be numbers. */
+export function mathCall(body: Body, name: string, values: readonly Value[]): Value {
+  const constants = values.map(({ type }) => constantOf(type));
+  if (constants.every((constant) => constant !== undefined))
+    return numberValue((Math[name as "max"] as (...values: number[]) => number)(...constants));
+  const compute = FUNCTIONS[name] as MathFunction;
+  const [one, other = numberValue(Number.NaN)] = values as readonly [Value, Value?];
+  if (name === "min" || name === "max") return values.reduce((result, next) => compute(body, result, next));
+  return compute(body, one, other);
+}
+
+function rounded(value: Value, round: (value: number) => number, name: string): Value {
+  const { low, high, kinds } = value.type;
+  if ((kinds & FRACTION) === 0) return value;
+  const zero = low < 0 && high > -1 && round !== Math.floor ? MINUS_ZERO : 0;
+  const type = ofRange(round(low), round(high), (kinds & ~FRACTION) | WHOLE | zero);
+  // Dropping the fraction is what `| 0` does, so an integer division can stay one.
+  const isTruncation = round === Math.trunc || (round === Math.floor && low >= 0);
+  return numberResult(type, `${name}(${floatOf(value)})`, isTruncation ? value.low32 : undefined);
+}
+
+function extreme(name: "min" | "max", one: Value, other: Value): Value {
+  const [a, b] = [one.type, other.type];
+  if (a.low > a.high || b.low > b.high) return numberValue(Number.NaN);
+  const type = ofRange(Math[name](a.low, b.low), Math[name](a.high, b.high), a.kinds | b.kinds);
+  const areIn = (low: number, high: number): boolean =>
+    isIntegerIn(a, low, high) && isIntegerIn(b, low, high);
+  const integer = areIn(I32_MIN, I32_MAX) ? "i32" : areIn(0, U32_MAX) ? "u32" : undefined;
+  const low32 = integer && `i32(${name}<${integer}>(${low32Of(one)}, ${low32Of(other)}))`;
+  const result = numberResult(type, `${name}<f64>(${floatOf(one)}, ${floatOf(other)})`, low32);
+  const isBelow = name === "min" && (type.kinds & NAN) === 0;
+  return simplified({ ...result, below: isBelow ? (one.below ?? other.below) : undefined });
+}

@@ -1,0 +1,139 @@
+/**
+ * The functions that firmware/typescript/library/primitives.d.ts declares. Some are compiled in place. The
+ * others are functions of the runtime with the same name.
+ */
+import type ts from "typescript";
+import type { Body } from "./body.ts";
+import { emitCall, parameterSlots } from "./calls.ts";
+import { conditionValue } from "./comparisons.ts";
+import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
+import { dispatch, isOf } from "./dispatch.ts";
+import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
+import { stop } from "./exceptions.ts";
+import { LENGTH_MAX, ofRange, ofShapes, representationOf } from "./inferred.ts";
+import { hasFixedKeys, ownKeysOf } from "./literals.ts";
+import { fromSdk, sdkTypeName, toSdk } from "./sdk-values.ts";
+import type { Shape } from "./shapes.ts";
+import type { Slot } from "./slot.ts";
+import { nameOf } from "./syntax.ts";
+import type { Unit } from "./unit.ts";
+import {
+  codeAs,
+  low32Of,
+  MACHINE_TYPES,
+  numberValue,
+  stringValue,
+  typedValue,
+  UNDEFINED_VALUE,
+  type Value,
+} from "./values.ts";
+
+/** firmware/runtime/numbers.ts has the same limit. */
+const WHOLE_MAX = 0x100_0000;
+
+type Primitive = (body: Body, one: Value, other: Value, third: Value) => Value;
+
+const IN_PLACE: Readonly<Record<string, Primitive>> = {
+  whole: (body, value) => saturated(body, value, [-WHOLE_MAX, WHOLE_MAX]),
+  isArray: (body, value) => conditionValue(body, isOf(body, value, 0, body.world.shapes.array.bit)),
+  isTypedArray: (body, value) => conditionValue(body, isOf(body, value, 0, body.world.shapes.typedBits)),
+  hasElement,
+  createArray: (body, length) => newArray(body, low32Of(length)),
+  createLike: (body, model, length) =>
+    byShape(body, model, (shape) =>
+      shape.element
+        ? newTypedArray(body, shape.viewOf ?? shape, toNumber(body, length))
+        : newArray(body, low32Of(length)),
+    ),
+  createView: (body, array, from, count) =>
+    byShape(body, array, (shape, one) => {
+      const view = shape.viewOf ? shape : (body.world.shapes.views.get(shape) as Shape);
+      const offset = `${byteOffsetOf(shape, one).code} + (${low32Of(from)} << ${shape.element?.shift})`;
+      return body.allocate(
+        ofShapes(view.bit),
+        `$.newView(${codeAs(bufferOf(shape, one), "reference")}, ${offset}, ${low32Of(count)}, ${view.id})`,
+      );
+    }),
+  bufferOf: (body, array) => byShape(body, array, bufferOf),
+  byteOffsetOf: (body, array) => byShape(body, array, byteOffsetOf),
+  bytesPerElement: (body, array) =>
+    byShape(body, array, ({ element }) => numberValue(2 ** (element?.shift ?? 3))),
+  fixedKeys: (body, object) =>
+    byShape(body, object, (shape) =>
+      hasFixedKeys(body, shape)
+        ? arrayOf(body, ownKeysOf(shape).map(stringValue))
+        : stop(body, `The properties of a ${shape.name} cannot be listed`),
+    ),
+  resume: (body, frame) =>
+    byShape(body, frame, (shape, one) => resume(body, body.world.functionOf.get(shape) as Unit, one)),
+  stop: (body, message) => {
+    body.emit(`$.fail(${codeAs(toText(body, message), "reference")});`);
+    return body.end("unreachable();");
+  },
+  useJobs: (body) => flag(body, body.world.hasJobs),
+  useJson: (body) => flag(body, body.world.parsesJson),
+};
+
+export function callPrimitive(
+  body: Body,
+  declaration: ts.FunctionDeclaration,
+  values: readonly Value[],
+): Value {
+  const name = nameOf(declaration) as string;
+  const [one = UNDEFINED_VALUE, other = UNDEFINED_VALUE, third = UNDEFINED_VALUE] = values;
+  const inPlace = IN_PLACE[name];
+  if (inPlace !== undefined) return inPlace(body, one, other, third);
+  const codes = declaration.parameters.map(({ type }, index) => {
+    const value = values[index] as Value;
+    const typeName = sdkTypeName(type);
+    // The library passes only numbers that fit, so they need no check.
+    if (typeName === "i32" || typeName === "u32")
+      return `${typeName}(i32(${low32Of(toNumber(body, value))}))`;
+    return typeName === "f64" || typeName === "boolean"
+      ? toSdk(body, value, type as ts.TypeNode)
+      : codeAs(value, "reference");
+  });
+  if (name === "restoreSite") body.forgetSite();
+  if (declaration.getFullText().includes("@allocates")) body.noteAllocation();
+  const call = `$.${name}(${codes.join(", ")})`;
+  const result = sdkTypeName(declaration.type);
+  if (result === "string") return body.compute(ANY_STRING, call);
+  if (result === "bigint") return body.compute(ofShapes(body.world.shapes.bigint.bit), call);
+  return fromSdk(body, call, declaration.type);
+}
+
+function bufferOf({ viewOf }: Shape, array: Value): Value {
+  return viewOf ? typedValue(ofShapes(viewOf.bit), `$.viewBuffer(${codeAs(array, "reference")})`) : array;
+}
+
+function byteOffsetOf({ viewOf }: Shape, array: Value): Value {
+  return viewOf
+    ? typedValue(ofRange(0, LENGTH_MAX), `i32($.viewOffset(${codeAs(array, "reference")}))`)
+    : numberValue(0);
+}
+
+function byShape(body: Body, object: Value, run: (shape: Shape, value: Value) => Value): Value {
+  return dispatch(body, object, (variant) =>
+    typeof variant === "number"
+      ? { key: "primitive", run: () => stop(body, "TypeError: an object is needed here") }
+      : { key: variant, run: (value) => run(variant, value) },
+  );
+}
+
+/** Continues an async function. It takes its parameters from its frame, and ignores those that are passed. */
+function resume(body: Body, unit: Unit, frame: Value): Value {
+  const unused = parameterSlots(body.world, unit).map(
+    (slot) => `${MACHINE_TYPES[representationOf(body.read(slot))]}(0)`,
+  );
+  emitCall(body, unit, [
+    ...(unit.captured.size > 0 ? ["u32(0)"] : []),
+    ...unused,
+    codeAs(frame, "reference"),
+  ]);
+  return UNDEFINED_VALUE;
+}
+
+function flag(body: Body, slot: Slot): Value {
+  body.set(slot);
+  return UNDEFINED_VALUE;
+}

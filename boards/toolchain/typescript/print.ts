@@ -1,0 +1,162 @@
+/**
+ * The last pass: it prints the lowered program as one AssemblyScript file, and notes where each line is from.
+ */
+import { basename } from "node:path";
+import type ts from "typescript";
+import type { Label, Statement } from "./code.ts";
+import { EXCEPTION } from "./exceptions.ts";
+import { representationOf } from "./inferred.ts";
+import { layOut } from "./layout.ts";
+import type { Lowered } from "./lower.ts";
+import type { Unit } from "./unit.ts";
+import { MACHINE_TYPES, stringValue } from "./values.ts";
+import { UNSET } from "./variables.ts";
+import type { World } from "./world.ts";
+
+export interface Printed {
+  readonly text: string;
+  /** For each line, the node that it was lowered from. */
+  readonly origins: readonly (ts.Node | undefined)[];
+}
+
+export interface PrintOptions {
+  readonly heapBytes: number;
+  readonly hasLog: boolean;
+}
+
+type Emit = (text: string, node?: ts.Node) => void;
+
+/** An error record has 24 bytes for a file's name, a colon and a line's number. */
+const FILE_NAME_BYTES_MAX = 18;
+
+export function printProgram(lowered: Lowered, options: PrintOptions): Printed {
+  const { world, units, needsHeap } = lowered;
+  const lines: string[] = [];
+  const origins: (ts.Node | undefined)[] = [];
+  const emit: Emit = (text, node) => {
+    for (const line of text.split("\n")) {
+      lines.push(line);
+      origins.push(node);
+    }
+  };
+  emit('import * as $ from "tardigrade/firmware/runtime";');
+  emit('import * as $dispatch from "tardigrade/firmware/sdk/dispatch";');
+  const declarations = [...world.declarations.values()];
+  for (const text of declarations.filter((one) => one.startsWith("import"))) emit(text);
+  emit(settings(world, { ...options, heapBytes: needsHeap ? options.heapBytes : 0 }));
+  const { constants, table } = layOut(world.shapes.all);
+  for (const [name, value] of constants) emit(`@inline const ${name}: u32 = ${value};`);
+  for (const text of declarations.filter((one) => !one.startsWith("import"))) emit(text);
+  emit(globals(world));
+  for (const unit of units) printUnit(unit, emit);
+  emit(entryPoints(lowered, table));
+  return { text: `${lines.join("\n")}\n`, origins };
+}
+
+function settings({ program }: World, { heapBytes, hasLog }: PrintOptions): string {
+  const names = program.modules.map(({ fileName }) =>
+    basename(fileName)
+      .replace(/[^ -~]/g, "_")
+      .slice(-FILE_NAME_BYTES_MAX),
+  );
+  const choice = names.map((name, index) => `index == ${index} ? ${stringValue(name).code} : `).join("");
+  return `@global @lazy @inline const HEAP_BYTES: u32 = ${heapBytes};
+@global @lazy @inline const HAS_LOG: bool = ${hasLog};
+@global @lazy @inline const FILE_COUNT: u32 = ${names.length};
+@global function fileName(index: u32): string { return changetype<string>(${choice}u32(0)); }`;
+}
+
+/** Declares the globals, and the function that shows the collector those that can hold a reference. */
+function globals(world: World): string {
+  const all = [...world.globals.values()].map(({ name, slot, isChecked }) => {
+    const representation = isChecked ? "box" : representationOf(slot.type);
+    return { name, representation, initial: isChecked ? UNSET : `${MACHINE_TYPES[representation]}(0)` };
+  });
+  const visits = all.flatMap(({ name, representation }) => {
+    if (representation !== "reference" && representation !== "box") return [];
+    return `${name} = $.${representation === "box" ? "visitBox" : "visit"}(${name});`;
+  });
+  return [
+    `let ${EXCEPTION}: u64 = 0;`,
+    ...all.map(
+      ({ name, representation, initial }) => `let ${name}: ${MACHINE_TYPES[representation]} = ${initial};`,
+    ),
+    `function $visitRoots(): void { ${[...visits, ...world.roots].join(" ")} }`,
+  ].join("\n");
+}
+
+function entryPoints({ start, setup, afterCallback, needsHeap }: Lowered, table: readonly number[]): string {
+  const collect = `$.noteUsage();
+  if (!$.isCollectionDue()) return;
+  const layouts = u32(memory.data<u16>([${table.join(", ")}]));
+  $visitRoots(); $.trace(layouts); $visitRoots(); $.compact(layouts);`;
+  return `function $finish(): void {
+  ${afterCallback.name}();
+  ${needsHeap ? collect : ""}
+}
+export { failure_at, failure_bytes${needsHeap ? ", heap_peak" : ""} } from "tardigrade/firmware/runtime";
+export let heap_end: u32 = 0;
+export function setup(): void {
+  ${setup.name}();
+  $.endSetup();
+  ${needsHeap ? "$.noteUsage();" : ""}
+  heap_end = HEAP_BYTES == 0 ? $.top : $.limit();
+}
+export function on_timer(id: u32): void { $dispatch.on_timer(id); $finish(); }
+export function on_shadow(at: usize, length: i32): void { $dispatch.on_shadow(at, length); $finish(); }
+export function on_command(at: usize, length: i32): i32 {
+  const status = $dispatch.on_command(at, length);
+  $finish();
+  return status;
+}
+${start.name}();`;
+}
+
+function printUnit({ name, node, output }: Unit, emit: Emit): void {
+  emit(`function ${name}${output.signature} {`, node);
+  const locals = [...output.locals].map(
+    ([local, representation]) => `${local}: ${MACHINE_TYPES[representation]} = 0`,
+  );
+  emit(`  let ${["$jump: i32 = 0", ...locals].join(", ")};`, node);
+  printStatements(output.statements, undefined, "  ", emit);
+  emit(output.signature.endsWith("void") ? "}" : "  return unreachable();\n}", node);
+}
+
+/**
+ * AssemblyScript has no labels, so `break` leaves only the innermost construct. A jump that goes further puts
+ * its label into `$jump`, and each construct on its way passes it on. Returns the labels of such jumps.
+ */
+function printStatements(
+  statements: readonly Statement[],
+  innermost: Label | undefined,
+  indent: string,
+  emit: Emit,
+): ReadonlySet<Label> {
+  const leaving = new Set<Label>();
+  const nested = (inner: readonly Statement[], label: Label | undefined): ReadonlySet<Label> =>
+    printStatements(inner, label, `${indent}  `, emit);
+  for (const statement of statements) {
+    const line = (text: string): void => emit(indent + text, statement.node);
+    let labels: readonly Label[] = [];
+    if (statement.kind === "line") line(statement.text);
+    else if (statement.kind === "jump") {
+      line(statement.label === innermost ? "break;" : `$jump = ${statement.label.id + 1}; break;`);
+      labels = [statement.label];
+    } else if (statement.kind === "if") {
+      line(`if (${statement.test}) {`);
+      labels = [...nested(statement.yes, innermost)];
+      if (statement.no.length > 0) line("} else {");
+      labels = [...labels, ...nested(statement.no, innermost)];
+      line("}");
+    } else if (statement.kind !== "suspend") {
+      line(statement.kind === "loop" ? "while (true) {" : "do {");
+      labels = [...nested(statement.body, statement.label)];
+      line(statement.kind === "loop" ? "}" : "} while (false);");
+      const arrival =
+        innermost && labels.includes(innermost) ? `if ($jump == ${innermost.id + 1}) $jump = 0; ` : "";
+      if (labels.length > 0) line(`if ($jump != 0) { ${arrival}break; }`);
+    }
+    for (const label of labels) if (label !== innermost) leaving.add(label);
+  }
+  return leaving;
+}

@@ -1,0 +1,170 @@
+/** Calls of the SDK's functions, constructors and methods, and its properties. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { type Arguments, callValue, runsOnce } from "./calls.ts";
+import { relation } from "./comparisons.ts";
+import { ANY_STRING } from "./conversions.ts";
+import { split } from "./dispatch.ts";
+import { stop } from "./exceptions.ts";
+import { ofShapes, UNDEFINED } from "./inferred.ts";
+import { type BoundCallback, bindCallback, ONCE, poolMemory } from "./sdk-callbacks.ts";
+import { fromSdk, sdkName, sdkShape, toSdk } from "./sdk-values.ts";
+import { bitsOf } from "./shapes.ts";
+import { isAsync, nameOf } from "./syntax.ts";
+import { codeAs, numberValue, type Value } from "./values.ts";
+
+/** Each call of these adds a callback. Other methods replace the callback that they were given before. */
+const ADDING_METHODS = new Set(["onEdge", "onLine", "onFrame"]);
+
+const SETUP_ONLY = /^(every|onCommand|commandArgument|commandText|metric|shadow\w+|stored)$/;
+
+/** `declaration` is the first of a function's overloads, which has all its parameters. */
+export function callSdk(
+  body: Body,
+  declaration: ts.SignatureDeclaration,
+  given: Arguments,
+  receiver?: Value,
+): Value {
+  if ("packed" in given)
+    return body.refuse("The SDK does not take spread arguments. Write each argument out.");
+  const { parameters } = declaration;
+  const name = nameOf(declaration);
+  if (name === "toString" && receiver !== undefined)
+    return body.allocate(ANY_STRING, `$.stringOfText(${receiverCode(body, declaration, receiver)})`);
+  const values = given.slice(0, parameters.length);
+  const last = values.at(-1);
+  if (parameters.at(-1)?.name.getText() === "done" && values.length === parameters.length - 1)
+    return callAsPromise(body, declaration, values, receiver);
+  if (last !== undefined && last.type.kinds & UNDEFINED && parameters[values.length - 1]?.questionToken) {
+    const before = values.slice(0, -1);
+    const omitted = (): Value => callSdk(body, declaration, before, receiver);
+    return split(body, last, { kinds: UNDEFINED }, omitted, (one) =>
+      callSdk(body, declaration, [...before, one], receiver),
+    );
+  }
+  const viewAt = values.findIndex(({ type }) =>
+    body.world.shapes.in(type.shapes).some(({ viewOf }) => viewOf),
+  );
+  if (viewAt >= 0 && !name?.startsWith("on")) {
+    // The SDK needs a typed array of its own, so it gets a copy of a view, which is written back afterwards.
+    const callWith = (array: Value): Value =>
+      callSdk(body, declaration, values.with(viewAt, array), receiver);
+    const callWithCopy = (view: Value): Value => {
+      const copy = body.method(view, "slice");
+      const status = callWith(copy);
+      body.method(view, "set", copy);
+      return status;
+    };
+    return split(
+      body,
+      values[viewAt] as Value,
+      { kinds: 0, shapes: bitsOf([...body.world.shapes.views.values()]) },
+      callWithCopy,
+      callWith,
+    );
+  }
+  let entry: BoundCallback["entry"];
+  const isOnce = name === "after" || parameters.at(-1)?.name.getText() === "done";
+  const codes = values.map((argument, index) => {
+    const { type, questionToken } = parameters[index] as ts.ParameterDeclaration;
+    const missing = (): Value => stop(body, "Only the last argument of the SDK can be undefined");
+    const value = questionToken
+      ? split(body, argument, { kinds: UNDEFINED }, missing, (one) => one)
+      : argument;
+    if (type === undefined || !body.isReachable) return "";
+    if (!ts.isFunctionTypeNode(type)) return toSdk(body, value, type, name?.startsWith("on"));
+    const bound = bindCallback(
+      body,
+      value,
+      type,
+      isOnce ? ONCE : replacementKey(body, declaration, receiver),
+    );
+    entry = bound.entry;
+    return bound.code;
+  });
+  const result = invoke(body, declaration, codes, receiver);
+  if (isOnce && entry !== undefined)
+    body.emit(`$.settleCallback(${entry.pool}, ${entry.index}, ${result.code});`);
+  if (name === "cancel" && receiver === undefined && body.world.program.originOf(body.node) === "app")
+    body.emit(`$.cancelCallback(${poolMemory(body.world, "() => void")}, ${codes[0]});`);
+  return result;
+}
+
+export function readSdkProperty(body: Body, member: ts.ClassElement, receiver: Value): Value {
+  const code = `${receiverCode(body, member, receiver)}.${nameOf(member)}`;
+  return fromSdk(body, code, (member as ts.PropertyDeclaration).type);
+}
+
+export function writeSdkProperty(body: Body, member: ts.ClassElement, receiver: Value, value: Value): void {
+  const type = ts.isSetAccessor(member)
+    ? member.parameters[0]?.type
+    : (member as ts.PropertyDeclaration).type;
+  const code = toSdk(body, value, type as ts.TypeNode);
+  body.emit(`${receiverCode(body, member, receiver)}.${nameOf(member)} = ${code};`);
+}
+
+function invoke(
+  body: Body,
+  declaration: ts.SignatureDeclaration,
+  codes: readonly string[],
+  receiver?: Value,
+): Value {
+  const { world } = body;
+  const list = `(${codes.join(", ")})`;
+  const isConstructor = ts.isConstructorDeclaration(declaration);
+  const name = nameOf(declaration) ?? "";
+  if (isConstructor || (receiver === undefined ? SETUP_ONLY.test(name) : ADDING_METHODS.has(name)))
+    requireSetup(body);
+  if (isConstructor) {
+    const owner = declaration.parent as ts.ClassDeclaration;
+    return body.compute(
+      ofShapes(sdkShape(world, owner).bit),
+      `changetype<u32>(new ${sdkName(world, owner)}${list})`,
+    );
+  }
+  const callee = receiver
+    ? `${receiverCode(body, declaration, receiver)}.${nameOf(declaration)}`
+    : sdkName(world, declaration);
+  const result = fromSdk(body, callee + list, declaration.type);
+  body.forgetSite();
+  return result;
+}
+
+/** lower.ts refuses such a call in a callback. One that follows an `await` is noticed when it runs. */
+function requireSetup(body: Body): void {
+  body.markSite();
+  if (!body.isReachable) return;
+  body.unit.output.setupOnlyCall = body.node;
+  if (!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) body.emit("$.requireSetup();");
+}
+
+/** Without its `done` callback, a method returns a promise of the status. */
+function callAsPromise(
+  body: Body,
+  declaration: ts.SignatureDeclaration,
+  values: readonly Value[],
+  receiver?: Value,
+): Value {
+  const promise = body.library("newPromise");
+  const done = body.library("resolverOf", promise);
+  const status = callSdk(body, declaration, [...values, done], receiver);
+  body.branch(relation(body, "<", status, numberValue(0)), () => callValue(body, done, { given: [status] }));
+  return promise;
+}
+
+function replacementKey(
+  body: Body,
+  declaration: ts.SignatureDeclaration,
+  receiver: Value | undefined,
+): string {
+  const name = nameOf(declaration) ?? "";
+  if (receiver === undefined) return name === "onShadow" ? "1" : "0";
+  if (ADDING_METHODS.has(name)) return "0";
+  // Addresses have 16 bits, so the method's number fits above them.
+  const index = (declaration.parent as ts.ClassDeclaration).members.indexOf(declaration as ts.ClassElement);
+  return body.isReachable ? `(${codeAs(receiver, "reference")} | ${(index + 1) << 16})` : "0";
+}
+
+function receiverCode(body: Body, member: ts.Node, receiver: Value): string {
+  return `changetype<${sdkName(body.world, member.parent)}>(${codeAs(receiver, "reference")})`;
+}

@@ -1,0 +1,156 @@
+/** Lowers a statement, by the kind of its node. */
+import ts from "typescript";
+import { type Body, type Facts, joinFacts } from "./body.ts";
+import { createClosure } from "./calls.ts";
+import { classNamed, classShape } from "./classes.ts";
+import { strictEquality } from "./comparisons.ts";
+import { lowerCondition } from "./conditions.ts";
+import { stop, throwValue } from "./exceptions.ts";
+import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
+import { lowerLoop } from "./loops.ts";
+import { Refusal } from "./problems.ts";
+import { declaredIn } from "./scopes.ts";
+import { hasModifier, isStatic, unwrapped } from "./syntax.ts";
+import { bind, bindLiteral } from "./targets.ts";
+import { UNDEFINED_VALUE } from "./values.ts";
+import { enterScope, initializeVariable } from "./variables.ts";
+
+/** Lowers a statement. If it is refused, the problem is noted and lowering goes on behind it. */
+export function lowerStatement(body: Body, node: ts.Statement): void {
+  const { facts } = body;
+  try {
+    lowerAccepted(body, node);
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    body.unit.output.problems.push(error.problem);
+    body.facts = facts;
+  }
+}
+
+/** Lowers the statements of a block or a file. */
+export function lowerScope(body: Body, statements: readonly ts.Statement[]): void {
+  openScope(body, statements);
+  for (const statement of statements) body.statement(statement);
+}
+
+export function lowerDeclaration(body: Body, { name, initializer }: ts.VariableDeclaration): void {
+  if (initializer && bindLiteral(body, name, initializer)) return;
+  bind(body, name, initializer ? body.expression(initializer) : UNDEFINED_VALUE);
+}
+
+/** Functions can be called before their declarations, so they are created first. */
+function openScope(body: Body, statements: readonly ts.Statement[]): void {
+  const declared = declaredIn(statements).filter((one) => !ts.isSourceFile(one.parent));
+  enterScope(body, declared);
+  for (const one of declared.filter(ts.isFunctionDeclaration))
+    initializeVariable(body, one, createClosure(body, one));
+}
+
+function lowerAccepted(body: Body, node: ts.Statement): void {
+  const declare = ({ declarations }: ts.VariableDeclarationList): void => {
+    for (const declaration of declarations) body.at(declaration, () => lowerDeclaration(body, declaration));
+  };
+  if (hasModifier(node, ts.SyntaxKind.DeclareKeyword)) return;
+  if (ts.isExpressionStatement(node)) body.expression(node.expression);
+  else if (ts.isVariableStatement(node)) declare(node.declarationList);
+  else if (ts.isBlock(node)) lowerScope(body, node.statements);
+  else if (ts.isIfStatement(node)) {
+    const { thenStatement, elseStatement } = node;
+    const otherwise = (): void => elseStatement && body.statement(elseStatement);
+    body.branch(lowerCondition(body, node.expression), () => body.statement(thenStatement), otherwise);
+  } else if (ts.isReturnStatement(node))
+    lowerReturn(body, node.expression ? body.expression(node.expression) : UNDEFINED_VALUE);
+  else if (ts.isIterationStatement(node, false)) lowerLoop(body, node, declare);
+  else if (ts.isBreakOrContinueStatement(node)) lowerJump(body, node);
+  else if (ts.isSwitchStatement(node)) lowerSwitch(body, node);
+  else if (ts.isThrowStatement(node)) lowerThrow(body, unwrapped(node.expression));
+  else if (ts.isTryStatement(node)) lowerTry(body, node);
+  else if (ts.isClassDeclaration(node)) lowerStatics(body, node);
+  else if (ts.isLabeledStatement(node))
+    body.enclose("block", (target) =>
+      within(body, [{ kind: "break", statement: node, target }], () => body.statement(node.statement)),
+    );
+  else if (ts.isExportAssignment(node) && !ts.isIdentifier(node.expression))
+    initializeVariable(body, node, body.expression(node.expression));
+}
+
+/** Where nothing catches, `throw new Error("text")` needs no error object, and so no heap. */
+function lowerThrow(body: Body, node: ts.Expression): void {
+  const { world } = body;
+  if (ts.isNewExpression(node) && node.arguments?.length === 1 && !body.isSet(world.catches)) {
+    const [message] = node.arguments;
+    const declaration = classNamed(world, node.expression);
+    if (
+      declaration &&
+      world.program.originOf(declaration) === "library" &&
+      message &&
+      ts.isStringLiteralLike(message)
+    ) {
+      stop(body, `${node.expression.getText()}: ${message.text}`);
+      return;
+    }
+  }
+  const value = body.expression(node);
+  if (body.isReachable) throwValue(body, value);
+}
+
+function lowerStatics(body: Body, node: ts.ClassDeclaration): void {
+  classShape(body.world, node);
+  for (const member of node.members.filter(isStatic)) {
+    if (ts.isClassStaticBlockDeclaration(member)) body.statement(member.body);
+    else if (ts.isPropertyDeclaration(member))
+      initializeVariable(
+        body,
+        member,
+        member.initializer ? body.expression(member.initializer) : UNDEFINED_VALUE,
+      );
+  }
+}
+
+/**
+ * First the index of the matching clause is found. Then each clause runs if that index is not above its own.
+ */
+function lowerSwitch(body: Body, node: ts.SwitchStatement): void {
+  const { clauses } = node.caseBlock;
+  const value = body.hold(body.expression(node.expression));
+  openScope(
+    body,
+    clauses.flatMap((clause) => [...clause.statements]),
+  );
+  const chosen = body.temporary("i32");
+  const entries = new Map<number, Facts>();
+  body.enclose("block", (found) => {
+    const choose = (index: number): void => {
+      body.emit(`${chosen} = ${index};`);
+      entries.set(index, body.facts);
+      body.jump(found);
+    };
+    for (const [index, clause] of clauses.entries()) {
+      if (ts.isCaseClause(clause) && body.isReachable)
+        body.branch(strictEquality(body, value, body.expression(clause.expression)), () => choose(index));
+    }
+    const fallback = clauses.findIndex(ts.isDefaultClause);
+    choose(fallback < 0 ? clauses.length : fallback);
+  });
+  body.enclose("block", (target) => {
+    const anywhere = body.facts;
+    let facts: Facts;
+    for (const [index, clause] of clauses.entries()) {
+      const lowered = body.apart(joinFacts(facts, entries.get(index)), () =>
+        within(body, [{ kind: "break", statement: node, target }], () => {
+          for (const statement of clause.statements) body.statement(statement);
+        }),
+      );
+      body.facts = anywhere;
+      body.add({
+        kind: "if",
+        test: `(${chosen} <= ${index})`,
+        yes: lowered.statements,
+        no: [],
+        node: clause,
+      });
+      facts = lowered.facts;
+    }
+    body.facts = joinFacts(facts, entries.get(clauses.length));
+  });
+}

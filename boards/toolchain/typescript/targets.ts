@@ -1,0 +1,211 @@
+/** Things that can be assigned to, and the patterns of destructuring. */
+import ts from "typescript";
+import { readThis, superMembers } from "./access.ts";
+import type { Body } from "./body.ts";
+import { toText } from "./conversions.ts";
+import { asDeclared } from "./declared-types.ts";
+import { split } from "./dispatch.ts";
+import { readIndexed, writeIndexed } from "./indexing.ts";
+import { UNDEFINED } from "./inferred.ts";
+import { buildObject, propertyKey, spreadParts } from "./literals.ts";
+import { callGetter, callSetter, readMember, writeMember } from "./members.ts";
+import { named } from "./names.ts";
+import { isAssignment, keyOf, unwrapped } from "./syntax.ts";
+import { numberValue, UNDEFINED_VALUE, type Value } from "./values.ts";
+import { assignVariable, initializeVariable, readVariable } from "./variables.ts";
+
+export interface Place {
+  read(): Value;
+  write(value: Value): void;
+}
+
+/** One element of a pattern, whether it declares variables or assigns to existing ones. */
+interface PatternElement {
+  readonly name?: ts.PropertyName | undefined;
+  readonly target: ts.BindingName | ts.Expression;
+  readonly fallback?: ts.Expression | undefined;
+  readonly isRest?: boolean;
+}
+
+/** Evaluates the parts of an assignment's left side, once. */
+export function placeOf(body: Body, expression: ts.Expression): Place {
+  const node = unwrapped(expression);
+  if (ts.isAssertionExpression(node)) return placeOf(body, node.expression);
+  const target = named(body, node);
+  const owner = ts.isPropertyAccessExpression(node) ? named(body, node.expression) : undefined;
+  if (
+    target?.kind === "variable" &&
+    owner?.kind === "class" &&
+    target.declaration.parent !== owner.declaration
+  )
+    body.refuse(
+      "This would give the subclass a static field of its own. Write the name of the class that declares it.",
+    );
+  if (target?.kind === "variable")
+    return {
+      read: () => readVariable(body, target.declaration),
+      write: (value) => assignVariable(body, target.declaration, value),
+    };
+  const accessor = (declarations: readonly ts.ClassElement[], receiver: Value): Place => ({
+    read: () => callGetter(body, declarations, receiver),
+    write: (value) => callSetter(body, declarations, receiver, value),
+  });
+  if (target?.kind === "accessor") return accessor(target.declarations, UNDEFINED_VALUE);
+  if (target === undefined && ts.isPropertyAccessExpression(node)) {
+    if (node.expression.kind === ts.SyntaxKind.SuperKeyword)
+      return accessor(superMembers(body, node), readThis(body, node));
+    const object = body.hold(body.expression(node.expression));
+    const key = keyOf(node.name) as string;
+    return {
+      read: () => asDeclared(body, readMember(body, object, key), node),
+      write: (value) => writeMember(body, object, key, value),
+    };
+  }
+  if (ts.isElementAccessExpression(node)) {
+    const object = body.hold(body.expression(node.expression));
+    const key = body.hold(body.expression(node.argumentExpression));
+    return {
+      read: () => asDeclared(body, readIndexed(body, object, key), node),
+      write: (value) => writeIndexed(body, object, key, value),
+    };
+  }
+  const refused = body.refuse("This cannot be assigned to. Assign to a variable, a property or an element.");
+  return { read: () => refused, write: () => undefined };
+}
+
+export function isPattern(node: ts.Node): node is ts.ArrayLiteralExpression | ts.ObjectLiteralExpression {
+  return ts.isArrayLiteralExpression(node) || ts.isObjectLiteralExpression(node);
+}
+
+/** Gives a value to a declared name or pattern, or to the left side of an assignment. */
+export function bind(body: Body, target: ts.BindingName | ts.Expression, value: Value): void {
+  if (!body.isReachable) return;
+  if (ts.isArrayBindingPattern(target) || ts.isArrayLiteralExpression(target)) bindArray(body, target, value);
+  else if (ts.isObjectBindingPattern(target) || ts.isObjectLiteralExpression(target))
+    bindObject(body, target, value);
+  else if (isDeclaredName(target)) initializeVariable(body, target.parent, asDeclared(body, value, target));
+  else placeOf(body, target).write(value);
+}
+
+/**
+ * Lowers `[a, b] = [b, a]` without creating the array. Returns false if the assignment is not of that form.
+ */
+export function bindLiteral(body: Body, target: ts.Node, source: ts.Expression): boolean {
+  if (!ts.isArrayLiteralExpression(source) || source.elements.some(ts.isSpreadElement)) return false;
+  if (!ts.isArrayBindingPattern(target) && !ts.isArrayLiteralExpression(target)) return false;
+  const elements = arrayElementsOf(target);
+  if (elements.some((element) => element?.isRest)) return false;
+  const values = source.elements.map((element) => body.expression(element));
+  for (const [index, element] of elements.entries())
+    if (element) bindElement(body, element, values[index] ?? UNDEFINED_VALUE);
+  return true;
+}
+
+export function withFallback(body: Body, value: Value, fallback: ts.Expression | undefined): Value {
+  if (fallback === undefined) return value;
+  return split(
+    body,
+    value,
+    { kinds: UNDEFINED },
+    () => body.expression(fallback),
+    (given) => given,
+  );
+}
+
+function bindElement(body: Body, { target, fallback }: PatternElement, value: Value): void {
+  bind(body, target, withFallback(body, value, fallback));
+}
+
+function bindArray(
+  body: Body,
+  pattern: ts.ArrayBindingPattern | ts.ArrayLiteralExpression,
+  value: Value,
+): void {
+  const { array } = body.world.shapes;
+  const list = body.hold(
+    split(
+      body,
+      value,
+      { kinds: 0, shapes: array.bit },
+      (one) => one,
+      (other) => body.library("listOf", other),
+    ),
+  );
+  for (const [index, element] of arrayElementsOf(pattern).entries()) {
+    if (element === undefined) continue;
+    const at = numberValue(index);
+    bindElement(
+      body,
+      element,
+      element.isRest ? body.library("listOf", body.method(list, "slice", at)) : readIndexed(body, list, at),
+    );
+  }
+}
+
+function bindObject(
+  body: Body,
+  pattern: ts.ObjectBindingPattern | ts.ObjectLiteralExpression,
+  value: Value,
+): void {
+  const object = body.hold(value);
+  const taken: Value[] = [];
+  for (const element of objectElementsOf(pattern)) {
+    if (element.name !== undefined) {
+      const key = body.hold(propertyKey(body, element.name));
+      taken.push(key);
+      bindElement(body, element, readIndexed(body, object, key));
+      continue;
+    }
+    const parts = spreadParts(body, object);
+    const isKnown = [...taken, ...parts.map(({ key }) => key)].every((key) => key?.text !== undefined);
+    const kept = parts.filter(({ key }) => !isKnown || !taken.some(({ text }) => text === key?.text));
+    const rest = isKnown
+      ? buildObject(body, pattern, kept)
+      : body.library("copyEntries", body.library("DictionaryObject"), object);
+    if (!isKnown) for (const key of taken) body.library("deleteEntry", rest, toText(body, key));
+    bindElement(body, element, rest);
+  }
+}
+
+function arrayElementsOf(
+  pattern: ts.ArrayBindingPattern | ts.ArrayLiteralExpression,
+): readonly (PatternElement | undefined)[] {
+  return [...pattern.elements].map((element) => {
+    if (ts.isOmittedExpression(element)) return undefined;
+    if (ts.isBindingElement(element))
+      return { target: element.name, fallback: element.initializer, isRest: !!element.dotDotDotToken };
+    return ts.isSpreadElement(element)
+      ? { target: element.expression, isRest: true }
+      : assignedElement(element);
+  });
+}
+
+/** The element for `...rest` has no name. */
+function objectElementsOf(
+  pattern: ts.ObjectBindingPattern | ts.ObjectLiteralExpression,
+): readonly PatternElement[] {
+  if (ts.isObjectBindingPattern(pattern))
+    return pattern.elements.map(({ propertyName, name, initializer, dotDotDotToken }) => ({
+      name: dotDotDotToken ? undefined : (propertyName ?? (name as ts.Identifier)),
+      target: name,
+      fallback: initializer,
+    }));
+  return pattern.properties.map((property) => {
+    if (ts.isSpreadAssignment(property)) return { target: property.expression };
+    if (ts.isShorthandPropertyAssignment(property))
+      return { name: property.name, target: property.name, fallback: property.objectAssignmentInitializer };
+    return { name: property.name, ...assignedElement((property as ts.PropertyAssignment).initializer) };
+  });
+}
+
+function assignedElement(node: ts.Expression): PatternElement {
+  return isAssignment(node) ? { target: node.left, fallback: node.right } : { target: node };
+}
+
+function isDeclaredName(node: ts.Node): boolean {
+  const { parent } = node;
+  return (
+    (ts.isVariableDeclaration(parent) || ts.isParameter(parent) || ts.isBindingElement(parent)) &&
+    parent.name === node
+  );
+}

@@ -1,0 +1,107 @@
+/**
+ * Translates an app in TypeScript to AssemblyScript. docs/internals/typescript-front-end.md explains the
+ * passes: program.ts, unsupported.ts, scopes.ts, lower.ts and print.ts.
+ */
+import { relative } from "node:path";
+import type ts from "typescript";
+import type { Diagnostic } from "../compile.ts";
+import type { Declared } from "../source-map.ts";
+import { lowerProgram } from "./lower.ts";
+import { type PrintOptions, printProgram } from "./print.ts";
+import type { Problem } from "./problems.ts";
+import { loadProgram, type Program, type ProgramOptions } from "./program.ts";
+import type { Unit } from "./unit.ts";
+import { unsupportedSyntax } from "./unsupported.ts";
+
+export interface TranslateOptions extends ProgramOptions, PrintOptions {
+  /** Paths in the result are relative to this folder. */
+  readonly root: string;
+  /** Gives the app a heap even if it does not allocate after setup(). */
+  readonly wantsHeap: boolean;
+}
+
+export interface Translation {
+  /** This is empty if there is a diagnostic. */
+  readonly text: string;
+  readonly diagnostics: readonly Diagnostic[];
+  /** For each line of `text`: the file, line and column that it is from, counted from 0. */
+  readonly origins: readonly (readonly [string, number, number] | null)[];
+  /** The functions of the source, by their names in `text`. */
+  readonly functions: Readonly<Record<string, Declared>>;
+  /** The size of the heap, or 0 if the app does not allocate after setup(). */
+  readonly heapBytes: number;
+}
+
+export function translate(options: TranslateOptions): Translation {
+  const program = loadProgram(options);
+  const pathOf = (file: ts.SourceFile): string =>
+    program.originOf(file) === "app"
+      ? relative(options.root, file.fileName).replaceAll("\\", "/")
+      : `~lib/tardigrade/firmware/typescript/${relative(options.supportFolder, file.fileName).replaceAll("\\", "/")}`;
+  const refused = (problems: readonly Problem[]): Translation => {
+    const all = problems.map((problem) => diagnosticOf(problem, pathOf(problem.file)));
+    const distinct = new Map(all.map((one) => [`${one.file}:${one.line}:${one.column}`, one]));
+    const diagnostics = [...distinct.values()].sort(
+      (a, b) => a.file.localeCompare(b.file) || a.line - b.line,
+    );
+    return { text: "", diagnostics, origins: [], functions: {}, heapBytes: 0 };
+  };
+  const early = [...program.problems, ...unsupportedSyntax(program)];
+  if (early.length > 0) return refused(early);
+  const setup = program.exportOf("setup");
+  if (setup === undefined)
+    return refused([
+      {
+        file: program.entry,
+        position: 0,
+        message: "The app must export a function setup(): `export function setup() { … }`",
+      },
+    ]);
+  const inferred = lowerProgram(program, setup);
+  const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
+  if (lowered.problems.length > 0) return refused(lowered.problems);
+  const { text, origins } = printProgram(lowered, options);
+  return {
+    text,
+    diagnostics: [],
+    origins: origins.map((node) => {
+      if (node === undefined) return null;
+      const file = node.getSourceFile();
+      const { line, character } = file.getLineAndCharacterOfPosition(node.getStart());
+      return [pathOf(file), line, character];
+    }),
+    functions: Object.fromEntries(
+      lowered.units.map((unit) => [unit.name, declaredOf(program, unit, pathOf)]),
+    ),
+    heapBytes: lowered.needsHeap ? options.heapBytes : 0,
+  };
+}
+
+function declaredOf(
+  program: Program,
+  { node, title }: Unit,
+  pathOf: (file: ts.SourceFile) => string,
+): Declared {
+  const source = node.getSourceFile();
+  const file = pathOf(source);
+  const lineAt = (position: number): number => source.getLineAndCharacterOfPosition(position).line + 1;
+  const isPlaced = program.originOf(node) === "app" ? title !== "~start" : !title.startsWith("~lib/");
+  const name = isPlaced ? `${file.replace(/\.[cm]?[jt]s$/, "")}/${title}` : title;
+  return { name, file, first: lineAt(node.getStart()), last: lineAt(node.end) };
+}
+
+function diagnosticOf({ file, position, message, code = 0 }: Problem, path: string): Diagnostic {
+  const { line, character } = file.getLineAndCharacterOfPosition(position);
+  const text = file.text.slice(position - character).split(/\r?\n/, 1)[0] as string;
+  const offset = Math.max(0, character - (text.length - text.trimStart().length));
+  return {
+    file: path,
+    line: line + 1,
+    column: character + 1,
+    code,
+    message,
+    isError: true,
+    excerpt: text.trim(),
+    offset,
+  };
+}

@@ -1,0 +1,85 @@
+/** The functions of the generated code, and their variables. */
+import type ts from "typescript";
+import type { Statement } from "./code.ts";
+import type { Representation } from "./inferred.ts";
+import type { Problem } from "./problems.ts";
+import type { Field, Shape } from "./shapes.ts";
+import { Slot } from "./slot.ts";
+
+export interface Variable {
+  /** Its name in the generated code. */
+  readonly name: string;
+  readonly declaration: ts.Node;
+  readonly slot: Slot;
+  /** The function that declares it. A top-level variable has none. */
+  readonly owner: Unit | undefined;
+  /** Whether it keeps its first value. */
+  readonly isConstant: boolean;
+  /** The shape of the object that holds it, if closures share it. */
+  readonly cell: Shape | undefined;
+  /** Whether it may be used before its declaration has run. It then holds a box, which at first is a hole. */
+  readonly isChecked: boolean;
+  version: number;
+}
+
+/** A function of the generated code. One function of the source can have several, for different callers. */
+export class Unit {
+  readonly name: string;
+  /** The name that a trap shows. */
+  readonly title: string;
+  /** A function, a file for its top level, or a class for the initializers of its fields. */
+  readonly node: ts.Node;
+  /** For a closure, the function that creates it. */
+  readonly parent: Unit | undefined;
+  readonly parameters: Slot[] = [];
+  readonly receiver: Slot = new Slot();
+  readonly result: Slot = new Slot();
+  /** This becomes true if the function can end with an exception. */
+  readonly throws: Slot = new Slot();
+  /** This becomes true if the function can change which line of the app is noted as the current one. */
+  readonly marksSite: Slot = new Slot();
+  readonly variables: Map<ts.Node, Variable> = new Map();
+  readonly captured: Map<Variable, Field> = new Map();
+  closure: Shape | undefined;
+  frame: Shape | undefined;
+  /** Whether the SDK calls it, after setup() has returned. */
+  isCallback = false;
+  output: Output = emptyOutput();
+
+  constructor(names: { name: string; title: string }, node: ts.Node, parent: Unit | undefined) {
+    this.name = names.name;
+    this.title = names.title;
+    this.node = node;
+    this.parent = parent;
+  }
+
+  parameter(index: number): Slot {
+    this.parameters[index] ??= new Slot();
+    return this.parameters[index];
+  }
+}
+
+/** What the last lowering of a function gave. */
+export interface Output {
+  /** The parameters and the result type, as AssemblyScript. */
+  signature: string;
+  statements: Statement[];
+  readonly locals: Map<string, Representation>;
+  readonly callees: Set<Unit>;
+  readonly problems: Problem[];
+  allocates: boolean;
+  /** A call of the SDK that works only until setup() has returned. */
+  setupOnlyCall: ts.Node | undefined;
+}
+
+export function emptyOutput(): Output {
+  return {
+    signature: "(): void",
+    statements: [],
+    locals: new Map(),
+    callees: new Set(),
+    problems: [],
+    allocates: false,
+    setupOnlyCall: undefined,
+  };
+}

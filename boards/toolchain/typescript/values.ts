@@ -1,0 +1,199 @@
+/**
+ * Values during lowering, and the conversions between their representations.
+ *
+ * A value's `code` is an AssemblyScript expression without side effects. It mentions only constants and
+ * variables that keep their value, so it can be used late, twice or not at all.
+ */
+import {
+  BOOLEAN,
+  constantOf,
+  FALSE,
+  I32_MAX,
+  I32_MIN,
+  type Inferred,
+  isIntegerIn,
+  isOnly,
+  NAN,
+  NEVER,
+  NULL,
+  NUMBER,
+  ofKinds,
+  ofNumber,
+  type Representation,
+  representationOf,
+  STRING,
+  TRUE,
+  U32_MAX,
+  UNDEFINED,
+  without,
+} from "./inferred.ts";
+import type { Variable } from "./unit.ts";
+
+export interface Value {
+  readonly type: Inferred;
+  /** This can be wider than `type` needs, after a test has narrowed the type. */
+  readonly representation: Representation;
+  readonly code: string;
+  /** Computes `value | 0` with integers only. The floating-point form in `code` is then never evaluated. */
+  readonly low32?: string | undefined;
+  /**
+   * Tests that the value is an integer. It is otherwise undefined or NaN, because it comes from an element of
+   * a typed array whose index may be out of range.
+   */
+  readonly guard?: string | undefined;
+  /** The variable that was read, and how many assignments to it had been lowered by then. */
+  readonly origin?: { readonly variable: Variable; readonly version: number } | undefined;
+  /** The value is the length of the string or typed array in this variable. */
+  readonly lengthOf?: Variable | undefined;
+  /** The value is less than the length of the string or typed array in this variable. */
+  readonly below?: Variable | undefined;
+  /** The value is always this string. */
+  readonly text?: string | undefined;
+}
+
+/** Both kinds of integer are AssemblyScript's i32. The operations say whether they are signed. */
+export const MACHINE_TYPES: Readonly<Record<Representation, string>> = {
+  i32: "i32",
+  u32: "i32",
+  i64: "i64",
+  f64: "f64",
+  bool: "bool",
+  reference: "u32",
+  box: "u64",
+};
+
+/** The references that stand for these values, as in firmware/runtime/values.ts. */
+export const CONSTANT_REFERENCES: ReadonlyMap<number, string> = new Map([
+  [UNDEFINED, "u32(8)"],
+  [NULL, "u32(16)"],
+  [FALSE, "u32(24)"],
+  [TRUE, "u32(32)"],
+]);
+
+export const NO_VALUE: Value = { type: NEVER, representation: "bool", code: "false" };
+export const UNDEFINED_VALUE: Value = typedValue(ofKinds(UNDEFINED), "u32(8)");
+export const NULL_VALUE: Value = typedValue(ofKinds(NULL), "u32(16)");
+
+/** `code` must be in the representation that `type` calls for. */
+export function typedValue(type: Inferred, code: string): Value {
+  return { type, representation: representationOf(type), code };
+}
+
+export function booleanValue(code: string | boolean): Value {
+  if (code === true || code === "true") return typedValue(ofKinds(TRUE), "true");
+  if (code === false || code === "false") return typedValue(ofKinds(FALSE), "false");
+  return typedValue(ofKinds(BOOLEAN), code);
+}
+
+export function numberValue(value: number): Value {
+  const type = ofNumber(value);
+  return typedValue(type, representationOf(type) === "f64" ? floatLiteral(value) : integerLiteral(value));
+}
+
+export function stringValue(text: string): Value {
+  const escaped = text.replace(
+    /[^ !#-[\]-~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return { ...typedValue(ofKinds(STRING), `changetype<u32>("${escaped}")`), text };
+}
+
+export function integerLiteral(value: number): string {
+  return `i32(${value | 0})`;
+}
+
+export function floatLiteral(value: number): string {
+  const text = Object.is(value, -0) ? "-0" : `${value}`;
+  return `f64(${/^-?\d+$/.test(text) ? `${text}.0` : text})`;
+}
+
+/** Replaces the code by a literal if the type allows only one value. */
+export function simplified(value: Value): Value {
+  const constant = constantOf(value.type);
+  if (constant !== undefined) return { ...value, ...numberValue(constant), low32: undefined };
+  if (value.type.shapes !== 0n) return value;
+  const { kinds } = value.type;
+  if (kinds === TRUE || kinds === FALSE) return { ...value, ...booleanValue(kinds === TRUE) };
+  const code = CONSTANT_REFERENCES.get(kinds);
+  return code === undefined ? value : { ...value, representation: "reference", code };
+}
+
+export function withType(value: Value, type: Inferred): Value {
+  return simplified({ ...value, type });
+}
+
+/** Returns code for the value in another representation, which must be able to hold the value's type. */
+export function codeAs(value: Value, wanted: Representation): string {
+  const { representation, code } = value;
+  if (representation === wanted) return code;
+  switch (wanted) {
+    case "i32":
+    case "u32":
+      return low32Of(value);
+    case "i64":
+      if (isIntegerIn(value.type, I32_MIN, I32_MAX)) return `i64(i32(${low32Of(value)}))`;
+      return isIntegerIn(value.type, 0, U32_MAX)
+        ? `i64(u32(${low32Of(value)}))`
+        : `i64(f64(${floatOf(value)}))`;
+    case "f64":
+      return floatOf(value);
+    case "bool":
+      return `(${codeAs(value, "reference")} == u32(32))`;
+    case "reference":
+      return representation === "bool" ? `(${code} ? u32(32) : u32(24))` : `u32(u64(${code}))`;
+    case "box":
+      return isOnly(value.type, NUMBER) && representation !== "bool"
+        ? `$.boxNumber(${floatOf(value)})`
+        : `$.boxReference(${codeAs(value, "reference")})`;
+  }
+}
+
+/** Converts a number, a boolean, null or undefined to a double. */
+export function floatOf(value: Value): string {
+  const { representation, code, type } = value;
+  const constant = constantOf(type);
+  if (constant !== undefined) return floatLiteral(constant);
+  switch (representation) {
+    case "f64":
+      return code;
+    case "i32":
+    case "bool":
+      return `f64(i32(${code}))`;
+    case "u32":
+    case "i64":
+      return `f64(${representation}(${code}))`;
+    default:
+      return isOnly(type, NUMBER) ? `reinterpret<f64>(${code})` : `$.simpleNumber(${codeAs(value, "box")})`;
+  }
+}
+
+/** Computes `value | 0` for a number, a boolean, null or undefined. */
+export function low32Of(value: Value): string {
+  const { representation, code, type, low32 } = value;
+  const constant = constantOf(type);
+  if (constant !== undefined) return integerLiteral(constant);
+  if (representation === "i32" || representation === "u32") return code;
+  if (representation === "bool" || representation === "i64") return `i32(${code})`;
+  return low32 ?? `$.toInt32(${floatOf(value)})`;
+}
+
+/** Whether the number is an integer that `low32Of` computes without floating-point arithmetic. */
+export function isCheapInteger(value: Value, low: number = I32_MIN, high: number = U32_MAX): boolean {
+  const isCheap = ["i32", "u32", "i64"].includes(value.representation) || value.low32 !== undefined;
+  return isCheap && isIntegerIn(value.type, low, high);
+}
+
+/** Returns the operands as they are where their guards hold, and the test of all those guards. */
+export function unguarded(
+  left: Value,
+  right: Value,
+): { one: Value; other: Value; guard: string | undefined } {
+  const strip = (value: Value): Value =>
+    value.guard === undefined ? value : { ...value, type: without(value.type, NAN) };
+  const guards = [left.guard, right.guard].filter((guard) => guard !== undefined);
+  return {
+    one: strip(left),
+    other: strip(right),
+    guard: guards.length === 0 ? undefined : `(${guards.join(" && ")})`,
+  };
+}

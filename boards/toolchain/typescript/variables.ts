@@ -1,0 +1,200 @@
+/** Reading and writing variables, wherever scopes.ts has decided that they live. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { asAnnotated } from "./conversions.ts";
+import { throwError } from "./exceptions.ts";
+import { type Representation, representationOf } from "./inferred.ts";
+import { addField, allocateObject, loadCode, storeCode } from "./objects.ts";
+import { isGlobal, ownerOf } from "./scopes.ts";
+import type { Field } from "./shapes.ts";
+import { Slot } from "./slot.ts";
+import { nameOf } from "./syntax.ts";
+import type { Unit, Variable } from "./unit.ts";
+import { codeAs, NO_VALUE, simplified, type Value } from "./values.ts";
+import type { World } from "./world.ts";
+
+/** The parameter in which a closure's function gets the closure. */
+export const CLOSURE = "$closure";
+/** What a checked variable holds until its declaration has run. */
+export const UNSET = "u64(0xffffffff00000000)";
+
+/** AssemblyScript's own keywords, and its names that the generated code uses. */
+const RESERVED = new Set(
+  `abstract as async constructor declare from get is keyof module namespace of override readonly set type
+  abs bool ceil changetype clz f32 f64 floor i16 i32 i64 i8 idof load max memory min reinterpret sqrt store string
+  trunc u16 u32 u64 u8 unreachable usize Infinity NaN NativeMath StaticArray`.split(/\s+/),
+);
+
+export function variableOf(body: Body, declaration: ts.Node): Variable {
+  const { world } = body;
+  if (isGlobal(declaration)) return globalOf(world, declaration);
+  const node = ownerOf(declaration);
+  let owner: Unit = body.unit;
+  while (owner.node !== node && owner.parent !== undefined) owner = owner.parent;
+  const known = owner.variables.get(declaration);
+  if (known !== undefined) return known;
+  // A local keeps its name where it can, so that a debugger shows it.
+  const written = declaration === node ? "this" : (nameOf(declaration) ?? "value");
+  const isTaken = [...owner.variables.values()].some(({ name }) => name === written);
+  const isUsable =
+    /^[A-Za-z]\w*$/.test(written) && declaration !== node && !RESERVED.has(written) && !isTaken;
+  const variable = newVariable(world, declaration, isUsable ? written : world.uniqueName(written), owner);
+  owner.variables.set(declaration, variable);
+  return variable;
+}
+
+function globalOf(world: World, declaration: ts.Node): Variable {
+  const known = world.globals.get(declaration);
+  if (known !== undefined) return known;
+  const variable = newVariable(
+    world,
+    declaration,
+    world.uniqueName(nameOf(declaration) ?? "default"),
+    undefined,
+  );
+  world.globals.set(declaration, variable);
+  // The first function is the start of the program, which sets the library's globals that are in use.
+  if (world.program.originOf(declaration) === "library") world.lowerAgain(world.units[0] as Unit);
+  return variable;
+}
+
+function newVariable(world: World, declaration: ts.Node, name: string, owner: Unit | undefined): Variable {
+  const { scopes, shapes } = world;
+  const slot = new Slot();
+  const isChecked = scopes.isUsedEarly(declaration);
+  const cell = scopes.needsCell(declaration)
+    ? shapes.add({ name: `cell of ${name}`, kind: "internal" })
+    : undefined;
+  if (cell !== undefined) addField(world, cell, "value", { content: isChecked ? "box" : slot });
+  return {
+    name,
+    declaration,
+    slot,
+    owner,
+    cell,
+    isChecked,
+    isConstant: scopes.isConstant(declaration),
+    version: 0,
+  };
+}
+
+/** Prepares the variables of a scope that is entered. */
+export function enterScope(body: Body, declarations: readonly ts.Node[]): void {
+  for (const declaration of declarations) {
+    const variable = variableOf(body, declaration);
+    if (variable.owner === undefined) continue;
+    if (variable.cell !== undefined) {
+      body.unit.output.locals.set(variable.name, "reference");
+      body.emit(`${variable.name} = ${allocateObject(body, variable.cell).code};`);
+    }
+    if (variable.isChecked) storeVariable(body, variable, UNSET);
+  }
+}
+
+/** Gives the next turn of a `for` loop its own copies of the variables that closures have captured. */
+export function renewCells(body: Body, declarations: readonly ts.Node[]): void {
+  for (const declaration of declarations) {
+    const variable = variableOf(body, declaration);
+    if (variable.cell === undefined) continue;
+    const content = body.temporary(storageOf(body, variable), contentCode(body, variable));
+    enterScope(body, [declaration]);
+    storeVariable(body, variable, content);
+  }
+}
+
+export function readVariable(body: Body, declaration: ts.Node): Value {
+  if (!body.isReachable) return NO_VALUE;
+  const variable = variableOf(body, declaration);
+  const representation = storageOf(body, variable);
+  const isDirect =
+    variable.isConstant && !variable.isChecked && variable.cell === undefined && isNear(body, variable);
+  const content = contentCode(body, variable);
+  if (variable.isChecked) requireSet(body, variable, content);
+  const fact = body.facts?.get(variable) ?? { type: variable.slot.type };
+  const value = isDirect
+    ? simplified({ type: fact.type, representation, code: content })
+    : body.load(fact.type, content, representation);
+  const origin = isTracked(body, variable) ? { variable, version: variable.version } : undefined;
+  return body.checked({ ...value, below: fact.below, lengthOf: fact.lengthOf, origin });
+}
+
+export function initializeVariable(body: Body, declaration: ts.Node, given: Value): void {
+  const value = asAnnotated(
+    body,
+    given,
+    ts.isFunctionLike(declaration) ? undefined : (declaration as ts.VariableDeclaration).type,
+  );
+  if (!body.isReachable) return;
+  const variable = variableOf(body, declaration);
+  body.write(variable.slot, value.type);
+  storeVariable(body, variable, codeAs(value, storageOf(body, variable)));
+  variable.version += 1;
+  const { type, below, lengthOf } = value;
+  if (isTracked(body, variable)) body.facts = new Map(body.facts).set(variable, { type, below, lengthOf });
+}
+
+export function assignVariable(body: Body, declaration: ts.Node, value: Value): void {
+  const variable = variableOf(body, declaration);
+  if (variable.isChecked) requireSet(body, variable, contentCode(body, variable));
+  initializeVariable(body, declaration, value);
+}
+
+/** Forgets what is known about the variables that a loop assigns, because its start is reached again. */
+export function forgetAssigned(body: Body, loop: ts.Node): void {
+  if (body.facts === undefined) return;
+  const assigned = body.world.scopes.assignedIn(loop);
+  body.facts = new Map([...body.facts].filter(([variable]) => !assigned.has(variable.declaration)));
+}
+
+/**
+ * Returns the representation and the code of what a closure captures for a variable: its value or its cell.
+ */
+export function capturedPart(
+  body: Body,
+  variable: Variable,
+): { representation: Representation; code: string } {
+  const representation = variable.cell === undefined ? storageOf(body, variable) : "reference";
+  if (!isNear(body, variable))
+    return {
+      representation,
+      code: loadCode(representation, CLOSURE, body.unit.captured.get(variable) as Field),
+    };
+  if (variable.owner !== undefined) body.unit.output.locals.set(variable.name, representation);
+  return { representation, code: variable.name };
+}
+
+function requireSet(body: Body, variable: Variable, code: string): void {
+  const message = `Cannot access '${nameOf(variable.declaration)}' before initialization`;
+  body.branch(body.test(`(${code} == ${UNSET})`), () => throwError(body, "ReferenceError", message));
+}
+
+function storageOf(body: Body, variable: Variable): Representation {
+  const type = body.read(variable.slot);
+  return variable.isChecked ? "box" : representationOf(type);
+}
+
+function contentCode(body: Body, variable: Variable): string {
+  const { code } = capturedPart(body, variable);
+  const field = variable.cell?.fields.get("value");
+  return field === undefined ? code : loadCode(storageOf(body, variable), code, field);
+}
+
+function storeVariable(body: Body, variable: Variable, content: string): void {
+  const { code } = capturedPart(body, variable);
+  const field = variable.cell?.fields.get("value");
+  body.emit(
+    field === undefined
+      ? `${code} = ${content};`
+      : storeCode(storageOf(body, variable), code, field, content),
+  );
+}
+
+/** Whether the variable can be named directly, without going through the closure. */
+function isNear(body: Body, { owner }: Variable): boolean {
+  return owner === undefined || owner === body.unit;
+}
+
+/** Facts are kept only about variables that no other function can change. */
+function isTracked(body: Body, variable: Variable): boolean {
+  return variable.isConstant || (variable.owner === body.unit && variable.cell === undefined);
+}

@@ -1,0 +1,106 @@
+/**
+ * The state of the whole program during lowering.
+ *
+ * Every place that can hold a value is a *slot*: a variable, a parameter, a function's result, a field. A
+ * slot's type is the join of everything that is written to it. When it grows, each function that has read it
+ * is lowered again. When nothing grows any more, the code of all functions agrees on all representations.
+ * Code that is never reached is never lowered.
+ */
+import type ts from "typescript";
+import { type Inferred, isSame, join, widen } from "./inferred.ts";
+import type { Program } from "./program.ts";
+import { Scopes } from "./scopes.ts";
+import { type Shape, Shapes } from "./shapes.ts";
+import { Slot } from "./slot.ts";
+import { Unit, type Variable } from "./unit.ts";
+
+/** A slot's range may grow this often before it is widened. */
+const EXACT_GROWTHS = 3;
+
+export class World {
+  readonly program: Program;
+  readonly scopes: Scopes;
+  readonly shapes: Shapes = new Shapes();
+  readonly units: Unit[] = [];
+  readonly globals: Map<ts.Node, Variable> = new Map();
+  /** Everything that is stored in any array. */
+  readonly elements: Slot = new Slot();
+  readonly exception: Slot = new Slot();
+  /** This becomes true if the program can catch an exception. Otherwise `throw` just stops the app. */
+  readonly catches: Slot = new Slot();
+  /** This becomes true if the program parses JSON, whose values need not be of their declared types. */
+  readonly parsesJson: Slot = new Slot();
+  /** This becomes true if the program uses promises. */
+  readonly hasJobs: Slot = new Slot();
+  /** Top-level declarations of the generated code by name, such as imports and static data. */
+  readonly declarations: Map<string, string> = new Map();
+  /** Statements that show the collector the roots that are not variables of the program. */
+  readonly roots: Set<string> = new Set();
+  /** The function of each closure's shape, and of the frame of each async function. */
+  readonly functionOf: Map<Shape, Unit> = new Map();
+  readonly #readers = new Map<Slot, Set<Unit>>();
+  /** The function that the app exports as `setup`. */
+  setup: ts.Node | undefined;
+  readonly #memos = new Map<unknown, Map<unknown, unknown>>();
+  readonly #pending = new Set<Unit>();
+  #names = 0;
+
+  constructor(program: Program) {
+    this.program = program;
+    this.scopes = new Scopes(program);
+  }
+
+  uniqueName(stem: string): string {
+    return `${stem.replace(/[^A-Za-z0-9_]/g, "_")}$${this.#names++}`;
+  }
+
+  /** Returns what `make` gave the first time that this pair of keys was used. */
+  memo<Made>(subject: unknown, key: unknown, make: () => Made): Made {
+    const known = this.#memos.get(subject) ?? new Map<unknown, unknown>();
+    this.#memos.set(subject, known);
+    if (!known.has(key)) known.set(key, make());
+    return known.get(key) as Made;
+  }
+
+  newUnit(title: string, node: ts.Node, parent?: Unit): Unit {
+    // The title comes last, because a debugger shows this name.
+    return new Unit({ name: `fn${this.#names++}$${title.replace(/\W/g, "_")}`, title }, node, parent);
+  }
+
+  /** Makes a function part of the program. */
+  reach(unit: Unit): void {
+    this.memo(unit, "reached", () => {
+      this.units.push(unit);
+      this.#pending.add(unit);
+    });
+  }
+
+  lowerAgain(unit: Unit): void {
+    this.#pending.add(unit);
+  }
+
+  /** Returns the type of a slot. `reader` is lowered again if that grows. */
+  read(slot: Slot, reader: Unit): Inferred {
+    this.#readers.set(slot, (this.#readers.get(slot) ?? new Set<Unit>()).add(reader));
+    return slot.type;
+  }
+
+  write(slot: Slot, type: Inferred): void {
+    const before = slot.type;
+    const grown = join(before, type);
+    if (isSame(before, grown)) return;
+    const isRangeGrown = !isSame(before, { ...grown, kinds: before.kinds, shapes: before.shapes });
+    if (isRangeGrown) slot.growths += 1;
+    slot.type = slot.growths > EXACT_GROWTHS ? widen(before, grown) : grown;
+    for (const reader of this.#readers.get(slot) ?? []) this.#pending.add(reader);
+  }
+
+  /** Lowers functions until none is affected by a change. The newest comes first, as callers wait for it. */
+  settle(lower: (unit: Unit) => void): void {
+    while (this.#pending.size > 0) {
+      const unit = [...this.#pending].at(-1) as Unit;
+      this.#pending.delete(unit);
+      lower(unit);
+    }
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * Random programs give on a board what they give in Node. TARDIGRADE_PROGRAMS=FROM-TO chooses other seeds, so
+ * that a long run can be shared among processes.
+ */
+import { expect, test } from "vitest";
+import { isTardigradeError } from "../../../protocols/error.ts";
+import { Comparison } from "../../support/typescript/compare.ts";
+import { randomModule } from "../../support/typescript/random-programs.ts";
+
+const PROGRAMS_A_MODULE = 20;
+const { TARDIGRADE_DEEP, TARDIGRADE_PROGRAMS = TARDIGRADE_DEEP === "1" ? "1-5000" : "41-80" } = process.env;
+const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
+const SEEDS = Array.from(
+  { length: (LAST - FIRST + 1) / PROGRAMS_A_MODULE },
+  (_, at) => FIRST + at * PROGRAMS_A_MODULE,
+);
+
+/** A module that is too large for the Pico's flash is run as two. */
+async function compare(firstSeed: number, count: number): Promise<void> {
+  using comparison = new Comparison(randomModule(firstSeed, count));
+  const expected = await comparison.inNode();
+  expect(Object.values(expected).filter((lines) => lines.length > 0)).toHaveLength(count);
+  expect(await comparison.onBoard("virtual")).toEqual(expected);
+  try {
+    expect(await comparison.onBoard("pico")).toEqual(expected);
+  } catch (error) {
+    if (!isTardigradeError(error) || error.code !== "BUILD_SIZE" || count < 2) throw error;
+    await compare(firstSeed, count >> 1);
+    await compare(firstSeed + (count >> 1), count - (count >> 1));
+  }
+}
+
+test.each(SEEDS)(
+  "20 programs from seed %i show the same in Node and on both boards",
+  { timeout: 300_000 },
+  (seed) => compare(seed, PROGRAMS_A_MODULE),
+);
