@@ -14,6 +14,7 @@ import { compilerRows } from "./compiler-rows.ts";
 import { EmulatedPico, gccVersion, pico } from "./emulated-pico.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled, short } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
+import { typescriptRows } from "./typescript-rows.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 
@@ -66,6 +67,7 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
     gcc: results.get("gcc")?.[index] as Measured,
   }));
   rows.push(...compilerRows(compared, { ours: built.app.flashBytes, gcc: byGcc.flashBytes }, gcc));
+  rows.push(...(await typescriptRows(board, options)));
   options.say("Picos in real time");
   rows.push(await realTime(board, await buildApp({ path: join(ROOT, GREENHOUSE), board: "pico" }), options));
   return rows;

@@ -12,7 +12,7 @@ test.runIf(process.env.TARDIGRADE_DEEP === "1")(
   async () => {
     const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
     expectRows(rows);
-    expect(rows).toHaveLength(12);
+    expect(rows).toHaveLength(18);
     // Kernels: each with C at -O2, which has the goal, and at -Os.
     expect(rows.filter(({ goal }) => goal === 0.4).map(({ unit }) => unit)).toEqual([
       "cycles",
