@@ -18,6 +18,10 @@ export const CHECKS: readonly Step[] = [
   { name: "types of assembly/", args: [...TSC, "-p", "assembly/tsconfig.json"] },
   { name: "types of firmware/", args: [...TSC, "-p", "firmware/tsconfig.json"] },
   {
+    name: "types of the example apps and their library",
+    args: [...TSC, "-p", "firmware/apps/tsconfig.json"],
+  },
+  {
     name: "types of example plugins",
     args: [...TSC, "-p", "docs/examples/plugins/tsconfig.json"],
   },

@@ -1,15 +1,11 @@
 /** The smallest app: an LED that blinks, twice a second, and a log line at start. */
-import { every, line, Output } from "tardigrade/firmware";
+import { every, Output } from "tardigrade/firmware";
 
 /** The Pico's own LED. A Pico W has none on this pin: connect an LED to another pin, and name that here. */
-const LED: u32 = 25;
-let led = new Output(LED);
+const LED = 25;
+const led = new Output(LED);
 
-function blink(): void {
-  led.toggle();
-}
-
-export function setup(): void {
-  line("blink on pin ").int(LED).info();
-  every(500, blink);
+export function setup() {
+  console.log(`blink on pin ${LED}`);
+  every(500, () => led.toggle());
 }

@@ -4,7 +4,7 @@
  * Settings come by the shadow and are stored, so that they hold without a gateway. Wiring: wiring.svg.
  */
 import {
-  Args,
+  type Args,
   after,
   CRITICAL,
   cancel,
@@ -15,8 +15,8 @@ import {
   OUTPUT_TRIPPED,
   onCommand,
   onShadow,
-  ShadowNumber,
-  Stored,
+  type ShadowNumber,
+  type Stored,
   sendBatch,
   shadowBool,
   shadowNumber,
@@ -26,11 +26,11 @@ import { Button } from "tardigrade/firmware/drivers/button";
 import { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
 import { Relay } from "tardigrade/firmware/drivers/relay";
 
-const MAX_ON_MS: u32 = 10 * 60_000;
-const LOCKOUT_MS: u32 = 10 * 60_000;
-const REPORT_SECONDS: u32 = 10;
+const MAX_ON_MS = 10 * 60_000;
+const LOCKOUT_MS = 10 * 60_000;
+const REPORT_SECONDS = 10;
 /** A YF-S201. */
-const PULSES_A_LITRE: f64 = 450;
+const PULSES_A_LITRE = 450;
 
 const pump = new Relay(7, HIGH, MAX_ON_MS, 3000);
 /** Waves rock it, so it must hold for half a second. */
@@ -46,51 +46,52 @@ const pumping = shadowBool("pumping", false);
 const flow = metric("flow", "L/min");
 const pumped = metric("pumped", "L");
 
-let secondsSinceUp: f64 = Infinity;
-let secondsDry: f64 = 0;
-let pulsesSinceReport: u32 = 0;
+let secondsSinceUp = Infinity;
+let secondsDry = 0;
+let pulsesSinceReport = 0;
 /** Id of the call that ends a lockout, 0 without one. */
 let lockout = 0;
 
-function regulate(): void {
+function regulate() {
   const counted = meter.take();
   pulsesSinceReport += counted;
   secondsSinceUp = float.isPressed ? 0 : secondsSinceUp + 1;
-  secondsDry = pump.isOn && counted == 0 ? secondsDry + 1 : 0;
+  secondsDry = pump.isOn && counted === 0 ? secondsDry + 1 : 0;
   if (secondsDry >= dryAfter.value) lockOut("pump-dry");
-  if (pump.write(lockout == 0 && secondsSinceUp <= runOn.value) == -OUTPUT_TRIPPED) lockOut("pump-too-long");
+  if (pump.write(lockout === 0 && secondsSinceUp <= runOn.value) === -OUTPUT_TRIPPED)
+    lockOut("pump-too-long");
   pumping.report(pump.isOn);
 }
 
-function lockOut(why: string): void {
+function lockOut(why: string) {
   event(why, CRITICAL);
   lockout = after(LOCKOUT_MS, () => {
     lockout = 0;
   });
 }
 
-function report(): void {
-  pulses.set(pulses.value + f64(pulsesSinceReport));
-  flow.record((f64(pulsesSinceReport) * 60) / f64(REPORT_SECONDS) / PULSES_A_LITRE);
+function report() {
+  pulses.set(pulses.value + pulsesSinceReport);
+  flow.record((pulsesSinceReport * 60) / REPORT_SECONDS / PULSES_A_LITRE);
   pumped.record(pulses.saved / PULSES_A_LITRE);
   pulsesSinceReport = 0;
   sendBatch();
 }
 
 /** What is out of range is not taken, and the shadow shows the difference. */
-function take(wanted: ShadowNumber, setting: Stored, low: f64, high: f64): void {
+function take(wanted: ShadowNumber, setting: Stored, low: number, high: number) {
   if (wanted.value >= low && wanted.value <= high) setting.set(wanted.value);
   wanted.report(setting.value);
 }
 
 /** `retry`: ends a lockout. */
-function retry(args: Args): i32 {
+function retry(args: Args): number {
   args.answerBool(cancel(lockout));
   lockout = 0;
   return 0;
 }
 
-export function setup(): void {
+export function setup() {
   every(1000, regulate);
   every(REPORT_SECONDS * 1000, report);
   onCommand("retry", retry);

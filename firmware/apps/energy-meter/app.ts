@@ -5,7 +5,7 @@
  */
 import {
   ARGUMENT,
-  Args,
+  type Args,
   commandArgument,
   every,
   LOW,
@@ -19,11 +19,11 @@ import {
 import { Modbus } from "tardigrade/firmware/drivers/modbus";
 import { PulseMeter } from "tardigrade/firmware/drivers/pulse-meter";
 
-const REPORT_SECONDS: u32 = 10;
-const PULSES_A_KWH: f64 = 1000;
+const REPORT_SECONDS = 10;
+const PULSES_A_KWH = 1000;
 /** Input registers of the SDM120, two for each float. */
-const VOLTAGE: i32 = 0x00;
-const ACTIVE_POWER: i32 = 0x0c;
+const VOLTAGE = 0x00;
+const ACTIVE_POWER = 0x0c;
 
 const s0 = new PulseMeter(15);
 const sdm120 = new Modbus(new Uart(8, 9, 9600), 1, new Output(10, LOW));
@@ -33,15 +33,12 @@ const energy = metric("energy", "kW.h");
 const voltage = metric("voltage", "V");
 const power = metric("power", "W");
 
-function sample(): void {
+async function sample() {
   pulses.add(s0.take());
   pulses.save();
   energy.record(pulses.saved / PULSES_A_KWH);
-  sdm120.readInputs(0, ACTIVE_POWER + 2, answered);
-}
-
-function answered(status: i32): void {
-  if (status == 0) {
+  const status = await sdm120.readInputs(0, ACTIVE_POWER + 2);
+  if (status === 0) {
     voltage.record(sdm120.float(VOLTAGE));
     power.record(sdm120.float(ACTIVE_POWER));
   }
@@ -49,14 +46,14 @@ function answered(status: i32): void {
 }
 
 /** `set-total {kwh}`: what the meter's own dial says. */
-function setTotal(args: Args): i32 {
+function setTotal(args: Args): number {
   const kwh = args.number("kwh", NaN);
-  if (isNaN(kwh)) return -ARGUMENT;
+  if (Number.isNaN(kwh)) return -ARGUMENT;
   s0.take();
-  return min(pulses.set(Math.round(kwh * PULSES_A_KWH)), 0);
+  return Math.min(pulses.set(Math.round(kwh * PULSES_A_KWH)), 0);
 }
 
-export function setup(): void {
+export function setup() {
   every(REPORT_SECONDS * 1000, sample);
   onCommand("set-total", setTotal);
   commandArgument("kwh", 0, 10_000_000);

@@ -5,7 +5,7 @@
  */
 import {
   Analog,
-  Args,
+  type Args,
   commandArgument,
   Detector,
   eventWith,
@@ -24,9 +24,9 @@ import {
   WARNING,
 } from "tardigrade/firmware";
 
-const SAMPLE_MS: u32 = 1000;
+const SAMPLE_MS = 1000;
 /** Limits the pump: a probe that says dry for ever, or nothing, does not flood the greenhouse. */
-const PUMP_ON_MS_MAX: u32 = 20 * 60_000;
+const PUMP_ON_MS_MAX = 20 * 60_000;
 /** Sensors on the ADC: a linear temperature sensor from -40 to 85 Cel, a moisture probe from 0 to 100 %. */
 const thermometer = new Analog(0);
 const probe = new Analog(1);
@@ -49,23 +49,23 @@ const heat = new Detector(0.1, 4, 0.5, 20);
 const batches = new TokenBucket(1, 2000, 5);
 
 /** Pump held on by command until then, in microseconds since boot. */
-let pumpUntil: u64 = 0;
+let pumpUntil = 0;
 
-function sample(): void {
+function sample() {
   const celsius = thermometer.scaled(-40, 85);
   const percent = probe.scaled(0, 100);
-  if (!isNaN(celsius)) {
-    if (heat.update(f32(celsius))) eventWith("temperature-anomaly", celsius, WARNING);
+  if (!Number.isNaN(celsius)) {
+    if (heat.update(celsius)) eventWith("temperature-anomaly", celsius, WARNING);
     temperature.record(celsius);
-    temperatureMean.record(f64(heat.mean));
+    temperatureMean.record(heat.mean);
   }
-  if (!isNaN(percent)) soilMoisture.record(percent);
-  regulate(f64(heat.mean), percent);
+  if (!Number.isNaN(percent)) soilMoisture.record(percent);
+  regulate(heat.mean, percent);
   if (batches.take()) sendBatch();
 }
 
 /** Two thresholds each, so that neither motor chatters around one. */
-function regulate(celsius: f64, percent: f64): void {
+function regulate(celsius: number, percent: number) {
   if (celsius >= fanOnC.value) fan.write(true);
   else if (celsius <= fanOffC.value) fan.write(false);
   if (now() < pumpUntil || percent <= pumpOnPercent.value) pump.write(true);
@@ -75,17 +75,18 @@ function regulate(celsius: f64, percent: f64): void {
 }
 
 /** `water {seconds}`: runs the pump for up to ten minutes. */
-function water(args: Args): i32 {
+function water(args: Args): number {
   const seconds = args.number("seconds", 10);
   const status = pump.write(true);
   if (status < 0) return status;
-  pumpUntil = now() + u64(seconds * 1_000_000);
+  pumpUntil = now() + seconds * 1_000_000;
   pumpReported.report(true);
   args.answer(seconds);
   return 0;
 }
 
-function thresholdsChanged(): void {
+/** `line()` formats into a fixed buffer. A template string would work too, but would give the app a heap. */
+function thresholdsChanged() {
   line("fan on at ")
     .number(fanOnC.value, 1)
     .text(" Cel, pump on at ")
@@ -94,7 +95,7 @@ function thresholdsChanged(): void {
     .info();
 }
 
-export function setup(): void {
+export function setup() {
   onCommand("water", water);
   commandArgument("seconds", 0.1, 600);
   onShadow(thresholdsChanged);

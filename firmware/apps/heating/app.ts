@@ -5,41 +5,33 @@
  * wiring.svg.
  */
 import {
-  Args,
+  type Args,
   event,
   every,
   HIGH,
   LocalTime,
-  line,
-  Metric,
   metric,
   OneWire,
   onCommand,
   onShadow,
-  ShadowNumber,
-  Stored,
+  type ShadowNumber,
+  type Stored,
   sendBatch,
   shadowNumber,
   shadowText,
   stored,
-  Text,
 } from "tardigrade/firmware";
 import { Ds18b20 } from "tardigrade/firmware/drivers/ds18b20";
 import { Relay } from "tardigrade/firmware/drivers/relay";
 
-const HYSTERESIS: f64 = 0.25;
-const WATER_CELSIUS_MAX: f64 = 50;
+const HYSTERESIS = 0.25;
+const WATER_CELSIUS_MAX = 50;
 const ZONE = "CET-1CEST,M3.5.0,M10.5.0/3";
 
 const wire = new OneWire(22);
 
-class Probe {
-  readonly sensor: Ds18b20;
-  readonly series: Metric;
-  constructor(name: string, address: u64) {
-    this.sensor = new Ds18b20(wire, address);
-    this.series = metric(name, "Cel");
-  }
+function probe(name: string, address: bigint) {
+  return { sensor: new Ds18b20(wire, address), series: metric(name, "Cel") };
 }
 
 /** Comes by the shadow, and is stored for a start without a gateway. */
@@ -48,14 +40,14 @@ class Setting {
   private readonly wanted: ShadowNumber;
   constructor(
     name: string,
-    initial: f64,
-    private readonly high: f64,
+    initial: number,
+    private readonly high: number,
   ) {
     const kept = stored(name, initial);
     this.kept = kept;
     this.wanted = shadowNumber(name, kept.value);
   }
-  take(): void {
+  take() {
     const value = this.wanted.value;
     if (value >= 0 && value <= this.high) this.kept.set(value);
     this.wanted.report(this.kept.value);
@@ -63,16 +55,16 @@ class Setting {
 }
 
 /** The rooms first, in the order of their valves. */
-const probes: StaticArray<Probe> = [
-  new Probe("living", 0x2900_0000_0000_0128),
-  new Probe("kitchen", 0x7000_0000_0000_0228),
-  new Probe("bath", 0x4700_0000_0000_0328),
-  new Probe("flow", 0xc200_0000_0000_0428),
-  new Probe("return", 0xf500_0000_0000_0528),
-  new Probe("outside", 0xac00_0000_0000_0628),
+const probes = [
+  probe("living", 0x2900_0000_0000_0128n),
+  probe("kitchen", 0x7000_0000_0000_0228n),
+  probe("bath", 0x4700_0000_0000_0328n),
+  probe("flow", 0xc200_0000_0000_0428n),
+  probe("return", 0xf500_0000_0000_0528n),
+  probe("outside", 0xac00_0000_0000_0628n),
 ];
 const water = probes[3].sensor;
-const valves: StaticArray<Relay> = [new Relay(10, HIGH, 0), new Relay(11, HIGH, 0), new Relay(12, HIGH, 0)];
+const valves = [10, 11, 12].map((pin) => new Relay(pin, HIGH, 0));
 const pump = new Relay(13, HIGH, 0, 10_000);
 
 const dayCelsius = new Setting("dayCelsius", 21, 28);
@@ -80,64 +72,55 @@ const nightCelsius = new Setting("nightCelsius", 17, 28);
 const dayFromHour = new Setting("dayFromHour", 6, 24);
 const dayUntilHour = new Setting("dayUntilHour", 22, 24);
 const zone = shadowText("zone", ZONE);
-const zoneInUse = new Text(48).text(ZONE);
+let zoneInUse = ZONE;
 const time = new LocalTime(ZONE);
 const target = metric("target", "Cel");
 
-const addresses = new StaticArray<u64>(16);
-const address = new Text(16);
 let turn = 0;
 
-function measured(status: i32): void {
-  if (status == 0) probes[turn].series.record(probes[turn].sensor.celsius);
+async function measureNext() {
+  const { sensor, series } = probes[turn];
+  if ((await sensor.measure()) === 0) series.record(sensor.celsius);
   turn = (turn + 1) % probes.length;
-  if (turn == 0) regulate();
+  if (turn === 0) regulate();
 }
 
-function isDay(): bool {
-  const hour = f64(time.minuteOfDay) / 60;
+function isDay(): boolean {
+  const hour = time.minuteOfDay / 60;
   const from = dayFromHour.kept.value;
   const until = dayUntilHour.kept.value;
   return hour < 0 || (from <= until ? hour >= from && hour < until : hour >= from || hour < until);
 }
 
-function regulate(): void {
+function regulate() {
   const wanted = (isDay() ? dayCelsius : nightCelsius).kept.value;
-  let isNeeded = false;
-  for (let room = 0; room < valves.length; room += 1) {
-    const valve = valves[room];
+  for (const [room, valve] of valves.entries())
     valve.write(probes[room].sensor.celsius < wanted + (valve.isOn ? HYSTERESIS : -HYSTERESIS));
-    if (valve.isOn) isNeeded = true;
-  }
   const wasOn = pump.isOn;
-  pump.write(isNeeded && water.celsius <= WATER_CELSIUS_MAX);
+  pump.write(valves.some((valve) => valve.isOn) && water.celsius <= WATER_CELSIUS_MAX);
   target.record(wanted);
   sendBatch();
-  if (pump.isOn != wasOn) event(wasOn ? "pump-off" : "pump-on");
+  if (pump.isOn !== wasOn) event(wasOn ? "pump-off" : "pump-on");
 }
 
-function settingsChanged(): void {
-  dayCelsius.take();
-  nightCelsius.take();
-  dayFromHour.take();
-  dayUntilHour.take();
-  if (time.setZone(zone.value) == 0) zoneInUse.clear().append(zone.value);
+function settingsChanged() {
+  for (const setting of [dayCelsius, nightCelsius, dayFromHour, dayUntilHour]) setting.take();
+  if (time.setZone(zone.value) === 0) zoneInUse = zone.value.toString();
   zone.report(zoneInUse);
 }
 
 /** `scan`: logs the address of each sensor, and answers how many there are. */
-function scan(args: Args): i32 {
+function scan(args: Args): number {
+  const addresses = new BigUint64Array(16);
   const count = wire.search(addresses);
   if (count < 0) return count;
-  for (let at = 0; at < count; at += 1) line("0x").append(address.clear().hex(addresses[at], 16)).info();
+  for (const address of addresses.slice(0, count)) console.log(`0x${address.toString(16).padStart(16, "0")}`);
   args.answer(count);
   return 0;
 }
 
-export function setup(): void {
-  every(2000, () => {
-    probes[turn].sensor.measure(measured);
-  });
+export function setup() {
+  every(2000, measureNext);
   onShadow(settingsChanged);
   onCommand("scan", scan);
 }

@@ -4,7 +4,7 @@
  */
 import {
   ARGUMENT,
-  Args,
+  type Args,
   commandArgument,
   commandText,
   every,
@@ -18,8 +18,8 @@ import {
 import { Button } from "tardigrade/firmware/drivers/button";
 import { Ws2812 } from "tardigrade/firmware/drivers/ws2812";
 
-const FADE_MS: u32 = 400;
-const WARM: i32 = 0xff9329;
+const FADE_MS = 400;
+const WARM = 0xff9329;
 
 const strip = new Ws2812(22, 12);
 const button = new Button(15);
@@ -31,39 +31,33 @@ const name = new Text(8);
 const fade = new Fade();
 
 /** The eye sees the root of what shines. */
-function shine(seen: f64): void {
-  strip.fill(u32(color.value), u32(Math.ceil((seen * seen * 255) / 10_000)));
+function shine(seen: number) {
+  strip.fill(color.value, Math.ceil((seen * seen * 255) / 10_000));
   strip.show();
 }
 
-/** 0xRRGGBB of `warm`, `white` or `#rrggbb`; -1 for others. */
-function colorOf(text: Text): i32 {
-  if (text.equals("warm")) return WARM;
-  if (text.equals("white")) return 0xffffff;
-  if (text.length != 7 || text.at(0) != "#".charCodeAt(0)) return -1;
-  let value = 0;
-  for (let at = 1; at < 7; at += 1) {
-    const digit = u32(text.at(at) - "0".charCodeAt(0));
-    const letter = u32((text.at(at) | 0x20) - "a".charCodeAt(0));
-    if (digit > 9 && letter > 5) return -1;
-    value = 16 * value + (digit > 9 ? 10 + letter : digit);
-  }
-  return value;
+/** Returns 0xRRGGBB for `warm`, `white` or `#rrggbb`. */
+function colorOf(text: string): number | undefined {
+  if (text === "warm") return WARM;
+  if (text === "white") return 0xffffff;
+  const digits = text.slice(1);
+  const isHex = [...digits].every((digit) => "0123456789abcdefABCDEF".includes(digit));
+  return text.length === 7 && text[0] === "#" && isHex ? parseInt(digits, 16) : undefined;
 }
 
 /** `light {percent, color, seconds}`; what is left out stays. */
-function light(args: Args): i32 {
+function light(args: Args): number {
   if (args.text("color", name)) {
-    const wanted = colorOf(name);
-    if (wanted < 0) return -ARGUMENT;
+    const wanted = colorOf(name.toString());
+    if (wanted === undefined) return -ARGUMENT;
     color.set(wanted);
   }
   percent.set(args.number("percent", percent.value));
-  fade.to(percent.value, u32(1000 * args.number("seconds", f64(FADE_MS) / 1000)));
+  fade.to(percent.value, 1000 * args.number("seconds", FADE_MS / 1000));
   return 0;
 }
 
-export function setup(): void {
+export function setup() {
   fade.onChange(shine);
   onCommand("light", light);
   commandArgument("percent", 0, 100);

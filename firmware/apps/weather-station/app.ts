@@ -2,7 +2,7 @@
  * A weather station: a BME280 measured each five seconds, shown on an OLED and sent to the gateway. A click
  * turns between the present and the extremes; a long press forgets the extremes. Wiring: wiring.svg.
  */
-import { event, every, I2c, metric, onShadow, sendBatch, shadowText, Text } from "tardigrade/firmware";
+import { event, every, I2c, metric, onShadow, sendBatch, shadowText } from "tardigrade/firmware";
 import { Bme280 } from "tardigrade/firmware/drivers/bme280";
 import { Button } from "tardigrade/firmware/drivers/button";
 import { Ssd1306 } from "tardigrade/firmware/drivers/ssd1306";
@@ -17,14 +17,14 @@ const humidity = metric("humidity", "%");
 const pressure = metric("pressure", "hPa");
 const place = shadowText("place", "Weather");
 
-const row = new Text(32);
-let lowest: f64 = NaN;
-let highest: f64 = NaN;
+let lowest = NaN;
+let highest = NaN;
 let showsExtremes = false;
 
-function measured(status: i32): void {
-  if (status == 0) {
-    const celsius = air.celsius;
+async function measure() {
+  // After a fault the sensor's values are NaN, and the driver has sent an error record.
+  if ((await air.measure()) === 0) {
+    const { celsius } = air;
     if (!(celsius >= lowest)) lowest = celsius;
     if (!(celsius <= highest)) highest = celsius;
     temperature.record(celsius);
@@ -35,29 +35,20 @@ function measured(status: i32): void {
   show();
 }
 
-function show(): void {
+function show() {
+  const rows = showsExtremes
+    ? [`${shown(lowest, 1)} °C lowest`, `${shown(highest, 1)} °C highest`, ""]
+    : [`${shown(air.celsius, 1)} °C`, `${shown(air.humidity)} %`, `${shown(air.pascals / 100)} hPa`];
   display.print(0, place.value);
-  if (showsExtremes) {
-    print(2, lowest, 1, " °C lowest");
-    print(4, highest, 1, " °C highest");
-    display.print(6, row.clear());
-  } else {
-    print(2, air.celsius, 1, " °C");
-    print(4, air.humidity, 0, " %");
-    print(6, air.pascals / 100, 0, " hPa");
-  }
+  for (const [index, row] of rows.entries()) display.print(2 + 2 * index, row);
 }
 
-function print(at: i32, value: f64, decimals: i32, unit: string): void {
-  if (isNaN(value)) row.clear().text("--");
-  else row.clear().number(value, decimals);
-  display.print(at, row.text(unit));
+function shown(value: number, decimals = 0) {
+  return Number.isNaN(value) ? "--" : value.toFixed(decimals);
 }
 
-export function setup(): void {
-  every(5000, () => {
-    air.measure(measured);
-  });
+export function setup() {
+  every(5000, measure);
   onShadow(show);
   button.onClick(() => {
     showsExtremes = !showsExtremes;

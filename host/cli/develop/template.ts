@@ -3,41 +3,28 @@
 export const SCRIPTS = { dev: "tardi dev", test: 'tardi test && node --test "test/*.test.mts"' };
 
 const APP = `/** A lamp that a button or the command \`lamp on=1\` switches. */
-import { Args, every, line, metric, Output, onCommand, sendBatch } from "tardigrade/firmware";
+import { every, metric, Output, onCommand, sendBatch } from "tardigrade/firmware";
 import { Button } from "tardigrade/firmware/drivers/button";
 
 const lamp = new Output(25); // the Pico's own LED
 const button = new Button(15);
 const switches = metric("switches", "count");
-let isOn: bool = false;
-let count: u32 = 0;
+let count = 0;
 
-function turn(on: bool): void {
-  isOn = on;
+function turn(on: boolean) {
   count += 1;
   lamp.write(on);
-  line(on ? "lamp on" : "lamp off").info();
+  console.log(on ? "lamp on" : "lamp off");
 }
 
-function toggle(): void {
-  turn(!isOn);
-}
-
-function commanded(args: Args): i32 {
-  turn(args.number("on", 1) != 0);
-  return 0;
-}
-
-function report(): void {
-  switches.record(f64(count));
-  sendBatch();
-}
-
-export function setup(): void {
-  button.onClick(toggle);
-  onCommand("lamp", commanded);
-  every(10_000, report);
-  line("ready; try: lamp on=1").info();
+export function setup() {
+  button.onClick(() => turn(!lamp.value));
+  onCommand("lamp", (args) => turn(args.number("on", 1) !== 0));
+  every(10_000, () => {
+    switches.record(count);
+    sendBatch();
+  });
+  console.log("ready; try: lamp on=1");
 }
 `;
 
@@ -85,7 +72,7 @@ jobs:
 
 const json = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
 
-/** Firmware and tests are two languages to an editor, so each has its folder and tsconfig.json. */
+/** Firmware and tests have different globals, so each has its folder and its tsconfig.json. */
 export function appFiles(name: string): Readonly<Record<string, string>> {
   const compilerOptions = {
     target: "es2024",
@@ -97,10 +84,15 @@ export function appFiles(name: string): Readonly<Record<string, string>> {
   };
   return {
     "app.ts": APP,
-    "app.json": json({ name, version: "0.1.0", capabilities: ["pins", "log", "telemetry", "commands"] }),
+    "app.json": json({
+      name,
+      version: "0.1.0",
+      language: "typescript",
+      capabilities: ["pins", "log", "telemetry", "commands"],
+    }),
     "wiring.yaml": "parts:\n  button: { type: button, pin: 15 }\n",
     "click.test.yaml": SCENARIO,
-    "tsconfig.json": json({ extends: "tardigrade/firmware/tsconfig.json", include: ["**/*.ts"] }),
+    "tsconfig.json": json({ extends: "tardigrade/firmware/typescript/tsconfig.json" }),
     "test/app.test.mts": TEST,
     "test/tsconfig.json": json({ compilerOptions }),
   };
