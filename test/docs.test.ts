@@ -175,7 +175,12 @@ test("firmware examples build", async () => {
       const at = join(folder, `app-${index}`);
       mkdirSync(at);
       writeFileSync(join(at, "app.ts"), source);
-      const manifest = { name: "example", version: "1.0.0", capabilities: Object.keys(CAPABILITIES) };
+      const manifest = {
+        name: "example",
+        version: "1.0.0",
+        language: "typescript",
+        capabilities: Object.keys(CAPABILITIES),
+      };
       writeFileSync(join(at, "app.json"), JSON.stringify(manifest));
       const { warnings } = await buildApp({ path: join(at, "app.ts"), board: "virtual" });
       expect(warnings).toEqual([]);
