@@ -26,8 +26,11 @@ export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
     partsOf(body, declaredTypeOf(world.program.checker, node)),
   );
   if (parts === undefined) return value;
-  const isJson = body.isSet(world.parsesJson) && world.program.originOf(node) === "app";
-  const kinds = parts.reduce((all, part) => all | kindsOf(body, part), isJson ? ALL_KINDS : NULLISH);
+  const isApp = world.program.originOf(node) === "app";
+  const isJson = isApp && body.isSet(world.parsesJson);
+  const declared = parts.reduce((all, part) => all | kindsOf(body, part), isJson ? ALL_KINDS : NULLISH);
+  const kinds =
+    isApp && declared & STRING && body.isSet(world.hasNumbersAsText) ? declared | NUMBER : declared;
   const shapes = world.shapes.where(value.type.shapes, (shape) => {
     if (isJson && (shape === world.shapes.array || shape === dictionaryShape(world))) return true;
     return parts.some((part) => world.memo(part, shape, () => admits(body, part, shape)));

@@ -159,6 +159,10 @@ function sum(body: Body, left: Value, right: Value): Value {
   if (!types.some(mayBeText)) return arithmetic(body, "+", toNumber(body, left), toNumber(body, right));
   if (types.some(({ kinds }) => (kinds & ~STRING) === 0))
     return concatenate(body, [toText(body, left), toText(body, right)]);
+  // Two elements of an array of strings can be undefined, and then their sum is NaN.
+  const { flags } = body.world.program.checker.getTypeAtLocation(body.node);
+  if (flags & ts.TypeFlags.StringLike && types.every(({ kinds }) => kinds & ~STRING))
+    body.set(body.world.hasNumbersAsText);
   return body.library("addValues", left, right);
 }
 

@@ -8,7 +8,7 @@
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type Arguments, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
-import { classShape, findMembers, libraryClass } from "./classes.ts";
+import { classShape, findMembers, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
 import { asAnnotated } from "./conversions.ts";
 import { dispatch, type Plan, split, type Variant, variantsOf } from "./dispatch.ts";
 import { lengthOf, type Sequence } from "./elements.ts";
@@ -16,7 +16,7 @@ import { stop, throwError } from "./exceptions.ts";
 import { BOOLEAN, NULL, NULLISH, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
 import { loadField, storeField } from "./objects.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "./sdk-calls.ts";
-import type { Field, Shape } from "./shapes.ts";
+import { type Field, lineageOf, type Shape } from "./shapes.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -67,7 +67,7 @@ export function readMember(body: Body, object: Value, key: string): Value {
       case "nullish":
         return nullishPlan(body, key, "read");
       case "missing":
-        return isStandardMember(body, variant)
+        return isStandardMember(variant, key)
           ? { key: "unsupported", run: () => unsupported(body, key) }
           : { key: "missing", run: () => UNDEFINED_VALUE };
       case "entry":
@@ -139,7 +139,12 @@ export function callMember(
     return callValue(body, callee, { receiver: held, given: evaluate() }, name);
   }
   const values = evaluate();
-  if (TAKES_THIS.test(key) && "length" in values && values.length > 1 && isStandardMember(body, STRING))
+  if (
+    TAKES_THIS.test(key) &&
+    "length" in values &&
+    values.length > 1 &&
+    receiver.type.shapes & (world.shapes.array.bit | world.shapes.typedBits)
+  )
     return body.refuse(
       `The second argument of ${key} is not supported. Use an arrow function, which keeps \`this\`.`,
     );
@@ -151,7 +156,7 @@ export function callMember(
         : memberOf(body, variant, key + values.length);
     const member = short?.kind === "method" ? short : memberOf(body, variant, key);
     if (member.kind !== "method") {
-      if (isStandardMember(body, variant)) return { key: "unsupported", run: () => unsupported(body, key) };
+      if (isStandardMember(variant, key)) return { key: "unsupported", run: () => unsupported(body, key) };
       return { key: "missing", run: () => throwError(body, "TypeError", `${name} is not a function`) };
     }
     const { declaration } = member;
@@ -220,25 +225,34 @@ export function nullishPlan(body: Body, key: string, verb: "read" | "set"): Plan
   return { key: "nullish", run };
 }
 
-/** Whether the app names a member of JavaScript's library, on a value that may have it in Node. */
-function isStandardMember(body: Body, variant: Variant): boolean {
-  const node = ts.isCallExpression(body.node) ? body.node.expression : body.node;
-  const { declarationOf, originOf } = body.world.program;
-  if (!ts.isPropertyAccessExpression(node) || originOf(node) !== "app") return false;
-  const declaration = declarationOf(node.name);
-  const isOptional = declaration !== undefined && "questionToken" in declaration && declaration.questionToken;
+/** Whether such a value has this member in Node. If the library lacks it, it must not read as undefined. */
+function isStandardMember(variant: Variant, key: string): boolean {
+  if (variant === UNDEFINED || variant === NULL) return false;
+  const isStandard = typeof variant !== "number" && variant.kind !== "sdk" && variant.kind !== "literal";
+  const name =
+    typeof variant === "number"
+      ? PRIMITIVE_CLASSES[variant]
+      : isStandard
+        ? lineageOf(variant).findLast(isOwnOfLibrary)?.name
+        : undefined;
+  return key in (Reflect.get(globalThis, name ?? "Object")?.prototype ?? {});
+}
+
+function isOwnOfLibrary({ name, declaration }: Shape): boolean {
   return (
-    declaration !== undefined &&
-    originOf(declaration) === "standard" &&
-    !isOptional &&
-    variant !== UNDEFINED &&
-    variant !== NULL
+    name in globalThis && (declaration === undefined || declaration.name?.text === `${name}${LIBRARY_SUFFIX}`)
   );
 }
 
 function requireSupported(body: Body, object: Value, key: string): void {
-  const variants = variantsOf(body, object.type).filter((variant) => isStandardMember(body, variant));
-  if (variants.length === 0 || variants.some((variant) => memberOf(body, variant, key).kind !== "missing"))
+  if (body.world.program.originOf(body.node) !== "app") return;
+  const variants = variantsOf(body, object.type).filter((variant) => isStandardMember(variant, key));
+  if (
+    variants.length === 0 ||
+    variantsOf(body, object.type).some(
+      (variant) => !/missing|nullish/.test(memberOf(body, variant, key).kind),
+    )
+  )
     return;
   body.refuse(
     `${key} is not supported. ${ALTERNATIVES[key] ?? "The guide to the firmware language lists what is."}`,

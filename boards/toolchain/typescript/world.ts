@@ -30,6 +30,8 @@ export class World {
   readonly catches: Slot = new Slot();
   /** This becomes true if the program parses JSON, whose values need not be of their declared types. */
   readonly parsesJson: Slot = new Slot();
+  /** This becomes true if a `+` that TypeScript takes for a string can give a number. */
+  readonly hasNumbersAsText: Slot = new Slot();
   /** This becomes true if the program uses promises. */
   readonly hasJobs: Slot = new Slot();
   /** Top-level declarations of the generated code by name, such as imports and static data. */

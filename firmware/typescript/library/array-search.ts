@@ -120,7 +120,7 @@ export class SequenceSearch<T> {
     return result;
   }
 
-  join(this: T[], separator = ","): string {
+  join(this: T[], separator: unknown = ","): string {
     const texts = new Array<string>(this.length);
     for (let index = 0; index < this.length; index++) texts[index] = `${this[index] ?? ""}`;
     return joinTexts(texts, `${separator}`);

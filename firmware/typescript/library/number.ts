@@ -137,12 +137,12 @@ export function isFinite(value: number): boolean {
   return Number.isFinite(+value);
 }
 
-export function parseFloat(given: string): number {
+export function parseFloat(given: unknown): number {
   const text = `${given}`;
   return readDecimal(text, skipSpace(text, 0));
 }
 
-export function parseInt(given: string, radix?: number): number {
+export function parseInt(given: unknown, radix?: number): number {
   const text = `${given}`;
   const start = skipSpace(text, 0);
   let at = afterSign(text, start);

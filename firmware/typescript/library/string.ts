@@ -3,7 +3,7 @@ import { clampedIndex, relativeIndex } from "./indexes.ts";
 import { codeUnitAt, copyString, isStringAt, newString, setCodeUnit, substring, whole } from "./primitives";
 import { changeCase } from "./string-case.ts";
 
-type Replacement = string | ((match: string, index: number, text: string) => string);
+type Replacement = string | number | ((match: string, index: number, text: string) => string);
 
 export class StringObject {
   static call(...values: unknown[]): string {
@@ -48,13 +48,13 @@ export class StringObject {
     return at >= 0 && at < this.length ? codePointOf(this, at) : undefined;
   }
 
-  indexOf(this: string, wanted: string, from?: number): number {
+  indexOf(this: string, wanted: unknown, from?: number): number {
     const piece = `${wanted}`;
     for (let index = clampedIndex(from, this.length, 0); index <= this.length; index++)
       if (isStringAt(this, index, piece)) return index;
     return -1;
   }
-  lastIndexOf(this: string, wanted: string, from?: number): number {
+  lastIndexOf(this: string, wanted: unknown, from?: number): number {
     const piece = `${wanted}`;
     for (
       let index = Number.isNaN(from) ? this.length : clampedIndex(from, this.length, this.length);
@@ -64,13 +64,13 @@ export class StringObject {
       if (isStringAt(this, index, piece)) return index;
     return -1;
   }
-  includes(this: string, wanted: string, from?: number): boolean {
-    return this.indexOf(wanted, from) >= 0;
+  includes(this: string, wanted: unknown, from?: number): boolean {
+    return this.indexOf(`${wanted}`, from) >= 0;
   }
-  startsWith(this: string, wanted: string, from?: number): boolean {
+  startsWith(this: string, wanted: unknown, from?: number): boolean {
     return isStringAt(this, clampedIndex(from, this.length, 0), `${wanted}`);
   }
-  endsWith(this: string, wanted: string, end?: number): boolean {
+  endsWith(this: string, wanted: unknown, end?: number): boolean {
     const piece = `${wanted}`;
     const at = clampedIndex(end, this.length, this.length) - piece.length;
     return at >= 0 && isStringAt(this, at, piece);
@@ -101,7 +101,8 @@ export class StringObject {
   trimEnd(this: string): string {
     return substring(this, 0, trimmedEnd(this));
   }
-  split(this: string, separator?: string, limit?: number): string[] {
+  split(this: string, given?: unknown, limit?: number): string[] {
+    const separator = given === undefined ? undefined : `${given}`;
     const parts: string[] = [];
     if (separator === undefined) parts.push(this);
     else if (separator === "") for (let index = 0; index < this.length; index++) parts.push(this[index]);
@@ -116,7 +117,7 @@ export class StringObject {
     return limit === undefined ? parts : parts.slice(0, limit >>> 0);
   }
 
-  concat(this: string, ...others: string[]): string {
+  concat(this: string, ...others: unknown[]): string {
     return (
       this +
       joinTexts(
@@ -129,11 +130,11 @@ export class StringObject {
     if (count <= -1 || count === Infinity) throw new RangeError(`Invalid count value: ${count}`);
     return cycle(this, Math.min(this.length * whole(count), 0x100_0000));
   }
-  padStart(this: string, length: number, padding = " "): string {
-    return cycle(padding, whole(length) - this.length) + this;
+  padStart(this: string, length: number, padding: unknown = " "): string {
+    return cycle(`${padding}`, whole(length) - this.length) + this;
   }
-  padEnd(this: string, length: number, padding = " "): string {
-    return this + cycle(padding, whole(length) - this.length);
+  padEnd(this: string, length: number, padding: unknown = " "): string {
+    return this + cycle(`${padding}`, whole(length) - this.length);
   }
   toUpperCase(this: string): string {
     return changeCase(this, true);
@@ -141,10 +142,10 @@ export class StringObject {
   toLowerCase(this: string): string {
     return changeCase(this, false);
   }
-  replace(this: string, wanted: string, replacement: Replacement): string {
+  replace(this: string, wanted: unknown, replacement: Replacement): string {
     return replaced(this, `${wanted}`, replacement, false);
   }
-  replaceAll(this: string, wanted: string, replacement: Replacement): string {
+  replaceAll(this: string, wanted: unknown, replacement: Replacement): string {
     return replaced(this, `${wanted}`, replacement, true);
   }
 }

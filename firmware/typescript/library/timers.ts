@@ -1,7 +1,7 @@
 /**
  * `setTimeout`, `setInterval` and `sleep`. All their timers wait in one list and share one timer of the SDK.
  */
-import { after, cancel, now } from "tardigrade/firmware";
+import { after, cancel, exactNow, now } from "tardigrade/firmware";
 import { stop } from "./primitives";
 import { newPromise, type PromiseObject, resolvePromise, runJobs } from "./promise.ts";
 
@@ -11,6 +11,8 @@ const DELAY_MS_MAX = 2 ** 31 - 1;
 class Timer {
   next: Timer | undefined = undefined;
   dueUs = 0;
+  /** For `sleep`, the actual time before which it must not end. */
+  readyUs = 0;
 
   constructor(
     readonly id: number,
@@ -25,15 +27,18 @@ let lastId = 0;
 let alarm = 0;
 
 export function setTimeout(callback: () => void, ms?: number): number {
-  return start(callback, delayOf(ms), 0);
+  return start(callback, delayOf(ms), 0).id;
 }
 export function setInterval(callback: () => void, ms?: number): number {
-  return start(callback, delayOf(ms), delayOf(ms));
+  return start(callback, delayOf(ms), delayOf(ms)).id;
 }
 export function sleep(ms: number): PromiseObject {
   const promise = newPromise();
   if (ms > DELAY_MS_MAX) stop("sleep() can wait for at most 2,147,483,647 ms");
-  start(promise, delayOf(ms), 0);
+  // A driver counts on the whole time after its last transfer, but timers count from the start of the
+  // callback.
+  const wholeMs = delayOf(Math.ceil(ms));
+  start(promise, wholeMs, 0).readyUs = exactNow() + wholeMs * 1000;
   return promise;
 }
 
@@ -53,11 +58,12 @@ function delayOf(ms: number | undefined): number {
   return ms !== undefined && ms >= 1 && ms <= DELAY_MS_MAX ? ms | 0 : 1;
 }
 
-function start(callback: Timer["callback"], ms: number, periodMs: number): number {
+function start(callback: Timer["callback"], ms: number, periodMs: number): Timer {
   lastId = (lastId % DELAY_MS_MAX) + 1;
-  insert(new Timer(lastId, callback, periodMs), ms);
+  const timer = new Timer(lastId, callback, periodMs);
+  insert(timer, ms);
   arm();
-  return lastId;
+  return timer;
 }
 
 function insert(timer: Timer, ms: number): void {
@@ -80,7 +86,8 @@ function ring(): void {
   for (let timer = first; timer !== undefined && timer.dueUs <= now(); timer = first) {
     first = timer.next;
     if (timer.periodMs > 0) insert(timer, timer.periodMs);
-    const { callback } = timer;
+    const { callback, readyUs } = timer;
+    while (readyUs > 0 && exactNow() < readyUs);
     if (typeof callback === "function") callback();
     else resolvePromise(callback, undefined);
     runJobs();

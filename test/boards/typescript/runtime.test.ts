@@ -77,6 +77,23 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
     ]);
   });
 
+  test("sleep lasts its whole time after slow work in the same callback", SLOW, async () => {
+    const path = write([
+      'import { every, exactNow, sleep, waitMicroseconds } from "tardigrade/firmware";',
+      "export function setup() {",
+      "  every(1000, async () => {",
+      "    waitMicroseconds(4000);",
+      "    const before = exactNow();",
+      "    await sleep(9);",
+      "    console.log(Math.floor((exactNow() - before) / 1000));",
+      "  });",
+      "}",
+    ]);
+    const { gateway, clock } = await (await buildFirmware(path, { board })).start();
+    await clock.advance("1s");
+    expect(gateway.logs()).toEqual(["9"]);
+  });
+
   test("garbage is collected for ever, and a leak warns and then names its line", SLOW, async () => {
     const { gateway, clock } = await (await buildFirmware(HEAP, { board })).start({ allowTraps: true });
     // Without a collector, 1,000 turns would need 25 times the heap.

@@ -82,12 +82,15 @@ const NUMBERS = [
   .map(String);
 const STRINGS = ['""', '"a"', '"ab,c"', '" 12 "', '"-0.5"', '"1e3"', '"Grüße"', '"😀"', '"0x1f"', '"7"'];
 
-/** Each pattern gives a value of its type. A type's name in angle brackets stands for an expression of it. */
+/**
+ * Each pattern gives a value of its type. A type's name in angle brackets stands for an expression of it. The
+ * `+` after `<<` keeps TypeScript from reading `<< ({` as the start of a type.
+ */
 const PATTERNS: Readonly<Record<Type, readonly string[]>> = {
   number: [
     ..."+ + - - * * / % % & | ^ << >> >>>"
       .split(" ")
-      .flatMap((operator) => Array(3).fill(`(<number> ${operator} <number>)`)),
+      .flatMap((operator) => Array(3).fill(`(<number> ${operator} ${operator === "<<" ? "+" : ""}<number>)`)),
     ..."floor floor ceil round trunc abs sign clz32 fround sqrt"
       .split(" ")
       .map((name) => `Math.${name}(<number>)`),
