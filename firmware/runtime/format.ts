@@ -16,8 +16,6 @@ import { toInt32 } from "./numbers";
 import { newString, referenceText, setCodeUnit, signedText } from "./strings";
 import { isNumber, sizeOf } from "./values";
 
-/** `toFixed(100)` of a number below 1e21 has the most digits. */
-const digits = memory.data(124);
 let count = 0;
 /** The number is 0.digits × 10^point. */
 let point = 0;
@@ -76,7 +74,7 @@ function findShortest(value: f64): void {
   const tie = i32((bits & 1) == 0);
   while (true) {
     const digit = nextDigit();
-    store<u8>(digits + count++, digit);
+    store<u8>(digits() + count++, digit);
     const fitsBelow = compareRestBelow(quartersBelow) < tie;
     const fitsAbove = compareRestAbove(2) < tie;
     if (fitsAbove && (!fitsBelow || compareRestWithHalf() + (digit & 1) > 0)) roundUp();
@@ -87,21 +85,28 @@ function findShortest(value: f64): void {
 function roundTo(value: f64, wanted: i32): void {
   if (value == 0 || wanted < 0) return;
   dropMargin();
-  while (count < wanted) store<u8>(digits + count++, nextDigit());
+  while (count < wanted) store<u8>(digits() + count++, nextDigit());
   if (compareRestWithHalf() >= 0) roundUp();
 }
 
 function roundUp(): void {
   while (count > 0 && digitAt(count - 1) == 9) count -= 1;
   if (count == 0) {
-    store<u8>(digits + count++, 0);
+    store<u8>(digits() + count++, 0);
     point += 1;
   }
-  store<u8>(digits + count - 1, digitAt(count - 1) + 1);
+  store<u8>(digits() + count - 1, digitAt(count - 1) + 1);
+}
+
+/**
+ * `toFixed(100)` of a number below 1e21 has the most digits. Only an app that calls this has their memory.
+ */
+function digits(): usize {
+  return memory.data(124);
 }
 
 function digitAt(index: i32): i32 {
-  return index >= 0 && index < count ? load<u8>(digits + index) : 0;
+  return index >= 0 && index < count ? load<u8>(digits() + index) : 0;
 }
 
 function positional(value: f64, decimals: i32): u32 {

@@ -7,11 +7,15 @@
  * What exists when setup() returns is permanent and never moves, so the SDK may keep pointers to it.
  * collector.ts frees and moves the rest.
  */
+import { announce } from "../sdk/announce";
 import { fail, failOutOfMemory } from "./failure";
 import { HEADER_BYTES, sizeOf } from "./values";
 
 /** A chip keeps the app's globals in the last of its 64 KB. Addresses must also fit into a header's link. */
 const MEMORY_END: u32 = 64_512;
+const PAGE_BYTES: u32 = 65_536;
+/** As in boards/toolchain/rehearsal/form.ts. */
+const HEAP_GROWS: u32 = 0;
 
 export let top: u32 = 0;
 /** This is 0 until setup() has returned. */
@@ -21,7 +25,7 @@ export function bottom(): u32 {
   return (u32(__heap_base) + 7) & ~7;
 }
 export function limit(): u32 {
-  return HEAP_BYTES == 0 ? MEMORY_END : min(bottom() + HEAP_BYTES, MEMORY_END);
+  return min(bottom() + HEAP_BYTES, MEMORY_END);
 }
 export function roundedSize(bytes: u32): u32 {
   return (bytes + 7) & ~7;
@@ -54,7 +58,10 @@ export function extend(object: u32, bytes: u32): bool {
 
 function claim(object: u32, bytes: u32): void {
   const end = object + roundedSize(bytes);
-  if (bytes > MEMORY_END || end > limit()) failOutOfMemory(end - top, limit() - top);
+  // Without a heap, only setup() allocates, and the build has run it and has reported what does not fit.
+  if (HEAP_BYTES == 0) announce(HEAP_GROWS, end);
+  else if (end > limit()) failOutOfMemory(end - top, limit() - top);
+  if (end > PAGE_BYTES) unreachable();
   for (let at = top; at < end; at += 4) store<u32>(at, 0);
   top = end;
 }

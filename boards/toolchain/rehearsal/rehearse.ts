@@ -124,7 +124,7 @@ function setupFailure({ failure, heapEnds }: Run, place: string): TardigradeErro
   if (stopped?.message.startsWith("out of memory"))
     return failed(
       "BUILD_SIZE",
-      `${stopped.place}: top level or setup() runs ${stopped.message}. Use smaller arrays or typed arrays such as Uint8Array. If the app has a heap, raise heapBytes in app.json.`,
+      `${stopped.place}: top level or setup() runs ${stopped.message}. Use smaller arrays or typed arrays such as Uint8Array, or raise heapBytes in app.json.`,
     );
   if (stopped !== undefined)
     return failed("BUILD_FAILED", `${stopped.place}: top level or setup() stops: ${stopped.message}`, error);

@@ -111,6 +111,8 @@ function hostOf(read: ProgramOptions["read"]): ts.CompilerHost {
     ...ts.createCompilerHost(OPTIONS),
     jsDocParsingMode: ts.JSDocParsingMode.ParseForTypeInfo,
     fileExists: (path) => read(path) !== null,
+    // Every candidate for an import goes through `read`, so that a file which appears later is noticed.
+    directoryExists: () => true,
     readFile: (path) => read(path) ?? undefined,
     getSourceFile: (path, version) => {
       const known = parsed.get(path);

@@ -75,7 +75,7 @@ test("problems of the top level and of setup() name their line", SLOW, async () 
   ).toMatch(/app\.ts:3: .*pin 4/);
   expect(
     await refusal(["", "const frame = new Uint8Array(70_000);", "export function setup() { frame[0] = 1; }"]),
-  ).toMatch(/app\.ts:2: .*out of memory: needs 70008 bytes, has 6\d{4}/);
+  ).toMatch(/app\.ts:2: .*needs 7\d,\d{3} bytes of memory, and may have 65,536/);
   expect(
     await refusal([sdk, "export function setup() {", "  every(10, () => every(5, () => {}));", "}"]),
   ).toMatch(/app\.ts:3:.* Make it once/);
