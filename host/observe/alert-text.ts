@@ -49,12 +49,13 @@ export function factsOf(alert: AlertView): readonly (readonly [string, string])[
 }
 
 /** In the box's own zone, and says which. */
-export function localTime(timeMs: number): string {
+export function localTime(timeMs: number, { withSeconds = false } = {}): string {
   const offset = -new Date(timeMs).getTimezoneOffset();
   const clock = (ms: number): string => new Date(ms).toISOString().slice(0, 16).replace("T", " ");
   const zone =
     offset === 0 ? "UTC" : `${offset > 0 ? "+" : "-"}${clock(Math.abs(offset) * 60_000).slice(11)}`;
-  return `${clock(timeMs + offset * 60_000)} ${zone}`;
+  const seconds = withSeconds ? new Date(timeMs).toISOString().slice(16, 19) : "";
+  return `${clock(timeMs + offset * 60_000)}${seconds} ${zone}`;
 }
 
 /** Labels and comments are people's text: no line of their own, no escape for a terminal. */

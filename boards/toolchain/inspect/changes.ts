@@ -4,6 +4,12 @@ import type { Inspection } from "./inspect.ts";
 /** What moves things comes first, since lists are cut short. */
 const VERBS = ["drives", "limits", "uses", "claims", "watches", "reads", "stores", "sends"];
 
+/** These callbacks have names that do not say when they run. */
+const OCCASIONS: Readonly<Record<string, string>> = {
+  edges: "runs when an input pin changes",
+  "after() and drivers": "runs on one-shot timers, such as those of drivers",
+};
+
 export function changesBetween(before: Inspection, after: Inspection): string[] {
   const [old, fresh] = [factsOf(before), factsOf(after)];
   // What a new pin or sensor is connected to would only repeat that it is new.
@@ -25,7 +31,9 @@ export function changesBetween(before: Inspection, after: Inspection): string[] 
 function factsOf({ entries }: Inspection): Set<string> {
   return new Set([
     ...entries.flatMap(({ touches }) => touches.map(({ verb, what }) => `${verb} ${what}`)),
-    ...entries.map(({ name }) => (name.startsWith("every") ? `runs ${name}` : `runs on "${name}"`)),
+    ...entries.map(
+      ({ name }) => OCCASIONS[name] ?? (name.startsWith("every") ? `runs ${name}` : `runs on "${name}"`),
+    ),
   ]);
 }
 

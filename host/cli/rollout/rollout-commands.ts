@@ -130,7 +130,9 @@ function printRollout(rollout: RolloutView, { json }: FleetOptions): void {
 }
 
 function stateText({ state, sinceMs, watchMs }: RolloutView): string {
-  return state === "watching" ? `watching until ${localTime(sinceMs + watchMs)}` : state;
+  return state === "watching"
+    ? `watching until ${localTime(sinceMs + watchMs, { withSeconds: true })}`
+    : state;
 }
 
 function countsText(counts: RolloutView["waves"][number], state: RolloutView["state"]): string {
