@@ -44,10 +44,12 @@ export function adoptArray(array: u32, id: u32): u32 {
   return array;
 }
 
-/** Checks a buffer that the SDK keeps. It must be one that the collector never moves. */
+/** Checks a buffer or string that the SDK keeps. It must be one that the collector never moves. */
 export function keptBySdk(reference: u32): u32 {
   if (permanentEnd != 0 && reference > permanentEnd)
-    fail(changetype<u32>("A buffer that the SDK keeps must be created at the top level or in setup()"));
+    fail(
+      changetype<u32>("The SDK keeps this argument, so it must be created at the top level or in setup()"),
+    );
   return reference;
 }
 

@@ -23,16 +23,18 @@ import {
 
 const END_OF_LIST: u32 = 0xffff;
 const END_OF_CHAIN: u32 = 1;
-/** A collection is due when this share of the free memory has been allocated since the last one. */
+/** A collection is due when a sixteenth of the memory that setup() has left is in use. */
 const DUE_SHIFT: u32 = 4;
 
 let waiting: u32 = END_OF_CHAIN;
 let isMoving: bool = false;
 let collectedTop: u32 = 0;
 
+/**
+ * Even a callback that allocates nothing can have let go of something, so this looks at all that is in use.
+ */
 export function isCollectionDue(): bool {
-  const since = max(collectedTop, permanentEnd);
-  return top - since > (limit() - since) >> DUE_SHIFT;
+  return top - permanentEnd > (limit() - permanentEnd) >> DUE_SHIFT;
 }
 
 /** Marks an object in the first phase, and returns its new address in the second. */

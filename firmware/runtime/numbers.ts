@@ -97,12 +97,9 @@ export function power(base: f64, exponent: f64): f64 {
   return abs(base) == 1 && !isFinite(exponent) ? NaN : base ** exponent;
 }
 
-/**
- * Reads a float of 4 or 8 bytes from its bits. A NaN loses its payload, which could look like a reference.
- */
+/** Reads a float of 4 or 8 bytes from its bits. */
 export function floatFromBits(high: u32, low: u32, bytes: u32): f64 {
-  const value = bytes == 4 ? f64(reinterpret<f32>(low)) : reinterpret<f64>((u64(high) << 32) | low);
-  return isNaN(value) ? NaN : value;
+  return bytes == 4 ? f64(reinterpret<f32>(low)) : reinterpret<f64>((u64(high) << 32) | low);
 }
 /** Returns the upper or lower 32 bits of a float of 4 or 8 bytes. */
 export function bitsOfFloat(value: f64, bytes: u32, isHigh: bool): u32 {

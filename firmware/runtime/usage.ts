@@ -15,6 +15,10 @@ export function heapPeakBytes(): u32 {
   return heap_peak;
 }
 
+export function heapFreeBytes(): u32 {
+  return limit() - top;
+}
+
 export function heapSizeBytes(): u32 {
   return HEAP_BYTES == 0 ? heapPeakBytes() : limit() - bottom();
 }

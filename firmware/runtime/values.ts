@@ -43,6 +43,12 @@ export function boxNumber(value: f64): u64 {
 export function boxReference(reference: u32): u64 {
   return (u64(0xffff_ffff) << 32) | u64(reference);
 }
+/**
+ * A NaN from memory or from the SDK can have any bits, including those of a reference. This replaces them.
+ */
+export function withPlainNaN(value: f64): f64 {
+  return reinterpret<u64>(value) << 1 > u64(0xffe0_0000_0000_0000) ? NaN : value;
+}
 export function isNumber(box: u64): bool {
   return u32(box >> 32) != 0xffff_ffff;
 }

@@ -2,8 +2,15 @@
 import ts from "typescript";
 import { type Body, GENERATED } from "./body.ts";
 import { type Arguments, argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
-import { baseClassOf, construct, findMembers, initializeFields, instantiate } from "./classes.ts";
-import { consoleLine } from "./console.ts";
+import {
+  baseClassOf,
+  construct,
+  findMembers,
+  initializeFields,
+  instantiate,
+  storeParameters,
+} from "./classes.ts";
+import { consoleLevelOf, lowerConsoleCall } from "./console.ts";
 import { toNumber, toSized } from "./conversions.ts";
 import { asDeclared } from "./declared-types.ts";
 import { split } from "./dispatch.ts";
@@ -52,8 +59,6 @@ export function lowerNew(body: Body, node: ts.NewExpression): Value {
   if (table !== undefined) return table;
   const given = lowerArguments(body, node.arguments ?? []);
   if (target?.kind === "typed array") {
-    if (/ArrayBuffer/.test(typeNameOf(body, node.arguments?.[0]).replace(/<.*/, "")))
-      return body.refuse("Two typed arrays cannot share a buffer. Read its bytes through a DataView.");
     const create = (length: Value): Value => newTypedArray(body, target.shape, length);
     const copy = (source: Value): Value => body.method(create(numberValue(0)), "from", source);
     return split(
@@ -200,8 +205,8 @@ function lowerCall(body: Body, node: ts.CallExpression, rest: Rest): Value {
   const target = named(body, callee);
   if (target !== undefined && target.kind !== "variable" && target.kind !== "accessor") {
     if (target.kind === "unsupported") return body.refuse(target.message);
-    if (callee.getText().startsWith("console."))
-      return finish(() => callNamed(body, target, [consoleLine(body, node)]));
+    const level = target.kind === "function" ? consoleLevelOf(body, target.declaration) : undefined;
+    if (level !== undefined) return finish(() => lowerConsoleCall(body, node, level));
     return finish(() => typedTable(body, target, node.arguments) ?? callNamed(body, target, evaluate()));
   }
   const name = callee.getText();
@@ -299,10 +304,6 @@ function callSuper(body: Body, node: ts.CallExpression, given: Arguments): Value
   const receiver = readThis(body, node);
   construct(body, baseClassOf(body.world, owner) as ts.ClassDeclaration, receiver, given);
   initializeFields(body, owner, receiver);
+  storeParameters(body, owner, receiver);
   return receiver;
-}
-
-function typeNameOf(body: Body, node: ts.Node | undefined): string {
-  const { checker } = body.world.program;
-  return node === undefined ? "" : checker.typeToString(checker.getTypeAtLocation(node));
 }

@@ -23,8 +23,11 @@ import {
 import { capturedPart, variableOf } from "./variables.ts";
 import type { World } from "./world.ts";
 
-/** The arguments of a call. If one of them is spread, they are all in an array. */
-export type Arguments = readonly Value[] | { readonly packed: Value };
+/**
+ * The arguments of a call. If one of them is spread, they are all in an array. `isLong` says that there is
+ * not exactly one.
+ */
+export type Arguments = readonly Value[] | { readonly packed: Value; readonly isLong?: boolean };
 
 export interface Call {
   readonly given: Arguments;

@@ -58,6 +58,12 @@ export function classShape(world: World, declaration: ts.ClassDeclaration): Shap
       declaration,
       base: baseClass && classShape(world, baseClass),
     });
+    for (const member of declaration.members.filter(isFunctionNode))
+      if (member.name && !isStatic(member) && shape.fields.has(keyOf(member.name) as string))
+        throw new Refusal(
+          member,
+          "This would hide a field of the base class. Assign to that field in the constructor instead.",
+        );
     for (const node of fieldsOf(declaration)) {
       const key = keyOf(node.name) as string;
       const isHidden = isLibrary || ts.isPrivateIdentifier(node.name);
@@ -103,6 +109,13 @@ export function instantiate(body: Body, declaration: ts.ClassDeclaration, given:
   const shape = classShape(body.world, declaration);
   const object = allocateObject(body, shape);
   const { assigned } = earlyAssignments(body.world, shape);
+  const hidden = [...shape.fields.keys()].find(
+    (key) => !assigned.has(key) && findMembers(body.world, declaration, key).length > 0,
+  );
+  if (hidden !== undefined)
+    body.refuse(
+      `The field ${hidden} replaces a method, and construction may use it before it is set. Override it with a method.`,
+    );
   for (const [key, field] of shape.fields)
     if (!assigned.has(key)) storeField(body, object, field, UNDEFINED_VALUE);
   construct(body, declaration, object, given);
@@ -126,12 +139,16 @@ export function construct(
   initializeFields(body, declaration, receiver);
 }
 
-/** Runs the initializers of the fields, and inside the constructor sets those that are its parameters. */
+/** Runs the initializers of the fields. */
 export function initializeFields(body: Body, declaration: ts.ClassDeclaration, receiver: Value): void {
-  const fields = fieldsOf(declaration);
-  if (fields.some(ts.isPropertyDeclaration)) callDeclared(body, declaration, { receiver, given: [] });
+  if (fieldsOf(declaration).some(ts.isPropertyDeclaration))
+    callDeclared(body, declaration, { receiver, given: [] });
+}
+
+/** Sets the fields that are parameters of the constructor, which must be the current function. */
+export function storeParameters(body: Body, declaration: ts.ClassDeclaration, receiver: Value): void {
   const shape = classShape(body.world, declaration);
-  for (const parameter of fields.filter(ts.isParameter))
+  for (const parameter of fieldsOf(declaration).filter(ts.isParameter))
     storeField(body, receiver, fieldFor(shape, parameter), readVariable(body, parameter));
 }
 
@@ -190,6 +207,8 @@ function earlyAssignments(world: World, shape: Shape): { readonly assigned: Read
       const fields = fieldsOf(declaration as ts.ClassDeclaration);
       for (const node of fields.filter(ts.isPropertyDeclaration))
         if (node.initializer) note(id, node.name, node);
+      for (const { initializer } of constructorOf(declaration as ts.ClassDeclaration)?.parameters ?? [])
+        hasEscaped ||= initializer !== undefined && mayExposeThis(initializer, assigned);
       for (const node of fields.filter(ts.isParameter)) note(id, node.name, undefined);
       for (const statement of constructorOf(declaration as ts.ClassDeclaration)?.body?.statements ?? []) {
         const target = assignedFieldOf(statement);

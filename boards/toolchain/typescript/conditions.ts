@@ -2,14 +2,14 @@
 import ts from "typescript";
 import { type Body, type Condition, joinFacts, negated } from "./body.ts";
 import { classShape } from "./classes.ts";
-import { looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
+import { conditionValue, looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { dispatch, isOf, type Variant } from "./dispatch.ts";
 import { stop } from "./exceptions.ts";
 import { byName } from "./indexing.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
 import { hasFixedKeys } from "./literals.ts";
-import { dictionaryShape } from "./members.ts";
+import { dictionaryShape, isStandardMember, readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { sdkShape } from "./sdk-values.ts";
 import { lineageOf } from "./shapes.ts";
@@ -142,11 +142,16 @@ function hasProperty(body: Body, object: Value, key: Value): Value {
     key: variant,
     run: (one) => {
       if (variant === dictionaryShape(world)) return body.library("hasEntry", one, toText(body, key));
+      const isError = typeof variant !== "number" && lineageOf(variant).at(-1)?.name === "Error";
+      if (isError && key.text === "stack") return booleanValue(true);
+      if (isError && key.text === "cause")
+        return conditionValue(body, negated(isOf(body, readMember(body, one, "cause"), UNDEFINED)));
       const isOwn =
-        typeof variant !== "number" &&
-        (hasFixedKeys(body, variant) || lineageOf(variant).at(-1)?.name === "Error");
-      if (!isOwn)
-        return stop(body, "`in` is supported only for object literals, your own classes and errors");
+        typeof variant !== "number" && (hasFixedKeys(body, variant) || (isError && key.text !== undefined));
+      const isName = key.text !== undefined && !/^\d/.test(key.text);
+      if (!isOwn && isName && typeof variant !== "number" && variant.kind === "builtin")
+        return booleanValue(key.text === "length" || isStandardMember(variant, key.text as string));
+      if (!isOwn) return stop(body, "`in` is not supported for this kind of value");
       return byName(
         body,
         variant,

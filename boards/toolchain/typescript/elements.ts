@@ -119,7 +119,7 @@ export function readElement(
       if (name === "u64")
         return guarded(() => body.allocate(ofShapes(body.world.shapes.bigint.bit), `$.newBigint(${load})`));
       const range = INTEGER_RANGES[name];
-      if (range === undefined) return guarded(() => body.compute(ANY_NUMBER, `f64(${load})`));
+      if (range === undefined) return guarded(() => body.compute(ANY_NUMBER, `$.withPlainNaN(${load})`));
       const integer = body.compute(ofRange(...range), isSure ? `i32(${load})` : `${test} ? i32(${load}) : 0`);
       if (isSure) return integer;
       // Bit operations read undefined as 0, so they need only the integer.

@@ -1,7 +1,7 @@
 /** Lowers a whole function: its parameters, its body and, for an async function, its promise. */
 import ts from "typescript";
 import type { Body } from "./body.ts";
-import { baseClassOf, initializeFields, lowerInitializers } from "./classes.ts";
+import { baseClassOf, initializeFields, lowerInitializers, storeParameters } from "./classes.ts";
 import { resultType } from "./exceptions.ts";
 import { emitReturn, guarded, lowerReturn } from "./exits.ts";
 import { type Representation, representationOf } from "./inferred.ts";
@@ -48,18 +48,17 @@ function lowerInside(body: Body, given: readonly Value[]): void {
   else if (ts.isClassDeclaration(node)) lowerInitializers(body, node);
   else {
     const parameters = parametersOf(node);
+    // In a class without a base, the fields are set before the defaults of the parameters are evaluated.
+    const owner = ts.isConstructorDeclaration(node) ? (node.parent as ts.ClassDeclaration) : undefined;
+    const root = owner && baseClassOf(body.world, owner) === undefined ? owner : undefined;
+    if (root !== undefined) initializeFields(body, root, readVariable(body, node));
     enterScope(
       body,
       parameters.flatMap(({ name }) => bindingsOf(name)),
     );
     for (const [index, { name, initializer }] of parameters.entries())
       body.at(name, () => bind(body, name, withFallback(body, given[index] as Value, initializer)));
-    if (
-      ts.isConstructorDeclaration(node) &&
-      ts.isClassDeclaration(node.parent) &&
-      !baseClassOf(body.world, node.parent)
-    )
-      initializeFields(body, node.parent, readVariable(body, node));
+    if (root !== undefined) storeParameters(body, root, readVariable(body, node));
     const code = (node as FunctionNode).body as ts.ConciseBody;
     if (ts.isBlock(code)) lowerScope(body, code.statements);
     else body.at(code, () => lowerReturn(body, body.expression(code)));

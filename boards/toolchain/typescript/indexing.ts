@@ -4,7 +4,9 @@ import { strictEquality } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
 import { dispatch, type Plan, type Variant } from "./dispatch.ts";
 import { readElement, writeElement } from "./elements.ts";
+import { stop } from "./exceptions.ts";
 import { constantOf, NULL, UNDEFINED } from "./inferred.ts";
+import { hasFixedKeys } from "./literals.ts";
 import {
   dictionaryShape,
   nullishPlan,
@@ -81,8 +83,12 @@ export function byName(
   found: (name: string) => Value,
   missing: () => Value,
 ): Value {
+  const isOpaque =
+    typeof variant === "number" ||
+    !(hasFixedKeys(body, variant) || lineageOf(variant).at(-1)?.name === "Error");
+  if (isOpaque) return stop(body, "A computed key is not supported for this kind of value");
   const text = body.hold(toText(body, key));
-  const names = typeof variant === "number" ? [] : namesOf(body.world, variant);
+  const names = namesOf(body.world, variant);
   const from = (index: number): Value => {
     const name = names[index];
     if (name === undefined) return missing();

@@ -7,7 +7,7 @@ import { newArray, storeInArray } from "./elements.ts";
 import { ofShapes } from "./inferred.ts";
 import { readMember } from "./members.ts";
 import { addField, allocateObject, storeField } from "./objects.ts";
-import type { Field, Shape } from "./shapes.ts";
+import { type Field, lineageOf, type Shape } from "./shapes.ts";
 import { Slot } from "./slot.ts";
 import { type FunctionNode, keyOf } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
@@ -75,9 +75,12 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
 }
 
 /** Whether the enumerable properties of a shape's objects are exactly its visible fields. */
-export function hasFixedKeys(body: Body, { kind, declaration }: Shape): boolean {
+export function hasFixedKeys(body: Body, shape: Shape): boolean {
   return (
-    kind === "literal" || (kind === "class" && body.world.program.originOf(declaration as ts.Node) === "app")
+    shape.kind === "literal" ||
+    lineageOf(shape).every(
+      ({ declaration }) => declaration && body.world.program.originOf(declaration) === "app",
+    )
   );
 }
 

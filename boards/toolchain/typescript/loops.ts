@@ -51,7 +51,7 @@ function lowerForOf(body: Body, node: ts.ForOfStatement | ts.ForInStatement): vo
   const given = body.expression(node.expression);
   const source = sourceOf(
     body,
-    ts.isForInStatement(node) ? body.library("keysOf", given) : given,
+    ts.isForInStatement(node) ? body.library("KeyIterator", given) : given,
     node.expression,
   );
   const { initializer } = node;

@@ -7,7 +7,7 @@
  */
 import ts from "typescript";
 import type { Body } from "./body.ts";
-import { type Arguments, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
+import { type Arguments, argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
 import { classShape, findMembers, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
 import { asAnnotated } from "./conversions.ts";
 import { dispatch, type Plan, split, type Variant, variantsOf } from "./dispatch.ts";
@@ -17,6 +17,7 @@ import { BOOLEAN, NULL, NULLISH, NUMBER, STRING, UNDEFINED } from "./inferred.ts
 import { loadField, storeField } from "./objects.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "./sdk-calls.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
+import { isBufferOfDataView } from "./syntax.ts";
 import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -61,6 +62,7 @@ export function memberOf(body: Body, variant: Variant, key: string): Member {
 export function readMember(body: Body, object: Value, key: string): Value {
   const { world } = body;
   requireSupported(body, object, key);
+  if (key === "buffer") requireDataView(body, object);
   return dispatch(body, object, (variant): Plan => {
     const member = memberOf(body, variant, key);
     switch (member.kind) {
@@ -134,11 +136,36 @@ export function callMember(
   );
   const kinds = variantsOf(body, receiver.type).map((variant) => memberOf(body, variant, key).kind);
   if (kinds.some((kind) => kind !== "method" && kind !== "missing")) {
-    const held = body.hold(receiver);
-    const callee = readMember(body, held, key);
-    return callValue(body, callee, { receiver: held, given: evaluate() }, name);
+    const shapes = world.shapes.where(receiver.type.shapes, ({ kind }) => kind === "sdk");
+    const callField = (one: Value): Value =>
+      callValue(body, readMember(body, one, key), { receiver: one, given: evaluate() }, name);
+    // A method of the SDK cannot be read as a value.
+    if (shapes === 0n || !kinds.includes("method")) return callField(body.hold(receiver));
+    return split(
+      body,
+      receiver,
+      { kinds: 0, shapes },
+      (one) => callMember(body, one, key, evaluate, name),
+      callField,
+    );
   }
   const values = evaluate();
+  const hasShortVersion = memberOf(body, world.shapes.array, `${key}1`).kind === "method" && key !== "push";
+  if (
+    "packed" in values &&
+    hasShortVersion &&
+    receiver.type.shapes & (world.shapes.array.bit | world.shapes.typedBits) &&
+    !values.isLong
+  ) {
+    const held = body.hold(receiver);
+    const call = (list: Arguments): Value => callMember(body, held, key, () => list, name);
+    const count = lengthOf(body, world.shapes.array, values.packed);
+    return body.select(
+      body.test(`(${count.code} == 1)`),
+      () => call([argumentAt(body, values, 0)]),
+      () => call({ ...values, isLong: true }),
+    );
+  }
   if (
     TAKES_THIS.test(key) &&
     "length" in values &&
@@ -226,7 +253,7 @@ export function nullishPlan(body: Body, key: string, verb: "read" | "set"): Plan
 }
 
 /** Whether such a value has this member in Node. If the library lacks it, it must not read as undefined. */
-function isStandardMember(variant: Variant, key: string): boolean {
+export function isStandardMember(variant: Variant, key: string): boolean {
   if (variant === UNDEFINED || variant === NULL) return false;
   const isStandard = typeof variant !== "number" && variant.kind !== "sdk" && variant.kind !== "literal";
   const name =
@@ -259,6 +286,14 @@ function requireSupported(body: Body, object: Value, key: string): void {
   );
 }
 
+/** A typed array stands for its own buffer, so nothing but a DataView may get to see that. */
+function requireDataView(body: Body, object: Value): void {
+  const { program, shapes } = body.world;
+  const hasBuffer = shapes.in(object.type.shapes).some((shape) => isStandardMember(shape, "buffer"));
+  if (hasBuffer && program.originOf(body.node) === "app" && !isBufferOfDataView(body.node))
+    body.refuse("`buffer` can be used only in `new DataView(bytes.buffer)`. Pass the typed array itself.");
+}
+
 function unsupported(body: Body, key: string): Value {
   return stop(body, `${key} is not supported for this value`);
 }
@@ -273,6 +308,5 @@ const ALTERNATIVES: Readonly<Record<string, string>> = {
   search: BY_HAND,
   localeCompare: "Compare with < and >, which order by character code.",
   toLocaleString: "Use toFixed or toString.",
-  next: "Use for…of, or spread the iterator into an array.",
   constructor: "Use instanceof.",
 };

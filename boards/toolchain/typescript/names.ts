@@ -9,7 +9,7 @@ import { INTEGER_RANGES } from "./conversions.ts";
 import { isMathFunction } from "./math.ts";
 import { isVariable } from "./scopes.ts";
 import type { Shape } from "./shapes.ts";
-import { keyOf, unwrapped } from "./syntax.ts";
+import { isBufferOfDataView, keyOf, unwrapped } from "./syntax.ts";
 
 export type Named =
   | { readonly kind: "constant"; readonly value: number | string | undefined }
@@ -30,7 +30,7 @@ const ALTERNATIVES: Readonly<Record<string, string>> = {
   Symbol: "Use a string, an enum or a private field.",
   WeakMap: "Use a Map.",
   WeakSet: "Use a Set.",
-  ArrayBuffer: "Create a Uint8Array, and pass its `buffer` to a DataView.",
+  ArrayBuffer: "Create a Uint8Array, and write `new DataView(bytes.buffer)` for other types.",
   BigInt64Array: "Use a BigUint64Array or a Float64Array.",
   "Object.freeze": "Write `as const`, which TypeScript enforces.",
 };
@@ -55,7 +55,9 @@ function namedIdentifier(body: Body, node: ts.Identifier): Named {
   if (program.originOf(declaration) !== "standard") return namedDeclaration(body, declaration, name);
   if (name === "NaN" || name === "Infinity") return { kind: "constant", value: Number(name) };
   if (name in INTEGER_RANGES || /^[iuf](32|64)$/.test(name)) return { kind: "conversion", name };
-  const shape = shapes.typedArrays.get(name);
+  const isBuffer =
+    name === "ArrayBuffer" && ts.isNewExpression(node.parent) && isBufferOfDataView(node.parent);
+  const shape = shapes.typedArrays.get(isBuffer ? "Uint8Array" : name);
   if (shape !== undefined) return { kind: "typed array", shape };
   const implementation = classNamed(body.world, node) ?? program.libraryExport(name);
   return implementation ? namedDeclaration(body, implementation, name) : unsupported(name);

@@ -5,11 +5,11 @@ import { basename } from "node:path";
 import type ts from "typescript";
 import type { Label, Statement } from "./code.ts";
 import { EXCEPTION } from "./exceptions.ts";
-import { representationOf } from "./inferred.ts";
+import { representationOf, UNDEFINED } from "./inferred.ts";
 import { layOut } from "./layout.ts";
 import type { Lowered } from "./lower.ts";
 import type { Unit } from "./unit.ts";
-import { MACHINE_TYPES, stringValue } from "./values.ts";
+import { codeAs, MACHINE_TYPES, stringValue, UNDEFINED_VALUE } from "./values.ts";
 import { UNSET } from "./variables.ts";
 import type { World } from "./world.ts";
 
@@ -70,7 +70,11 @@ function settings({ program }: World, { heapBytes, hasLog }: PrintOptions): stri
 function globals(world: World): string {
   const all = [...world.globals.values()].map(({ name, slot, isChecked }) => {
     const representation = isChecked ? "box" : representationOf(slot.type);
-    return { name, representation, initial: isChecked ? UNSET : `${MACHINE_TYPES[representation]}(0)` };
+    const empty =
+      slot.type.kinds & UNDEFINED
+        ? codeAs(UNDEFINED_VALUE, representation)
+        : `${MACHINE_TYPES[representation]}(0)`;
+    return { name, representation, initial: isChecked ? UNSET : empty };
   });
   const visits = all.flatMap(({ name, representation }) => {
     if (representation !== "reference" && representation !== "box") return [];

@@ -164,7 +164,7 @@ function modulesOf(
         problems.push(
           problemAt(
             moduleSpecifier,
-            "This file is not an ES module. Use one that has `export`, or copy the code that you need.",
+            "Only TypeScript and ES modules can be imported, not JSON or CommonJS. Copy what you need into a .ts file.",
           ),
         );
     }

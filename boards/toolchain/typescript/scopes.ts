@@ -120,6 +120,8 @@ export class Scopes {
    */
   #findEarlyUses(statements: readonly ts.Node[]): void {
     const waiting = new Set(declaredIn(statements).filter((one) => !ts.isFunctionDeclaration(one)));
+    for (const { members } of statements.filter(ts.isClassDeclaration))
+      for (const member of members.filter(ts.isPropertyDeclaration).filter(isStatic)) waiting.add(member);
     const local = new Set<ts.Node>(statements);
     const followed = new Set<ts.Node>();
     const follow = (root: ts.Node): void => {
@@ -141,7 +143,10 @@ export class Scopes {
           for (const variable of bindingsOf(declaration.name)) waiting.delete(variable);
         }
       } else if (ts.isClassDeclaration(statement)) {
-        for (const member of statement.members.filter(isStatic)) if (!isFunctionNode(member)) follow(member);
+        for (const member of statement.members.filter(isStatic).filter((one) => !isFunctionNode(one))) {
+          follow(member);
+          waiting.delete(member);
+        }
       } else if (!ts.isFunctionDeclaration(statement)) follow(statement);
     }
   }

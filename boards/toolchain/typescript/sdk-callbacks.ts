@@ -43,7 +43,7 @@ export function bindCallback(
     return { code: world.memo(reference, signature, () => callbackUnit(body, type, () => closure)).name };
   }
   if (runsOnce(body.node, world.setup)) {
-    const { slot, name, unit } = world.memo(body.node, body.unit, () => ownGlobal(body, type));
+    const { slot, name, unit } = world.memo(body.node, type, () => ownGlobal(body, type));
     body.write(slot, closure.type);
     body.branch(body.test(`(${name} != 0)`), () => stop(body, "setup() must not be called by the app"));
     body.emit(`${name} = ${reference};`);
@@ -149,6 +149,7 @@ function callbackUnit(
 function parameterList(type: ts.FunctionTypeNode): readonly string[] {
   return type.parameters.map((parameter, at) => {
     const name = machineTypeOf(parameter.type);
+    if (name === "Uint8Array") return `$p${at}: StaticArray<u8>`;
     return `$p${at}: ${/^[A-Z]/.test(name) ? `${name}$sdk` : name}`;
   });
 }

@@ -16,6 +16,8 @@ import { codeAs, numberValue, type Value } from "./values.ts";
 /** Each call of these adds a callback. Other methods replace the callback that they were given before. */
 const ADDING_METHODS = new Set(["onEdge", "onLine", "onFrame"]);
 
+/** These keep a pointer to a buffer or string that they are given. */
+const KEEPS_ARGUMENT = /^(Uart\.onFrame|Nodes\.add)$/;
 const SETUP_ONLY = /^(every|onCommand|commandArgument|commandText|metric|shadow\w+|stored)$/;
 
 /** `declaration` is the first of a function's overloads, which has all its parameters. */
@@ -72,7 +74,8 @@ export function callSdk(
       ? split(body, argument, { kinds: UNDEFINED }, missing, (one) => one)
       : argument;
     if (type === undefined || !body.isReachable) return "";
-    if (!ts.isFunctionTypeNode(type)) return toSdk(body, value, type, name?.startsWith("on"));
+    if (!ts.isFunctionTypeNode(type))
+      return toSdk(body, value, type, KEEPS_ARGUMENT.test(`${nameOf(declaration.parent)}.${name}`));
     const bound = bindCallback(
       body,
       value,

@@ -51,7 +51,9 @@ export function machineTypeOf(type: ts.TypeNode | undefined): string {
   return name === "boolean" ? "bool" : name === "bigint" ? "u64" : name;
 }
 
-/** Returns the AssemblyScript expression for an argument. `isKept` says that the SDK keeps a buffer. */
+/**
+ * Returns the AssemblyScript expression for an argument. `isKept` says that the SDK keeps a buffer or string.
+ */
 export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = false): string {
   const name = sdkTypeName(type);
   const range = INTEGER_RANGES[name];
@@ -60,7 +62,7 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
     return `${machineTypeOf(type)}(${longCode(body, value)})`;
   if (name === "f32" || name === "f64") return `${name}(f64(${floatOf(toNumber(body, value))}))`;
   if (name === "boolean") return codeAs(conditionValue(body, truthOf(body, value)), "bool");
-  if (name === "string") return `changetype<string>(${codeAs(toText(body, value), "reference")})`;
+  if (name === "string") return `changetype<string>(${checked(body, toText(body, value), isKept)})`;
   const { world } = body;
   const typed = world.shapes.typedArrays.get(name);
   const declaration = typed === undefined ? classOfType(world, type) : undefined;
@@ -76,9 +78,12 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
       : wrong();
   };
   const object = split(body, value, { kinds: 0, shapes: shape.bit }, (given) => given, other);
-  if (isKept && typed !== undefined) body.markSite();
-  const code = codeAs(object, "reference");
-  return `changetype<${machineType}>(${isKept && typed ? `$.keptBySdk(${code})` : code})`;
+  return `changetype<${machineType}>(${checked(body, object, isKept && typed !== undefined)})`;
+}
+
+function checked(body: Body, value: Value, isKept: boolean): string {
+  if (isKept) body.markSite();
+  return isKept ? `$.keptBySdk(${codeAs(value, "reference")})` : codeAs(value, "reference");
 }
 
 /** Evaluates an AssemblyScript expression of this type. */
@@ -95,7 +100,7 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
       return body.compute(ofKinds(BOOLEAN), code);
     case "f32":
     case "f64":
-      return body.compute(ANY_NUMBER, `f64(${code})`);
+      return body.compute(ANY_NUMBER, `$.withPlainNaN(${code})`);
     case "u64":
       return body.compute(ofRange(0, Infinity), `$.fromUnsignedLong(${code})`);
     case "i64":

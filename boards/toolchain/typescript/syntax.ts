@@ -96,3 +96,11 @@ export function nameOf(node: ts.Node): string | undefined {
   const name = ts.getNameOfDeclaration(node as ts.Declaration);
   return name && (ts.isIdentifier(name) || ts.isPrivateIdentifier(name)) ? name.text : undefined;
 }
+
+/** Whether a node is the first argument of `new DataView`. */
+export function isBufferOfDataView(node: ts.Node): boolean {
+  const { parent } = node;
+  return (
+    ts.isNewExpression(parent) && parent.expression.getText() === "DataView" && parent.arguments?.[0] === node
+  );
+}

@@ -4,9 +4,10 @@ import { readThis, superMembers } from "./access.ts";
 import type { Body } from "./body.ts";
 import { toText } from "./conversions.ts";
 import { asDeclared } from "./declared-types.ts";
-import { split } from "./dispatch.ts";
+import { isOf, split } from "./dispatch.ts";
+import { throwError } from "./exceptions.ts";
 import { readIndexed, writeIndexed } from "./indexing.ts";
-import { UNDEFINED } from "./inferred.ts";
+import { NULLISH, UNDEFINED } from "./inferred.ts";
 import { buildObject, propertyKey, spreadParts } from "./literals.ts";
 import { callGetter, callSetter, readMember, writeMember } from "./members.ts";
 import { named } from "./names.ts";
@@ -83,7 +84,12 @@ export function bind(body: Body, target: ts.BindingName | ts.Expression, value: 
   if (ts.isArrayBindingPattern(target) || ts.isArrayLiteralExpression(target)) bindArray(body, target, value);
   else if (ts.isObjectBindingPattern(target) || ts.isObjectLiteralExpression(target))
     bindObject(body, target, value);
-  else if (isDeclaredName(target)) initializeVariable(body, target.parent, asDeclared(body, value, target));
+  else if (isDeclaredName(target))
+    initializeVariable(
+      body,
+      target.parent,
+      hasReliableType(target.parent) ? asDeclared(body, value, target) : value,
+    );
   else placeOf(body, target).write(value);
 }
 
@@ -121,17 +127,20 @@ function bindArray(
   pattern: ts.ArrayBindingPattern | ts.ArrayLiteralExpression,
   value: Value,
 ): void {
-  const { array } = body.world.shapes;
+  const { array, typedBits } = body.world.shapes;
+  const elements = arrayElementsOf(pattern);
+  const count = numberValue(elements.at(-1)?.isRest ? Infinity : elements.length);
+  const indexed = { kinds: 0, shapes: array.bit | typedBits };
   const list = body.hold(
     split(
       body,
       value,
-      { kinds: 0, shapes: array.bit },
+      indexed,
       (one) => one,
-      (other) => body.library("listOf", other),
+      (other) => body.library("firstElements", other, count),
     ),
   );
-  for (const [index, element] of arrayElementsOf(pattern).entries()) {
+  for (const [index, element] of elements.entries()) {
     if (element === undefined) continue;
     const at = numberValue(index);
     bindElement(
@@ -148,6 +157,10 @@ function bindObject(
   value: Value,
 ): void {
   const object = body.hold(value);
+  if (objectElementsOf(pattern)[0]?.name === undefined)
+    body.branch(isOf(body, object, NULLISH), () =>
+      throwError(body, "TypeError", "Cannot destructure null or undefined"),
+    );
   const taken: Value[] = [];
   for (const element of objectElementsOf(pattern)) {
     if (element.name !== undefined) {
@@ -200,6 +213,13 @@ function objectElementsOf(
 
 function assignedElement(node: ts.Expression): PatternElement {
   return isAssignment(node) ? { target: node.left, fallback: node.right } : { target: node };
+}
+
+/** The type of `const now = this.state` can come from a narrowing that a call has made untrue since. */
+function hasReliableType(declaration: ts.Node): boolean {
+  if (ts.isVariableDeclaration(declaration))
+    return declaration.type !== undefined || declaration.initializer === undefined;
+  return !ts.isObjectBindingPattern(declaration.parent) || hasReliableType(declaration.parent.parent);
 }
 
 function isDeclaredName(node: ts.Node): boolean {

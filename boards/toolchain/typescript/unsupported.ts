@@ -18,7 +18,11 @@ export function unsupportedSyntax(program: Program): readonly Problem[] {
   return problems;
 }
 
-function statementProblem({ checker }: Program, node: ts.Node): string | undefined {
+function statementProblem({ checker, declarationOf }: Program, node: ts.Node): string | undefined {
+  const exported =
+    ts.isExportAssignment(node) && ts.isIdentifier(node.expression) && declarationOf(node.expression);
+  if (exported && ts.getCombinedNodeFlags(exported) & ts.NodeFlags.Let)
+    return "`export default` of a `let` is not supported. Export the variable by its name, or a const.";
   if (ts.isVariableDeclarationList(node)) {
     if ((node.flags & ts.NodeFlags.BlockScoped) === 0)
       return "`var` is not supported. Write `let` or `const`.";
@@ -46,6 +50,8 @@ function expressionProblem(node: ts.Node): string | undefined {
     return "Regular expressions are not supported. Use indexOf, startsWith, split or a loop over the characters.";
   if (ts.isTaggedTemplateExpression(node))
     return "Tagged templates are not supported. Call the function with arguments.";
+  if (ts.isPrivateIdentifier(node) && ts.isBinaryExpression(node.parent))
+    return "`#name in` is not supported. Use `instanceof`.";
   if (ts.isDecorator(node)) return "Decorators are not supported. Call the function yourself.";
   if (ts.isMetaProperty(node))
     return `\`${node.getText()}\` is not supported. Pass the value as an argument.`;
@@ -55,6 +61,12 @@ function expressionProblem(node: ts.Node): string | undefined {
     return "`await` at the top level is not supported. Put it into `export async function setup()`.";
   if (node.kind === ts.SyntaxKind.ThisKeyword || node.kind === ts.SyntaxKind.SuperKeyword) {
     const owner = thisOwnerOf(node);
+    if (
+      node.kind === ts.SyntaxKind.SuperKeyword &&
+      owner.parent &&
+      ts.isObjectLiteralExpression(owner.parent)
+    )
+      return "`super` is not supported in an object literal. Use a class.";
     if (ts.isSourceFile(owner) || isStatic(owner))
       return `\`${node.getText()}\` is not supported in static code. Write the name of the class.`;
   }

@@ -10,7 +10,7 @@ import type { Field } from "./shapes.ts";
 import { Slot } from "./slot.ts";
 import { nameOf } from "./syntax.ts";
 import type { Unit, Variable } from "./unit.ts";
-import { codeAs, NO_VALUE, simplified, type Value } from "./values.ts";
+import { codeAs, NO_VALUE, simplified, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
 /** The parameter in which a closure's function gets the closure. */
@@ -61,7 +61,10 @@ function globalOf(world: World, declaration: ts.Node): Variable {
 function newVariable(world: World, declaration: ts.Node, name: string, owner: Unit | undefined): Variable {
   const { scopes, shapes } = world;
   const slot = new Slot();
-  const isChecked = scopes.isUsedEarly(declaration);
+  // A static field is undefined before its initializer has run. Any other variable cannot be used then.
+  const isStatic = ts.isPropertyDeclaration(declaration);
+  const isChecked = !isStatic && scopes.isUsedEarly(declaration);
+  if (isStatic && scopes.isUsedEarly(declaration)) world.write(slot, UNDEFINED_VALUE.type);
   const cell = scopes.needsCell(declaration)
     ? shapes.add({ name: `cell of ${name}`, kind: "internal" })
     : undefined;

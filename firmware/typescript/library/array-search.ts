@@ -1,7 +1,8 @@
 /** The methods of arrays and typed arrays that only read them, in order. */
 import { isSameValueZero } from "./collections.ts";
 import { relativeIndex } from "./indexes.ts";
-import { ENTRIES, IndexIterator, KEYS, VALUES } from "./iterators.ts";
+import { ENTRIES, KEYS, VALUES } from "./iterator.ts";
+import { IndexIterator } from "./iterators.ts";
 import { hasElement, whole } from "./primitives";
 import { joinTexts } from "./string.ts";
 

@@ -94,8 +94,10 @@ export class ArrayObject<T> extends Sequence<T> {
   }
   /** @specialize */
   static from(source: unknown, convert?: (value: unknown, index: number) => unknown): unknown[] {
-    const list = elementsOf(source);
-    if (convert) for (let index = 0; index < list.length; index++) list[index] = convert(list[index], index);
+    if (!convert) return elementsOf(source);
+    const list: unknown[] = [];
+    for (const value of (isIndexed(source) ? elementsOf(source) : source) as Iterable<unknown>)
+      list.push(convert(value, list.length));
     return list;
   }
 
@@ -229,10 +231,19 @@ export function setLength(array: unknown[], length: number): void {
   resize(array, length);
 }
 
+/** Whether this is an object that has a length, but cannot be iterated. */
+function isIndexed(source: unknown): boolean {
+  return (
+    typeof source === "object" &&
+    !isArray(source) &&
+    !isTypedArray(source) &&
+    (source as ArrayLike<unknown>).length !== undefined
+  );
+}
+
 /** Returns a new array with the elements of an iterable, or of an object that has a length. */
 function elementsOf(source: unknown): unknown[] {
-  const isIndexed = typeof source !== "string" && (source as ArrayLike<unknown>).length !== undefined;
-  if (!isIndexed) return listOf(source);
+  if (!isIndexed(source)) return listOf(source);
   const like = source as ArrayLike<unknown>;
   const list = createArray<unknown>(Math.max(whole(like.length), 0));
   for (let index = 0; index < list.length; index++) list[index] = like[index];

@@ -2,7 +2,7 @@
  * `Map` and `Set`. Their entries form a list in the order of insertion, and a lookup walks that list. That
  * takes the least memory, and the heap of a board holds no more than about a thousand entries.
  */
-import { ENTRIES, KEYS, VALUES } from "./iterators.ts";
+import { Cursor, ENTRIES, KEYS, VALUES } from "./iterator.ts";
 
 class Entry {
   next: Entry | undefined = undefined;
@@ -19,11 +19,13 @@ export function isSameValueZero(one: unknown, other: unknown): boolean {
   return one === other || (Number.isNaN(one) && Number.isNaN(other));
 }
 
-export class EntryIterator {
+export class EntryIterator extends Cursor {
   constructor(
     private entry: Entry | undefined,
     private readonly kind: number,
-  ) {}
+  ) {
+    super();
+  }
   advance(): boolean {
     this.entry = this.entry && following(this.entry);
     return this.entry !== undefined;

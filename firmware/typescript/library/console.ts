@@ -1,24 +1,47 @@
-/** `console`, and the figures of the heap. The front end joins the arguments of a call into one string. */
+/** `console`, and the figures of the heap. For a direct call, the front end joins the arguments itself. */
 import { ErrorObject } from "./errors.ts";
 import { heapPeakBytes, heapSizeBytes, stop, writeLog } from "./primitives";
 import { joinTexts } from "./string.ts";
 
 export class consoleObject {
-  static debug(line: unknown): void {
-    writeLog(1, consoleText(line));
+  static debug(...values: unknown[]): void {
+    writeValues(1, values);
   }
-  static log(line: unknown): void {
-    writeLog(2, consoleText(line));
+  static log(...values: unknown[]): void {
+    writeValues(2, values);
   }
-  static info(line: unknown): void {
-    writeLog(2, consoleText(line));
+  static info(...values: unknown[]): void {
+    writeValues(2, values);
   }
-  static warn(line: unknown): void {
-    writeLog(3, consoleText(line));
+  static warn(...values: unknown[]): void {
+    writeValues(3, values);
   }
-  static error(line: unknown): void {
-    writeLog(4, consoleText(line));
+  static error(...values: unknown[]): void {
+    writeValues(4, values);
   }
+}
+
+export function writeLine(level: number, line: string): void {
+  writeLog(level, line);
+}
+
+export function writeValues(level: number, values: unknown[]): void {
+  if (values.length > 1) refusePlaceholders(values[0]);
+  writeLog(
+    level,
+    joinTexts(
+      values.map((value) => consoleText(value)),
+      " ",
+    ),
+  );
+}
+
+/** Node would put the further arguments in place of these. */
+export function refusePlaceholders(first: unknown): void {
+  if (typeof first !== "string") return;
+  for (let at = 1; at < first.length; at++)
+    if (first.charCodeAt(at - 1) === 0x25 && "sdifjoOc%".includes(first[at]))
+      stop("The placeholders of console.log, such as %d, are not supported. Pass one template string");
 }
 
 export function consoleText(value: unknown): string {
@@ -28,13 +51,6 @@ export function consoleText(value: unknown): string {
   if (typeof value === "function" || (typeof value === "object" && value !== null))
     return stop("console.log cannot print an object or an array. Pass JSON.stringify(value)");
   return `${value}`;
-}
-
-export function consoleLine(values: unknown[]): string {
-  return joinTexts(
-    values.map((value) => consoleText(value)),
-    " ",
-  );
 }
 
 export function heapPeak(): number {

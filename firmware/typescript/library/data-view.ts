@@ -73,6 +73,10 @@ export class DataViewObject {
     this.write(place + 4, 4, bitsOfFloat(value, 8, !!isLittleEndian) | 0, isLittleEndian);
   }
 
+  toString(): string {
+    return "[object DataView]";
+  }
+
   private place(offset: number, bytes: number): number {
     const at = whole(offset);
     if (at < 0 || at + bytes > this.byteLength)

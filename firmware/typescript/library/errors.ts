@@ -14,6 +14,9 @@ export class ErrorObject {
   get stack(): string {
     return this.toString();
   }
+  set stack(_: string) {
+    stop("The stack of an error cannot be set");
+  }
   toString(): string {
     return this.name === "" || this.message === ""
       ? this.name + this.message

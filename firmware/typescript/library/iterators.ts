@@ -1,24 +1,20 @@
-/**
- * Iteration, for `for…of`, spread and destructuring. An iterator has two methods: `advance` moves to the next
- * element and returns whether there is one, and `take` returns that element.
- */
-import { EntryIterator, MapObject, SetObject } from "./collections.ts";
+/** Iteration, for `for…of`, `for…in`, spread and destructuring. */
+import { MapObject, SetObject } from "./collections.ts";
+import { Cursor, KEYS, VALUES } from "./iterator.ts";
+import { DictionaryObject, hasEntry, keysOf } from "./object.ts";
 import { isArray, isTypedArray, stop, substring } from "./primitives";
 import { codePointOf } from "./string.ts";
 
-/** What an iterator gives. */
-export const KEYS = 0;
-export const VALUES = 1;
-export const ENTRIES = 2;
-
-export class IndexIterator {
+export class IndexIterator extends Cursor {
   private index = -1;
   private isDone = false;
 
   constructor(
     private readonly array: unknown[],
     private readonly kind: number,
-  ) {}
+  ) {
+    super();
+  }
   advance(): boolean {
     if (!this.isDone) this.index = (this.index + 1) | 0;
     this.isDone ||= this.index >= this.array.length;
@@ -47,12 +43,32 @@ class TextIterator {
   }
 }
 
-export function iterate(source: unknown): IndexIterator | TextIterator | EntryIterator {
+/** Gives the keys of an object for `for…in`, except those that are deleted before their turn. */
+export class KeyIterator extends Cursor {
+  private readonly keys: string[];
+  private key: string | undefined = undefined;
+
+  constructor(private readonly source: unknown) {
+    super();
+    this.keys = source === undefined || source === null ? [] : keysOf(source);
+  }
+  advance(): boolean {
+    const { source } = this;
+    do this.key = this.keys.shift();
+    while (this.key !== undefined && source instanceof DictionaryObject && !hasEntry(source, this.key));
+    return this.key !== undefined;
+  }
+  take(): unknown {
+    return this.key;
+  }
+}
+
+export function iterate(source: unknown): Cursor | TextIterator {
   if (isArray(source) || isTypedArray(source)) return new IndexIterator(source as never, VALUES);
   if (typeof source === "string") return new TextIterator(source);
   if (source instanceof MapObject) return source.entries();
   if (source instanceof SetObject) return source.values();
-  if (source instanceof IndexIterator || source instanceof EntryIterator) return source;
+  if (source instanceof Cursor) return source;
   if (source === undefined || source === null) throw new TypeError("the value is not iterable");
   return stop("Only arrays, strings, maps, sets and their iterators can be iterated");
 }
@@ -64,4 +80,12 @@ export function appendAll<T>(target: T[], source: unknown): T[] {
 
 export function listOf(source: unknown): unknown[] {
   return appendAll([], source);
+}
+
+/** Returns the first elements, for destructuring. An iterator keeps the others. */
+export function firstElements(source: unknown, count: number): unknown[] {
+  const list: unknown[] = [];
+  const cursor = iterate(source);
+  while (list.length < count && cursor.advance()) list.push(cursor.take());
+  return list;
 }

@@ -52,6 +52,7 @@ export function keysOf(source: unknown): string[] {
   if (source instanceof DictionaryObject) return source.$keys.slice();
   if (source === undefined || source === null)
     throw new TypeError("Cannot convert undefined or null to object");
+  if (source === "") return [];
   if (typeof source === "string" || isArray(source) || isTypedArray(source))
     return stop("The keys of an array or a string cannot be listed. Use its method keys() or entries()");
   return typeof source !== "object" || source instanceof Collection ? [] : fixedKeys(source);
@@ -97,6 +98,8 @@ export class ObjectObject {
 /** Every value other than null and undefined has these methods, unless it has its own. */
 export class AnyObject {
   toString(): string {
+    if (this instanceof DictionaryObject && hasEntry(this, "toString"))
+      stop("toString is not supported in an object whose keys change. Use a class");
     return "[object Object]";
   }
   hasOwnProperty(key: unknown): boolean {

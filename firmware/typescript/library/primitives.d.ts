@@ -73,5 +73,6 @@ export declare function setByteAt(buffer: object, index: u32, value: u32): void;
 export declare function currentSite(): u32;
 export declare function restoreSite(saved: u32): void;
 export declare function writeLog(level: u32, text: string): void;
+export declare function heapFreeBytes(): u16;
 export declare function heapPeakBytes(): u16;
 export declare function heapSizeBytes(): u16;

@@ -2,7 +2,7 @@
  * `setTimeout`, `setInterval` and `sleep`. All their timers wait in one list and share one timer of the SDK.
  */
 import { after, cancel, exactNow, now } from "tardigrade/firmware";
-import { stop } from "./primitives";
+import { heapFreeBytes, stop } from "./primitives";
 import { newPromise, type PromiseObject, resolvePromise, runJobs } from "./promise.ts";
 
 /** Node treats a longer delay as 1 ms. */
@@ -83,6 +83,7 @@ function arm(): void {
 }
 
 function ring(): void {
+  const freeBytes = heapFreeBytes();
   for (let timer = first; timer !== undefined && timer.dueUs <= now(); timer = first) {
     first = timer.next;
     if (timer.periodMs > 0) insert(timer, timer.periodMs);
@@ -91,6 +92,8 @@ function ring(): void {
     if (typeof callback === "function") callback();
     else resolvePromise(callback, undefined);
     runJobs();
+    // The other timers wait a millisecond, so that the collector can run before them.
+    if (heapFreeBytes() < freeBytes - (freeBytes >> 3)) break;
   }
   arm();
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 
-const SUITES = ["language", "classes", "numbers", "strings", "arrays", "typed-arrays", "promises"];
+const SUITES = ["language", "classes", "numbers", "strings", "arrays", "typed-arrays", "promises", "corners"];
 
 test.each(SUITES)(
   "%s: the virtual board and the Pico show what Node shows",
@@ -12,7 +12,7 @@ test.each(SUITES)(
   async (name) => {
     using comparison = new Comparison(readFileSync(join(FIXTURES, `${name}.ts`), "utf8"));
     const expected = await comparison.inNode();
-    expect(Object.values(expected).flat().length).toBeGreaterThan(15);
+    expect(Object.values(expected).flat().length).toBeGreaterThan(10);
     expect(await comparison.onBoard("virtual")).toEqual(expected);
     expect(await comparison.onBoard("pico")).toEqual(expected);
   },

@@ -188,6 +188,55 @@ test("the SDK reads and writes a part of a typed array", SLOW, async () => {
   expect(parts.peer.received).toEqual([3, 40, 50]);
 });
 
+test(
+  "the SDK's objects and console can be used as values, and timers get collections between them",
+  SLOW,
+  async () => {
+    const path = write([
+      'import { Output } from "tardigrade/firmware";',
+      "const debug = console.log;",
+      'const switches: { write(on: boolean): unknown }[] = [new Output(15), { write: (on) => debug("fake", on) }];',
+      "export function setup() {",
+      "  for (const one of switches) one.write(true);",
+      "  for (let n = 0; n < 4; n++) setTimeout(() => debug(n, new Uint8Array(10_000).length), 10);",
+      "}",
+    ]);
+    const { gateway, board } = await (await buildFirmware(path)).start();
+    expect([board.pin(15), ...gateway.logs()]).toEqual([
+      1,
+      "fake true",
+      "0 10000",
+      "1 10000",
+      "2 10000",
+      "3 10000",
+    ]);
+  },
+);
+
+test("a string that the SDK keeps must be one that the collector leaves alone", SLOW, async () => {
+  const path = write([
+    'import { every, Nodes } from "tardigrade/firmware";',
+    "const nodes = new Nodes(4);",
+    "let count = 0;",
+    'export function setup() { every(1000, () => nodes.add("node" + ++count)); }',
+  ]);
+  const { clock } = await (await buildFirmware(path)).start();
+  await expect(clock.advance("1s")).rejects.toThrow(/app\.ts:4, The SDK keeps this argument/);
+});
+
+test("a constructor of the SDK takes two closures, one of which gets bytes", SLOW, async () => {
+  const path = write([
+    'import { Synod } from "tardigrade/firmware";',
+    "export function setup() {",
+    "  let [sent, kept] = [0, 0];",
+    "  const synod = new Synod(1, 3, (message) => (sent += message.length), () => ++kept > 0);",
+    "  synod.propose(7);",
+    "  console.log(synod.status, sent > 0, kept > 0);",
+    "}",
+  ]);
+  expect((await (await buildFirmware(path)).start()).gateway.logs()).toEqual(["0 true true"]);
+});
+
 test("sized numbers wrap where they are declared, and the SDK's arguments saturate", SLOW, async () => {
   const path = write([
     'import { Pwm, Text } from "tardigrade/firmware";',
