@@ -102,6 +102,9 @@ export function bootClock(
   if (known !== undefined && toldMs !== undefined)
     return toldMs === known.originMs ? known : { ...known, originMs: toldMs };
   const next = row.boots.find((clock) => clock.boot > boot && originOf(clock) !== undefined);
+  // Retention had deleted the run's hello before this node copied the run. Nodes keep a boot's origin when
+  // they take a board over, so the one that another run has told is the one that this run had.
+  if (known !== undefined && next === undefined && source !== undefined) return originBy(row, known, source);
   const names = next ?? row.boots.at(-1);
   const endMs = originOf(next) ?? names?.originMs ?? row.lastSeenMs;
   const guess: BootClock = {
