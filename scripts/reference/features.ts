@@ -6,9 +6,20 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   "Firmware and boards": [
     {
       name: "One app runs on a virtual board and, compiled to machine code, on a Pico",
-      limits: "Apps are written in AssemblyScript and cannot allocate memory after `setup()`.",
+      limits: "An app has 64 KB of memory, 64 KB of flash and about 1,200 bytes of stack.",
       ran: "emulated",
       tests: ["boards/thumb/wasm-core.test.ts", "boards/native/oracle.test.ts", "conform/board-suite.ts"],
+    },
+    {
+      name: "Apps in TypeScript compute what Node.js computes",
+      limits:
+        "[Some parts of JavaScript](guides/firmware-language.md) are not supported. Garbage is collected only between callbacks. The debugger shows strings and objects as addresses.",
+      ran: "emulated",
+      tests: [
+        "boards/typescript/language.test.ts",
+        "boards/typescript/random.test.ts",
+        "boards/typescript/runtime.test.ts",
+      ],
     },
     {
       name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
