@@ -163,6 +163,16 @@ function declare(folder: string, files: readonly string[]): void {
   shakeDeclarations(folder, entries);
   joinDeclarations(folder, entries);
   finishDeclarations(folder);
+  for (const name of globSync("**/*.d.ts", { cwd: folder }))
+    writeFileSync(join(folder, name), withoutSpaces(readFileSync(join(folder, name), "utf8")));
+}
+
+/** Keeps the text of comments and strings. An editor formats the types itself when it shows them. */
+function withoutSpaces(declarations: string): string {
+  const tokens =
+    /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|{=]|=>) |(?<!>) (?=[|{}=])|(?<=;)\n(?!\t*\/)|(?<=export )declare )/gm;
+  const tight = declarations.replace(tokens, (text, dropped) => (dropped === undefined ? text : ""));
+  return tight.replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/");
 }
 
 if (import.meta.main) await buildCorePackage(join(ROOT, "dist", CORE_PACKAGE));
