@@ -76,6 +76,15 @@ async function untilServed(
   }
 }
 
+/** The device's readings in the histories of both gateways. */
+async function storedValues(id: string): Promise<readonly number[]> {
+  const path = `/api/devices/${id}/telemetry?metric=temperature&resolution=raw&limit=100`;
+  const pages = await Promise.all(
+    GATEWAYS.map((gateway) => ask<{ readonly points?: readonly HistoryPoint[] }>(gateway, path)),
+  );
+  return pages.flatMap(({ points = [] }) => points.map(({ value }) => value));
+}
+
 function say(value: number): void {
   for (const { model } of devices) model.telemetry([value]);
 }
@@ -123,14 +132,9 @@ test("each device is served by one; a gateway's death and return lose nothing", 
   expect(shared).toEqual({ gateway: "attic", gateways: ["attic", "barn"], isSettled: true, serves });
 
   for (const id of DEVICES) {
-    const [here, there] = await Promise.all(
-      GATEWAYS.map(async (gateway) => {
-        const path = `/api/devices/${id}/telemetry?metric=temperature&resolution=raw&limit=100`;
-        const { points = [] } = await ask<{ readonly points?: readonly HistoryPoint[] }>(gateway, path);
-        return points.map(({ value }) => value);
-      }),
-    );
-    const stored = [...(here ?? []), ...(there ?? [])];
+    // A reading is acknowledged when it is in the log. It appears in the history a moment later.
+    await expect.poll(() => storedValues(id), { timeout: 20_000 }).toContain(4);
+    const stored = await storedValues(id);
     expect({ id, stored: [...new Set(stored)].sort() }).toEqual({ id, stored: [1, 2, 3, 4] });
     // What was stored and not yet acknowledged when its gateway died is sent to the next, too: only that.
     expect(stored.filter((value) => value === 1 || value === 4)).toHaveLength(2);
