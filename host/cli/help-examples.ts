@@ -2,11 +2,11 @@
 
 export const NOTES: Readonly<Record<string, string>> = {
   "cluster status": `On a node of a site, the table has these columns:
-  box       name of the node
+  node      name of the node
   store     its role in the replicated store: "leads" (the leader),
             "follows" (a follower), "witness", or "no answer"
   copies    the state of its replica of the readings:
-              level            in sync with the other nodes
+              in sync          has everything that the other nodes have
               N MB behind      still catching up
               fetches history  still copying older history
               not heard        unreachable for replication

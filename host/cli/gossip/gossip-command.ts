@@ -37,7 +37,7 @@ export async function gossipCommand(
   const nowMs = systemClock().wallMs();
   const heard = facts.map(({ key, value, atMs }) => [key, value, `${age(nowMs - atMs)} ago`]);
   const tables = [
-    ...(devices.length === 0 ? [table(["box", "address", "state"], boxes)] : []),
+    ...(devices.length === 0 ? [table(["node", "address", "state"], boxes)] : []),
     ...(heard.length > 0 ? [table(["device", "heard by", "last told"], heard)] : []),
   ];
   if (tables.length > 0) print(tables.join("\n\n"));

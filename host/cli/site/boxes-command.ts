@@ -1,4 +1,4 @@
-/** `tardi cluster status` on a box: the boxes of its site, as each says itself. */
+/** `tardi cluster status` on a node of a site: prints what each node reports about itself. */
 import {
   type BoxStatus,
   historyDiffers,
@@ -10,7 +10,7 @@ import { dim, green, print, printJson, red, table, yellow } from "../output.ts";
 import { askMembers } from "./ask-boxes.ts";
 import type { Membership } from "./membership-file.ts";
 
-/** Exit code 1 when the boxes have no majority. */
+/** Exit code 1 when the nodes have no majority. */
 export async function boxesCommand(
   data: string,
   membership: Membership,
@@ -24,13 +24,13 @@ export async function boxesCommand(
   }
   print(
     table(
-      ["box", "address", "store", "copies", "devices", "forwards"],
+      ["node", "address", "store", "copies", "devices", "forwards"],
       boxes.map(({ gateway: name, address, status, isWitness }) => [
         name,
         address,
         isWitness && status !== undefined ? "witness" : roleOf(status),
         status?.gateway?.oneCopySinceMs === undefined
-          ? levelOf(name, boxes)
+          ? describeReplica(name, boxes)
           : red(`one copy since ${timeOf(status.gateway.oneCopySinceMs)}`),
         status?.gateway?.serves ?? "-",
         status?.gateway?.forwards ? "yes" : dim("no"),
@@ -51,13 +51,13 @@ function roleOf(status: BoxStatus | undefined): string {
   return status.node.role === "leader" ? green("leads") : "follows";
 }
 
-function levelOf(name: string, boxes: SiteBoxes["boxes"]): string {
+function describeReplica(name: string, boxes: SiteBoxes["boxes"]): string {
   const lagBytes = lagBytesOf(name, boxes);
   if (lagBytes === undefined) return "-";
   if (lagBytes === Number.POSITIVE_INFINITY) return yellow("not heard");
   if (historyDiffers(name, boxes)) return red("differs");
   if (lagBytes === 0 && lacksHistory(name, boxes)) return yellow("fetches history");
-  return lagBytes === 0 ? green("level") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
+  return lagBytes === 0 ? green("in sync") : yellow(`${(lagBytes / 1e6).toFixed(1)} MB behind`);
 }
 
 function timeOf(ms: number): string {

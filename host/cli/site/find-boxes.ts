@@ -51,7 +51,7 @@ export async function findCommand({
   if (json) printJson({ boxes });
   else if (rows.length === 0)
     note("No node was found. mDNS works only within one network: give a node's address with --seed.");
-  else print(table(["site", "box", "address", "broker", "fingerprint", "member"], rows));
+  else print(table(["site", "node", "address", "broker", "fingerprint", "member"], rows));
   if (!json && boxes.some(({ isMember }) => !isMember))
     note(
       "Anyone on the network can announce a node. For --find, use fingerprints that this command prints on one of your own nodes.",

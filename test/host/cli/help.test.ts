@@ -32,7 +32,7 @@ test("the help lists commands in groups, one line each, and ends with examples",
 });
 
 test("the help of cluster status explains the words in its table", async () => {
-  expect(await parse(["cluster", "status", "--help"])).toMatch(/level +in sync/);
+  expect(await parse(["cluster", "status", "--help"])).toMatch(/in sync +has everything/);
 });
 
 test.each(Object.values(EXAMPLES).flat())("the example `%s` is a valid command line", async (line) => {
