@@ -113,7 +113,7 @@ export default defineConfig({
       provider: "v8",
       include: ROOMS.map((room) => `${room}/**/*.ts`),
       // The page's views run in Chromium, where nothing counts lines.
-      exclude: ["**/*.generated.ts", "**/*.d.ts", "host/api/ui/{store,chart,clock}.ts"],
+      exclude: ["**/*.generated.ts", "**/*.d.ts", "host/ui/{store,chart,clock}.ts"],
       reporter: ["text-summary", "json-summary"],
       reportsDirectory: "build/coverage",
       thresholds: Object.fromEntries(ROOMS.map((room) => [`${room}/**/*.ts`, { lines: 80 }])),

@@ -1,5 +1,5 @@
 /**
- * Builds the web page from host/api/ui into `build/ui` (or a folder named): scripts and style with their hash
+ * Builds the web page from host/ui into `build/ui` (or a folder named): scripts and style with their hash
  * in their names, so that a browser may keep them for ever, and the document that names them, relative to
  * itself: a proxy may serve it below a path. Nothing is done while a hash of the sources is the one of the
  * last build.
@@ -10,7 +10,7 @@ import { basename, join } from "node:path";
 import { build } from "esbuild";
 
 const ROOT = join(import.meta.dirname, "..");
-const SOURCE = "host/api/ui";
+const SOURCE = "host/ui";
 
 /** Files that went into it; none when there was nothing to do. */
 export async function buildUi(folder: string): Promise<readonly string[]> {

@@ -12,7 +12,7 @@ const LINES_MAX = 500;
 const COMMENT_COLUMNS_MAX = 110;
 /** Files that npm, a bundle, a worker or the compiler begins with. */
 const ENTRY_POINTS = new Set([
-  "host/api/ui/main.tsx",
+  "host/ui/main.tsx",
   "host/cli/entry.ts",
   "host/cli/service/backup-process.ts",
   "host/cli/state-check.ts",

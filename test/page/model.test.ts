@@ -1,7 +1,7 @@
 /** The page's logic without a browser. */
 
 import { describe, expect, test } from "vitest";
-import { type FleetQuery, fleetQueryOf, select, talliesOf } from "../../host/api/ui/fleet-query.ts";
+import { type FleetQuery, fleetQueryOf, select, talliesOf } from "../../host/ui/fleet-query.ts";
 import {
   agoText,
   bytesText,
@@ -10,8 +10,8 @@ import {
   parseDesired,
   parseValue,
   valueText,
-} from "../../host/api/ui/format.ts";
-import { apply, newModel, tick } from "../../host/api/ui/model.ts";
+} from "../../host/ui/format.ts";
+import { apply, newModel, tick } from "../../host/ui/model.ts";
 import { device } from "../support/fake-service.ts";
 
 describe("what people read", () => {

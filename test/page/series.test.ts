@@ -1,7 +1,7 @@
 /** A chart's ranges and lines, without a browser. */
 import { expect, test } from "vitest";
-import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/api/ui/series.ts";
-import { moved, rangeOf, spanOf } from "../../host/api/ui/time-range.ts";
+import { columnsOf, merged, readParts, seriesNamesOf } from "../../host/ui/series.ts";
+import { moved, rangeOf, spanOf } from "../../host/ui/time-range.ts";
 
 const HOUR_MS = 3_600_000;
 const raw = (timesMs: readonly number[], value = (timeMs: number) => timeMs) => [

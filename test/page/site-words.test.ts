@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { timeText } from "../../host/api/ui/format.ts";
-import { newModel } from "../../host/api/ui/model.ts";
-import { boxesOf, copiesWords, placeWords, siteWords } from "../../host/api/ui/site-words.ts";
 import type { GatewayInfo } from "../../host/gateway/service.ts";
+import { timeText } from "../../host/ui/format.ts";
+import { newModel } from "../../host/ui/model.ts";
+import { boxesOf, copiesWords, placeWords, siteWords } from "../../host/ui/site-words.ts";
 import { device, fakeService } from "../support/fake-service.ts";
 import { type BoxesGiven, siteBoxes } from "../support/site/some-boxes.ts";
 

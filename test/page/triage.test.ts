@@ -1,8 +1,8 @@
 /** What the page puts first. */
 import { expect, test } from "vitest";
-import { newModel } from "../../host/api/ui/model.ts";
-import { mostUrgent, openAlerts, verdictOf } from "../../host/api/ui/triage.ts";
 import type { AlertView } from "../../host/gateway/service.ts";
+import { newModel } from "../../host/ui/model.ts";
+import { mostUrgent, openAlerts, verdictOf } from "../../host/ui/triage.ts";
 import { device } from "../support/fake-service.ts";
 
 const alert = (id: string, more: Partial<AlertView> = {}): AlertView => ({

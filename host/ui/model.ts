@@ -1,0 +1,116 @@
+/** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
+import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import type { Silence } from "../gateway/alert-service.ts";
+import type {
+  AlertView,
+  CommandView,
+  DeviceSummary,
+  ErrorView,
+  GatewayEvent,
+  GatewayInfo,
+  HealthView,
+  ShadowView,
+} from "../gateway/service.ts";
+
+export type ErrorRow = ErrorView & { readonly help: string };
+
+export interface Model {
+  readonly devices: Map<string, DeviceSummary>;
+  /** Readings counted since the last tick, and a second before it. */
+  readonly counting: Map<string, number>;
+  readonly rates: Map<string, number>;
+  readonly shadows: Map<string, ShadowView>;
+  readonly commands: Map<string, CommandView[]>;
+  /** Events, log lines and errors heard of: when it rises, a search may find more. */
+  logCount: number;
+  /** Log offset at the start: events before it are replayed and count for no rate. */
+  countFrom: number;
+  alerts: readonly AlertView[];
+  silences: readonly Silence[];
+  errors: readonly ErrorRow[];
+  info: GatewayInfo | undefined;
+  health: HealthView | undefined;
+  /** As its boxes said last; undefined until they are asked. */
+  site: SiteBoxes | undefined;
+}
+
+export const COMMANDS_MAX = 20;
+
+export function newModel(): Model {
+  return {
+    devices: new Map(),
+    counting: new Map(),
+    rates: new Map(),
+    shadows: new Map(),
+    commands: new Map(),
+    logCount: 0,
+    countFrom: 0,
+    alerts: [],
+    silences: [],
+    errors: [],
+    info: undefined,
+    health: undefined,
+    site: undefined,
+  };
+}
+
+export function apply(model: Model, event: GatewayEvent): void {
+  switch (event.type) {
+    case "device":
+      model.devices.set(event.device.id, event.device);
+      return;
+    case "removed":
+      model.devices.delete(event.device);
+      return;
+    case "readings":
+      return applyReadings(model, event);
+    case "event":
+    case "log":
+    case "error":
+      model.logCount += 1;
+      return;
+    case "shadow":
+      model.shadows.set(event.shadow.device, event.shadow);
+      return;
+    case "command": {
+      const { command } = event;
+      const others = (model.commands.get(command.device) ?? []).filter(({ id }) => id !== command.id);
+      model.commands.set(command.device, [command, ...others].slice(0, COMMANDS_MAX));
+      return;
+    }
+    case "alert":
+      // A replayed one may be out of date: the store asks for the list instead.
+      return;
+  }
+}
+
+function applyReadings(model: Model, event: Extract<GatewayEvent, { type: "readings" }>): void {
+  const known = model.devices.get(event.device);
+  if (known === undefined) return;
+  const fresh = event.offset >= model.countFrom ? event.readings.length : 0;
+  model.counting.set(event.device, (model.counting.get(event.device) ?? 0) + fresh);
+  const metrics = known.metrics.map((metric) => {
+    const newest = event.readings.findLast(({ metric: name }) => name === metric.name);
+    if (newest === undefined || newest.timeMs < (metric.timeMs ?? 0)) return metric;
+    return { ...metric, value: newest.value, timeMs: newest.timeMs };
+  });
+  const timeMs = event.readings.at(-1)?.timeMs ?? 0;
+  const counts = { ...known.counts, readings: known.counts.readings + fresh };
+  model.devices.set(event.device, {
+    ...known,
+    metrics,
+    counts,
+    lastSeenMs: Math.max(known.lastSeenMs, timeMs),
+  });
+}
+
+/** Rates over the time since the last call, smoothed a little. */
+export function tick(model: Model, elapsedMs: number): void {
+  if (!(elapsedMs > 0)) return;
+  for (const id of model.devices.keys()) {
+    const rate = ((model.counting.get(id) ?? 0) * 1000) / elapsedMs;
+    const before = model.rates.get(id);
+    model.rates.set(id, before === undefined ? rate : before + (rate - before) / 4);
+  }
+  model.counting.clear();
+}

@@ -1,0 +1,67 @@
+/** What people say of a device: what they call it, where it is, and its tags. */
+import { useState } from "preact/hooks";
+import type { DeviceSummary } from "../gateway/service.ts";
+import { useRefusal } from "./refusal.ts";
+import { ApiError, ask, store } from "./store.ts";
+
+type Texts = { readonly [K in "label" | "place" | "tags"]?: string };
+
+const FIELDS = [
+  { key: "label", title: "Name", hint: "North house" },
+  { key: "place", title: "Place", hint: "behind the barn" },
+  { key: "tags", title: "Tags", hint: "greenhouse-2, valves" },
+] as const;
+
+export function Notes({ device }: { readonly device: DeviceSummary }) {
+  const refusal = useRefusal();
+  const { id, label = "", place = "", tags = [] } = device;
+  const known: Required<Texts> = { label, place, tags: tags.join(", ") };
+  /** Those that were typed in. */
+  const [typed, setTyped] = useState<Texts>({});
+  const [status, setStatus] = useState("");
+  const save = async (): Promise<void> => {
+    const { tags: typedTags, ...texts } = typed;
+    const words = typedTags?.split(/[,;]/).filter((word) => word.trim() !== "");
+    try {
+      setStatus("Saving …");
+      const body = words === undefined ? texts : { ...texts, tags: words };
+      const noted = await ask<DeviceSummary>(`api/devices/${id}`, { method: "PATCH", body });
+      store.model.devices.set(id, noted);
+      store.changed();
+      setTyped({});
+      setStatus("Saved.");
+    } catch (error) {
+      setStatus(error instanceof ApiError ? `${error.code}: ${error.message}` : String(error));
+    }
+  };
+  return (
+    <section class="panel" aria-labelledby="notes">
+      <h2 id="notes">Name and tags</h2>
+      <form
+        class="filters"
+        onSubmit={(event) => {
+          event.preventDefault();
+          save();
+        }}
+      >
+        {FIELDS.map(({ key, title, hint }) => (
+          <label key={key}>
+            {title}
+            <input
+              value={typed[key] ?? known[key]}
+              placeholder={hint}
+              disabled={refusal !== undefined}
+              onInput={(event) => setTyped({ ...typed, [key]: event.currentTarget.value })}
+            />
+          </label>
+        ))}
+        <button type="submit" disabled={refusal !== undefined || Object.keys(typed).length === 0}>
+          Save
+        </button>
+      </form>
+      <p role="status" class="status">
+        {status}
+      </p>
+    </section>
+  );
+}

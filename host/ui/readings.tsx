@@ -1,0 +1,45 @@
+/** What a device measures: a card a metric, and the chosen ones over time. */
+import type { DeviceSummary } from "../gateway/service.ts";
+import { nowMs } from "./clock.ts";
+import { agoText, valueText } from "./format.ts";
+import { Graph } from "./graph.tsx";
+import { Empty } from "./parts.tsx";
+import { setParams, useRoute, withQuery } from "./route.ts";
+import { SERIES_MAX, seriesKey } from "./series.ts";
+
+export function Readings({ device: { id, metrics } }: { readonly device: DeviceSummary }) {
+  const { params } = useRoute();
+  const [first] = metrics;
+  if (first === undefined)
+    return <Empty title="No readings">This device's firmware declares no metric.</Empty>;
+  const chosen = params.has("metric") ? params.getAll("metric").slice(-SERIES_MAX) : [first.name];
+  const names = chosen.map((metric) => ({ device: id, metric }));
+  const toggle = (name: string): void =>
+    setParams({ metric: chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name] });
+  return (
+    <section aria-labelledby="readings">
+      <div class="heading">
+        <h2 id="readings">Readings</h2>
+        <a href={withQuery("#/charts", { s: names.map(seriesKey), metric: "" }, params)}>
+          Compare with other devices
+        </a>
+      </div>
+      <fieldset class="tiles" aria-label="Metrics to draw">
+        {metrics.map(({ name, unit, value, timeMs }) => (
+          <button
+            key={name}
+            type="button"
+            data-metric={name}
+            aria-pressed={chosen.includes(name)}
+            onClick={() => toggle(name)}
+          >
+            <small>{name}</small>
+            <span class="value">{valueText(value, unit)}</span>
+            <small class="age">{timeMs === undefined ? "no reading yet" : agoText(nowMs() - timeMs)}</small>
+          </button>
+        ))}
+      </fieldset>
+      <Graph names={names} />
+    </section>
+  );
+}

@@ -1,0 +1,268 @@
+/**
+ * Brings what happens into the model and tells views to paint, a few times a second. What a longer absence
+ * left out is read anew as a whole.
+ */
+import { useLayoutEffect, useReducer } from "preact/hooks";
+import type { Devices, Session } from "../api/schemas.ts";
+import type { GatewayEvent } from "../gateway/service.ts";
+import { after, every, monotonicMs, syncClock } from "./clock.ts";
+import { apply, newModel, tick } from "./model.ts";
+import type { Words } from "./site-words.ts";
+import { openStream } from "./stream.ts";
+import { verdictOf } from "./triage.ts";
+
+export type Connection = "connecting" | "live" | "lost" | "login";
+
+const REFRESH_MS = 5000;
+/** Events of so long are painted together: a large fleet sends thousands a second. */
+const GATHER_MS = 300;
+const RETRY_MS = 2000;
+/** Part of the log that is read at the start, so that the lists are not empty. */
+const REPLAY_BYTES = 200_000;
+
+type ReadingsEvent = Extract<GatewayEvent, { type: "readings" }>;
+
+export class ApiError extends Error {
+  readonly code: string;
+  constructor(code: string, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export async function ask<T>(
+  path: string,
+  options: {
+    readonly method?: string;
+    readonly body?: unknown;
+    readonly headers?: Record<string, string>;
+    readonly signal?: AbortSignal;
+    /** Hears the answer line by line, while it comes. */
+    readonly onLine?: (line: string) => void;
+  } = {},
+): Promise<T> {
+  const { method = "GET", body, headers = {}, signal = null, onLine } = options;
+  let response: Response;
+  try {
+    response = await fetch(path, {
+      method,
+      signal,
+      headers: body === undefined ? headers : { "content-type": "application/json", ...headers },
+      ...(body === undefined ? {} : { body: body instanceof Blob ? body : JSON.stringify(body) }),
+    });
+  } catch {
+    throw new ApiError("GATEWAY_UNREACHABLE", "The gateway does not answer; is it running?");
+  }
+  syncClock(response.headers.get("date"));
+  const answer = onLine === undefined ? response.json() : byLines(response, onLine);
+  const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };
+  signal?.throwIfAborted();
+  if (response.ok) return json;
+  if (response.status === 401) store.lostLogin();
+  throw new ApiError(
+    json.error?.code ?? "INTERNAL",
+    json.error?.message ?? `The gateway answered ${response.status}.`,
+  );
+}
+
+async function byLines(response: Response, onLine: (line: string) => void): Promise<unknown> {
+  const lines: string[] = [];
+  let last = "";
+  const decoder = new TextDecoder();
+  for (const reader = response.body?.getReader(); ; ) {
+    const { done = true, value } = (await reader?.read()) ?? {};
+    const [first = "", ...more] = decoder.decode(value, { stream: !done }).split("\n");
+    last += first;
+    for (const next of more) {
+      onLine(last);
+      lines.push(last);
+      last = next;
+    }
+    if (done) return JSON.parse([...lines, last].join("\n"));
+  }
+}
+
+class Store {
+  readonly model = newModel();
+  session: Session | undefined;
+  connection: Connection = "connecting";
+  /** False until all devices and alerts were read once. */
+  isLoaded = false;
+  #closeStream: () => void = () => undefined;
+  #painters = new Set<() => void>();
+  #painting = false;
+  #isGathering = false;
+  #hasAlertNews = false;
+  /** Requests for alerts by number, so that a slow answer does not undo a newer one. */
+  readonly #alertRequests = { sent: 0, taken: 0 };
+  readonly #readings = new Set<(event: ReadingsEvent) => void>();
+  #tickedMs = monotonicMs();
+
+  start(): void {
+    every(1000, () => this.#tick());
+    every(REFRESH_MS, () => {
+      if (this.connection === "live") this.#state().catch(() => undefined);
+    });
+    this.open().catch(() => undefined);
+  }
+
+  /** Loads the session, then the whole state, then follows events. */
+  async open(): Promise<void> {
+    this.#closeStream();
+    try {
+      this.session = await ask<Session>("api/session");
+      await this.#refresh();
+      this.#listen();
+    } catch (error) {
+      if (error instanceof ApiError && error.code === "UNAUTHORIZED") return;
+      this.#set("lost");
+      after(RETRY_MS, () => void this.open());
+    }
+  }
+
+  get verdict(): Words {
+    if (this.connection === "lost") return { mood: "bad", text: "The gateway does not answer" };
+    if (this.connection === "login") return { mood: "plain", text: "Log in to see the site" };
+    return this.isLoaded ? verdictOf(this.model) : { mood: "plain", text: "Loading" };
+  }
+
+  /** Resolves when the model has the change. */
+  async changeAlerts(...request: Parameters<typeof ask>): Promise<void> {
+    await ask(...request);
+    await this.#alerts();
+  }
+
+  lostLogin(): void {
+    this.#closeStream();
+    this.session = undefined;
+    this.#set("login");
+  }
+
+  onReadings(listener: (event: ReadingsEvent) => void): () => void {
+    this.#readings.add(listener);
+    return () => this.#readings.delete(listener);
+  }
+
+  onPaint(painter: () => void): () => void {
+    this.#painters.add(painter);
+    return () => this.#painters.delete(painter);
+  }
+
+  changed(): void {
+    if (this.#painting) return;
+    this.#painting = true;
+    // Not by animation frames: a tab in the background gets none, and its title must still tell of alerts.
+    after(0, () => {
+      this.#painting = false;
+      for (const paint of this.#painters) paint();
+    });
+  }
+
+  #set(connection: Connection): void {
+    this.connection = connection;
+    this.changed();
+  }
+
+  /** Everything, once: from then on devices come by the stream. */
+  async #refresh(): Promise<void> {
+    const { model } = this;
+    await this.#state();
+    const here = new Set<string>();
+    let after = "";
+    do {
+      const page = await ask<Devices>(`api/devices${after === "" ? "" : `?after=${after}`}`);
+      for (const device of page.devices) {
+        here.add(device.id);
+        model.devices.set(device.id, device);
+      }
+      after = page.next ?? "";
+    } while (after !== "");
+    for (const id of model.devices.keys()) if (!here.has(id)) model.devices.delete(id);
+    this.isLoaded = true;
+    this.changed();
+  }
+
+  /** What no event tells of: the same few figures however large the fleet. */
+  async #state(): Promise<void> {
+    const { model } = this;
+    const [info, health, { errors }] = await Promise.all([
+      ask<typeof model.info>("api/info"),
+      ask<typeof model.health>("api/health"),
+      ask<{ errors: typeof model.errors }>("api/errors"),
+      this.#alerts(),
+    ]);
+    Object.assign(model, { info, health, errors });
+    this.changed();
+    // Boxes that do not answer take a while: nothing waits for them.
+    if (info?.shared !== undefined) this.#site().catch(() => undefined);
+  }
+
+  async #alerts(): Promise<void> {
+    const { model } = this;
+    const requests = this.#alertRequests;
+    requests.sent += 1;
+    const number = requests.sent;
+    const [{ alerts }, { silences }] = await Promise.all([
+      ask<Pick<typeof model, "alerts">>("api/alerts"),
+      ask<Pick<typeof model, "silences">>("api/silences"),
+    ]);
+    if (number < requests.taken) return;
+    requests.taken = number;
+    Object.assign(model, { alerts, silences });
+    this.changed();
+  }
+
+  async #site(): Promise<void> {
+    this.model.site = await ask<typeof this.model.site>("api/site/boxes");
+    this.changed();
+  }
+
+  #listen(): void {
+    const end = this.model.info?.log.syncedOffset ?? 0;
+    this.model.countFrom = end;
+    this.#closeStream = openStream(`api/events?from=${Math.max(0, end - REPLAY_BYTES)}`, {
+      open: () => {
+        const back = this.connection === "lost";
+        this.#set("live");
+        if (back) this.#refresh().catch(() => undefined);
+      },
+      message: (data) => this.#take(JSON.parse(data)),
+      lost: () => this.#set("lost"),
+      closed: () => {
+        this.#set("lost");
+        after(RETRY_MS, () => void this.open());
+      },
+    });
+  }
+
+  #take(event: GatewayEvent): void {
+    apply(this.model, event);
+    if (event.type === "readings") for (const listener of this.#readings) listener(event);
+    if (event.type === "alert") this.#hasAlertNews = true;
+    if (this.#isGathering) return;
+    this.#isGathering = true;
+    after(GATHER_MS, () => {
+      if (this.#hasAlertNews) this.#alerts().catch(() => undefined);
+      this.#isGathering = false;
+      this.#hasAlertNews = false;
+      this.changed();
+    });
+  }
+
+  /** Ages grow and rates fall although nothing happens. */
+  #tick(): void {
+    const now = monotonicMs();
+    tick(this.model, now - this.#tickedMs);
+    this.#tickedMs = now;
+    this.changed();
+  }
+}
+
+export const store = new Store();
+
+/** Paints the component again whenever the store has something new. */
+export function useStore(): Store {
+  const [, paint] = useReducer((count: number) => count + 1, 0);
+  useLayoutEffect(() => store.onPaint(() => paint(undefined)), []);
+  return store;
+}
