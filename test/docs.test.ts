@@ -10,9 +10,9 @@ import type { Command } from "commander";
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../boards/toolchain/build.ts";
 import { buildRaftModule } from "../boards/toolchain/raft-module.ts";
-import { loadConfig } from "../host/cli/config.ts";
-import { configSchemaJson } from "../host/cli/config-schema.ts";
 import { buildProgram } from "../host/cli/main.ts";
+import { loadConfig } from "../host/config/load.ts";
+import { configSchemaJson } from "../host/config/schema.ts";
 import { CAPABILITIES, LIMITS } from "../protocols/table.ts";
 import { FEATURES } from "../scripts/reference/features.ts";
 

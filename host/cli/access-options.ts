@@ -5,7 +5,7 @@ import { integer } from "./arguments.ts";
 /** With the data folder, in which whatever the command writes is its owner's alone. */
 async function located<T extends { readonly data?: string; readonly config?: string }>(options: T) {
   (await import("./private-files.ts")).writePrivately();
-  return { ...options, data: (await import("./config-file.ts")).dataOf(options) };
+  return { ...options, data: (await import("../config/config-file.ts")).dataOf(options) };
 }
 
 export function addAccess(program: Command): void {
@@ -60,7 +60,7 @@ export function addAccess(program: Command): void {
     .option("--passwords <file>", "also write mosquitto's password_file to this path")
     .option("--gateway <name>", "user name with which the gateway logs in to mosquitto", "tardigrade")
     .action(async (acl, options) => {
-      const place = (await import("./config-file.ts")).placeOf(options);
+      const place = (await import("../config/config-file.ts")).placeOf(options);
       (await import("./mosquitto-files.ts")).mosquittoFiles({ ...options, ...place, acl });
     });
   folder(

@@ -5,6 +5,7 @@
 
 import { join, resolve } from "node:path";
 import { ERRORS } from "../../protocols/table.ts";
+import type { Config, Known } from "../config/load.ts";
 import type { Core } from "../core/core.ts";
 import { createRateLimit } from "../core/policy/rate-limit.ts";
 import { AccessControl } from "../gateway/access/access-control.ts";
@@ -26,7 +27,6 @@ import { exportAudit, searchAudit } from "../io/audit-search.ts";
 import type { Clock, Logger, Secrets } from "../io/seams.ts";
 import { systemSecrets } from "../io/secrets.ts";
 import { redact } from "../observe/logger.ts";
-import type { Config, Known } from "./config.ts";
 import { isMember } from "./site/membership-file.ts";
 
 /** Failures that may come at once, and how often one more is forgiven. */

@@ -1,10 +1,11 @@
 /** The section `alerts` as the gateway takes it: with receivers that reach real servers. */
+
+import type { Config } from "../config/load.ts";
 import type { AlertSettings, AlertsOptions } from "../gateway/features/alerts/settings.ts";
 import { postJson } from "../io/http-post.ts";
 import { sendMail } from "../io/mail.ts";
 import type { Broker } from "../io/seams.ts";
 import { receiverOf } from "../observe/receivers.ts";
-import type { Config } from "./config.ts";
 import type { ShareParts } from "./share-setup.ts";
 import type { SiteAccess } from "./site/site-access.ts";
 

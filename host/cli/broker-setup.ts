@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import { bearerCheck, isLoopback } from "../api/access.ts";
 import { openEmbeddedBroker } from "../broker/embedded-broker.ts";
+import type { Config } from "../config/load.ts";
 import type { Core } from "../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../core/policy/backoff.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
@@ -14,7 +15,6 @@ import { nodeDisk } from "../io/disk.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Broker, Clock, Logger, Meter } from "../io/seams.ts";
 import type { ServerTls } from "../io/tls.ts";
-import type { Config } from "./config.ts";
 import { packageVersion } from "./package-version.ts";
 import type { SiteAccess } from "./site/site-access.ts";
 

@@ -179,7 +179,7 @@ export function addCluster(program: Command): void {
     .option("--prefix <text>", "key prefix in the store, to inspect device ownership in your own programs")
     .action(async (devices, options) => {
       const { ownersCommand } = await import("./owners-command.ts");
-      const { placeOf } = await import("./config-file.ts");
+      const { placeOf } = await import("../config/config-file.ts");
       process.exitCode = await ownersCommand(devices, {
         ...options,
         prefix: options.prefix ?? `sites/${options.site ?? placeOf({}).site}`,

@@ -7,18 +7,18 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { parse } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
+import { type ConfigFile, type ConfigPlace, openConfig } from "../config/config-file.ts";
+import { ANY_ENVIRONMENT, isText } from "../config/load.ts";
+import { pathOfKey } from "../config/overrides.ts";
+import { type Author, type Change, inForce, shownVersion, type Version } from "../config/versions.ts";
+import { readVersions } from "../config/versions-file.ts";
 import { systemClock } from "../io/clock.ts";
 import { auditCommand, whoIsHere } from "./audit-entry.ts";
-import { ANY_ENVIRONMENT, isText } from "./config.ts";
-import { type ConfigFile, type ConfigPlace, openConfig } from "./config-file.ts";
 import { firstLine } from "./first-line.ts";
 import { note, print, printJson, progress, table } from "./output.ts";
 import { writePrivately } from "./private-files.ts";
 import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "./settings/edit.ts";
-import { pathOfKey } from "./settings/overrides.ts";
 import { siteInForce } from "./settings/site-versions.ts";
-import { type Author, type Change, inForce, shownVersion, type Version } from "./settings/versions.ts";
-import { readVersions } from "./settings/versions-file.ts";
 
 /** A gateway that runs has begun with a change by then. */
 const TAKEN_UP_MS = 3000;

@@ -1,4 +1,6 @@
 /** Devices at serial ports, and those that do not speak our protocol. */
+
+import type { Config } from "../config/load.ts";
 import type { Core } from "../core/core.ts";
 import { type Backoff, type BackoffOptions, createBackoff } from "../core/policy/backoff.ts";
 import type { RuleSet } from "../gateway/links/plain/rule.ts";
@@ -6,7 +8,6 @@ import type { ProxySource } from "../gateway/links/proxy-port.ts";
 import { REOPEN } from "../gateway/links/serial-link.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock, Meter, SerialPorts } from "../io/seams.ts";
-import type { Config } from "./config.ts";
 import type { WifiParts } from "./wifi/setup.ts";
 
 /** What brings in devices that do not speak our protocol. */

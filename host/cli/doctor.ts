@@ -5,15 +5,15 @@ import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import type { Config } from "../config/load.ts";
+import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
 import { detectPlatform } from "../io/platform.ts";
 import { withoutSecrets } from "../io/yaml-secrets.ts";
 import { tryBroker } from "./broker-login.ts";
 import { checkCertificates } from "./certificates.ts";
-import type { Config } from "./config.ts";
 import { nodeProblem } from "./node-version.ts";
 import { green, print, printJson, red, table, yellow } from "./output.ts";
-import { platformText, STORAGE_WARNINGS } from "./platform-choices.ts";
 
 export interface Finding {
   readonly check: string;

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import type { ApiOptions } from "../api/server.ts";
+import type { Config } from "../config/load.ts";
 import type { Logger } from "../io/seams.ts";
-import type { Config } from "./config.ts";
 
 export interface HttpToken {
   /** For startApi. */

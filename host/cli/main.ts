@@ -281,7 +281,7 @@ function addGateway(program: Command): void {
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (options) => {
-      const { configOf } = await import("./config-file.ts");
+      const { configOf } = await import("../config/config-file.ts");
       const { doctorCommand } = await import("./doctor.ts");
       const { config: loaded, source } = configOf(options.config, options.data);
       process.exitCode = await doctorCommand(loaded, source, options.json === true);
@@ -293,7 +293,7 @@ function addGateway(program: Command): void {
     .option("--fresh", "move the log and the state aside and start empty; users and keys are kept")
     .option("--json", "print the result as JSON")
     .action(async (options) => {
-      const data = (await import("./config-file.ts")).dataOf(options);
+      const data = (await import("../config/config-file.ts")).dataOf(options);
       process.exitCode = await (await import("./repair.ts")).repairCommand(data, options);
     });
   config(program.command("backup <file>"))
@@ -303,7 +303,7 @@ function addGateway(program: Command): void {
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
-      const data = (await import("./config-file.ts")).dataOf(options);
+      const data = (await import("../config/config-file.ts")).dataOf(options);
       await (await import("./backup.ts")).backupCommand(data, file, options.json === true);
     });
   config(program.command("restore <file>"))
@@ -311,7 +311,7 @@ function addGateway(program: Command): void {
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
-      const data = (await import("./config-file.ts")).dataOf(options);
+      const data = (await import("../config/config-file.ts")).dataOf(options);
       await (await import("./restore.ts")).restoreCommand(file, data, options.json === true);
     });
 }

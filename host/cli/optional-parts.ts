@@ -1,8 +1,9 @@
 /** What a gateway's process adds to it; each part is loaded only where the configuration asks for it. */
+
+import { type Config, isTraced } from "../config/load.ts";
 import type { Core } from "../core/core.ts";
 import { ownLog } from "../gateway/features/own-log.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
-import { type Config, isTraced } from "./config.ts";
 import type { StorageParts } from "./enrol/enrolment-setup.ts";
 import { pooledLearning } from "./insight/learning.ts";
 import type { OtlpParts } from "./trace/otlp-setup.ts";

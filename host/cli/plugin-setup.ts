@@ -6,12 +6,12 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import type { Config } from "../config/load.ts";
 import type { Core } from "../core/core.ts";
 import type { Decoder } from "../gateway/links/plain/decoder.ts";
 import { pluginDecoder } from "../gateway/links/plain/plugin-decoder.ts";
 import { COMPONENT_BYTES_MAX, openPlugin } from "../io/plugin-worker.ts";
 import type { Clock, Meter, PluginRunner } from "../io/seams.ts";
-import type { Config } from "./config.ts";
 
 type PluginConfig = Config["plain"]["plugins"][number];
 

@@ -9,18 +9,18 @@ import {
   readMembership as readRoster,
   membershipRange as rosterRange,
 } from "../cluster/ownership/membership.ts";
+import type { ConfigFile } from "../config/config-file.ts";
+import { type Author, effective, latest } from "../config/versions.ts";
+import { readVersions } from "../config/versions-file.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
-import type { ConfigFile } from "./config-file.ts";
 import { progress } from "./output.ts";
 import type { Edit } from "./settings/edit.ts";
 import { editSite, rollBackSite } from "./settings/site-edit.ts";
 import { readSiteVersions } from "./settings/site-settings.ts";
 import type { SiteVersion, SiteVersions } from "./settings/site-versions.ts";
-import { type Author, effective, latest } from "./settings/versions.ts";
-import { readVersions } from "./settings/versions-file.ts";
 import { prefixOf } from "./share-setup.ts";
 import { openMemberClient } from "./site/member-client.ts";
 import { readMembership } from "./site/membership-file.ts";

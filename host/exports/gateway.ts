@@ -57,7 +57,7 @@ export async function startGateway(config: GatewayConfig = {}): Promise<RunningG
   // Whoever brings parts of their own loads none of these.
   const [{ runGateway }, { loadConfig }, { knownIn }] = await Promise.all([
     import("../cli/gateway-run.ts"),
-    import("../cli/config.ts"),
+    import("../config/load.ts"),
     import("../cli/access-setup.ts"),
   ]);
   return await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn));

@@ -4,9 +4,9 @@
  */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { loadConfig } from "../cli/config.ts";
 import { openSite } from "../cli/proxy/proxy-site.ts";
 import { readMembership } from "../cli/site/membership-file.ts";
+import { loadConfig } from "../config/load.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { systemClock } from "../io/clock.ts";

@@ -1,4 +1,4 @@
-/** What a proxy is told, defaults filled in; host/cli/proxy/proxy-schema.ts has meanings and bounds. */
+/** What a proxy is told, defaults filled in; host/config/sections/proxy.ts has meanings and bounds. */
 import type { PolicySeams } from "../core/policy/policy.ts";
 import type { Role } from "../gateway/access/access-file.ts";
 import type { Identity } from "../io/identity.ts";

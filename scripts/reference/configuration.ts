@@ -1,5 +1,5 @@
 /** docs/reference/configuration.md: every key of tardigrade.yaml, from the schema that checks the file. */
-import { configSchemaJson } from "../../host/cli/config-schema.ts";
+import { configSchemaJson } from "../../host/config/schema.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 interface Schema {
@@ -46,7 +46,7 @@ export function configurationPage(): string {
       { title: "description", of: ({ schema }) => prose(schema.description ?? "") },
     ],
   );
-  return page("host/cli/config-schema.ts", "tardigrade.yaml", [INTRO, rows]);
+  return page("host/config/schema.ts", "tardigrade.yaml", [INTRO, rows]);
 }
 
 /** A section gives its keys; a list gives itself, and the keys of what it lists. */

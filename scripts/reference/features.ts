@@ -152,7 +152,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "Versioned settings that are validated, changed at run time and rolled back automatically",
       limits: "Most changes restart the gateway inside its process.",
       tests: [
-        "host/cli/config.test.ts",
+        "host/config/config.test.ts",
         "host/cli/settings/edit.test.ts",
         "host/cli/settings/keeper.test.ts",
         "host/cli/settings/site-settings.test.ts",

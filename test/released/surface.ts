@@ -3,8 +3,8 @@
  * routes of the HTTP API with what they answer, MQTT verbs and metrics.
  */
 import type { Command } from "commander";
-import { configSchemaJson } from "../../host/cli/config-schema.ts";
 import { buildProgram } from "../../host/cli/main.ts";
+import { configSchemaJson } from "../../host/config/schema.ts";
 import { READING_VERBS, VERBS } from "../../host/gateway/bridge-verbs.ts";
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { describedApi } from "../../scripts/reference/http.ts";

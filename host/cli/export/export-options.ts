@@ -25,7 +25,7 @@ export function addExport(program: Command): void {
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
-      const data = (await import("../config-file.ts")).dataOf(options);
+      const data = (await import("../../config/config-file.ts")).dataOf(options);
       const threads = options.threads ?? Math.min(availableParallelism(), THREADS_MAX);
       await (await import("./export-command.ts")).exportCommand(file, { ...options, data, threads });
     });

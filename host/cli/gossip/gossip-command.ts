@@ -1,8 +1,8 @@
 /** `tardi gossip [device...]`: what the gateway here has heard of boxes and devices. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type ConfigPlace, configOf } from "../../config/config-file.ts";
 import { askGossip, type Fact } from "../../exports/gossip.ts";
 import { systemClock } from "../../io/clock.ts";
-import { type ConfigPlace, configOf } from "../config-file.ts";
 import { age, dim, green, note, print, printJson, red, table, yellow } from "../output.ts";
 
 const COLOURS = { alive: green, suspect: yellow, dead: red, left: dim } as const;

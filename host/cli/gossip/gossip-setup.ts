@@ -1,10 +1,10 @@
 /** A real gateway as a member of a gossiping group. */
 import { hostname } from "node:os";
+import type { Config } from "../../config/load.ts";
 import { openGossip } from "../../exports/gossip.ts";
 import type { Feature } from "../../gateway/features/feature.ts";
 import { sightings } from "../../gateway/features/sightings.ts";
 import type { Logger } from "../../io/seams.ts";
-import type { Config } from "../config.ts";
 
 export interface GossipParts {
   readonly logger: Logger;

@@ -2,7 +2,7 @@
  * `tardi proxy`: runs the reverse proxy for HTTP services as a process of its own, and applies changes of its
  * configuration while it runs. The guide is docs/guides/proxy.md.
  */
-import type { ConfigPlace } from "../config-file.ts";
+import type { ConfigPlace } from "../../config/config-file.ts";
 import { listenForHangups } from "../hangup.ts";
 import { print } from "../output.ts";
 import { openProxy } from "./proxy-setup.ts";

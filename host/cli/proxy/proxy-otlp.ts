@@ -1,12 +1,12 @@
 /** A proxy's traces, logs and metrics on their way to an OTLP receiver; loaded where one is configured. */
 import { hostname } from "node:os";
 import { SpanKind } from "@opentelemetry/api";
+import type { Config } from "../../config/load.ts";
+import { TRACING_DEFAULTS } from "../../config/sections/outputs.ts";
 import { serviceResource } from "../../observe/otlp/resources.ts";
 import { endedSpan } from "../../observe/otlp/spans.ts";
 import type { ProxyParts } from "../../proxy/settings.ts";
 import { type HttpSpan, ProxyTracer } from "../../proxy/tracing.ts";
-import type { Config } from "../config.ts";
-import { TRACING_DEFAULTS } from "../config-outputs.ts";
 import { packageVersion } from "../package-version.ts";
 import { type OtlpConfig, type OtlpFlowParts, openOtlpFlow } from "../trace/otlp-flow.ts";
 

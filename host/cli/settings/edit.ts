@@ -1,10 +1,8 @@
 /** New versions of the settings, checked as tardigrade.yaml is; and where each value comes from. */
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Path } from "../../io/yaml-tree.ts";
-import { inOrder, requireKey } from "../config.ts";
-import type { ConfigFile } from "../config-file.ts";
-import { isLive } from "./live.ts";
+import type { ConfigFile } from "../../config/config-file.ts";
+import { inOrder, requireKey } from "../../config/load.ts";
 import {
   leavesOf,
   masked,
@@ -14,7 +12,7 @@ import {
   valueAt,
   withChanges,
   withoutKeys,
-} from "./overrides.ts";
+} from "../../config/overrides.ts";
 import {
   type Author,
   type Change,
@@ -29,8 +27,10 @@ import {
   type Versions,
   versionOf,
   withVersion,
-} from "./versions.ts";
-import { changeVersions, readVersions } from "./versions-file.ts";
+} from "../../config/versions.ts";
+import { changeVersions, readVersions } from "../../config/versions-file.ts";
+import type { Path } from "../../io/yaml-tree.ts";
+import { isLive } from "./live.ts";
 
 export interface Edit {
   readonly set?: Overrides;

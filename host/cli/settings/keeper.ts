@@ -5,14 +5,8 @@
  */
 import { resolve } from "node:path";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import type { Gateway } from "../../gateway/options.ts";
-import { LOOK_MS } from "../../io/access-store.ts";
-import { nodeDisk } from "../../io/disk.ts";
-import type { Config } from "../config.ts";
-import { type ConfigFile, type ConfigPlace, openConfig } from "../config-file.ts";
-import { note } from "../output.ts";
-import { changesBetween } from "./edit.ts";
-import { isLive } from "./live.ts";
+import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import type { Config } from "../../config/load.ts";
 import {
   confirmed,
   effective,
@@ -26,8 +20,14 @@ import {
   type Versions,
   waiting,
   withoutOrphans,
-} from "./versions.ts";
-import { changeVersions, readVersions, stampOf } from "./versions-file.ts";
+} from "../../config/versions.ts";
+import { changeVersions, readVersions, stampOf } from "../../config/versions-file.ts";
+import type { Gateway } from "../../gateway/options.ts";
+import { LOOK_MS } from "../../io/access-store.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { note } from "../output.ts";
+import { changesBetween } from "./edit.ts";
+import { isLive } from "./live.ts";
 import { unwell, wellNow } from "./wellness.ts";
 
 const ALERT = "settings";

@@ -1,10 +1,10 @@
 /** The settings as the HTTP API asks for them. */
 import type { ConfigService } from "../../api/config-service.ts";
+import { type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import { type Author, inForce, shownVersion } from "../../config/versions.ts";
+import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
-import { type ConfigPlace, openConfig } from "../config-file.ts";
 import { type Edited, editSettings, rollBack, settingsOf } from "./edit.ts";
-import { type Author, inForce, shownVersion } from "./versions.ts";
-import { readVersions } from "./versions-file.ts";
 
 export function configService(place: ConfigPlace): ConfigService {
   const author = (who: string): Author => ({ who, via: "http", timeMs: systemClock().wallMs() });

@@ -2,14 +2,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
-import { requireKey } from "../config.ts";
-import type { ConfigFile } from "../config-file.ts";
+import type { ConfigFile } from "../../config/config-file.ts";
+import { requireKey } from "../../config/load.ts";
+import { leavesOf, type Overrides, pathOfKey, withChanges, withoutKeys } from "../../config/overrides.ts";
+import { type Author, effective, latest } from "../../config/versions.ts";
+import { readVersions } from "../../config/versions-file.ts";
 import type { Edit } from "./edit.ts";
-import { leavesOf, type Overrides, pathOfKey, withChanges, withoutKeys } from "./overrides.ts";
 import { addSiteVersion, changedOverrides } from "./site-settings.ts";
 import { requireShared, type SiteVersion, type SiteVersions, siteInForce } from "./site-versions.ts";
-import { type Author, effective, latest } from "./versions.ts";
-import { readVersions } from "./versions-file.ts";
 
 /** Undefined when everything was so already. Throws CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
 export async function editSite(

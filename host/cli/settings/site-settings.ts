@@ -9,8 +9,10 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import type { Coordination, Entry } from "../../cluster/coordination/coordination.ts";
 import { follow } from "../../cluster/coordination/followed.ts";
 import { VALUE_BYTES_MAX } from "../../cluster/kv/limits.ts";
+import { masked, type Overrides } from "../../config/overrides.ts";
+import { type Change, latest, VERSIONS_MAX, type Versions, withVersion } from "../../config/versions.ts";
+import { changeVersions, readVersions } from "../../config/versions-file.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
-import { masked, type Overrides } from "./overrides.ts";
 import {
   NO_SITE_VERSIONS,
   nextStep,
@@ -18,8 +20,6 @@ import {
   type SiteVersions,
   siteInForce,
 } from "./site-versions.ts";
-import { type Change, latest, VERSIONS_MAX, type Versions, withVersion } from "./versions.ts";
-import { changeVersions, readVersions } from "./versions-file.ts";
 
 const KEY = "settings";
 const LOOK_MS = 500;

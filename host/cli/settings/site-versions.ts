@@ -9,8 +9,15 @@
  * A box tries a version by way of its own settings (versions.ts), of which the site's are one layer.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { leavesOf, type Overrides, pathOfKey } from "./overrides.ts";
-import { type Author, type Change, latest, type SiteLayer, type Version, type Versions } from "./versions.ts";
+import { leavesOf, type Overrides, pathOfKey } from "../../config/overrides.ts";
+import {
+  type Author,
+  type Change,
+  latest,
+  type SiteLayer,
+  type Version,
+  type Versions,
+} from "../../config/versions.ts";
 
 /** A box that fell silent in its trial holds the others up for so long. */
 const TURN_MS = 120_000;

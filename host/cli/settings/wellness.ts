@@ -1,6 +1,7 @@
 /** Whether a gateway still reaches what it reached before a change of its settings. */
+
+import type { Version } from "../../config/versions.ts";
 import type { Gateway } from "../../gateway/options.ts";
-import type { Version } from "./versions.ts";
 
 type Examined = Pick<Gateway, "health" | "info">;
 

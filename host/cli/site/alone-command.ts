@@ -3,7 +3,7 @@
  * takes the second out of the site; its gateway notices, and serves all devices.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { configOf } from "../config-file.ts";
+import { configOf } from "../../config/config-file.ts";
 import { note } from "../output.ts";
 import { askMembers } from "./ask-boxes.ts";
 import { readMembership, setMembershipAside } from "./membership-file.ts";

@@ -3,9 +3,9 @@ import { bridgeTopic, brokersTopic } from "../../../protocols/topic.ts";
 import type { LinkableBroker } from "../../broker/embedded-broker.ts";
 import { Mesh } from "../../broker/mesh/mesh.ts";
 import { parseAddress } from "../../cluster/address.ts";
+import type { Config } from "../../config/load.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
-import type { Config } from "../config.ts";
 import { embeddedUrl } from "./embedded-url.ts";
 import type { BrokersAccess } from "./site-access.ts";
 

@@ -2,7 +2,7 @@
 import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import type { Config } from "../config.ts";
+import type { Config } from "../../config/load.ts";
 import { addressAt } from "./own-address.ts";
 
 /** Undefined for a broker that the other boxes' clients cannot reach. */

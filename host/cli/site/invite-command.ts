@@ -7,13 +7,13 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
 import { invite } from "../../cluster/members/invitations.ts";
 import type { Member } from "../../cluster/members/member.ts";
+import { configOf } from "../../config/config-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { systemRandom } from "../../io/random.ts";
 import { systemSecrets } from "../../io/secrets.ts";
-import { configOf } from "../config-file.ts";
 import { note, print, printJson, progress } from "../output.ts";
 import { openMemberClient } from "./member-client.ts";
 import {

@@ -9,9 +9,9 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { isLoopback } from "../../api/access.ts";
 import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
+import { configOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/member-port.ts";
-import { configOf } from "../config-file.ts";
 import { setMark } from "../folder-marks.ts";
 import { gatewayCommand } from "../gateway-run.ts";
 import { note, progress } from "../output.ts";

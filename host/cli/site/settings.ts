@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import { isLoopback } from "../../api/access.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import type { Member } from "../../cluster/members/member.ts";
+import type { Config } from "../../config/load.ts";
 import { DEFAULT_SETTINGS } from "../../gateway/features/alerts/settings.ts";
-import type { Config } from "../config.ts";
 
 /** Of this machine alone. */
 const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;

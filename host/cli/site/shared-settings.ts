@@ -1,9 +1,9 @@
 /** The site's settings for a gateway that reaches a store of its site by `cluster` in tardigrade.yaml. */
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
-import type { Config } from "../config.ts";
 import { shareSettings } from "../settings/site-settings.ts";
 import type { SiteAccess } from "./site-access.ts";
 

@@ -9,9 +9,9 @@ import type { SharedStore } from "../../cluster/client/shared-store.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import type { BoxStatus, SiteBoxes } from "../../cluster/members/site-boxes.ts";
 import type { PeerAddress } from "../../cluster/transport/peer-transport.ts";
+import type { Config } from "../../config/load.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import type { Dispose, Network } from "../../io/seams.ts";
-import type { Config } from "../config.ts";
 
 export interface CopiesAccess {
   readonly network: Network;

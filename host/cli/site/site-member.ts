@@ -1,6 +1,6 @@
 /** What tardigrade.yaml and the membership say together: a gateway's way to its site, as one of its boxes. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Config } from "../config.ts";
+import type { Config } from "../../config/load.ts";
 import { embeddedUrl } from "./embedded-url.ts";
 import { readMembership } from "./membership-file.ts";
 import { settingsFor } from "./settings.ts";

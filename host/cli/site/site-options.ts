@@ -1,6 +1,7 @@
 /** What a gateway needs besides where its site has several: each part is loaded only there. */
+
+import type { Config } from "../../config/load.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
-import type { Config } from "../config.ts";
 import type { ShareParts } from "../share-setup.ts";
 import { isMember } from "./membership-file.ts";
 import type { SiteAccess } from "./site-access.ts";

@@ -4,12 +4,12 @@
  */
 import { resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { configOf } from "../../config/config-file.ts";
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { createLogger } from "../../observe/logger.ts";
-import { configOf } from "../config-file.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "../end-within.ts";
 import { note } from "../output.ts";
 import type { BoxOptions } from "./invite-command.ts";

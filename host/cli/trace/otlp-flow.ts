@@ -2,6 +2,7 @@
  * The steady flow to an OTLP receiver: a process's own lines and metrics, and what is added to the sender.
  */
 import type { Resource } from "@opentelemetry/resources";
+import type { Config } from "../../config/load.ts";
 import { every } from "../../gateway/every.ts";
 import { OtlpSender, type Signal } from "../../io/otlp.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
@@ -10,7 +11,6 @@ import type { Metrics } from "../../observe/metrics.ts";
 import { ownRecord } from "../../observe/otlp/logs.ts";
 import { metricData } from "../../observe/otlp/metrics.ts";
 import { SCOPE } from "../../observe/otlp/resources.ts";
-import type { Config } from "../config.ts";
 
 const FLUSH_MS = 2000;
 

@@ -1,10 +1,11 @@
 /** The core's samplers for a gateway's tracer. */
+
+import type { Config } from "../../config/load.ts";
+import { TRACING_DEFAULTS } from "../../config/sections/outputs.ts";
 import type { Core } from "../../core/core.ts";
 import { createRateSampler, createRatioSampler } from "../../core/samplers.ts";
 import type { TracingOptions } from "../../gateway/tracing/tracer.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { Config } from "../config.ts";
-import { TRACING_DEFAULTS } from "../config-outputs.ts";
 
 /** Slow and failed traces that are kept. */
 const TAIL = { limit: 2, periodMs: 1000, burst: 50 } as const;

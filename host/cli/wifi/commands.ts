@@ -8,6 +8,7 @@ import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { checkWifiPlace, encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
 import { uf2OfParts } from "../../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { wifiKey } from "../../io/wifi-listener.ts";
 import { onlyFlasherOf } from "../flash-command.ts";
@@ -23,7 +24,6 @@ import {
   usbBoard,
 } from "../usb-boards.ts";
 import { askSecrets } from "./ask-secrets.ts";
-import { WIFI_PORT } from "./port.ts";
 import { settledStatus } from "./status.ts";
 
 export interface WifiSetOptions extends BoardChoice {

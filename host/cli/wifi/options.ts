@@ -1,6 +1,6 @@
 /** What the commands take that put a board on a Wi-Fi network. */
 import type { Command } from "commander";
-import { WIFI_PORT } from "./port.ts";
+import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
 
 export function addWifi(program: Command): void {
   const wifi = program

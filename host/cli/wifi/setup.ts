@@ -1,9 +1,10 @@
 /** The gateway's section `wifi`: each of its devices gets a serial link, whose port is its connection. */
+
+import type { Config } from "../../config/load.ts";
 import type { AccessControl } from "../../gateway/access/access-control.ts";
 import type { SerialOptions } from "../../gateway/links/serial-links.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { WifiListener, wifiKey } from "../../io/wifi-listener.ts";
-import type { Config } from "../config.ts";
 
 /** About what a module carries at 115,200 baud, between its commands. The link's patience follows from it. */
 const BAUD = 57_600;

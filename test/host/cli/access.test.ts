@@ -29,11 +29,11 @@ import {
 } from "../../../host/cli/access-commands.ts";
 import { knownIn, readAccess } from "../../../host/cli/access-setup.ts";
 import { auditSearch } from "../../../host/cli/audit-commands.ts";
-import { loadConfig } from "../../../host/cli/config.ts";
-import { placeOf } from "../../../host/cli/config-file.ts";
 import { type RunningGateway, runGateway } from "../../../host/cli/gateway-run.ts";
 import { mosquittoFiles } from "../../../host/cli/mosquitto-files.ts";
 import { timeOf } from "../../../host/cli/time-range.ts";
+import { placeOf } from "../../../host/config/config-file.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { newPassword } from "../../../host/gateway/access/password.ts";
 import { changeText, LOOK_MS, unreadable } from "../../../host/io/access-store.ts";
 import { checkAudit } from "../../../host/io/audit-check.ts";

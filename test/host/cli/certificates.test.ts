@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { checkCertificates, openCertificates } from "../../../host/cli/certificates.ts";
-import { type Config, loadConfig } from "../../../host/cli/config.ts";
+import { type Config, loadConfig } from "../../../host/config/load.ts";
 import { keyIn } from "../../../host/io/pem.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";

@@ -8,11 +8,11 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest"
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { deviceAdd, deviceRekey } from "../../../host/cli/access-commands.ts";
 import { BoardSession } from "../../../host/cli/check/session.ts";
-import { loadConfig } from "../../../host/cli/config.ts";
 import { flashCommand } from "../../../host/cli/flash-command.ts";
 import { runGateway } from "../../../host/cli/gateway-run.ts";
 import { openLink } from "../../../host/cli/usb-boards.ts";
 import { wifiForget, wifiSet, wifiStatus } from "../../../host/cli/wifi/commands.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { UNPROVEN_MAX, WifiListener } from "../../../host/io/wifi-listener.ts";
 import { connectByKey, Desk, GATEWAY_HOST } from "../../support/boards/desk.ts";

@@ -1,10 +1,10 @@
 /** Boxes with a broker each: what they hand on and tell of themselves, and in test:deep whole sites. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { type Config, loadConfig, loadLayers } from "../../../host/cli/config.ts";
 import { embeddedUrl } from "../../../host/cli/site/embedded-url.ts";
 import { findBroker } from "../../../host/cli/site/find-boxes.ts";
 import { settingsFor } from "../../../host/cli/site/settings.ts";
+import { type Config, loadConfig, loadLayers } from "../../../host/config/load.ts";
 import { runHook } from "../../../host/io/hook.ts";
 import { createIdentity } from "../../../host/io/identity.ts";
 import { MemberPort } from "../../../host/io/member-port.ts";

@@ -1,8 +1,8 @@
 /** Text from outside cannot steer a terminal, and a wrong configuration file never shows its passwords. */
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test, vi } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
 import { note, print, printError, printJson, progress, red, table } from "../../../host/cli/output.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { loginProblem } from "../../../host/io/mqtt-problem.ts";
 import { createLogger } from "../../../host/observe/logger.ts";

@@ -1,8 +1,8 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
 import { configuredAccess } from "../../../host/cli/site/site-access.ts";
 import { siteOptions } from "../../../host/cli/site/site-options.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { openTestCore } from "../../support/core.ts";

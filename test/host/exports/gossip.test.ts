@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { openGossip } from "../../../host/exports/gossip.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { connectDevice } from "../../support/mqtt-device.ts";

@@ -1,7 +1,7 @@
 /** Environments as people have recorded them, and cases written after the documents. */
 import { expect, test } from "vitest";
-import { loadLayers } from "../../../host/cli/config.ts";
-import { choicesFor, platformText } from "../../../host/cli/platform-choices.ts";
+import { loadLayers } from "../../../host/config/load.ts";
+import { choicesFor, platformText } from "../../../host/config/platform-defaults.ts";
 import { platformOf } from "../../../host/io/platform.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
 import { RECORDED } from "../../support/recorded-platforms.ts";

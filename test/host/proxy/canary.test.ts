@@ -2,7 +2,7 @@
 import type { ServerResponse } from "node:http";
 import { Writable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { openCore } from "../../../host/core/core.ts";
 import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { xoshiro128 } from "../../../host/core/xoshiro.ts";

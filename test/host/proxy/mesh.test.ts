@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { request } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 import { openCore } from "../../../host/core/core.ts";
 import { readCoreBytes } from "../../../host/core/core-bytes.ts";
 import { openService } from "../../../host/exports/services.ts";

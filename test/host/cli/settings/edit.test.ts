@@ -3,16 +3,16 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { configOf, openConfig, placeOf } from "../../../../host/cli/config-file.ts";
 import { type Edit, editSettings, rollBack, settingsOf } from "../../../../host/cli/settings/edit.ts";
+import { configOf, openConfig, placeOf } from "../../../../host/config/config-file.ts";
 import {
   type Author,
   confirmed,
   onTrial,
   takenBack,
   VERSIONS_MAX,
-} from "../../../../host/cli/settings/versions.ts";
-import { changeVersions, readVersions, settingsPath } from "../../../../host/cli/settings/versions-file.ts";
+} from "../../../../host/config/versions.ts";
+import { changeVersions, readVersions, settingsPath } from "../../../../host/config/versions-file.ts";
 
 const FILE = `
 mqtt: { port: 2883, username: plant, password: very-secret }

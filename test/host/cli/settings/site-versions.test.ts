@@ -1,6 +1,5 @@
 /** How boxes of a site take up its settings, one after the other, and go back together. */
 import { describe, expect, test } from "vitest";
-import type { Overrides } from "../../../../host/cli/settings/overrides.ts";
 import {
   NO_SITE_VERSIONS,
   nextStep,
@@ -8,6 +7,7 @@ import {
   type SiteVersions,
   siteInForce,
 } from "../../../../host/cli/settings/site-versions.ts";
+import type { Overrides } from "../../../../host/config/overrides.ts";
 import {
   confirmed,
   effective,
@@ -19,7 +19,7 @@ import {
   type Versions,
   waiting,
   withVersion,
-} from "../../../../host/cli/settings/versions.ts";
+} from "../../../../host/config/versions.ts";
 
 const MADE = { who: "anna", via: "cli", timeMs: 0, changes: [] } as const;
 

@@ -2,7 +2,7 @@
 import { Type } from "typebox";
 import { LIMITS } from "../../../protocols/table.ts";
 import type { KnobValue } from "../../insight/tuner.ts";
-import { closed, oneOf, text, whole } from "../config-schema-parts.ts";
+import { closed, oneOf, text, whole } from "../schema-parts.ts";
 
 export const Tuning = Type.Array(
   Type.Object(

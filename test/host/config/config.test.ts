@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { CONFIG_CHARS_MAX, type Config, type Environment, loadConfig } from "../../../host/cli/config.ts";
-import { configOf } from "../../../host/cli/config-file.ts";
-import { ConfigSchema, configSchemaJson } from "../../../host/cli/config-schema.ts";
+import { configOf } from "../../../host/config/config-file.ts";
+import { CONFIG_CHARS_MAX, type Config, type Environment, loadConfig } from "../../../host/config/load.ts";
+import { ConfigSchema, configSchemaJson } from "../../../host/config/schema.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 
 const DEFAULTS: Config = {

@@ -26,14 +26,14 @@ import {
   problem,
   shown,
 } from "../io/yaml-tree.ts";
-import { type Known, ruleProblems } from "./config-rules.ts";
-import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./config-schema.ts";
-import { SITE_TOKEN_CHARS_MIN } from "./enrol/enrolment-schema.ts";
-import { trafficProblems } from "./proxy/proxy-rules.ts";
-import { type Overrides, overridden, pathOfKey } from "./settings/overrides.ts";
+import { type Known, ruleProblems } from "./cross-checks.ts";
+import { type Overrides, overridden, pathOfKey } from "./overrides.ts";
+import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
+import { SITE_TOKEN_CHARS_MIN } from "./sections/enrolment.ts";
+import { trafficProblems } from "./sections/proxy-checks.ts";
 
-export type { Known } from "./config-rules.ts";
-export type { Config } from "./config-schema.ts";
+export type { Known } from "./cross-checks.ts";
+export type { Config } from "./schema.ts";
 
 export const CONFIG_CHARS_MAX = 256 * 1024;
 /** How many problems one error reports. A file with more is probably not a configuration at all. */

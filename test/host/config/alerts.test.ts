@@ -1,6 +1,6 @@
 /** Receivers and rules as people write them. */
 import { expect, test } from "vitest";
-import { loadConfig } from "../../../host/cli/config.ts";
+import { loadConfig } from "../../../host/config/load.ts";
 
 const load = (line: string) => loadConfig(`alerts:\n  ${line}\n`, "t.yaml", { TOKEN: "tk_1" }).alerts;
 

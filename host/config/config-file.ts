@@ -2,13 +2,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
+import { knownIn } from "../cli/access-setup.ts";
 import { detectPlatform } from "../io/platform.ts";
-import { knownIn } from "./access-setup.ts";
-import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./config.ts";
-import { choicesFor } from "./platform-choices.ts";
-import type { Overrides } from "./settings/overrides.ts";
-import { effective, latest } from "./settings/versions.ts";
-import { readVersions } from "./settings/versions-file.ts";
+import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
+import type { Overrides } from "./overrides.ts";
+import { choicesFor } from "./platform-defaults.ts";
+import { effective, latest } from "./versions.ts";
+import { readVersions } from "./versions-file.ts";
 
 const CONFIG_FILES = ["tardigrade.yaml", "tardigrade.yml"] as const;
 

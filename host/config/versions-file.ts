@@ -1,8 +1,8 @@
 /** settings.json in the data folder: the versions of the settings, shared by gateway and command line. */
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { TardigradeError } from "../../../protocols/error.ts";
-import { changeText, readText } from "../../io/access-store.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { changeText, readText } from "../io/access-store.ts";
 import { NO_VERSIONS, type Versions } from "./versions.ts";
 
 export function settingsPath(data: string): string {

@@ -8,26 +8,16 @@ import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
-import { Alerts } from "./config-alerts.ts";
-import { Discovery, VirtualAddress } from "./config-box-schema.ts";
-import { Backup, Otlp, Prometheus, Sparkplug, Tracing } from "./config-outputs.ts";
-import { Plain } from "./config-plain-schema.ts";
-import {
-  closed,
-  ENVIRONMENT_NAME,
-  FAR,
-  MQTT_URL,
-  oneOf,
-  section,
-  Tls,
-  text,
-  whole,
-} from "./config-schema-parts.ts";
-import { Enrolment } from "./enrol/enrolment-schema.ts";
-import { GossipSection } from "./gossip/gossip-schema.ts";
-import { Tuning } from "./insight/tuning-schema.ts";
-import { ProxySection } from "./proxy/proxy-schema.ts";
-import { WIFI_PORT } from "./wifi/port.ts";
+import { closed, ENVIRONMENT_NAME, FAR, MQTT_URL, oneOf, section, Tls, text, whole } from "./schema-parts.ts";
+import { Alerts } from "./sections/alerts.ts";
+import { Discovery, VirtualAddress } from "./sections/discovery.ts";
+import { Enrolment } from "./sections/enrolment.ts";
+import { GossipSection } from "./sections/gossip.ts";
+import { Backup, Otlp, Prometheus, Sparkplug, Tracing } from "./sections/outputs.ts";
+import { Plain } from "./sections/plain.ts";
+import { ProxySection } from "./sections/proxy.ts";
+import { Tuning } from "./sections/tuning.ts";
+import { WIFI_PORT } from "./sections/wifi-port.ts";
 
 /** Shorter ones can be guessed. */
 export const TOKEN_CHARS_MIN = 16;

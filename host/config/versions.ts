@@ -12,8 +12,8 @@
  *
  * Version 0 is the file alone. Values in, values out; versions-file.ts keeps them on the disk.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
-import type { ErrorCode } from "../../../protocols/table.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import type { ErrorCode } from "../../protocols/table.ts";
 import { type Overrides, withoutKeys } from "./overrides.ts";
 
 export const VERSIONS_MAX = 100;

@@ -2,9 +2,9 @@
  * What `tardi config set` changes: values by their dotted key, which stand over what tardigrade.yaml says.
  * null takes out what the file has, so that the default counts.
  */
-import { TardigradeError } from "../../../protocols/error.ts";
-import { dotted, type Path } from "../../io/yaml-tree.ts";
-import { isSecret, maskSecrets, REDACTED } from "../../observe/logger.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { dotted, type Path } from "../io/yaml-tree.ts";
+import { isSecret, maskSecrets, REDACTED } from "../observe/logger.ts";
 
 export type Overrides = Readonly<Record<string, unknown>>;
 

@@ -3,9 +3,9 @@ import { isIP } from "node:net";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
 import { GROUP_TOKEN_CHARS_MIN } from "../io/group-token.ts";
 import { dotted, type Path, type Places, type Problem, problem, shown } from "../io/yaml-tree.ts";
-import { checkAlerts } from "./config-alerts.ts";
-import type { Config } from "./config-schema.ts";
-import { SITE_TOKEN_CHARS_MIN } from "./enrol/enrolment-schema.ts";
+import type { Config } from "./schema.ts";
+import { checkAlerts } from "./sections/alerts.ts";
+import { SITE_TOKEN_CHARS_MIN } from "./sections/enrolment.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
 export interface Known {
