@@ -14,8 +14,8 @@ const COMMENT_COLUMNS_MAX = 110;
 const ENTRY_POINTS = new Set([
   "host/ui/main.tsx",
   "host/cli/entry.ts",
-  "host/cli/service/backup-process.ts",
-  "host/cli/state-check.ts",
+  "host/server/data/backup-process.ts",
+  "host/server/data/state-check.ts",
   "host/cli/uno-worker.ts",
   "host/cli/world-thread.ts",
   "host/concurrency/actors/actor-thread.ts",

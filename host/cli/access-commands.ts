@@ -23,11 +23,11 @@ import { loginName, newPassword } from "../gateway/access/password.ts";
 import { changeText, readText } from "../io/access-store.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemSecrets } from "../io/secrets.ts";
-import { accessPath, noteAuthentication, readAccess, readAuthentication } from "./access-setup.ts";
+import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../server/setup/access.ts";
+import { readMembership } from "../server/site/membership-file.ts";
 import { auditCommand } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
 import { age, counted, note, print, printJson, table } from "./output.ts";
-import { readMembership } from "./site/membership-file.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -237,7 +237,7 @@ export async function revoke(
 async function confirmInSite({ data }: AccessOptions, what: string): Promise<readonly string[] | undefined> {
   const membership = readMembership(data);
   if (membership === undefined) return undefined;
-  const { unconfirmedNodes } = await import("./site/confirm-credentials.ts");
+  const { unconfirmedNodes } = await import("../server/site/confirm-credentials.ts");
   const nodes = await unconfirmedNodes(data, membership);
   for (const { node, reason } of nodes) note(`Warning: node ${node} may still accept ${what}: ${reason}.`);
   if (nodes.length > 0)

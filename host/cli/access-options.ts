@@ -4,7 +4,7 @@ import { integer } from "./arguments.ts";
 
 /** With the data folder, in which whatever the command writes is its owner's alone. */
 async function located<T extends { readonly data?: string; readonly config?: string }>(options: T) {
-  (await import("./private-files.ts")).writePrivately();
+  (await import("../server/data/private-files.ts")).writePrivately();
   return { ...options, data: (await import("../config/config-file.ts")).dataOf(options) };
 }
 

@@ -8,12 +8,12 @@ import { dataOf } from "../config/config-file.ts";
 import { systemClock } from "../io/clock.ts";
 import { readClusterKey } from "../io/cluster-keys.ts";
 import type { Network } from "../io/seams.ts";
+import { openMemberClient } from "../server/site/member-client.ts";
+import { changed } from "../server/site/membership-change.ts";
+import { type Membership, readMembership } from "../server/site/membership-file.ts";
+import { removeBox } from "../server/site/remove-node.ts";
 import { bold, dim, green, print, printJson, printValue, progress, red, table } from "./output.ts";
 import { boxesCommand } from "./site/boxes-command.ts";
-import { changed } from "./site/changed.ts";
-import { openMemberClient } from "./site/member-client.ts";
-import { type Membership, readMembership } from "./site/membership-file.ts";
-import { removeBox } from "./site/remove-box.ts";
 
 export interface ClusterOptions {
   /** Where nodes serve clients. Without it: the site whose box this folder's gateway is, else NODES. */

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { PROTOCOL_NAMES } from "../cluster/protocols/protocols.ts";
+import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { commaList, integer, SEED_HELP } from "./arguments.ts";
-import { becomeSmall } from "./small-process.ts";
 
 /** `1=127.0.0.1:7101/127.0.0.1:7201`: id, address for nodes, address for clients. */
 function clusterNode(text: string, before: ClusterNodes = new Map()): ClusterNodes {
@@ -75,7 +75,7 @@ export function addCluster(program: Command): void {
     .option("--log-level <level>", "lowest level to log: debug, info, warn, error or silent", "info")
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
-      const { clusterRunCommand } = await import("./cluster-run.ts");
+      const { clusterRunCommand } = await import("../server/store-node.ts");
       process.exitCode = await clusterRunCommand({
         ...options,
         nodes: options.node ?? localNodes(options.consensus),
@@ -92,7 +92,9 @@ export function addCluster(program: Command): void {
       integer(1, 100),
       4,
     )
-    .action(async (folder, options) => (await import("./cluster-pbft.ts")).keysCommand(folder, options));
+    .action(async (folder, options) =>
+      (await import("../server/store-node-pbft.ts")).keysCommand(folder, options),
+    );
   const box = (command: Command) =>
     command
       .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
@@ -139,7 +141,7 @@ export function addCluster(program: Command): void {
     .option("--seed <names>", SEED_HELP, commaList)
     .option("--json", "print the result as JSON")
     .action(async (options) => {
-      process.exitCode = await (await import("./site/find-boxes.ts")).findCommand(options);
+      process.exitCode = await (await import("../server/site/find-nodes.ts")).findCommand(options);
     });
   reach(
     cluster

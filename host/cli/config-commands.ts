@@ -13,12 +13,12 @@ import { pathOfKey } from "../config/overrides.ts";
 import { type Author, type Change, inForce, shownVersion, type Version } from "../config/versions.ts";
 import { readVersions } from "../config/versions-file.ts";
 import { systemClock } from "../io/clock.ts";
+import { writePrivately } from "../server/data/private-files.ts";
+import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "../server/settings/edit.ts";
+import { siteInForce } from "../server/site/settings/versions.ts";
 import { auditCommand, whoIsHere } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
 import { note, print, printJson, progress, table } from "./output.ts";
-import { writePrivately } from "./private-files.ts";
-import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "./settings/edit.ts";
-import { siteInForce } from "./settings/site-versions.ts";
 
 /** A gateway that runs has begun with a change by then. */
 const TAKEN_UP_MS = 3000;

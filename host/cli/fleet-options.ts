@@ -145,7 +145,7 @@ async function findUrl(command: Command): Promise<void> {
       command.error("error: --seed needs --find, which gives the fingerprints of the nodes to look for.");
     return;
   }
-  const { url, site } = await (await import("./site/find-boxes.ts")).findBroker(find, seed);
+  const { url, site } = await (await import("../server/site/find-nodes.ts")).findBroker(find, seed);
   command.setOptionValue("url", url);
   if (command.getOptionValueSource("site") === "default") command.setOptionValue("site", site);
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { addAccess, addAudit } from "./access-options.ts";
 import { addAlerts } from "./alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
@@ -23,7 +24,6 @@ import { printError } from "./output.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
-import { becomeSmall } from "./small-process.ts";
 import { addTest } from "./test-options.ts";
 import { hintUsage } from "./usage-hint.ts";
 import { addWifi } from "./wifi/options.ts";
@@ -274,7 +274,7 @@ function addGateway(program: Command): void {
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
       becomeSmall();
-      process.exitCode = await (await import("./gateway-run.ts")).gatewayCommand(options);
+      process.exitCode = await (await import("../server/run-gateway.ts")).gatewayCommand(options);
     });
   config(program.command("doctor"))
     .description("check this machine, the configuration and the configured brokers for problems")
@@ -282,7 +282,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (options) => {
       const { configOf } = await import("../config/config-file.ts");
-      const { doctorCommand } = await import("./doctor.ts");
+      const { doctorCommand } = await import("../server/doctor.ts");
       const { config: loaded, source } = configOf(options.config, options.data);
       process.exitCode = await doctorCommand(loaded, source, options.json === true);
     });
@@ -294,7 +294,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      process.exitCode = await (await import("./repair.ts")).repairCommand(data, options);
+      process.exitCode = await (await import("../server/data/repair.ts")).repairCommand(data, options);
     });
   config(program.command("backup <file>"))
     .description(
@@ -304,7 +304,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      await (await import("./backup.ts")).backupCommand(data, file, options.json === true);
+      await (await import("../server/data/backup.ts")).backupCommand(data, file, options.json === true);
     });
   config(program.command("restore <file>"))
     .description("restore a backup file, or an unpacked backup, into an empty data folder")
@@ -312,7 +312,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../config/config-file.ts")).dataOf(options);
-      await (await import("./restore.ts")).restoreCommand(file, data, options.json === true);
+      await (await import("../server/data/restore.ts")).restoreCommand(file, data, options.json === true);
     });
 }
 

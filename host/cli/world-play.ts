@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { systemClock } from "../io/clock.ts";
+import { packageVersion } from "../server/process/package-version.ts";
 import type { FaultRates } from "../world/fault-rates.ts";
 import { bold, dim, green, print, printJson, progress, red, yellow } from "./output.ts";
-import { packageVersion } from "./package-version.ts";
 import type { ReportOf, WorldJob } from "./world-job.ts";
 import { inThisThread, inThreads, type RanWorld, type WorldRunner } from "./world-threads.ts";
 

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
-import { knownIn } from "../cli/access-setup.ts";
 import { detectPlatform } from "../io/platform.ts";
+import { knownIn } from "../server/setup/access.ts";
 import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";
 import { choicesFor } from "./platform-defaults.ts";

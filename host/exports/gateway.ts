@@ -56,14 +56,14 @@ export interface GatewayConfig {
 export async function startGateway(config: GatewayConfig = {}): Promise<RunningGateway> {
   // Whoever brings parts of their own loads none of these.
   const [{ runGateway }, { loadConfig }, { knownIn }] = await Promise.all([
-    import("../cli/gateway-run.ts"),
+    import("../server/run-gateway.ts"),
     import("../config/load.ts"),
-    import("../cli/access-setup.ts"),
+    import("../server/setup/access.ts"),
   ]);
   return await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn));
 }
-export { releaseTools } from "../cli/rollout/release-tools.ts";
 export type { AlertMatch, Silence, SilenceRequest } from "../gateway/alert-service.ts";
 export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/apply-service.ts";
 export type { AlertSettings, Notification, Receiver, Rule } from "../gateway/features/alerts/settings.ts";
 export type { FirmwareView, RolloutRequest, RolloutView } from "../gateway/rollout-service.ts";
+export { releaseTools } from "../server/tasks/release-tools.ts";

@@ -4,8 +4,6 @@
  */
 
 import { TardigradeError } from "../../protocols/error.ts";
-import { openSite } from "../cli/proxy/proxy-site.ts";
-import { readMembership } from "../cli/site/membership-file.ts";
 import { loadConfig } from "../config/load.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
@@ -16,6 +14,8 @@ import { silentMeter } from "../observe/silent-meter.ts";
 import { fetchFrom } from "../proxy/client.ts";
 import { Service } from "../proxy/service.ts";
 import type { ServiceSettings } from "../proxy/settings.ts";
+import { openSite } from "../server/proxy/proxy-site.ts";
+import { readMembership } from "../server/site/membership-file.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 

@@ -153,9 +153,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       limits: "Most changes restart the gateway inside its process.",
       tests: [
         "host/config/config.test.ts",
-        "host/cli/settings/edit.test.ts",
-        "host/cli/settings/keeper.test.ts",
-        "host/cli/settings/site-settings.test.ts",
+        "host/server/settings/edit.test.ts",
+        "host/server/settings/keeper.test.ts",
+        "host/server/settings/site-settings.test.ts",
       ],
     },
     {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { configService } from "../../host/cli/settings/service.ts";
+import { configService } from "../../host/server/settings/service.ts";
 import { apiRig } from "../support/api-rig.ts";
 import { launchBrowser } from "../support/browser.ts";
 

@@ -15,8 +15,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { openProxy, type RunningProxy } from "../../host/cli/proxy/proxy-setup.ts";
 import { silentLogger } from "../../host/observe/logger.ts";
+import { openProxy, type RunningProxy } from "../../host/server/proxy/proxy-setup.ts";
 
 export interface TestService {
   readonly url: string;

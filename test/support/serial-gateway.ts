@@ -1,8 +1,8 @@
 /** A gateway as `tardi gateway run` puts it together, from a configuration with one serial port in it. */
 import { join } from "node:path";
-import { type RunningGateway, runGateway } from "../../host/cli/gateway-run.ts";
 import { loadConfig } from "../../host/config/load.ts";
 import { freePort } from "../../host/io/free-ports.ts";
+import { type RunningGateway, runGateway } from "../../host/server/run-gateway.ts";
 
 export async function serialGateway(folder: string, port: string, device: string): Promise<RunningGateway> {
   const text = `

@@ -6,11 +6,11 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { taskPool } from "../../concurrency/tasks/pool.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
+import { DATABASE, guardReading } from "../../server/data/state-database.ts";
 import { type HistoryQuery, TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries, type Series } from "../../store/history/series.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { counted, print, printJson, progress } from "../output.ts";
-import { DATABASE, guardReading } from "../state-setup.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
 import type * as tasks from "./export-tasks.ts";
 

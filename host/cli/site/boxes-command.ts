@@ -6,9 +6,9 @@ import {
   lagBytesOf,
   type SiteBoxes,
 } from "../../cluster/members/site-boxes.ts";
+import { askMembers } from "../../server/site/ask-nodes.ts";
+import type { Membership } from "../../server/site/membership-file.ts";
 import { dim, green, print, printJson, red, table, yellow } from "../output.ts";
-import { askMembers } from "./ask-boxes.ts";
-import type { Membership } from "./membership-file.ts";
 
 /** Exit code 1 when the nodes have no majority. */
 export async function boxesCommand(

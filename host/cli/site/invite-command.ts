@@ -14,16 +14,16 @@ import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { systemRandom } from "../../io/random.ts";
 import { systemSecrets } from "../../io/secrets.ts";
-import { note, print, printJson, progress } from "../output.ts";
-import { openMemberClient } from "./member-client.ts";
+import { openMemberClient } from "../../server/site/member-client.ts";
 import {
   MEMBER_PORT,
   type Membership,
   openIdentity,
   readMembership,
   writeMembership,
-} from "./membership-file.ts";
-import { addressAt, ownHost, ownName } from "./own-address.ts";
+} from "../../server/site/membership-file.ts";
+import { addressAt, ownHost, ownName } from "../../server/site/own-address.ts";
+import { note, print, printJson, progress } from "../output.ts";
 
 export interface BoxOptions {
   readonly config?: string;

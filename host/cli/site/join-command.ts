@@ -12,10 +12,8 @@ import { readInvitation } from "../../cluster/members/invitations.ts";
 import { configOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/member-port.ts";
-import { setMark } from "../folder-marks.ts";
-import { gatewayCommand } from "../gateway-run.ts";
-import { note, progress } from "../output.ts";
-import type { BoxOptions } from "./invite-command.ts";
+import { setMark } from "../../server/data/folder-marks.ts";
+import { gatewayCommand } from "../../server/run-gateway.ts";
 import {
   isMember,
   MEMBER_PORT,
@@ -23,9 +21,11 @@ import {
   readRemoval,
   setMembershipAside,
   writeMembership,
-} from "./membership-file.ts";
-import { ownName } from "./own-address.ts";
-import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";
+} from "../../server/site/membership-file.ts";
+import { ownName } from "../../server/site/own-address.ts";
+import { examineFolder, setCredentialsAside, unmergeable } from "../../server/site/used-folder.ts";
+import { note, progress } from "../output.ts";
+import type { BoxOptions } from "./invite-command.ts";
 
 const CONFIG = "tardigrade.yaml";
 /** The request to join is one line, of which the inviting node reads 256 KB. */

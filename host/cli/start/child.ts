@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Clock } from "../../io/seams.ts";
-import { LIFELINE } from "../lifeline.ts";
+import { LIFELINE } from "../../server/process/lifeline.ts";
 
 export interface Child {
   readonly process: ChildProcess;

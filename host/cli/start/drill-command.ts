@@ -11,12 +11,12 @@ import { readCoreBytes } from "../../core/core-bytes.ts";
 import { duration } from "../../gateway/features/alerts/wording.ts";
 import { createIdentity } from "../../io/identity.ts";
 import { createLogger } from "../../observe/logger.ts";
+import { ServerCertificate } from "../../server/setup/server-certificate.ts";
 import { drawnFaults } from "../../world/drill/drawn-faults.ts";
 import { Drill, type DrillOptions, type DrillRow } from "../../world/drill/drill.ts";
 import { FAULTS } from "../../world/drill/faults.ts";
 import { seededRandom } from "../../world/random.ts";
 import { green, print, printJson, progress, red, table } from "../output.ts";
-import { ServerCertificate } from "../server-certificate.ts";
 
 const DAY_MS = 86_400_000;
 /** For the gateways to learn the rhythms of devices and sensors: a drawn drill may begin with any fault. */

@@ -8,8 +8,8 @@ import { text } from "node:stream/consumers";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { votersOf } from "../../cluster/members/voters.ts";
 import type { Clock } from "../../io/seams.ts";
-import { openMemberClient } from "../site/member-client.ts";
-import { type Membership, readMembership } from "../site/membership-file.ts";
+import { openMemberClient } from "../../server/site/member-client.ts";
+import { type Membership, readMembership } from "../../server/site/membership-file.ts";
 
 const SETTLE_MS = 60_000;
 const LOOK_MS = 250;

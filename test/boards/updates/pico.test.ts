@@ -7,7 +7,7 @@ import { buildSystem } from "../../../boards/toolchain/build.ts";
 import { buildBase } from "../../../boards/toolchain/native/gcc.ts";
 import { baseImage } from "../../../boards/toolchain/native/image.ts";
 import { IMAGE_AT, updateRegions } from "../../../boards/toolchain/native/slot.ts";
-import { trapText } from "../../../host/cli/rollout/release-tasks.ts";
+import { trapText } from "../../../host/server/tasks/release-tasks.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";

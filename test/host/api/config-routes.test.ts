@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { configService } from "../../../host/cli/settings/service.ts";
 import { redact } from "../../../host/observe/logger.ts";
+import { configService } from "../../../host/server/settings/service.ts";
 import { type ApiRig, apiRig } from "../../support/api-rig.ts";
 
 const TOKEN = "a-token-of-the-configuration";

@@ -27,9 +27,7 @@ import {
   userPassword,
   userRole,
 } from "../../../host/cli/access-commands.ts";
-import { knownIn, readAccess } from "../../../host/cli/access-setup.ts";
 import { auditSearch } from "../../../host/cli/audit-commands.ts";
-import { type RunningGateway, runGateway } from "../../../host/cli/gateway-run.ts";
 import { mosquittoFiles } from "../../../host/cli/mosquitto-files.ts";
 import { timeOf } from "../../../host/cli/time-range.ts";
 import { placeOf } from "../../../host/config/config-file.ts";
@@ -39,6 +37,8 @@ import { changeText, LOOK_MS, unreadable } from "../../../host/io/access-store.t
 import { checkAudit } from "../../../host/io/audit-check.ts";
 import { searchAudit } from "../../../host/io/audit-search.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
+import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";
+import { knownIn, readAccess } from "../../../host/server/setup/access.ts";
 import { ask } from "../../support/api-rig.ts";
 import { until } from "../../support/until.ts";
 

@@ -17,11 +17,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { readAccess } from "../../../host/cli/access-setup.ts";
 import { untilAllVote } from "../../../host/cli/start/joined-boxes.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
+import { readAccess } from "../../../host/server/setup/access.ts";
 import { ended, MAIN, type Ran, run } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 

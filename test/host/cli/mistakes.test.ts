@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
-import { roomProblem } from "../../../host/cli/restore.ts";
+import { roomProblem } from "../../../host/server/data/restore.ts";
 
 let home = "";
 /** Nobody listens there any more. */

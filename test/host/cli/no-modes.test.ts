@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { keepPrivate } from "../../../host/cli/private-files.ts";
+import { keepPrivate } from "../../../host/server/data/private-files.ts";
 
 const refused = vi.hoisted(() => [] as string[]);
 vi.mock("node:fs", async (load) => ({

@@ -1,13 +1,13 @@
 /** Boxes with a broker each: what they hand on and tell of themselves, and in test:deep whole sites. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { embeddedUrl } from "../../../host/cli/site/embedded-url.ts";
-import { findBroker } from "../../../host/cli/site/find-boxes.ts";
-import { settingsFor } from "../../../host/cli/site/settings.ts";
 import { type Config, loadConfig, loadLayers } from "../../../host/config/load.ts";
 import { runHook } from "../../../host/io/hook.ts";
 import { createIdentity } from "../../../host/io/identity.ts";
 import { MemberPort } from "../../../host/io/member-port.ts";
+import { embeddedUrl } from "../../../host/server/site/broker-url.ts";
+import { findBroker } from "../../../host/server/site/find-nodes.ts";
+import { settingsFor } from "../../../host/server/site/settings/common-keys.ts";
 import { installDebianPackages } from "../../../scripts/debian.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 

@@ -11,8 +11,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { openState } from "../../../host/cli/state-setup.ts";
 import { systemClock } from "../../../host/io/clock.ts";
+import { openState } from "../../../host/server/data/state-database.ts";
 import { openLmdbState } from "../../../host/store/lmdb-state.ts";
 import { quietLogger } from "../../support/quiet.ts";
 

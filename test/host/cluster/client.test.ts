@@ -3,7 +3,6 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openClusterNode } from "../../../host/cli/cluster-run.ts";
 import { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import { streamChannels } from "../../../host/cluster/client/stream-channel.ts";
 import type { KvEvent } from "../../../host/cluster/kv/events.ts";
@@ -13,6 +12,7 @@ import { systemClock } from "../../../host/io/clock.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { systemRandom } from "../../../host/io/random.ts";
+import { openClusterNode } from "../../../host/server/store-node.ts";
 import { openTestCore } from "../../support/core.ts";
 import { MAIN, run } from "../../support/processes.ts";
 

@@ -1,9 +1,9 @@
 /** Who belongs to a site, and who of them votes. */
 import { describe, expect, test } from "vitest";
-import { mustLeaveMajority } from "../../../host/cli/site/remove-box.ts";
 import { readInvitation } from "../../../host/cluster/members/invitations.ts";
 import { lagBytesOf } from "../../../host/cluster/members/site-boxes.ts";
 import { nextRole, votersOf } from "../../../host/cluster/members/voters.ts";
+import { mustLeaveMajority } from "../../../host/server/site/remove-node.ts";
 import { siteBoxes } from "../../support/site/some-boxes.ts";
 
 describe("voters", () => {

@@ -1,8 +1,8 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { SAMPLE_MS, watchMachine } from "../../../host/cli/machine-resources.ts";
 import { clusterHealthOf } from "../../../host/gateway/features/health/checks.ts";
 import { memoryLimits, processorLimit } from "../../../host/io/cgroup.ts";
+import { SAMPLE_MS, watchMachine } from "../../../host/server/setup/machine-resources.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { brokerBoard } from "../../support/broker-board.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";

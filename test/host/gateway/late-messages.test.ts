@@ -7,10 +7,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync, type MqttClient } from "mqtt";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type RunningGateway, runGateway } from "../../../host/cli/gateway-run.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { payloadTimeOf } from "../../../host/gateway/links/plain/payload-time.ts";
 import type { GatewayEvent } from "../../../host/gateway/service.ts";
+import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";
 import { type RealBroker, startMosquitto } from "../../support/brokers.ts";
 import { until } from "../../support/until.ts";
 

@@ -3,7 +3,7 @@ import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { changes, inspect, prepare, read, trapText } from "../../../host/cli/rollout/release-tasks.ts";
+import { changes, inspect, prepare, read, trapText } from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/features/rollouts/open-rollouts.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/gateway/rollout-service.ts";
 import type { Logger } from "../../../host/io/seams.ts";

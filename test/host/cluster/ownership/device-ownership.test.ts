@@ -1,12 +1,12 @@
 /** Single events between gateways that share devices, in a simulated cluster without faults. */
 import { describe, expect, test } from "vitest";
-import { leaseOf } from "../../../../host/cli/share-setup.ts";
 import {
   DeviceOwnership,
   type DeviceOwnershipOptions,
 } from "../../../../host/cluster/ownership/device-ownership.ts";
 import { memberKey } from "../../../../host/cluster/ownership/membership.ts";
 import { createPlacement, migrationPlan } from "../../../../host/core/placement.ts";
+import { leaseOf } from "../../../../host/server/site/device-ownership.ts";
 import { runWorld, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
 import { codeOf } from "../../../support/policy-rig.ts";

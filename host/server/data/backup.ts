@@ -1,0 +1,131 @@
+/**
+ * `tardi backup`: a gateway's data folder as one gzipped tar, whose own checksums tell a
+ * damaged file. A stopped gateway's folder is locked meanwhile; a running one's is copied first.
+ */
+import { createReadStream, existsSync } from "node:fs";
+import { mkdtemp, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
+import { create, list } from "tar";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { print, printJson, progress } from "../../cli/output.ts";
+import { codeOf } from "../../gateway/ports.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { KERNEL_LOCK } from "../../io/lock-file.ts";
+import { MEMBER_FOLDER } from "../site/membership-file.ts";
+import { keepPrivate } from "./private-files.ts";
+import { snapshot } from "./snapshot.ts";
+
+/** Present in every data folder; what is no backup of ours lacks it. */
+export const LOG_FOLDER = "log";
+const LOCK = "log/lock";
+/** Closing one would let the folder go in the middle of the backup. */
+const isLock = (path: string): boolean => `/${path}`.endsWith("/lock") || path.endsWith(KERNEL_LOCK);
+/** What file systems and operating systems keep at the top of a disk. Only root may read some of it. */
+const OF_FILE_SYSTEM =
+  /^(?:lost\+found|\.zfs|\.snapshots?|\.Trash(?:es|-\d+)|\.fseventsd|\.Spotlight-V100|\.DS_Store|System Volume Information|\$RECYCLE\.BIN)$/;
+const GZIP_MAGIC = Buffer.of(0x1f, 0x8b);
+
+export function isOfFileSystem(name: string): boolean {
+  return OF_FILE_SYSTEM.test(name);
+}
+
+/** Whether a path inside a data folder stays out of backups and restored folders. */
+export function isLeftOut(path: string): boolean {
+  // A node that came back with its old Raft log would vote as if it had forgotten nothing.
+  return path === MEMBER_FOLDER || isLock(path) || isOfFileSystem(path);
+}
+
+export async function backupCommand(data: string, file: string, json: boolean): Promise<void> {
+  if (!existsSync(join(data, LOG_FOLDER))) {
+    throw new TardigradeError(
+      "FILE_UNREADABLE",
+      `${data} is not a gateway's data folder; give the right one with --data or --config.`,
+    );
+  }
+  const line = json ? undefined : progress(`Backing up ${data}`);
+  keepPrivate(data);
+  const lock = await nodeDisk(data)
+    .lock(LOCK)
+    .catch((error: unknown) => {
+      if (codeOf(error) !== "LOG_LOCKED") throw error;
+    });
+  const work = await mkdtemp(`${resolve(file)}.partial-`).catch(async (error: unknown) => {
+    await lock?.release();
+    throw error;
+  });
+  const partial = join(work, "archive");
+  let files = 0;
+  try {
+    const cwd = lock ? data : await mkdtemp(join(work, "data-"));
+    const skips = (path: string): boolean => isLeftOut(path) || resolve(data, path) === work;
+    if (!lock) await snapshot(data, { into: cwd, skips });
+    await create(
+      { gzip: true, file: partial, cwd, portable: true, filter: (path) => !skips(path) },
+      (await readdir(cwd)).filter((name) => !skips(name)).sort(),
+    );
+    ({ files } = await countEntries(partial));
+    await sync(partial);
+    await rename(partial, file);
+  } finally {
+    await lock?.release();
+    await rm(work, { recursive: true, force: true });
+  }
+  const { size } = await stat(file);
+  line?.done(`${files} files, ${size} bytes`);
+  if (json) printJson({ file: resolve(file), files, bytes: size });
+  else print(`Written to ${file}. Restore with \`tardi restore ${file} --data FOLDER\`.`);
+}
+
+async function sync(path: string): Promise<void> {
+  await using file = await open(path, "r+");
+  await file.sync();
+}
+
+/** Reads the whole archive, so that damage shows before anything depends on it. */
+export async function countEntries(
+  file: string,
+): Promise<{ readonly files: number; readonly bytes: number }> {
+  let files = 0;
+  let bytes = 0;
+  let hasLog = false;
+  try {
+    // tar stops at its own end mark, before the checksum of the whole stream; this reads to the very end.
+    if (await isGzipped(file))
+      await pipeline(createReadStream(file), createGunzip(), async (chunks) => {
+        for await (const _ of chunks);
+      });
+    await list({
+      file,
+      strict: true,
+      onReadEntry: (entry) => {
+        files += 1;
+        bytes += entry.size;
+        hasLog ||= `/${entry.path}`.includes(`/${LOG_FOLDER}/`);
+      },
+    });
+  } catch (cause) {
+    throw new TardigradeError(
+      "BACKUP_INVALID",
+      `${file} is damaged, or is not a tar archive (${(cause as Error).message}). If it was repacked in ` +
+        "another format, unpack it and name the folder.",
+      { cause },
+    );
+  }
+  if (!hasLog) throw notABackup(file);
+  return { files, bytes };
+}
+
+export function notABackup(path: string): TardigradeError {
+  return new TardigradeError(
+    "BACKUP_INVALID",
+    `${path} is not a gateway backup, because it has no folder ${LOG_FOLDER}/.`,
+  );
+}
+
+async function isGzipped(path: string): Promise<boolean> {
+  await using file = await open(path, "r");
+  const { buffer } = await file.read(Buffer.alloc(GZIP_MAGIC.length));
+  return buffer.equals(GZIP_MAGIC);
+}

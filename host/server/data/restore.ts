@@ -1,0 +1,185 @@
+/**
+ * `tardi restore`: fills an empty data folder from a backup. The backup may be the file that `tardi backup`
+ * wrote, a folder into which it was unpacked, or a tar archive that was made of such a folder.
+ *
+ * The data folder may be a mount point, so it is never removed or renamed. The backup is unpacked into a
+ * folder inside it, and a gateway refuses to start while that folder exists.
+ */
+import { existsSync } from "node:fs";
+import { cp, lchown, mkdir, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { basename, dirname, join, resolve, sep } from "node:path";
+import { extract } from "tar";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { counted, note, print, printJson, progress } from "../../cli/output.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { baseOfName } from "../../store/segment.ts";
+import { readAccess } from "../setup/access.ts";
+import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
+import { takeNewerCredentials } from "./backup-credentials.ts";
+import { RESTORING, setMark } from "./folder-marks.ts";
+import { keepPrivate } from "./private-files.ts";
+
+/** What macOS adds to an archive or folder: these hold no data of ours. */
+const OF_MACOS = /^(?:\._.*|\.DS_Store|__MACOSX)$/;
+
+/** Writes into an absent or empty folder only: a restore never overwrites. */
+export async function restoreCommand(backup: string, data: string, json: boolean): Promise<void> {
+  if (!existsSync(backup)) throw new TardigradeError("FILE_UNREADABLE", `There is no file ${backup}.`);
+  const existed = existsSync(data);
+  if (existed) await mustBeEmpty(data);
+  const line = json ? undefined : progress(`Restoring ${backup}`);
+  const source = (await stat(backup)).isDirectory() ? await folderAt(backup, data) : await archiveAt(backup);
+  const work = join(data, RESTORING);
+  await rm(work, { recursive: true, force: true });
+  await mkdir(work, { recursive: true });
+  let root: string;
+  let hasNewerCredentials: boolean;
+  try {
+    await checkRoom(work, source.bytes, data);
+    await source.unpack(work);
+    root = await rootIn(work, backup);
+    for (const path of await readdir(root, { recursive: true }))
+      if (isLeftOut(path.replaceAll(sep, "/")) || OF_MACOS.test(basename(path)))
+        await rm(join(root, path), { recursive: true, force: true });
+    keepPrivate(root);
+    setMark(root, "restored");
+    hasNewerCredentials = await takeNewerCredentials(root, backup);
+    await giveToOwnerOf(data, root);
+  } catch (cause) {
+    await rm(existed ? work : data, { recursive: true, force: true });
+    if (cause instanceof TardigradeError) throw cause;
+    throw new TardigradeError("BACKUP_INVALID", `${backup} cannot be unpacked: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
+  for (const name of await readdir(root)) await rename(join(root, name), join(data, name));
+  await rm(work, { recursive: true });
+  line?.done();
+  if (json) printJson({ data: resolve(data) });
+  else {
+    const folder = /^[\w./-]+$/.test(data) ? data : `"${data}"`;
+    print(
+      `The backup is restored into the folder "${data}". Start the gateway on it with \`tardi gateway run --data ${folder}\`.`,
+    );
+  }
+  if (hasNewerCredentials)
+    note("Users, tokens and device passwords were restored from the newer copy next to the backup.");
+  else warnOfCredentials(data);
+}
+
+interface Source {
+  readonly bytes: number;
+  unpack(into: string): Promise<unknown>;
+}
+
+async function archiveAt(file: string): Promise<Source> {
+  const { bytes } = await countEntries(file);
+  return { bytes, unpack: (cwd) => extract({ file, cwd, strict: true }) };
+}
+
+async function folderAt(folder: string, data: string): Promise<Source> {
+  const root = await rootIn(folder, folder);
+  if (`${resolve(data)}${sep}`.startsWith(`${resolve(root)}${sep}`))
+    throw new TardigradeError("BACKUP_INVALID", `${data} is inside the backup. Restore to another folder.`);
+  // A copy of a running gateway's files would not fit together. A backup has no lock, and may be read-only.
+  if (existsSync(join(root, "lock"))) await (await nodeDisk(resolve(root)).lock("lock")).release();
+  const names = (await readdir(root)).filter((name) => !isLeftOut(name));
+  let bytes = 0;
+  for (const name of names) bytes += await bytesIn(join(root, name));
+  const unpack = async (into: string): Promise<void> => {
+    for (const name of names)
+      await cp(join(root, name), join(into, name), { recursive: true, dereference: true });
+  };
+  return { bytes, unpack };
+}
+
+async function bytesIn(path: string): Promise<number> {
+  const found = await stat(path);
+  if (!found.isDirectory()) return found.size;
+  let bytes = 0;
+  for (const name of await readdir(path)) bytes += await bytesIn(join(path, name));
+  return bytes;
+}
+
+/** Returns the folder that holds the log. Repacking may have wrapped it in further folders. */
+async function rootIn(top: string, backup: string): Promise<string> {
+  for (let level = [top]; level.length > 0; ) {
+    const below: string[] = [];
+    for (const folder of level)
+      for (const entry of await readdir(folder, { withFileTypes: true }))
+        if (entry.isDirectory() && !isOfFileSystem(entry.name) && !OF_MACOS.test(entry.name))
+          below.push(join(folder, entry.name));
+    const logs: string[] = [];
+    for (const path of below) if (await isLog(path)) logs.push(path);
+    if (logs.length > 1)
+      throw new TardigradeError(
+        "BACKUP_INVALID",
+        `${backup} holds the data of ${logs.length} gateways. Unpack it, and name the folder of one of them.`,
+      );
+    if (logs[0] !== undefined) return dirname(logs[0]);
+    level = below;
+  }
+  throw notABackup(backup);
+}
+
+/** Other programs have folders called `log`, too. */
+async function isLog(path: string): Promise<boolean> {
+  return (
+    basename(path) === LOG_FOLDER && (await readdir(path)).some((name) => baseOfName(name) !== undefined)
+  );
+}
+
+/**
+ * A fresh file system counts as empty, as does a folder in which a restore ended before it moved anything.
+ */
+async function mustBeEmpty(data: string): Promise<void> {
+  const [first] = (await readdir(data)).filter((name) => !isOfFileSystem(name) && name !== RESTORING);
+  if (first === undefined) return;
+  throw new TardigradeError(
+    "FILE_UNREADABLE",
+    `${data} is not empty (it holds ${first}); a restore writes into an empty folder only. Move its contents away first.`,
+  );
+}
+
+/** Nothing that survived knows what was revoked after the backup, so the operator has to. */
+function warnOfCredentials(data: string): void {
+  const { users = [], tokens = [], devices = [] } = readAccess(data) ?? {};
+  if (users.length + tokens.length + devices.length === 0) return;
+  note(
+    `The backup contains the credentials from when it was made: ${counted(users.length, "user")}, ` +
+      `${counted(tokens.length, "token")} and ${counted(devices.length, "device")}. If you have revoked one since, revoke it ` +
+      "again before you start the gateway. A folder that joins a site gets the site's credentials " +
+      "instead.",
+  );
+}
+
+async function checkRoom(folder: string, bytes: number, data: string): Promise<void> {
+  const { bavail, bsize } = await statfs(folder);
+  const problem = roomProblem({ bytes, freeBytes: bavail * bsize, data });
+  if (problem !== "") throw new TardigradeError("DISK_FULL", problem);
+}
+
+/** "" when the backup fits. */
+export function roomProblem(of: {
+  readonly bytes: number;
+  readonly freeBytes: number;
+  readonly data: string;
+}): string {
+  if (of.freeBytes > of.bytes) return "";
+  const mb = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MB`;
+  return (
+    `The backup needs ${mb(of.bytes)} when unpacked, but the disk of ${of.data} has only ` +
+    `${mb(of.freeBytes)} free. Free some space, or restore to another disk with --data.`
+  );
+}
+
+/**
+ * The empty folder that was made for the gateway's account is still that account's after an administrator's
+ * restore.
+ */
+async function giveToOwnerOf(data: string, folder: string): Promise<void> {
+  if (process.getuid?.() !== 0) return;
+  const { uid, gid } = await stat(data);
+  const names = await readdir(folder, { recursive: true });
+  for (const path of [folder, ...names.map((name) => join(folder, name))]) await lchown(path, uid, gid);
+}

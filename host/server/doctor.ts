@@ -1,0 +1,245 @@
+/**
+ * `tardi doctor`: what on this machine could keep a gateway or a build from working, and what to do about it.
+ */
+import { existsSync } from "node:fs";
+import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { tryBroker } from "../cli/broker-login.ts";
+import { nodeProblem } from "../cli/node-version.ts";
+import { green, print, printJson, red, table, yellow } from "../cli/output.ts";
+import type { Config } from "../config/load.ts";
+import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
+import { systemClock } from "../io/clock.ts";
+import { detectPlatform } from "../io/platform.ts";
+import { withoutSecrets } from "../io/yaml-secrets.ts";
+import { checkCertificates } from "./setup/certificates.ts";
+
+export interface Finding {
+  readonly check: string;
+  readonly state: "ok" | "warning" | "failed";
+  readonly detail: string;
+  /** What to do; empty when nothing. */
+  readonly advice: string;
+}
+
+const FREE_MB_MIN = 512;
+const SYNC_TRIES = 20;
+const SYNC_SLOW_MS = 50;
+
+const finding = (check: string, state: Finding["state"], detail: string, advice = ""): Finding => ({
+  check,
+  state,
+  detail,
+  advice,
+});
+
+/** Exit code: 1 when a check failed. */
+export async function doctorCommand(config: Config, source: string, json: boolean): Promise<number> {
+  const findings = [
+    checkNode(),
+    checkPlatform(config.data),
+    finding("configuration", "ok", source),
+    // With a broker of its own a gateway opens no MQTT port: mosquitto may have it.
+    config.mqtt.mode === "embedded"
+      ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)
+      : await checkBroker("MQTT broker", config.mqtt),
+    ...checkSharedLogin(config.mqtt),
+    await checkPort("HTTP port", config.http.host, config.http.port),
+    ...(config.forward === undefined ? [] : [await checkBroker("forwarding", config.forward)]),
+    ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
+    ...checkCertificates(config, systemClock().wallMs()).map(({ server, state, detail, advice }) =>
+      finding(`${server.toUpperCase()} certificate`, state, detail, advice),
+    ),
+    ...(await checkData(config.data)),
+    await checkModule(
+      "lmdb",
+      "the state store on disk",
+      "warning",
+      "Run `npm install lmdb`, or set `store.state: memory` (the state is then rebuilt from the log at each start).",
+    ),
+    ...(await checkSerial(config.serial)),
+    await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript"),
+  ];
+  if (json) printJson(findings);
+  else {
+    const mark = { ok: green("ok"), warning: yellow("warning"), failed: red("failed") };
+    print(
+      table(
+        ["check", "", "found", "what to do"],
+        findings.map((row) => [row.check, mark[row.state], row.detail, row.advice]),
+      ),
+    );
+  }
+  return findings.some((row) => row.state === "failed") ? 1 : 0;
+}
+
+function checkPlatform(data: string): Finding {
+  const platform = detectPlatform(data);
+  const warning = STORAGE_WARNINGS[platform.storage];
+  return finding("environment", warning ? "warning" : "ok", platformText(platform), warning);
+}
+
+function checkNode(): Finding {
+  const problem = nodeProblem(process.versions.node);
+  return finding("Node", problem === "" ? "ok" : "failed", `v${process.versions.node}`, problem);
+}
+
+function checkSharedLogin({ mode, username, role }: Config["mqtt"]): readonly Finding[] {
+  if (mode !== "embedded" || username === undefined) return [];
+  const check = "shared MQTT log-in";
+  if (role === "device") return [finding(check, "ok", `${username} can act only as a device`)];
+  return [
+    finding(
+      check,
+      "warning",
+      `whoever knows the password of ${username} can command devices, update firmware and silence alerts`,
+      "Set `mqtt.role: device`, and give people and programs their own log-in with `tardi user add`.",
+    ),
+  ];
+}
+
+async function checkBroker(
+  check: string,
+  { url = "", username, password }: { url?: string; username?: string; password?: string },
+): Promise<Finding> {
+  const login = {
+    url,
+    ...(username === undefined ? {} : { username }),
+    ...(password === undefined ? {} : { password }),
+  };
+  const problem = await tryBroker(login);
+  return problem === undefined
+    ? finding(check, "ok", `${withoutSecrets(url)} accepts the log-in of ${username ?? "the gateway"}`)
+    : finding(check, "failed", problem.detail, problem.advice);
+}
+
+const BROKER_THERE =
+  " To use a broker that already runs here, such as mosquitto, set mqtt.mode to external and set mqtt.url.";
+
+function checkPort(check: string, host: string, port: number, more = ""): Promise<Finding> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once("error", (error: NodeJS.ErrnoException) => {
+      const taken = error.code === "EADDRINUSE";
+      resolve(
+        finding(
+          check,
+          "failed",
+          `${host}:${port} ${taken ? "is in use" : error.message}`,
+          taken
+            ? `Stop the other process (it may be this gateway), or set another port.${more}`
+            : "Choose an address of this machine.",
+        ),
+      );
+    });
+    server.listen(port, host, () =>
+      server.close(() => resolve(finding(check, "ok", `${host}:${port} is free`))),
+    );
+  });
+}
+
+async function checkData(data: string): Promise<readonly Finding[]> {
+  const existed = existsSync(data);
+  const probe = join(data, ".doctor");
+  try {
+    await mkdir(data, { recursive: true });
+    const { bavail, bsize } = await statfs(data);
+    const freeMb = Math.round((bavail * bsize) / 2 ** 20);
+    const file = await open(probe, "w");
+    const clock = systemClock();
+    const times: number[] = [];
+    for (let round = 0; round < SYNC_TRIES; round += 1) {
+      const from = clock.monotonicMs();
+      await file.write("x");
+      await file.datasync();
+      times.push(clock.monotonicMs() - from);
+    }
+    await file.close();
+    const median = times.sort((a, b) => a - b)[SYNC_TRIES / 2] as number;
+    const slow = median > SYNC_SLOW_MS;
+    return [
+      finding("data folder", "ok", `${data} can be written`),
+      finding(
+        "free space",
+        freeMb < FREE_MB_MIN ? "warning" : "ok",
+        `${freeMb} MB`,
+        freeMb < FREE_MB_MIN ? "Free some disk space, or lower store.retentionMb." : "",
+      ),
+      finding(
+        "disk sync",
+        slow ? "warning" : "ok",
+        `${median.toFixed(1)} ms per sync`,
+        slow ? "Every acknowledgement waits for a disk sync, so a faster disk lowers latency." : "",
+      ),
+    ];
+  } catch (error) {
+    return [
+      finding(
+        "data folder",
+        "failed",
+        (error as Error).message,
+        "Set `data:` to a folder that this user can write to.",
+      ),
+    ];
+  } finally {
+    await rm(existed ? probe : data, { recursive: true, force: true });
+  }
+}
+
+/** A port that is absent may be plugged in later; one without rights stays useless. */
+async function checkSerial(links: Config["serial"]): Promise<readonly Finding[]> {
+  if (links.length === 0) return [];
+  const ports = await Promise.all(
+    links.map(async ({ port, device }) => {
+      const check = `port of ${device}`;
+      // Whether a device server answers is seen when the gateway connects, and may change any time.
+      if (port.startsWith("tcp://")) return finding(check, "ok", `${port}, connected when the gateway runs`);
+      const code = await access(await pathOfPort(port), constants.R_OK | constants.W_OK).then(
+        () => undefined,
+        (error: NodeJS.ErrnoException) => error.code,
+      );
+      if (code === undefined) return finding(check, "ok", `${port} can be opened`);
+      if (code === "ENOENT")
+        return finding(
+          check,
+          "warning",
+          `${port} does not exist`,
+          "Plug the board in. `tardi ports` lists the connected boards.",
+        );
+      return finding(
+        check,
+        "failed",
+        `${port}: ${code}`,
+        "Add the user to the port's group (dialout or uucp).",
+      );
+    }),
+  );
+  const module = await checkModule("serialport", "serial links", "failed", "npm install serialport");
+  return [module, ...ports];
+}
+
+/** A name that no port has stays, and is then not found. */
+async function pathOfPort(port: string): Promise<string> {
+  if (!port.startsWith("usb:")) return port;
+  const { systemSerial, usbPath } = await import("../io/serial.ts");
+  return systemSerial()
+    .list()
+    .then((ports) => usbPath(port, ports))
+    .catch(() => port);
+}
+
+async function checkModule(
+  name: string,
+  purpose: string,
+  state: "warning" | "failed",
+  advice: string,
+): Promise<Finding> {
+  try {
+    import.meta.resolve(name);
+    await import(name);
+    return finding(name, "ok", `for ${purpose}`);
+  } catch {
+    return finding(name, state, `missing, needed for ${purpose}`, advice);
+  }
+}

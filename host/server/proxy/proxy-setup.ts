@@ -1,0 +1,175 @@
+/** Wires a proxy: the site's access, its ports, and the settings that it follows. */
+import type { Server } from "node:https";
+import { isDeepStrictEqual } from "node:util";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { isLoopback } from "../../api/access.ts";
+import { Identity } from "../../api/identity.ts";
+import { type ConfigPlace, configOf } from "../../config/config-file.ts";
+import type { ProxyConfig } from "../../config/sections/proxy.ts";
+import { stampOf } from "../../config/versions-file.ts";
+import { openCore } from "../../core/core.ts";
+import { readCoreBytes } from "../../core/core-bytes.ts";
+import { LOOK_MS } from "../../io/access-store.ts";
+import { systemClock } from "../../io/clock.ts";
+import { PemError } from "../../io/pem.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Clock, Logger } from "../../io/seams.ts";
+import { takeRenewals, tlsOptions } from "../../io/tls.ts";
+import { createLogger } from "../../observe/logger.ts";
+import { createMetrics } from "../../observe/metrics.ts";
+import { listen } from "../../proxy/listener.ts";
+import { PROXY_METRICS } from "../../proxy/metrics.ts";
+import { handlerOf, serveBox, serveCaller } from "../../proxy/requests.ts";
+import { Table } from "../../proxy/table.ts";
+import { limiter, openAccessControl } from "../setup/access.ts";
+import { openHttpToken } from "../setup/http-token.ts";
+import { ServerCertificate } from "../setup/server-certificate.ts";
+import { readMembership } from "../site/membership-file.ts";
+import { addressAt } from "../site/own-address.ts";
+import { openSite } from "./proxy-site.ts";
+import { openVerdicts } from "./verdicts-file.ts";
+
+export interface RunningProxy {
+  readonly url: string;
+  /** Reads the settings again; wrong ones change nothing. */
+  reload(): void;
+  /** Once the requests under way have their answers. */
+  close(): Promise<void>;
+}
+
+/** Rejects with CONFIG_INVALID, AUTH_REQUIRED, FILE_UNREADABLE, and what a port refuses with. */
+export async function openProxy(place: ConfigPlace, given?: Logger): Promise<RunningProxy> {
+  const { config, source } = configOf(place.config, place.data);
+  const { data, proxy } = config;
+  if (proxy === undefined) throw noProxy(source);
+  const clock = systemClock();
+  const logger = given ?? createLogger({ level: config.log.level, clock });
+  const base = { core: openCore(readCoreBytes()), clock, logger };
+  const ends: (() => unknown)[] = [];
+  const close = async (): Promise<void> => {
+    for (const end of ends.splice(0).reverse()) await end();
+  };
+  try {
+    const access = openAccessControl({ ...base, data });
+    const token = openHttpToken(config, logger);
+    // A site that is open to its own machine is not to whoever comes from elsewhere.
+    const isBeyond = !isLoopback(proxy.host) || proxy.trustedProxies.length > 0;
+    // Only the gateway's own hook draws on it: routes have their own limits.
+    const requests = limiter(base, { limit: 1, burst: 1 });
+    const identity = new Identity({ ...access, requests, ...token.options, clock, isBeyond });
+    const membership = readMembership(data);
+    const site = membership && (await openSite(data, membership, base));
+    ends.push(() => site?.close());
+    if (site === undefined && proxy.meshPort !== undefined) throw noSite();
+    const metrics = createMetrics({ rows: PROXY_METRICS, isRowsOnly: true });
+    const parts = { ...base, random: systemRandom(), meter: metrics.meter, ...(site && { box: site.box }) };
+    const verdicts = openVerdicts(data, logger);
+    const table = new Table(parts, verdicts);
+    table.apply(proxy);
+    ends.push(verdicts.written, () => table.close());
+    // Before the first caller: a proxy that takes over from another must know what that one knew.
+    await site?.follow((announced) => table.found(announced));
+    const who = { ...config, box: membership?.gateway };
+    const otlp =
+      config.otlp && (await import("./proxy-otlp.ts")).openProxyOtlp(config.otlp, who, { ...parts, metrics });
+    ends.push(() => otlp?.close());
+    const callers = { identity, access: access.access };
+    const served = { ...parts, table, metrics, callers, tracer: otlp?.tracer };
+    const certificate = certificateOf(proxy, base);
+    ends.push(() => certificate?.close());
+    const https = certificate && { https: tlsOptions(certificate.tls) };
+    const door = await listen({ ...proxy, ...https, clock, onRequest: handlerOf(served, serveCaller) });
+    const listeners = [door];
+    ends.push(() => Promise.all(listeners.map((listener) => listener.close())));
+    if (certificate) takeRenewals(door.server as Server, certificate.tls);
+    if (site !== undefined && proxy.meshPort !== undefined) {
+      const { cert, key } = site.box.identity;
+      // Who a box is, each request asks of its fingerprint.
+      const mutual = {
+        cert,
+        key,
+        requestCert: true,
+        rejectUnauthorized: false,
+        minVersion: "TLSv1.3",
+      } as const;
+      const at = { host: site.host, port: proxy.meshPort, reusePort: proxy.reusePort, trustedProxies: [] };
+      const mesh = await listen({ ...at, https: mutual, clock, onRequest: handlerOf(served, serveBox) });
+      listeners.push(mesh);
+      site.announce(mesh.port, () => table.offered());
+    }
+    // First at the end, so that other boxes stop sending here before the ports close.
+    ends.push(() => site?.close());
+    const settings = followSettings(place, { data, began: proxy, table, logger });
+    ends.push(settings.stop);
+    const reload = (): void => {
+      token.reload();
+      certificate?.look();
+      settings.reload();
+    };
+    return { url: `${certificate ? "https" : "http"}://${addressAt(proxy.host, door.port)}`, reload, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+function followSettings(
+  place: ConfigPlace,
+  { data, began, table, logger }: { data: string; began: ProxyConfig; table: Table; logger: Logger },
+): { reload(): void; stop(): void } {
+  const fixed = ({ services: _services, routes: _routes, ...rest }: ProxyConfig) => rest;
+  let current = began;
+  const reload = (): void => {
+    try {
+      const { config, source } = configOf(place.config, place.data);
+      if (config.proxy === undefined) throw noProxy(source);
+      if (isDeepStrictEqual(config.proxy, current)) return;
+      table.apply(config.proxy);
+      current = config.proxy;
+      logger.info("the proxy has applied the new settings");
+      if (!isDeepStrictEqual(fixed(current), fixed(began)))
+        logger.warn("changes to proxy settings other than services and routes take effect at the next start");
+    } catch (error) {
+      logger.error("the new settings could not be applied, so the previous ones stay in use", { error });
+    }
+  };
+  // The first look sees what was set while the proxy began.
+  let seen = "";
+  const timer = setInterval(() => {
+    const stamp = stampOf(data);
+    if (stamp !== seen) reload();
+    seen = stamp;
+  }, LOOK_MS).unref();
+  return { reload, stop: () => clearInterval(timer) };
+}
+
+function certificateOf(
+  { tls }: ProxyConfig,
+  parts: { clock: Clock; logger: Logger },
+): ServerCertificate | undefined {
+  if (tls === undefined) return undefined;
+  try {
+    const clientCertificateRequired = tls.clientCertificates === "required";
+    const passphrase = tls.passphraseEnv && process.env[tls.passphraseEnv];
+    const files = { ...tls, ...(passphrase && { passphrase }) };
+    return new ServerCertificate({ server: "proxy", files, clientCertificateRequired, ...parts });
+  } catch (error) {
+    if (!(error instanceof PemError)) throw error;
+    throw new TardigradeError(error.code, `proxy.tls: ${error.message}. ${error.advice}`);
+  }
+}
+
+function noProxy(source: string): TardigradeError {
+  return new TardigradeError(
+    "CONFIG_INVALID",
+    `${source === "defaults" ? "There is no tardigrade.yaml here" : `${source} has no key proxy`}: name services and routes under proxy, as docs/guides/proxy.md shows.`,
+  );
+}
+
+function noSite(): TardigradeError {
+  return new TardigradeError(
+    "CONFIG_INVALID",
+    "proxy.meshPort needs a site with several nodes, but this is a single gateway: create a site with " +
+      "`tardi cluster invite`, or remove the key.",
+  );
+}

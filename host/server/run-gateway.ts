@@ -1,0 +1,423 @@
+/**
+ * `tardi gateway run`: puts a gateway together from its configuration and the real clock, disk, dice and
+ * network, serves until it is told to stop, and ends in order. The process ends with 1 when the log says that
+ * it cannot be trusted any more.
+ */
+import { mkdir } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { ConfigService } from "../api/config-service.ts";
+import { startApi } from "../api/server.ts";
+import { note, progress } from "../cli/output.ts";
+import type { ConfigPlace } from "../config/config-file.ts";
+import type { Config } from "../config/load.ts";
+import { logPlatform } from "../config/platform-defaults.ts";
+import { openCore } from "../core/core.ts";
+import { readCoreBytes } from "../core/core-bytes.ts";
+import { createHybridClock } from "../core/hybrid-clock.ts";
+import { DEFAULT_THRESHOLDS } from "../gateway/features/alerts/error-monitor.ts";
+import { openGateway } from "../gateway/gateway.ts";
+import type { RunningGateway } from "../gateway/options.ts";
+import { systemClock } from "../io/clock.ts";
+import { nodeDisk } from "../io/disk.ts";
+import { leaveLocks } from "../io/lock-file.ts";
+import { systemProbe } from "../io/process-probe.ts";
+import { systemRandom } from "../io/random.ts";
+import type { Clock } from "../io/seams.ts";
+import { createLogger } from "../observe/logger.ts";
+import { createMetrics } from "../observe/metrics.ts";
+import { memoryState } from "../store/memory-state.ts";
+import { mustNotBeRestoring, setMark } from "./data/folder-marks.ts";
+import { keepPrivate } from "./data/private-files.ts";
+import { type OpenedState, openState } from "./data/state-database.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "./process/end-within.ts";
+import { type Hangups, listenForHangups } from "./process/hangup.ts";
+import { endWithStarter } from "./process/lifeline.ts";
+import { packageVersion } from "./process/package-version.ts";
+import { becomeCommand } from "./process/restart-in-place.ts";
+import { type Supervised, systemd } from "./process/systemd.ts";
+import { SettingsKeeper } from "./settings/keeper.ts";
+import { configService } from "./settings/service.ts";
+import { openAccess } from "./setup/access.ts";
+import { openAlerts } from "./setup/alerts.ts";
+import { type BrokerParts, forwarderOptions, openBroker } from "./setup/broker.ts";
+import { openCertificates } from "./setup/certificates.ts";
+import { serialOptions, sourcesOf } from "./setup/devices.ts";
+import { openHttpToken } from "./setup/http-token.ts";
+import { watchMachine } from "./setup/machine-resources.ts";
+import { openObservers } from "./setup/observers.ts";
+import { optionalParts } from "./setup/optional-parts.ts";
+import { isMember } from "./site/membership-file.ts";
+import { boxStatus } from "./site/node-status.ts";
+import { siteAccess, siteOptions } from "./site/site-options.ts";
+import { releaseTools } from "./tasks/release-tools.ts";
+
+export type { RunningGateway } from "../gateway/options.ts";
+
+const DAY_MS = 86_400_000;
+const MB = 2 ** 20;
+const SITE_LOOK_MS = 500;
+
+interface GatewayRunOptions extends ConfigPlace {
+  readonly announce?: boolean;
+}
+
+export async function gatewayCommand(options: GatewayRunOptions): Promise<number> {
+  endWithStarter();
+  const hangups = listenForHangups();
+  const settings = new SettingsKeeper(options);
+  const signal = signalled();
+  const supervisor = systemd();
+  for (;;) {
+    const ended = await serve(options, { hangups, settings, signal, supervisor });
+    if (ended !== "again") return ended;
+  }
+}
+
+interface Process {
+  readonly hangups: Hangups;
+  readonly settings: SettingsKeeper;
+  readonly signal: Signal;
+  readonly supervisor: Supervised;
+}
+
+/** Until the process ends with that code, or the gateway begins anew. */
+async function serve(
+  options: GatewayRunOptions,
+  { hangups, settings, signal, supervisor }: Process,
+): Promise<number | "again"> {
+  const { config, source } = await settings.begin();
+  // Whoever wants the announcement says in its own words that it waits.
+  const line = options.announce
+    ? undefined
+    : progress(`Gateway of site ${config.site} (${source})`, { isLogging: true });
+  const wasAlone = !isMember(config.data);
+  // Told to end, a trial is repeated at the next start instead of being held against the version.
+  if (settings.isTrying) signal.listen();
+  settings.guard(() => becomeAnew(options));
+  let running: GatewayProcess;
+  try {
+    running = await runGateway(config, configService(options));
+  } catch (error) {
+    if (await settings.failed(error)) return "again";
+    endWithin(0, 1);
+    throw error;
+  }
+  // Before anybody hears that it serves: a signal that comes sooner would end it without order.
+  const signalled = signal.listen();
+  const mqtt =
+    config.mqtt.mode === "embedded"
+      ? `mqtt${secure(config.mqtt)}://${config.mqtt.host}:${config.mqtt.port}`
+      : config.mqtt.url;
+  line?.done(`MQTT ${mqtt}, HTTP http${secure(config.http)}://${config.http.host}:${running.httpPort}`);
+  if (options.announce)
+    process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
+  supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
+  hangups.reload = running.reload;
+  const changed = whenSiteChanged(config.data, wasAlone);
+  const followed = settings.follow(running);
+  const how = await Promise.race([
+    running.failed,
+    signalled,
+    hangups.terminalClosed,
+    changed.promise,
+    followed.promise,
+  ]);
+  supervisor.restarting();
+  changed.stop();
+  followed.stop();
+  hangups.reload = () => undefined;
+  if (how === "changed" || how === "settings") {
+    note(
+      "The gateway is restarting " +
+        `${how === "settings" ? "with new settings" : wasAlone ? "as the first node of its site" : "alone"}.`,
+    );
+    await closeOrLeave(running, options);
+    return "again";
+  }
+  if (how === "signal") {
+    endWithin(STOP_MS, 0);
+    await settings.interrupted();
+    await running.close();
+    return 0;
+  }
+  if (await settings.failed(how)) {
+    await closeOrLeave(running, options);
+    return "again";
+  }
+  note(`The gateway is stopping: ${how.message}`);
+  endWithin(FAILED_MS, 1);
+  await running.close().catch(() => undefined);
+  return 1;
+}
+
+/** What does not close in time goes with the process, which then begins again in its place. */
+async function closeOrLeave(running: GatewayProcess, options: GatewayRunOptions): Promise<void> {
+  const late = setTimeout(becomeAnew, STOP_MS, options);
+  await running
+    .close()
+    .catch((error: Error) => note(`The gateway did not shut down cleanly: ${error.message}`));
+  clearTimeout(late);
+}
+
+/** It may have begun as `tardi cluster join`, which is done once. */
+function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
+  const place = [...(config ? ["--config", config] : []), ...(data ? ["--data", data] : [])];
+  leaveLocks();
+  becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
+}
+
+/**
+ * Resolves when `tardi cluster invite` has made a gateway that was alone a box of its site, or `tardi cluster
+ * alone` a box a gateway that is alone.
+ */
+function whenSiteChanged(
+  data: string,
+  wasAlone: boolean,
+): { readonly promise: Promise<"changed">; stop(): void } {
+  const { promise, resolve: begin } = Promise.withResolvers<"changed">();
+  const timer = setInterval(() => {
+    if (isMember(data) === wasAlone) begin("changed");
+  }, SITE_LOOK_MS);
+  return { promise, stop: () => clearInterval(timer) };
+}
+
+const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
+
+interface Signal {
+  /** From the first call on a signal no longer ends the process by itself. */
+  listen(): Promise<"signal">;
+}
+
+function signalled(): Signal {
+  const { promise, resolve: told } = Promise.withResolvers<"signal">();
+  let isHeard = false;
+  return {
+    listen: () => {
+      if (isHeard) return promise;
+      isHeard = true;
+      process.once("SIGTERM", () => told("signal"));
+      process.once("SIGINT", () => told("signal"));
+      return promise;
+    },
+  };
+}
+
+/** It takes up some settings while it runs. */
+export interface GatewayProcess extends RunningGateway {
+  apply(config: Config): void;
+}
+
+export async function runGateway(config: Config, service?: ConfigService): Promise<GatewayProcess> {
+  const clock = systemClock();
+  const logger = createLogger({ level: config.log.level, clock });
+  const probe = systemProbe();
+  const core = openCore(readCoreBytes());
+  const metrics = createMetrics({ clock, core, probe });
+  const { meter } = metrics;
+  const closers: (() => unknown)[] = [() => probe.close()];
+  const failed = Promise.withResolvers<Error>();
+  try {
+    await mkdir(config.data, { recursive: true });
+    keepPrivate(config.data);
+    logPlatform(config.data, logger);
+    // Before anything in it is read: another gateway, here or in another container, may own the folder.
+    const owner = await nodeDisk(resolve(config.data)).lock("lock");
+    closers.unshift(() => owner.release());
+    mustNotBeRestoring(config.data);
+    const certificates = openCertificates(config, { clock, logger });
+    closers.unshift(() => certificates.close());
+    const token = openHttpToken(config, logger);
+    const { requestsPerSecond } = config.http;
+    const { data, audit: kept } = config;
+    const parts = openAccess({ data, core, clock, logger, requestsPerSecond, kept });
+    closers.unshift(() => parts.close());
+    const { mqtt: tls } = certificates;
+    const onFatal = failed.resolve;
+    const shared = await siteAccess(config, { core, clock, logger, onFatal }, closers);
+    const broker = await openBroker(config, {
+      ...{ meter, logger, clock, core, ...parts, shared, tls, onFatal },
+    });
+    closers.unshift(() => broker.close());
+    const state: OpenedState =
+      config.store.state === "memory"
+        ? { store: memoryState(), setAside: undefined, close: async () => undefined }
+        : await openState(resolve(config.data), { clock, logger, delayMs: config.store.stateSeconds * 1000 });
+    closers.unshift(() => state.close());
+    setMark(config.data, "ran-alone", shared === undefined);
+    const options = await gatewayOptions(config, { clock, logger, core, shared });
+    const alerts = await openAlerts(config, { core, clock, broker, shared });
+    closers.unshift(() => alerts.close());
+    const machine = await watchMachine(config.data, clock);
+    closers.unshift(machine.close);
+    const sources = await sourcesOf(config, { core, clock, meter, closers });
+    const site = await siteOptions(
+      config,
+      shared,
+      { data: config.data, core, clock, logger, meter },
+      { ...options, closers },
+    );
+    const gateway = await openGateway({
+      ...options,
+      alerts,
+      machine: machine.resources,
+      audit: parts.audit,
+      ...(await serialOptions(config, { core, clock, logger, closers, access: parts.access })),
+      sources,
+      ...site,
+      ...(await optionalParts(config, {
+        ...options,
+        core,
+        logger,
+        metrics,
+        closers,
+        shared: site.transactions,
+        box: site.copies?.gateway,
+      })),
+      broker,
+      state: state.store,
+      meter,
+      logger,
+      onFatal: failed.resolve,
+    });
+    broker.begin();
+    shared?.attach?.({
+      status: () => boxStatus(gateway),
+      knows: (device) => gateway.device(device) !== undefined,
+      retire: () => gateway.retire(),
+    });
+    closers.unshift(() => gateway.close());
+    certificates.notify(gateway.errorMonitor);
+    parts.notify(gateway.errorMonitor);
+    if (state.setAside !== undefined)
+      gateway.errorMonitor.raise("state-set-aside", {
+        code: "STATE_CORRUPT",
+        message:
+          "The state database was damaged and is being rebuilt from the log. Data that is older than the log " +
+          `was moved to ${state.setAside}; \`tardi repair\` can recover what is readable.`,
+      });
+    if (broker.isDamaged === true)
+      gateway.errorMonitor.raise("broker-damaged", {
+        code: "LOG_DAMAGED",
+        message:
+          "The broker's saved data is damaged, so some retained messages or sessions are missing. The rest is in use. Check the disk.",
+      });
+    await openObservers(config, {
+      gateway,
+      metrics,
+      broker,
+      clock,
+      closers,
+      certificatesEnd: certificates.ends,
+    });
+    const { host, port } = config.http;
+    const text = () => metrics.metricsText();
+    const api = await startApi({
+      host,
+      port,
+      ...token.options,
+      ...proxyOf(config),
+      ...parts,
+      ...(certificates.http === undefined ? {} : { tls: certificates.http }),
+      service: gateway,
+      ...(shared?.boxes === undefined ? {} : { siteBoxes: shared.boxes }),
+      ...(service === undefined ? {} : { config: service }),
+      meter,
+      metrics: text,
+      clock,
+      logger,
+    });
+    closers.unshift(() => api.close());
+    if (config.virtualAddress !== undefined) {
+      const { openVirtualAddress } = await import("./site/virtual-address.ts");
+      closers.unshift(
+        openVirtualAddress(config.virtualAddress.hook, {
+          site: config.site,
+          shared,
+          core,
+          clock,
+          logger,
+          isAble: () => !gateway.isShedding(),
+        }),
+      );
+    }
+    return {
+      gateway,
+      apply: (changed) => {
+        logger.setLevel(changed.log.level);
+        alerts.apply(changed);
+        gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);
+      },
+      httpPort: api.port,
+      failed: failed.promise,
+      reload: () => {
+        logger.info(
+          "reloading the certificates and the token file; to change other settings, use `tardi config set`, " +
+            "or edit tardigrade.yaml and restart",
+        );
+        certificates.look();
+        token.reload();
+      },
+      close: () => closeAll(closers),
+    };
+  } catch (error) {
+    const late = new Promise((resolveLate) => setTimeout(resolveLate, FAILED_MS).unref());
+    await Promise.race([closeAll(closers).catch(() => undefined), late]);
+    throw error;
+  }
+}
+
+/** A proxy on this machine is believed as soon as a public URL says that there is one. */
+function proxyOf({ http }: Config) {
+  const {
+    publicUrl,
+    trustedProxies = publicUrl === undefined ? undefined : ["127.0.0.1", "::1"],
+    corsOrigins,
+  } = http;
+  return {
+    ...(publicUrl === undefined ? {} : { publicUrl }),
+    ...(trustedProxies === undefined ? {} : { trustedProxies }),
+    ...(corsOrigins === undefined ? {} : { corsOrigins }),
+  };
+}
+
+/** Each of them, whatever another does; then the first error is thrown. */
+async function closeAll(closers: readonly (() => unknown)[]): Promise<void> {
+  const errors: unknown[] = [];
+  for (const close of closers) {
+    try {
+      await close();
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  if (errors.length > 0) throw errors[0];
+}
+
+/** The MQTT client is loaded where one is used: by an external broker or a forwarder. */
+async function gatewayOptions(config: Config, parts: BrokerParts & { readonly clock: Clock }) {
+  const { clock, core } = parts;
+  const { store, forward, site } = config;
+  return {
+    site,
+    version: packageVersion(),
+    disk: nodeDisk(resolve(config.data)),
+    clock,
+    random: systemRandom(),
+    releases: releaseTools(),
+    stampClock: (floor: bigint) =>
+      createHybridClock(core, clock, { floor, driftMsMax: Number.POSITIVE_INFINITY }),
+    retentionMs: {
+      raw: store.history.rawDays * DAY_MS,
+      minute: store.history.minuteDays * DAY_MS,
+      hour: store.history.hourDays * DAY_MS,
+    },
+    log: {
+      syncPauseMs: store.syncPauseMs,
+      segmentBytes: store.segmentMb * MB,
+      pendingBytesMax: config.limits.pendingMb * MB,
+    },
+    limits: { devicesMax: config.limits.devices, logBytesMax: store.retentionMb * MB },
+    thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
+    ...(forward === undefined ? {} : { forwarder: await forwarderOptions(forward, parts) }),
+  };
+}

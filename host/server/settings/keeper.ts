@@ -1,0 +1,278 @@
+/**
+ * The settings' side of a gateway's life. A version is marked on the disk before it is tried; it is confirmed
+ * once the gateway has run well with it, and else taken back, whichever way it went wrong: the start fails,
+ * what could be reached cannot be any more, or the process dies and a later start finds the mark.
+ */
+import { resolve } from "node:path";
+import { isTardigradeError } from "../../../protocols/error.ts";
+import { note } from "../../cli/output.ts";
+import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import type { Config } from "../../config/load.ts";
+import {
+  confirmed,
+  effective,
+  inForce,
+  interrupted,
+  onTrial,
+  type Reason,
+  refused,
+  takenBack,
+  type Version,
+  type Versions,
+  waiting,
+  withoutOrphans,
+} from "../../config/versions.ts";
+import { changeVersions, readVersions, stampOf } from "../../config/versions-file.ts";
+import type { Gateway } from "../../gateway/options.ts";
+import { LOOK_MS } from "../../io/access-store.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { changesBetween } from "./edit.ts";
+import { isLive } from "./live.ts";
+import { unwell, wellNow } from "./reachability.ts";
+
+const ALERT = "settings";
+/** How long a trial takes. */
+export interface TrialTimes {
+  /** It has to be well for so long. */
+  readonly settledMs: number;
+  /** And by then. */
+  readonly decidedMs: number;
+  /** A start that takes longer is given up, unless the one before took a good part of it. */
+  readonly startedMs: number;
+}
+const TIMES: TrialTimes = { settledMs: 5000, decidedMs: 25_000, startedMs: 25_000 };
+/** A long log is read at each start; where nobody knows how long that takes, it gets more time. */
+const START_SHARE = 5;
+
+/** What the keeper needs of a gateway that runs. */
+export interface Followed {
+  readonly gateway: Pick<Gateway, "errorMonitor" | "health" | "info">;
+  apply(config: Config): void;
+}
+
+export class SettingsKeeper {
+  readonly #place: ConfigPlace;
+  readonly #times: TrialTimes;
+  #trial: Version | undefined;
+  #file: ConfigFile | undefined;
+  /** tardigrade.yaml as a gateway ran with it: it may have been changed since, and be what is wrong. */
+  #proven: ConfigFile | undefined;
+  #isBack = false;
+  #begunMs = 0;
+  #startMs: number | undefined;
+  #started: () => void = () => undefined;
+  #unguard: () => void = () => undefined;
+
+  constructor(place: ConfigPlace, times: TrialTimes = TIMES) {
+    this.#place = place;
+    this.#times = times;
+  }
+
+  get isTrying(): boolean {
+    return this.#trial !== undefined;
+  }
+
+  /**
+   * For as long as the version is on trial: takes it back and leaves when the process is about to die, or the
+   * start never ends.
+   */
+  guard(leave: () => void): void {
+    const trial = this.#trial;
+    if (trial === undefined) return;
+    const giveUp = (error: unknown): void => {
+      this.#takeBack(trial, reasonOf(error)).finally(leave);
+    };
+    const { startedMs } = this.#times;
+    const limitMs = Math.max(startedMs, START_SHARE * (this.#startMs ?? startedMs));
+    const late = setTimeout(giveUp, limitMs, new Error("the gateway did not start in time"));
+    process.once("uncaughtException", giveUp);
+    this.#unguard = () => {
+      clearTimeout(late);
+      process.off("uncaughtException", giveUp);
+    };
+    this.#started = () => clearTimeout(late);
+  }
+
+  /**
+   * What to start with. Rejects with CONFIG_INVALID, AUTH_REQUIRED, FILE_UNREADABLE, and LOG_LOCKED when a
+   * trial would meet a gateway that runs.
+   */
+  async begin(): Promise<{ readonly config: Config; readonly source: string }> {
+    const file = (this.#isBack ? this.#proven : undefined) ?? openConfig(this.#place);
+    this.#isBack = false;
+    this.#begunMs = performance.now();
+    this.#file = file;
+    const all = await this.#mark(file);
+    const overrides = effective(this.#trial ?? inForce(all));
+    try {
+      return { config: file.load(overrides).config, source: file.source };
+    } catch (error) {
+      if (await this.failed(error)) return this.begin();
+      throw error;
+    }
+  }
+
+  async #mark({ data }: ConfigFile): Promise<Versions> {
+    const all = readVersions(data);
+    this.#trial = undefined;
+    if (!all.versions.some(({ state }) => state === "waiting" || state === "trial")) return all;
+    // The marks are those of the gateway that has the folder.
+    const lock = await nodeDisk(resolve(data)).lock("lock");
+    try {
+      return await changeVersions(data, (found) => {
+        const rest = withoutOrphans(found);
+        const next = waiting(rest);
+        if (next === undefined) return rest;
+        const marked = onTrial(rest, next.number);
+        this.#trial = marked.versions.at(-1);
+        return marked;
+      });
+    } finally {
+      await lock.release();
+    }
+  }
+
+  /** Takes back the version on trial; false when there is none, so that the error is somebody else's. */
+  async failed(error: unknown): Promise<boolean> {
+    const trial = this.#trial;
+    // Another gateway has the folder, and no setting changes that.
+    if (trial === undefined || (isTardigradeError(error) && error.code === "LOG_LOCKED")) return false;
+    await this.#takeBack(trial, reasonOf(error));
+    return true;
+  }
+
+  /** The gateway was told to end. */
+  async interrupted(): Promise<void> {
+    const trial = this.#trial;
+    if (trial === undefined) return;
+    this.#end();
+    await this.#change((all) => interrupted(all, trial.number));
+  }
+
+  /** Resolves when the gateway has to begin anew. */
+  follow(running: Followed): { readonly promise: Promise<"settings">; stop(): void } {
+    const { promise, resolve: begin } = Promise.withResolvers<"settings">();
+    const began = performance.now();
+    this.#startMs = began - this.#begunMs;
+    let wellSince = began;
+    let seen: string | undefined;
+    let isBusy = false;
+    let isStopped = false;
+    this.#started();
+    this.#alert(running);
+    if (this.#trial === undefined) this.#proven = this.#file;
+    const look = async (): Promise<void> => {
+      if (this.#trial !== undefined) {
+        const nowMs = performance.now();
+        const problem = unwell(running.gateway, this.#trial);
+        if (problem !== undefined) wellSince = nowMs;
+        if (nowMs - wellSince >= this.#times.settledMs) await this.#confirm(this.#trial, running);
+        else if (nowMs - began >= this.#times.decidedMs) {
+          await this.#takeBack(this.#trial, { message: problem ?? "the gateway did not stay healthy" });
+          begin("settings");
+        }
+        return;
+      }
+      const stamp = stampOf(this.#data);
+      if (stamp === seen) return;
+      seen = stamp;
+      if (await this.#takeUp(running)) begin("settings");
+    };
+    const timer = setInterval(
+      () => {
+        if (isBusy || isStopped) return;
+        isBusy = true;
+        look()
+          .catch((error: Error) => {
+            note(`Could not check for new settings: ${error.message}`);
+          })
+          .finally(() => {
+            isBusy = false;
+          });
+      },
+      Math.min(LOOK_MS, this.#times.settledMs),
+    );
+    return {
+      promise,
+      stop: () => {
+        isStopped = true;
+        clearInterval(timer);
+      },
+    };
+  }
+
+  /** True when what waits needs a new start. */
+  async #takeUp(running: Followed): Promise<boolean> {
+    const all = readVersions(this.#data);
+    const next = waiting(all);
+    if (next === undefined) return false;
+    try {
+      const file = openConfig(this.#place);
+      const [before, after] = [file.load(effective(inForce(all))), file.load(effective(next))];
+      if (!isLive(changesBetween(before.filled, after.filled))) {
+        const wellBefore = wellNow(running.gateway);
+        await this.#change((found) => withWell(found, next.number, wellBefore));
+        return true;
+      }
+      running.apply(after.config);
+      await this.#confirm(next, running);
+    } catch (error) {
+      await this.#takeBack(next, reasonOf(error));
+      this.#alert(running);
+    }
+    return false;
+  }
+
+  async #confirm({ number }: Version, running: Followed): Promise<void> {
+    await this.#change((all) => confirmed(all, number));
+    this.#end();
+    this.#proven = this.#file;
+    running.gateway.errorMonitor.clear(ALERT);
+  }
+
+  async #takeBack({ number }: Version, reason: Reason): Promise<void> {
+    this.#isBack = this.#trial !== undefined;
+    this.#end();
+    note(`Version ${number} of the settings is being rolled back: ${reason.message}`);
+    await this.#change((all) => takenBack(all, number, reason));
+  }
+
+  #end(): void {
+    this.#trial = undefined;
+    this.#unguard();
+  }
+
+  #alert({ gateway }: Followed): void {
+    const all = readVersions(this.#data);
+    const version = refused(all);
+    if (version === undefined) return;
+    const changed = version.changes.map(({ key }) => key).join(", ");
+    gateway.errorMonitor.raise(ALERT, {
+      code: "CONFIG_TAKEN_BACK",
+      message:
+        `Version ${version.number} of the settings (${changed}) was rolled back, and version ` +
+        `${inForce(all).number} is active: ${version.reason?.message}`,
+      advice: "Run `tardi config history` to see the change. Correct it, and set it again.",
+    });
+  }
+
+  get #data(): string {
+    return this.#file?.data ?? "";
+  }
+
+  #change(change: (all: Versions) => Versions): Promise<Versions> {
+    return changeVersions(this.#data, change);
+  }
+}
+
+function withWell(all: Versions, number: number, wellBefore: readonly string[]): Versions {
+  return {
+    ...all,
+    versions: all.versions.map((one) => (one.number === number ? { ...one, wellBefore } : one)),
+  };
+}
+
+function reasonOf(error: unknown): Reason {
+  const message = error instanceof Error ? error.message : String(error);
+  return isTardigradeError(error) ? { code: error.code, message: `${error.code} ${message}` } : { message };
+}

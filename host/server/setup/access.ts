@@ -1,0 +1,181 @@
+/**
+ * Wires who may use a gateway: the file of users, tokens and devices, the limiters of the core, the audit
+ * log.
+ */
+
+import { join, resolve } from "node:path";
+import { ERRORS } from "../../../protocols/table.ts";
+import type { Config, Known } from "../../config/load.ts";
+import type { Core } from "../../core/core.ts";
+import { createRateLimit } from "../../core/policy/rate-limit.ts";
+import { AccessControl } from "../../gateway/access/access-control.ts";
+import { type AccessFile, EMPTY_ACCESS, parseAccess } from "../../gateway/access/access-file.ts";
+import { Audit } from "../../gateway/access/audit.ts";
+import {
+  type Authentication,
+  hasSomebody,
+  parseAuthentication,
+  serializeAuthentication,
+  type WayIn,
+} from "../../gateway/access/authentication.ts";
+import { KeyedLimiter } from "../../gateway/access/keyed-limiter.ts";
+import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import { changeText, readText, watchedFile } from "../../io/access-store.ts";
+import type { AuditArchive } from "../../io/audit-entry.ts";
+import { AuditLog } from "../../io/audit-log.ts";
+import { exportAudit, searchAudit } from "../../io/audit-search.ts";
+import type { Clock, Logger, Secrets } from "../../io/seams.ts";
+import { systemSecrets } from "../../io/secrets.ts";
+import { redact } from "../../observe/logger.ts";
+import { isMember } from "../site/membership-file.ts";
+
+/** Failures that may come at once, and how often one more is forgiven. */
+const FAILURES = { limit: 6, periodMs: 60_000, burst: 5 } as const;
+const ADDRESS_FAILURES = { limit: 30, periodMs: 60_000, burst: 30 } as const;
+
+const DAY_MS = 86_400_000;
+const MB = 2 ** 20;
+
+type AlertMonitor = Pick<ErrorMonitor, "raise" | "clear">;
+
+export interface AccessParts {
+  readonly access: AccessControl;
+  readonly audit: Audit;
+  readonly auditArchive: AuditArchive;
+  readonly secrets: Secrets;
+  readonly requests: KeyedLimiter;
+  /** Alerts are raised there from now on. */
+  notify(monitor: AlertMonitor): void;
+  close(): Promise<void>;
+}
+
+export function accessPath(data: string): string {
+  return join(resolve(data), "access.json");
+}
+
+function authenticationPath(data: string): string {
+  return join(resolve(data), "authentication.json");
+}
+
+/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
+export function readAccess(data: string): AccessFile | undefined {
+  const path = accessPath(data);
+  const text = readText(path);
+  return text === undefined ? undefined : parseAccess(text, path);
+}
+
+/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
+export function readAuthentication(data: string): Authentication {
+  return parseAuthentication(readText(authenticationPath(data)), readAccess(data));
+}
+
+export function noteAuthentication(data: string, noted: Authentication): Promise<void> {
+  return changeText(authenticationPath(data), async (text) => {
+    const before = parseAuthentication(text, undefined);
+    return { text: serializeAuthentication({ ...before, ...noted }), result: undefined };
+  });
+}
+
+/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
+export function knownIn(data: string): Known {
+  const access = readAccess(data) ?? EMPTY_ACCESS;
+  const noted = readAuthentication(data);
+  const asks = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
+  // A new box gets its site's devices and users only once it runs; beyond loopback it refuses all until then.
+  return { people: asks("http"), clients: asks("mqtt") || isMember(data) };
+}
+
+/** Without the audit log, which is the gateway's. Throws ACCESS_INVALID, FILE_UNREADABLE. */
+export function openAccessControl(options: {
+  readonly data: string;
+  readonly core: Core;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}): Pick<AccessParts, "access" | "secrets"> {
+  const { data, clock, logger } = options;
+  const path = accessPath(data);
+  const secrets = systemSecrets();
+  const access = new AccessControl({
+    access: watchedFile({
+      path,
+      parse: (text) => (text === undefined ? EMPTY_ACCESS : parseAccess(text, path)),
+      clock,
+      logger,
+    }),
+    authentication: watchedFile({
+      path: authenticationPath(data),
+      parse: (text) => parseAuthentication(text, readAccess(data)),
+      clock,
+      logger,
+    }),
+    noteRequired: (way) =>
+      void noteAuthentication(data, { [way]: "required" }).catch((error: unknown) =>
+        logger.error("could not save that authentication is on", { way, error }),
+      ),
+    secrets,
+    nowMs: () => clock.wallMs(),
+    failures: limiter(options, FAILURES),
+    addressFailures: limiter(options, ADDRESS_FAILURES),
+  });
+  return { access, secrets };
+}
+
+export function limiter(
+  { core, clock }: { readonly core: Core; readonly clock: Clock },
+  rate: { readonly limit: number; readonly periodMs?: number; readonly burst: number },
+): KeyedLimiter {
+  return new KeyedLimiter(() => createRateLimit({ core, clock }, rate));
+}
+
+/** Throws ACCESS_INVALID, FILE_UNREADABLE. */
+export function openAccess(options: {
+  readonly data: string;
+  readonly core: Core;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly requestsPerSecond: number;
+  readonly kept: Config["audit"];
+}): AccessParts {
+  const { data, clock, logger, requestsPerSecond, kept } = options;
+  const { access, secrets } = openAccessControl(options);
+  const folder = resolve(data);
+  let isFull = false;
+  let monitor: AlertMonitor | undefined;
+  const notifyFull = (): void => {
+    const { AUDIT_FULL } = ERRORS;
+    if (isFull) monitor?.raise("audit", { code: "AUDIT_FULL", message: AUDIT_FULL.help });
+    else monitor?.clear("audit");
+  };
+  const log = new AuditLog({
+    folder,
+    clock,
+    logger,
+    keepMs: kept.keepDays * DAY_MS,
+    bytesMax: kept.maxMb * MB,
+    onFull: (full) => {
+      isFull = full;
+      notifyFull();
+    },
+  });
+  const audit = new Audit({ clock, write: (entry) => log.write(entry), clean: redact });
+  const auditArchive: AuditArchive = {
+    find: (query) => searchAudit(folder, query),
+    export: (query) => exportAudit(folder, query),
+  };
+  const requests = limiter(options, { limit: requestsPerSecond, burst: 2 * requestsPerSecond });
+  return {
+    access,
+    audit,
+    auditArchive,
+    secrets,
+    requests,
+    notify: (told) => {
+      monitor = told;
+      notifyFull();
+    },
+    close: () => {
+      audit.flush();
+      return log.close();
+    },
+  };
+}

@@ -1,0 +1,51 @@
+/** The section `alerts` as the gateway takes it: with receivers that reach real servers. */
+
+import type { Config } from "../../config/load.ts";
+import type { AlertSettings, AlertsOptions } from "../../gateway/features/alerts/settings.ts";
+import { postJson } from "../../io/http-post.ts";
+import { sendMail } from "../../io/mail.ts";
+import type { Broker } from "../../io/seams.ts";
+import { receiverOf } from "../../observe/receivers.ts";
+import type { ShareParts } from "../site/device-ownership.ts";
+import type { SiteAccess } from "../site/site-access.ts";
+
+export interface AlertsSetup extends AlertsOptions {
+  apply(config: Config): void;
+  close(): Promise<void>;
+}
+
+export async function openAlerts(
+  config: Config,
+  parts: Pick<ShareParts, "core" | "clock"> & {
+    readonly broker: Broker;
+    readonly shared: SiteAccess | undefined;
+  },
+): Promise<AlertsSetup> {
+  const { broker, clock, shared } = parts;
+  let isUp = true;
+  const stop = broker.onState((up) => {
+    isUp = up;
+  });
+  const publish = (topic: string, payload: string): void => {
+    if (!isUp) throw new Error("The MQTT broker cannot be reached.");
+    broker.publish(topic, payload, { qos: 1 });
+  };
+  const ways = { clock, publish, post: postJson, mail: sendMail, pageUrl: config.http.publicUrl };
+  const settingsOf = ({ alerts }: Config): AlertSettings => ({
+    ...alerts,
+    receivers: alerts.receivers.map((one) => receiverOf(one, ways)),
+  });
+  let settings = settingsOf(config);
+  const site = shared && (await import("../site/site-alerts.ts")).siteAlerts(config.site, shared, parts);
+  return {
+    ...(site && { site }),
+    settings: () => settings,
+    apply: (changed) => {
+      settings = settingsOf(changed);
+    },
+    close: async () => {
+      stop();
+      await site?.close();
+    },
+  };
+}

@@ -1,0 +1,132 @@
+/** The broker at which devices are, and the one to which everything is forwarded. */
+import { resolve } from "node:path";
+import { bridgeTopic } from "../../../protocols/topic.ts";
+import { bearerCheck, isLoopback } from "../../api/access.ts";
+import { openEmbeddedBroker } from "../../broker/embedded-broker.ts";
+import type { Config } from "../../config/load.ts";
+import type { Core } from "../../core/core.ts";
+import { type Backoff, type BackoffOptions, createBackoff } from "../../core/policy/backoff.ts";
+import type { AccessControl } from "../../gateway/access/access-control.ts";
+import { topicRules } from "../../gateway/access/acl.ts";
+import type { Audit } from "../../gateway/access/audit.ts";
+import { auditCommands, auditedLogin } from "../../gateway/access/broker-audit.ts";
+import { brokerLogin, isStillConnected } from "../../gateway/access/broker-login.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
+import type { ServerTls } from "../../io/tls.ts";
+import { packageVersion } from "../process/package-version.ts";
+import type { SiteAccess } from "../site/site-access.ts";
+
+/** A revoked device or user is gone from the broker after so long at the latest. */
+const REVOKED_LOOK_MS = 2000;
+/** Waits between connections to a broker. */
+const RECONNECT: BackoffOptions = { baseMs: 1000, capMs: 15_000, jitter: "equal" };
+
+export interface BrokerParts {
+  readonly core: Core;
+  readonly logger: Logger;
+  /** Where the site has several gateways. */
+  readonly shared: SiteAccess | undefined;
+}
+
+export async function openBroker(
+  config: Config,
+  parts: BrokerParts & {
+    readonly meter: Meter;
+    readonly clock: Clock;
+    readonly access: AccessControl;
+    readonly audit: Audit;
+    readonly tls: ServerTls | undefined;
+    readonly onFatal: (error: Error) => void;
+  },
+): Promise<Broker & { begin(): void; readonly isDamaged?: boolean }> {
+  const { mqtt, site } = config;
+  const { username, password } = mqtt;
+  const { meter, logger, clock, access, audit } = parts;
+  if (mqtt.mode === "external") {
+    const { openExternalBroker } = await import("../../io/mqtt-external.ts");
+    return openExternalBroker({
+      url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
+      clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
+      will: { topic: bridgeTopic(site, "state"), payload: "offline" },
+      marker: bridgeTopic(site, `marker${suffixOf(parts.shared).replace(".", "/")}`),
+      isHeld: true,
+      ...(username === undefined ? {} : { username }),
+      ...(password === undefined ? {} : { password }),
+      backoff: reconnects(parts.core),
+      meter,
+      logger,
+    });
+  }
+  const isPassword = password === undefined ? () => false : bearerCheck(password);
+  const asked = {
+    access,
+    required: !isLoopback(mqtt.host),
+    ...(username === undefined
+      ? {}
+      : { shared: { username, isPassword, isDeviceOnly: mqtt.role === "device" } }),
+  };
+  if (asked.required || asked.shared !== undefined) access.require("mqtt");
+  const broker = await openEmbeddedBroker({
+    host: mqtt.host,
+    port: mqtt.port,
+    rules: topicRules(
+      site,
+      config.plain.controls.map(({ topic }) => topic.replace(/[^/]*\{[^/]*/g, "+")),
+    ),
+    authenticate: auditedLogin(brokerLogin(asked), parts),
+    onRouted: auditCommands(audit),
+    ...(parts.tls === undefined ? {} : { tls: parts.tls }),
+    isHeld: true,
+    limits: { clientsMax: config.limits.mqttClients, packetBytesMax: config.limits.mqttPacketBytes },
+    storage: { disk: nodeDisk(resolve(config.data)), folder: "broker", onFatal: parts.onFatal },
+    version: packageVersion(),
+    clock,
+    meter,
+    logger,
+  });
+  if (parts.shared?.brokers !== undefined) {
+    const { linkBroker } = await import("../site/broker-links.ts");
+    await linkBroker(broker, config, parts.shared.brokers, parts);
+  }
+  // A connection outlives the credential it was opened with; so it is looked at again.
+  const look = (): void => {
+    // Notes that it asks, also while no device comes.
+    access.asks("mqtt");
+    broker.endWhere((principal) => !isStillConnected(principal, asked));
+    clock.alarm(REVOKED_LOOK_MS, look, { background: true });
+  };
+  look();
+  return broker;
+}
+
+export async function forwarderOptions(
+  forward: NonNullable<Config["forward"]>,
+  { logger, core, shared }: BrokerParts,
+) {
+  const { DEFAULT_CLIENT_ID, forwardLink } = await import("../../io/mqtt-forward.ts");
+  const { url, clientId, username, password, topicPrefix } = forward;
+  // One after the other forwards for the site, and goes on with the flows of the last.
+  const suffix = shared?.copies === undefined ? suffixOf(shared) : "";
+  const link = forwardLink({
+    url,
+    ...(clientId === undefined ? {} : { clientId: `${clientId}${suffix}` }),
+    formerClientId: `${DEFAULT_CLIENT_ID}${suffix}`,
+    ...(username === undefined ? {} : { username }),
+    ...(password === undefined ? {} : { password }),
+    backoff: reconnects(core),
+    logger,
+  });
+  return { target: url, link, ...(topicPrefix === undefined ? {} : { topicPrefix }) };
+}
+
+/** Gateways of one site are clients of one broker, which ends the connection of who has another's name. */
+function suffixOf(shared: SiteAccess | undefined): string {
+  // No site has a dot in its name.
+  return shared === undefined ? "" : `.${shared.gateway}`;
+}
+
+function reconnects(core: Core): Backoff {
+  return createBackoff({ core, random: systemRandom() }, RECONNECT);
+}

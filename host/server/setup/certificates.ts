@@ -1,0 +1,108 @@
+/**
+ * The certificates of the configuration's servers: opened by the gateway's start, looked through by `tardi
+ * doctor`.
+ */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Config } from "../../config/load.ts";
+import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import { dateOf, nameOf, readIdentification, validityOf } from "../../io/certificate.ts";
+import { PemError } from "../../io/pem.ts";
+import type { Clock, Logger } from "../../io/seams.ts";
+import type { ServerTls } from "../../io/tls.ts";
+import { ServerCertificate } from "./server-certificate.ts";
+
+type TlsConfig = NonNullable<Config["http"]["tls"]>;
+
+interface Server {
+  readonly name: "mqtt" | "http";
+  readonly tls: TlsConfig;
+  readonly host?: string;
+}
+
+export interface Certificates {
+  readonly mqtt?: ServerTls;
+  readonly http?: ServerTls;
+  /** Alerts are raised there from now on. */
+  notify(monitor: ErrorMonitor): void;
+  /** When each server's certificate ends, ms since 1970. */
+  ends(): Readonly<Record<string, number>>;
+  /** Takes up renewed files at once. */
+  look(): void;
+  close(): void;
+}
+
+/** Throws FILE_UNREADABLE, CERTIFICATE_INVALID. */
+export function openCertificates(
+  config: Config,
+  parts: { readonly clock: Clock; readonly logger: Logger },
+): Certificates {
+  const opened = serversOf(config).map(({ name, tls, ...more }) => {
+    try {
+      const clientCertificateRequired = tls.clientCertificates === "required";
+      const options = { server: name, files: tls, clientCertificateRequired, ...more, ...parts };
+      return { name, certificate: new ServerCertificate(options) };
+    } catch (error) {
+      if (!(error instanceof PemError)) throw error;
+      throw new TardigradeError(error.code, `${name}.tls: ${error.message}. ${error.advice}`);
+    }
+  });
+  const all = opened.map(({ certificate }) => certificate);
+  return {
+    ...Object.fromEntries(opened.map(({ name, certificate }) => [name, certificate.tls])),
+    notify: (monitor) => {
+      for (const certificate of all) certificate.notify(monitor);
+    },
+    ends: () => Object.fromEntries(opened.map(({ name, certificate }) => [name, certificate.endMs])),
+    look: () => {
+      for (const certificate of all) certificate.look();
+    },
+    close: () => {
+      for (const certificate of all) certificate.close();
+    },
+  };
+}
+
+export interface CertificateFinding {
+  readonly server: "mqtt" | "http";
+  readonly state: "ok" | "warning" | "failed";
+  readonly detail: string;
+  readonly advice: string;
+}
+
+/** One at least for each server with TLS. */
+export function checkCertificates(config: Config, nowMs: number): readonly CertificateFinding[] {
+  return serversOf(config).flatMap(({ name: server, tls, ...more }): CertificateFinding[] => {
+    try {
+      const { leaf, warnings } = readIdentification(tls, { nowMs, ...more });
+      const validity = validityOf(leaf, nowMs);
+      const until = dateOf(leaf.validToDate.getTime());
+      const state = validity?.code === "CERTIFICATE_EXPIRING" ? "warning" : "failed";
+      return [
+        validity === undefined
+          ? { server, state: "ok", detail: `${nameOf(leaf)}, until ${until}`, advice: "" }
+          : { server, state, detail: validity.message, advice: validity.advice },
+        ...warnings.map(({ message, advice }) => ({
+          server,
+          state: "warning" as const,
+          detail: message,
+          advice,
+        })),
+      ];
+    } catch (error) {
+      if (!(error instanceof PemError)) throw error;
+      return [{ server, state: "failed", detail: error.message, advice: error.advice }];
+    }
+  });
+}
+
+function serversOf({ mqtt, http }: Config): readonly Server[] {
+  // Devices may know the broker by another name than people know the page.
+  const { publicUrl } = http;
+  const host = publicUrl === undefined ? undefined : new URL(publicUrl).hostname.replace(/^\[|\]$/g, "");
+  return [
+    ...(mqtt.tls === undefined ? [] : [{ name: "mqtt" as const, tls: mqtt.tls }]),
+    ...(http.tls === undefined
+      ? []
+      : [{ name: "http" as const, tls: http.tls, ...(host === undefined ? {} : { host }) }]),
+  ];
+}

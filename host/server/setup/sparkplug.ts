@@ -1,0 +1,20 @@
+/** The Sparkplug edge node on a real connection; loaded where it is configured. */
+
+import type { Config } from "../../config/load.ts";
+import type { Feature } from "../../gateway/features/feature.ts";
+import { sparkplug } from "../../gateway/features/sparkplug/sparkplug.ts";
+import { connectingOnce } from "../../io/mqtt-once.ts";
+import type { Store } from "../../transactions/store.ts";
+
+export function sparkplugOf(
+  config: NonNullable<Config["sparkplug"]>,
+  site: string,
+  store: Store | undefined,
+): Feature {
+  const { group, node = site } = config;
+  // One client id for all boxes: the broker then ends a dead box's connection before the next one's birth.
+  return sparkplug(
+    { ...config, node, connect: connectingOnce(config, `tardigrade-${group}-${node}`) },
+    store,
+  );
+}

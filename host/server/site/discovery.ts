@@ -1,0 +1,85 @@
+/** Lets a box be found, and find the others when they are not where they were. */
+
+import { isLoopback } from "../../api/access.ts";
+import { parseAddress } from "../../cluster/address.ts";
+import { Locator } from "../../cluster/members/locator.ts";
+import type { Member } from "../../cluster/members/member.ts";
+import { every } from "../../gateway/every.ts";
+import type { Identity } from "../../io/identity.ts";
+import { dial, type MemberPort } from "../../io/member-port.ts";
+import { ownAddresses } from "../../io/own-addresses.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Clock, Logger } from "../../io/seams.ts";
+import { gatherHints, type HintSources } from "./address-hints.ts";
+import type { BoxCard } from "./find-nodes.ts";
+import { addressAt } from "./own-address.ts";
+
+const LOOK_MS = 2000;
+
+export interface DiscoveryParts {
+  readonly site: string;
+  readonly identity: Identity;
+  readonly own: () => Member;
+  readonly members: () => readonly Member[];
+  readonly sources: HintSources | undefined;
+  readonly brokerUrl: () => string | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Resolves with what ends the announcement. */
+export async function openDiscovery(port: MemberPort, parts: DiscoveryParts): Promise<() => Promise<void>> {
+  const { site, identity, own, members, sources, brokerUrl, clock, logger } = parts;
+  const { gateway, fingerprint, address } = own();
+  const mdns =
+    sources?.mdns !== false && ownAddresses().length > 0 && !isLoopback(parseAddress(address).host);
+  // So it is enough that one of two boxes finds the other.
+  const callers = (): string[] =>
+    members().flatMap((member) => {
+      const host = port.callers.get(member.fingerprint);
+      return host === undefined ? [] : [addressAt(host, parseAddress(member.address).port)];
+    });
+  const locator = new Locator({
+    ...{ members, clock, logger, random: systemRandom() },
+    self: { fingerprint, address: addressAt("127.0.0.1", port.port) },
+    hints: async () => [...(await gatherHints({ mdns, seeds: sources?.seeds ?? [] }, clock)), ...callers()],
+    probe: (at) => fingerprintAt(at, identity),
+    onMoved: (found) =>
+      port.endWhere(
+        (ends) => ends.fingerprint === found.fingerprint && ends.remote !== parseAddress(found.address).host,
+      ),
+  });
+  port.locate = (wanted, connect) =>
+    locator.connect(addressAt(wanted.host, wanted.port), (at, key) => connect(parseAddress(at), key));
+  port.card = (): string => JSON.stringify({ site, gateway, broker: brokerUrl() } satisfies BoxCard);
+  const stop = every(LOOK_MS, clock, () => endOrphans(port));
+  if (!mdns) return async () => stop();
+  const { announce } = await import("../../io/mdns.ts");
+  const goodbye = announce({ site, gateway, fingerprint, port: port.port }, clock, (error) =>
+    logger.warn("this node cannot be announced by mDNS; free UDP port 5353, or set discovery.seeds", {
+      error,
+    }),
+  );
+  return () => {
+    stop();
+    return goodbye();
+  };
+}
+
+/** Connections from an address that this machine no longer has. */
+function endOrphans(port: MemberPort): void {
+  const own = ownAddresses();
+  if (own.length > 0)
+    port.endWhere(({ local }) => !own.some(({ address }) => address === local.replace(/%.*/, "")));
+}
+
+async function fingerprintAt(address: string, identity: Identity): Promise<string> {
+  let shown = "";
+  const isMember = (fingerprint: string): boolean => {
+    shown = fingerprint;
+    return true;
+  };
+  // Boxes of earlier versions speak this protocol too. Nothing is said on it.
+  (await dial(parseAddress(address), { identity, isMember, protocol: "tardigrade-status" })).close();
+  return shown;
+}

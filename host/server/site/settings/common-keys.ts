@@ -1,0 +1,73 @@
+/** What all boxes of a site have alike in their tardigrade.yaml. */
+import { isDeepStrictEqual } from "node:util";
+import { isLoopback } from "../../../api/access.ts";
+import { parseAddress } from "../../../cluster/address.ts";
+import type { Member } from "../../../cluster/members/member.ts";
+import type { Config } from "../../../config/load.ts";
+import { DEFAULT_SETTINGS } from "../../../gateway/features/alerts/settings.ts";
+
+/** Of this machine alone. */
+const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
+
+/** With its secrets: only who was invited gets it. */
+export function settingsFor(config: Config, own: Member): Readonly<Record<string, unknown>> {
+  const { site, mqtt, plain, homeAssistant, forward, enrolment, sparkplug, prometheus, discovery } = config;
+  const { mode, url = "", username, password, role } = mqtt;
+  const { host } = parseAddress(own.address);
+  // Plugins are files of this machine.
+  const { families, rules, controls } = plain;
+  const hasPlain = families.length + rules.length > 0;
+  return withoutEmpty({
+    site,
+    mqtt: {
+      mode,
+      ...(mode === "external" ? { url: reachable(url, host) } : listener(mqtt)),
+      username,
+      password,
+      role,
+    },
+    ...(hasPlain ? { plain: { families, rules, controls } } : {}),
+    alerts: alertsFor(config, host),
+    homeAssistant,
+    discovery,
+    enrolment: enrolment && { ...enrolment, tokenEnv: undefined },
+    ...(prometheus.readings.length > 0 && { prometheus }),
+    tracing: config.tracing,
+    otlp: config.otlp && { ...config.otlp, url: reachable(config.otlp.url, host) },
+    sparkplug: sparkplug && { ...sparkplug, url: reachable(sparkplug.url, host), passwordEnv: undefined },
+    forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
+  });
+}
+
+/** Returns the keys of the section `alerts` that differ from their defaults, or undefined if none does. */
+function alertsFor({ alerts }: Config, host: string): Readonly<Record<string, unknown>> | undefined {
+  const defaults: Readonly<Record<string, unknown>> = { ...DEFAULT_SETTINGS, thresholds: [] };
+  const all = { ...alerts, receivers: alerts.receivers.map((one) => receiverFor(one, host)) };
+  const set = Object.entries(all).filter(([key, value]) => !isDeepStrictEqual(value, defaults[key]));
+  return set.length === 0 ? undefined : Object.fromEntries(set);
+}
+
+type Receiver = Config["alerts"]["receivers"][number];
+
+/** The secrets themselves go along, since the new node does not have this one's environment variables. */
+function receiverFor({ passwordEnv, tokenEnv, ...receiver }: Receiver, host: string): Receiver {
+  return receiver.url === undefined ? receiver : { ...receiver, url: reachable(receiver.url, host) };
+}
+
+/** A certificate is one machine's: until the new box has its own, its broker stays on loopback. */
+function listener({ host, port, tls }: Config["mqtt"]): Pick<Config["mqtt"], "host" | "port"> {
+  if (tls !== undefined || isLoopback(host)) return { host: "127.0.0.1", port };
+  return { host: host.includes(":") ? "::" : "0.0.0.0", port };
+}
+
+/** A broker on this machine, as another one reaches it. */
+function reachable(url: string, host: string): string {
+  if (!URL.canParse(url)) return url;
+  const parsed = new URL(url);
+  if (!LOOPBACK.test(parsed.hostname)) return url;
+  return url.replace(parsed.hostname, host.includes(":") ? `[${host}]` : host);
+}
+
+function withoutEmpty(value: Record<string, unknown>): Record<string, unknown> {
+  return JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
+}

@@ -1,0 +1,84 @@
+/** New versions of the settings that all boxes of a site have, checked on the box where they are made. */
+import { isDeepStrictEqual } from "node:util";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { Coordination } from "../../../cluster/coordination/coordination.ts";
+import type { ConfigFile } from "../../../config/config-file.ts";
+import { requireKey } from "../../../config/load.ts";
+import { leavesOf, type Overrides, pathOfKey, withChanges, withoutKeys } from "../../../config/overrides.ts";
+import { type Author, effective, latest } from "../../../config/versions.ts";
+import { readVersions } from "../../../config/versions-file.ts";
+import type { Edit } from "../../settings/edit.ts";
+import { addSiteVersion, changedOverrides } from "./follow.ts";
+import { requireShared, type SiteVersion, type SiteVersions, siteInForce } from "./versions.ts";
+
+/** Undefined when everything was so already. Throws CONFIG_INVALID, AUTH_REQUIRED, REQUEST_INVALID. */
+export async function editSite(
+  file: ConfigFile,
+  coordination: Coordination,
+  { set = {}, unset = [] }: Edit,
+  author: Author,
+): Promise<SiteVersion | undefined> {
+  for (const [key, value] of Object.entries(set)) requireShared(key, value);
+  for (const key of unset) requireKey(pathOfKey(key));
+  return add(file, coordination, author, (site) => {
+    const before = siteInForce(site)?.overrides ?? {};
+    return { overrides: withChanges(withoutKeys(before, unset), keyByKey(set), file.load({}).given) };
+  });
+}
+
+/** A section would take the place of the box's own keys in it. */
+function keyByKey(set: Overrides): Overrides {
+  return Object.fromEntries(
+    Object.entries(set).flatMap(([key, value]) => [...leavesOf(value, pathOfKey(key))]),
+  );
+}
+
+/** To that version, or to the one before. Throws NOT_FOUND as well. */
+export async function rollBackSite(
+  file: ConfigFile,
+  coordination: Coordination,
+  number: number | undefined,
+  author: Author,
+): Promise<SiteVersion | undefined> {
+  return add(file, coordination, author, (site) => {
+    const target = number === undefined ? former(site) : versionOf(site, number);
+    return { overrides: target?.overrides ?? {}, backTo: target?.number ?? 0 };
+  });
+}
+
+function add(
+  file: ConfigFile,
+  coordination: Coordination,
+  author: Author,
+  edit: (site: SiteVersions) => Pick<SiteVersion, "overrides" | "backTo">,
+): Promise<SiteVersion | undefined> {
+  return addSiteVersion(coordination, (site) => {
+    const made = edit(site);
+    const before: Overrides = siteInForce(site)?.overrides ?? {};
+    // Who answers a refusal with what is in force has seen it.
+    if (isDeepStrictEqual(made.overrides, before) && !wasRefused(site)) return undefined;
+    const own = latest(readVersions(file.data)).overrides;
+    file.load(effective({ overrides: own, site: { number: 0, overrides: made.overrides } }));
+    return { ...author, ...made, changes: changedOverrides(before, made.overrides) };
+  });
+}
+
+/** What a rollback brought back counts as itself, so that the next one goes further. */
+function former(site: SiteVersions): SiteVersion | undefined {
+  let now = siteInForce(site);
+  if (wasRefused(site)) return now;
+  while (now?.backTo !== undefined) now = versionOf(site, now.backTo);
+  return site.versions.findLast(
+    ({ number, refused }) => refused === undefined && number < (now?.number ?? 0),
+  );
+}
+
+function wasRefused({ versions }: SiteVersions): boolean {
+  return versions.at(-1)?.refused !== undefined;
+}
+
+function versionOf({ versions }: SiteVersions, number: number): SiteVersion | undefined {
+  const found = versions.find((one) => one.number === number);
+  if (found !== undefined || number === 0) return found;
+  throw new TardigradeError("NOT_FOUND", `Version ${number} of the site's settings is no longer kept.`);
+}

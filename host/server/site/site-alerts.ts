@@ -1,0 +1,31 @@
+/** Where the boxes of a site keep their alerts, and how they choose the one that sends. */
+import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import type { SiteAlerts } from "../../gateway/features/alerts/settings.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { ShareParts } from "./device-ownership.ts";
+import { copyingGateways } from "./log-replication.ts";
+import type { SiteAccess } from "./site-access.ts";
+
+export function siteAlerts(
+  site: string,
+  { gateway, leaseSeconds, openKv, boxes: ask, removed }: SiteAccess,
+  { core, clock }: Pick<ShareParts, "core" | "clock">,
+): SiteAlerts & { close(): Promise<void> } {
+  const kv = openKv();
+  const store = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
+  return {
+    gateway,
+    store,
+    removed,
+    elect: (signal) =>
+      store.elect("alerts", new TextEncoder().encode(gateway), { signal, ttlMs: leaseSeconds * 1000 }),
+    boxes: async () =>
+      ask === undefined
+        ? (await copyingGateways(store)).map((name) => ({ name }))
+        : (await ask()).boxes.map(({ gateway: name, status }) => ({ name, answers: status !== undefined })),
+    close: async () => {
+      await store.close();
+      kv.close();
+    },
+  };
+}

@@ -1,0 +1,193 @@
+/**
+ * A gateway as one box of its site: its node of the replicated store runs in the same process, and all that
+ * boxes say to each other goes through one port, by mutual TLS. Any box takes in new ones.
+ */
+import { TardigradeError } from "../../../protocols/error.ts";
+import { openClient } from "../../cluster/client/open-client.ts";
+import { follow, untilDone } from "../../cluster/coordination/followed.ts";
+import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import { answer } from "../../cluster/members/greeting.ts";
+import { addMember, MEMBERS, type Member, memberOf } from "../../cluster/members/member.ts";
+import type { BoxStatus } from "../../cluster/members/site-boxes.ts";
+import type { Core } from "../../core/core.ts";
+import { JOIN_PROTOCOL, MemberPort } from "../../io/member-port.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Clock, Dispose, Logger } from "../../io/seams.ts";
+import { openClusterNode } from "../store-node.ts";
+import { tellMoves } from "./address-change.ts";
+import type { HintSources } from "./address-hints.ts";
+import { admit } from "./admission.ts";
+import { askBox, askBoxes } from "./ask-nodes.ts";
+import { openDiscovery } from "./discovery.ts";
+import {
+  type Membership,
+  memberFolder,
+  openIdentity,
+  readRemoval,
+  removedError,
+  writeMembership,
+} from "./membership-file.ts";
+import { Removal } from "./removal.ts";
+import { shareSettings } from "./settings/follow.ts";
+import { shareUsers } from "./shared-users.ts";
+import type { NodeGateway, SiteAccess } from "./site-access.ts";
+import { keepVoters } from "./voter-keeper.ts";
+
+const NODE = { electionMs: 1_000, heartbeatMs: 100, entries: 8_192 } as const;
+
+export interface SiteBoxParts {
+  readonly core: Core;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** What a new box needs to know of the site; a witness does not know it, and takes nobody in. */
+  readonly settings?: (own: Member) => Readonly<Record<string, unknown>>;
+  readonly discovery?: HintSources | undefined;
+  /** Where clients reach its embedded broker. */
+  readonly brokerUrl?: (own: Member) => string | undefined;
+  /** The node's log or state cannot be trusted any more, or the site has removed it. */
+  readonly onFatal: (error: Error) => void;
+}
+
+export interface SiteBox
+  extends Required<Pick<SiteAccess, "openKv" | "copies" | "brokers" | "attach" | "removed" | "boxes">> {
+  close(): Promise<void>;
+}
+
+export async function openSiteBox(
+  data: string,
+  membership: Membership,
+  { core, clock, logger, settings, discovery, brokerUrl, onFatal }: SiteBoxParts,
+): Promise<SiteBox> {
+  const { site, gateway, node: id } = membership;
+  const noted = readRemoval(data);
+  if (noted?.uncopiedBytes === 0) throw removedError(membership, noted);
+  const identity = await openIdentity(data, gateway);
+  let { members } = membership;
+  const own = (): Member => ownOf(members, gateway);
+  const isKnown = (fingerprint: string): boolean =>
+    members.some((member) => member.fingerprint === fingerprint);
+  const port = await MemberPort.open({ identity, isMember: isKnown, port: membership.port, logger });
+  const closers: (() => unknown)[] = [() => port.close()];
+  const close = async (): Promise<void> => {
+    for (const closer of closers.splice(0).reverse()) await closer();
+  };
+  try {
+    closers.push(
+      await openDiscovery(port, {
+        ...{ site, identity, own, clock, logger, sources: discovery },
+        members: () => members,
+        brokerUrl: () => brokerUrl?.(own()),
+      }),
+    );
+    const stores = port.network("tardigrade-store");
+    const running = await openClusterNode({
+      ...{ ...NODE, id, logger, data: memberFolder(data), cluster: `boxes of ${site}` },
+      ...{ network: port.network("tardigrade-nodes"), clientNetwork: stores, join: !membership.isFirst },
+      nodes: new Map(members.map(({ node, address }) => [node, { peer: address, client: address }])),
+    });
+    closers.push(() => running.close());
+    running.failed.then(onFatal);
+    const others = () => members.filter((member) => member.gateway !== gateway);
+    const openKv = () =>
+      openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores);
+    const kv = openKv();
+    closers.push(() => kv.close());
+    const coordination = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });
+    closers.push(() => coordination.close());
+    const stops: Dispose[] = [];
+    closers.push(() => {
+      for (const stop of stops) stop();
+    });
+    const parts = { clock, logger, node: running.node, network: stores, kv, coordination, own, others };
+    const removal = new Removal(data, port, parts);
+    closers.push(() => removal.close());
+    const started = Promise.withResolvers<NodeGateway>();
+    removal.learnt
+      .then(async () => {
+        const left = settings === undefined ? { uncopiedBytes: 0 } : await (await started.promise).retire();
+        await removal.record(left.uncopiedBytes);
+        return removedError(membership, left);
+      })
+      .then(onFatal, onFatal);
+    if (membership.isFirst) stops.push(untilDone(clock, () => addMember(coordination, own())));
+    stops.push(
+      follow({ coordination, clock }, MEMBERS, (entries) => {
+        const found = entries.map(memberOf);
+        // Before the first box has written itself down.
+        if (!found.some((member) => member.node === id)) return;
+        members = found;
+        port.review();
+        removal.membersChanged();
+        writeMembership(data, { ...membership, members }).catch((error: unknown) =>
+          logger.error("the list of the site's nodes could not be saved", { error }),
+        );
+      }),
+    );
+
+    const users = settings === undefined ? undefined : shareUsers(data, parts);
+    if (settings !== undefined && users !== undefined) {
+      const admission = { ...parts, site, settings, started: started.promise };
+      port.onGuest(
+        JOIN_PROTOCOL,
+        (stream, guest) => void answer(stream, (request) => admit(admission, request, guest), clock),
+      );
+      stops.push(users.close, shareSettings(data, { ...parts, box: gateway }));
+    }
+    stops.push(keepVoters(parts));
+    if (membership.host === undefined) stops.push(tellMoves(parts, port));
+
+    const listen = { host: "127.0.0.1", port: port.port };
+    let attached: NodeGateway | undefined;
+    const status = (): BoxStatus => {
+      const { role, leader } = running.node.status;
+      return { node: { id, role, leader }, ...attached?.status() };
+    };
+    const statuses = { network: port.network("tardigrade-status"), clock };
+    await statuses.network.listen(listen, (stream) => {
+      stream.write(
+        new TextEncoder().encode(`${JSON.stringify({ ...status(), credentials: users?.digest() })}\n`),
+      );
+      stream.close();
+    });
+    return {
+      openKv,
+      removed: removal.learnt,
+      attach: (given) => {
+        attached = given;
+        started.resolve(given);
+      },
+      boxes: () =>
+        askBoxes({ site, members }, async (member) =>
+          // Without a network it still knows itself.
+          member.gateway === gateway ? status() : withoutDigest(await askBox(member, statuses)),
+        ),
+      brokers: { network: port.network("tardigrade-brokers"), own, others },
+      copies: {
+        network: port.network("tardigrade-copies"),
+        listen,
+        address: own().address,
+        handover: removal.handover,
+      },
+      close,
+    };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** The digest of the credentials is for the nodes alone, not for the HTTP API. */
+function withoutDigest(status: BoxStatus | undefined): BoxStatus | undefined {
+  if (status === undefined) return undefined;
+  const { credentials: _digest, ...shown } = status;
+  return shown;
+}
+
+function ownOf(members: readonly Member[], gateway: string): Member {
+  const own = members.find((member) => member.gateway === gateway);
+  if (own !== undefined) return own;
+  throw new TardigradeError(
+    "MEMBER_INVALID",
+    `This node, ${gateway}, is missing from the site's list of nodes.`,
+  );
+}

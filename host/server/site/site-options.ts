@@ -1,0 +1,61 @@
+/** What a gateway needs besides where its site has several: each part is loaded only there. */
+
+import type { Config } from "../../config/load.ts";
+import type { GatewayOptions } from "../../gateway/options.ts";
+import type { ShareParts } from "./device-ownership.ts";
+import { isMember } from "./membership-file.ts";
+import type { SiteAccess } from "./site-access.ts";
+import type { SiteBoxParts } from "./site-node.ts";
+
+export async function siteOptions(
+  { site, limits }: Config,
+  access: SiteAccess | undefined,
+  parts: ShareParts,
+  { forwarder, closers }: Pick<GatewayOptions, "forwarder"> & { readonly closers: (() => unknown)[] },
+): Promise<Pick<GatewayOptions, "share" | "copies" | "forwarder" | "transactions">> {
+  if (access === undefined) return {};
+  const { shareOf } = await import("./device-ownership.ts");
+  const share = shareOf(site, access, parts);
+  const kv = access.openKv();
+  closers.unshift(() => kv.close());
+  const transactions = (await import("../../transactions/store.ts")).clusterStore(kv, `site ${site}`);
+  if (access.copies === undefined) return { share, transactions };
+  const { openCopies } = await import("./log-replication.ts");
+  const {
+    copies: way,
+    elect,
+    reach,
+    close,
+  } = await openCopies(site, { ...access, copies: access.copies }, parts);
+  closers.unshift(close);
+  const { catchUpKbPerSecond: budget } = limits;
+  const copies = budget === undefined ? way : { ...way, catchUpBytesPerSecond: budget * 1000 };
+  return {
+    share,
+    transactions,
+    copies,
+    ...(forwarder === undefined ? {} : { forwarder: { ...forwarder, elect, reach } }),
+  };
+}
+
+export async function siteAccess(
+  config: Config,
+  parts: Omit<SiteBoxParts, "settings">,
+  closers: (() => unknown)[],
+): Promise<SiteAccess | undefined> {
+  const { cluster, data } = config;
+  if (isMember(data)) {
+    const { openMember } = await import("./site-member.ts");
+    const { access, close } = await openMember(config, parts);
+    closers.unshift(close);
+    return access;
+  }
+  if (cluster === undefined) return undefined;
+  const [{ configuredAccess }, { shareConfigured }] = await Promise.all([
+    import("./site-access.ts"),
+    import("./settings/external-store.ts"),
+  ]);
+  const access = configuredAccess(cluster);
+  closers.unshift(shareConfigured(config, access, parts));
+  return access;
+}

@@ -1,0 +1,120 @@
+/**
+ * Decides what a data folder that has been in use may bring into a site that it joins.
+ *
+ * | the folder                                 | its readings                             | its credentials |
+ * |--------------------------------------------|------------------------------------------|-----------------|
+ * | has always run alone                       | merged, unless the site has such devices | merged          |
+ * | is a restored backup of such a folder      | the same                                 | set aside       |
+ * | is that of a removed node, or its backup   | merged                                   | set aside       |
+ * | was in a site, and has run alone since     | refused                                  |                 |
+ *
+ * A gateway numbers the messages of third-party devices itself, so two gateways that heard one such device
+ * may have given different readings the same number. The last kind of folder has also continued the site's
+ * record of what was forwarded, which would cancel what the site has recorded since.
+ */
+import { existsSync, renameSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { note } from "../../cli/output.ts";
+import { decodeRecord } from "../../gateway/ingest/record.ts";
+import { chipIdOf } from "../../gateway/ingest/session.ts";
+import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
+import { decodeRow } from "../../gateway/state/device-row.ts";
+import { SiteRuns } from "../../gateway/state/site-runs.ts";
+import { systemClock } from "../../io/clock.ts";
+import { nodeDisk } from "../../io/disk.ts";
+import { openLmdbState } from "../../store/lmdb-state.ts";
+import { openSegmentLog } from "../../store/segment-log.ts";
+import { hasMark } from "../data/folder-marks.ts";
+import { DATABASE } from "../data/state-database.ts";
+import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";
+import { isMember } from "./membership-file.ts";
+
+const READ_BYTES = 1024 * 1024;
+
+export interface UsedFolder {
+  /** Devices without a chip ID that it heard alone. The site must know none of them. */
+  readonly devices: readonly string[];
+  /** The site may have revoked some of its credentials. */
+  readonly hasOldCredentials: boolean;
+}
+
+/** Throws REQUEST_INVALID for a folder that cannot be merged into any site. */
+export async function examineFolder(data: string): Promise<UsedFolder> {
+  const contents: Contents = { devices: new Set(), wasInSite: false };
+  await readLog(data, await readState(data, contents), contents);
+  const { devices, wasInSite } = contents;
+  const isRestored = hasMark(data, "restored");
+  if (!wasInSite) return { devices: [...devices], hasOldCredentials: isRestored || isMember(data) };
+  if (hasMark(data, "ran-alone") || !(isRestored || isMember(data)))
+    throw unmergeable(data, "The folder belonged to a node that has since left its site.");
+  return { devices: [], hasOldCredentials: true };
+}
+
+export function unmergeable(data: string, reason: string): TardigradeError {
+  return new TardigradeError(
+    "REQUEST_INVALID",
+    `The data in ${data} cannot be merged into the site. ${reason} Stop the folder's gateway (if it was killed, start it once more first, so that its history is complete), rename the folder to ${data}.old, ` +
+      `and run this command again; the invitation is still good. \`tardi export old.csv --data ${data}.old\` reads the old readings.`,
+  );
+}
+
+/** The node then has no credentials until the site gives it the current ones. */
+export async function setCredentialsAside(data: string): Promise<void> {
+  const path = accessPath(data);
+  if (!existsSync(path)) return;
+  // A folder that required a log-in must not be open to everybody meanwhile.
+  await noteAuthentication(data, readAuthentication(data));
+  renameSync(path, `${path}.before-join`);
+  note(
+    `This node now uses the site's users, tokens and device passwords. Its own are saved in ${path}.before-join.`,
+  );
+}
+
+interface Contents {
+  readonly devices: Set<string>;
+  wasInSite: boolean;
+}
+
+/** Returns the offset from which on the log has more than the state. */
+async function readState(data: string, contents: Contents): Promise<number> {
+  const path = join(data, "state");
+  if (!existsSync(join(path, DATABASE))) return 0;
+  const state = await openLmdbState({ path, readOnly: true });
+  try {
+    const runs = new SiteRuns();
+    runs.load(state);
+    contents.wasInSite = !runs.isNew;
+    for (const [, value] of state.range({ from: DEVICE_PREFIX, to: DEVICE_END })) {
+      const { id, chipId } = decodeRow(value);
+      if (!chipId) contents.devices.add(id);
+    }
+    return Math.max(0, appliedEnd(state) - 1);
+  } finally {
+    await state.close();
+  }
+}
+
+async function readLog(data: string, from: number, contents: Contents): Promise<void> {
+  if (!existsSync(join(data, "log"))) return;
+  const disk = nodeDisk(resolve(data));
+  const log = await openSegmentLog({ disk, folder: "log", clock: systemClock() }).catch((error: unknown) => {
+    // Its gateway runs, so the state is at most a few seconds behind.
+    if (!isTardigradeError(error) || error.code !== "LOG_LOCKED") throw error;
+  });
+  if (log === undefined) return;
+  try {
+    for (let at = Math.max(from, log.start); at < log.syncedEnd; ) {
+      const { records, next } = await log.read(at, READ_BYTES);
+      for (const { payload } of records) {
+        const { device, body } = decodeRecord(payload);
+        if (body.type === "run") contents.wasInSite = true;
+        if (body.type === "hello" && chipIdOf(body.hello) === "") contents.devices.add(device);
+      }
+      if (next <= at) break;
+      at = next;
+    }
+  } finally {
+    await log.close();
+  }
+}

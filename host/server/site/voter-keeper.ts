@@ -1,0 +1,49 @@
+/** The box that leads the store sees to it that the right number of boxes votes. */
+import { openClient } from "../../cluster/client/open-client.ts";
+import type { Member } from "../../cluster/members/member.ts";
+import { nextRole } from "../../cluster/members/voters.ts";
+import type { Dispose } from "../../io/seams.ts";
+import type { BoxParts } from "./node-parts.ts";
+
+const LOOK_MS = 2_000;
+const STATUS_MS = 1_500;
+/** A node this close behind the leader votes without slowing the others. */
+const BEHIND_ENTRIES_MAX = 1_000;
+
+export function keepVoters({
+  node,
+  others,
+  network,
+  clock,
+}: Pick<BoxParts, "node" | "others" | "network" | "clock">): Dispose {
+  const readyOf = async ({ node: id, address }: Member): Promise<readonly number[]> => {
+    const client = openClient([address], STATUS_MS, network);
+    try {
+      const { applied } = await client.status();
+      return applied > 0 && node.status.commit - applied < BEHIND_ENTRIES_MAX ? [id] : [];
+    } catch {
+      return [];
+    } finally {
+      client.close();
+    }
+  };
+  let [isClosed, stop]: [boolean, Dispose] = [false, () => undefined];
+  const look = async (): Promise<void> => {
+    if (node.isLeader && others().length > 0) {
+      const ready = new Set([node.id, ...(await Promise.all(others().map(readyOf))).flat()]);
+      if (isClosed) return;
+      const next = nextRole(node.status.members, { leader: node.id, ready });
+      try {
+        if (next !== undefined) node.add(next.id, next.role);
+      } catch {
+        // It no longer leads, or a change is under way: the next look is soon.
+      }
+    }
+    if (!isClosed) stop = clock.alarm(LOOK_MS, () => void look(), { background: true });
+  };
+  void look();
+  return () => {
+    isClosed = true;
+    stop();
+  };
+}

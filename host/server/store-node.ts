@@ -1,0 +1,177 @@
+/**
+ * `tardi cluster run`: one node of the replicated key-value store, on the real clock, disk and network, until
+ * it is told to stop or its log says that it cannot be trusted any more.
+ */
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { crc32 } from "../../protocols/crc.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { note, progress } from "../cli/output.ts";
+import { parseAddress } from "../cluster/address.ts";
+import { markFolder } from "../cluster/identities.ts";
+import { KvNode, type NodeAddresses } from "../cluster/kv-node.ts";
+import { PROTOCOLS, type ProtocolName } from "../cluster/protocols/protocols.ts";
+import { openRaftLog } from "../cluster/raft-log/raft-log.ts";
+import { openKvServer } from "../cluster/service/kv-server.ts";
+import { openTcpTransport, REDIAL } from "../cluster/transport/tcp-transport.ts";
+import { openCore } from "../core/core.ts";
+import { readCoreBytes } from "../core/core-bytes.ts";
+import { createBackoff } from "../core/policy/backoff.ts";
+import { systemClock } from "../io/clock.ts";
+import { nodeDisk } from "../io/disk.ts";
+import { nodeNetwork } from "../io/network.ts";
+import { systemRandom } from "../io/random.ts";
+import type { Logger, Network } from "../io/seams.ts";
+import { tierUpEarly } from "../io/tier-up.ts";
+import { createLogger, type LoggerLevel } from "../observe/logger.ts";
+import { openLmdbState } from "../store/lmdb-state.ts";
+import { keepPrivate } from "./data/private-files.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "./process/end-within.ts";
+import { endWithStarter } from "./process/lifeline.ts";
+
+export interface ClusterNodeOptions {
+  readonly id: number;
+  /** Every node that this one knows, itself too. */
+  readonly nodes: ReadonlyMap<number, NodeAddresses>;
+  readonly data: string;
+  /** Nodes of other clusters are refused. */
+  readonly cluster: string;
+  /** To be added to a cluster that runs, rather than to begin one. */
+  readonly join: boolean;
+  /** Raft without. */
+  readonly consensus?: ProtocolName;
+  /** File with this node's key, for PBFT. */
+  readonly key?: string;
+  readonly electionMs: number;
+  readonly heartbeatMs: number;
+  /** Entries held in memory, a power of two. */
+  readonly entries: number;
+  readonly logger: Logger;
+  /** Between nodes; the machine's own without. */
+  readonly network?: Network;
+  /** For clients; the same without. */
+  readonly clientNetwork?: Network;
+}
+
+export interface ClusterNode {
+  readonly node: KvNode;
+  /** The node cannot go on. */
+  readonly failed: Promise<Error>;
+  close(): Promise<void>;
+}
+
+const PAYLOAD_BYTES_AN_ENTRY = 256;
+
+export async function openClusterNode(options: ClusterNodeOptions): Promise<ClusterNode> {
+  const { id, nodes, data, electionMs, heartbeatMs, entries, logger, consensus = "raft" } = options;
+  const own = nodes.get(id);
+  if (own === undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `Node ${id} is not among the nodes; name it with --node ${id}=PEER/CLIENT.`,
+    );
+  const { folder } = PROTOCOLS[consensus];
+  mustBeOf(consensus, data);
+  if (consensus !== "pbft" && options.key !== undefined)
+    throw new TardigradeError("ARGUMENT", "--key is for PBFT; add --consensus pbft, or leave it out.");
+  const { network, clientNetwork, ...agreement } =
+    consensus === "pbft"
+      ? (await import("./store-node-pbft.ts")).pbftParts(options)
+      : {
+          ...{ network: options.network ?? nodeNetwork(), clientNetwork: options.clientNetwork },
+          protocol: await PROTOCOLS[consensus].load(),
+        };
+  const [clock, random] = [systemClock(), systemRandom()];
+  const core = openCore(readCoreBytes());
+  const closers: (() => Promise<unknown>)[] = [];
+  const close = async (): Promise<void> => {
+    for (const closer of closers.splice(0).reverse()) await closer();
+  };
+  try {
+    await mkdir(data, { recursive: true });
+    keepPrivate(data);
+    const log = await openRaftLog({ disk: nodeDisk(data), folder, clock, random, logger });
+    closers.push(() => log.close());
+    const store = await openLmdbState({ path: join(data, "state") });
+    closers.push(() => store.close());
+    await markFolder(log, store);
+    const transport = await openTcpTransport({
+      ...{ network, clock, logger, id, clusterId: BigInt(crc32(new TextEncoder().encode(options.cluster))) },
+      backoff: createBackoff({ core, random }, REDIAL),
+      listen: parseAddress(own.peer),
+      introduce: () => ({ identity: log.identity, isEmpty: log.isEmpty }),
+    });
+    closers.push(() => transport.close());
+    const node = new KvNode({
+      ...{ id, core, log, store, transport, clock, random, nodes, logger, ...agreement },
+      members: options.join
+        ? []
+        : [...nodes.keys()].map((member) => ({ id: member, role: "voter" }) as const),
+      raft: { electionMs, heartbeatMs, entries, payloadBytes: entries * PAYLOAD_BYTES_AN_ENTRY },
+    });
+    closers.push(() => node.stop());
+    const server = await openKvServer({
+      ...{ network: clientNetwork ?? network, clock, logger, node },
+      listen: parseAddress(own.client),
+    });
+    closers.push(() => server.close());
+    const failed = new Promise<Error>((resolve) => node.driver.onFatal(resolve));
+    return { node, failed, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** Under another protocol a node would begin with an empty log, and forget its promises. */
+function mustBeOf(consensus: ProtocolName, data: string): void {
+  const other = Object.entries(PROTOCOLS).find(
+    ([, { folder }]) => folder !== PROTOCOLS[consensus].folder && existsSync(join(data, folder)),
+  )?.[0];
+  if (other === undefined) return;
+  throw new TardigradeError(
+    "ARGUMENT",
+    `${data} belongs to a cluster that runs ${other}, not ${consensus}. Start it with --consensus ` +
+      `${other}, or create a new cluster in empty folders.`,
+  );
+}
+
+export async function clusterRunCommand(
+  options: Omit<ClusterNodeOptions, "logger"> & {
+    readonly logLevel: LoggerLevel;
+    readonly announce?: boolean;
+  },
+): Promise<number> {
+  endWithStarter();
+  tierUpEarly();
+  const { id, nodes, data, announce } = options;
+  const line = announce
+    ? undefined
+    : progress(`Node ${id} of cluster ${options.cluster} (${data})`, { isLogging: true });
+  const logger = createLogger({ level: options.logLevel, clock: systemClock(), base: { node: id } });
+  const running = await openClusterNode({ ...options, logger }).catch((error: unknown) => {
+    endWithin(0, 1);
+    throw error;
+  });
+  const own = nodes.get(id) as NodeAddresses;
+  line?.done(`listening for nodes at ${own.peer}, and for clients at ${own.client}`);
+  if (announce) process.stdout.write(`${JSON.stringify({ type: "ready", id })}\n`);
+  const how = await Promise.race([running.failed, signalled()]);
+  if (how instanceof Error) {
+    note(`Node ${id} is stopping: ${how.message}`);
+    endWithin(FAILED_MS, 1);
+    await running.close().catch(() => undefined);
+    return 1;
+  }
+  endWithin(STOP_MS, 0);
+  await running.close();
+  return 0;
+}
+
+function signalled(): Promise<"signal"> {
+  return new Promise((resolve) => {
+    process.once("SIGTERM", () => resolve("signal"));
+    process.once("SIGINT", () => resolve("signal"));
+  });
+}

@@ -1,0 +1,85 @@
+/** Two boxes of a site with data folders of their own and one store between them. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { openConfig } from "../../../../host/config/config-file.ts";
+import { systemClock } from "../../../../host/io/clock.ts";
+import type { Clock, Dispose } from "../../../../host/io/seams.ts";
+import { editSettings, settingsOf } from "../../../../host/server/settings/edit.ts";
+import { type Followed, SettingsKeeper } from "../../../../host/server/settings/keeper.ts";
+import { editSite, rollBackSite } from "../../../../host/server/site/settings/edit.ts";
+import { readSiteVersions, shareSettings } from "../../../../host/server/site/settings/follow.ts";
+import { MemoryCoordination, MemorySite } from "../../../support/cluster/memory-coordination.ts";
+import { quietLogger } from "../../../support/quiet.ts";
+import { until } from "../../../support/until.ts";
+
+const AUTHOR = { who: "anna", via: "cli", timeMs: 1 } as const;
+const real = systemClock();
+const clock: Clock = {
+  wallMs: () => real.wallMs(),
+  monotonicMs: () => real.monotonicMs(),
+  alarm: (ms, call, options) => real.alarm(ms / 50, call, options),
+};
+const closers: Dispose[] = [];
+let folder = "";
+let site: MemorySite;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "tardigrade-site-settings-"));
+  site = new MemorySite(clock);
+});
+afterEach(() => {
+  for (const close of closers.splice(0)) close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** A box whose gateway takes up everything that it can while it runs. */
+async function open(box: string) {
+  const place = { config: join(folder, `${box}.yaml`) };
+  writeFileSync(place.config, `data: ${join(folder, box)}\n`);
+  const keeper = new SettingsKeeper(place, { settledMs: 5, decidedMs: 50, startedMs: 50 });
+  await keeper.begin();
+  const errorMonitor = { raise: () => undefined, clear: () => undefined };
+  const gateway = { errorMonitor, health: () => ({ checks: [] }), info: () => ({}) };
+  const followed = keeper.follow({ gateway, apply: () => undefined } as unknown as Followed);
+  const coordination = new MemoryCoordination(site, clock);
+  const stop = shareSettings(join(folder, box), { box, coordination, clock, logger: quietLogger });
+  closers.push(followed.stop, stop, () => void coordination.close());
+  const file = () => openConfig(place);
+  return {
+    coordination,
+    file,
+    level: () => settingsOf(file(), "log.level").map((one) => [one.value, one.from]),
+  };
+}
+
+test("what is set for the site at one box is in force at all, below what a box has set itself", async () => {
+  const [attic, barn] = [await open("attic"), await open("barn")];
+  await editSettings(barn.file(), { set: { "log.level": "error" } }, AUTHOR);
+  const states = async () => {
+    const { versions } = await readSiteVersions(attic.coordination);
+    return Object.values(versions.at(-1)?.boxes ?? {}).map(({ state }) => state);
+  };
+  const isEverywhere = async () => String(await states()) === "confirmed,confirmed";
+  await editSite(attic.file(), attic.coordination, { set: { log: { level: "debug" } } }, AUTHOR);
+  await until("both have it", isEverywhere);
+  expect([attic.level(), barn.level()]).toEqual([[["debug", "site"]], [["error", "set"]]]);
+  await editSettings(barn.file(), { unset: ["log.level"] }, AUTHOR);
+  expect(barn.level()).toEqual([["debug", "site"]]);
+  await rollBackSite(barn.file(), barn.coordination, undefined, AUTHOR);
+  await until("both went back", isEverywhere);
+  expect([attic.level(), barn.level()]).toEqual([[["info", "default"]], [["info", "default"]]]);
+});
+
+test("a site's setting is checked where it is made, and two made at once both count", async () => {
+  const [attic, barn] = [await open("attic"), await open("barn")];
+  const change = (box: typeof attic, set: Record<string, unknown>) =>
+    editSite(box.file(), box.coordination, { set }, AUTHOR);
+  await expect(change(attic, { "limits.devices": "many" })).rejects.toMatchObject({ code: "CONFIG_INVALID" });
+  await expect(change(attic, { "mqtt.port": 1 })).rejects.toThrow("is specific to one node");
+  await Promise.all([change(attic, { "log.level": "warn" }), change(barn, { "alerts.thresholds": [] })]);
+  expect((await readSiteVersions(attic.coordination)).versions.at(-1)?.overrides).toEqual({
+    "log.level": "warn",
+    "alerts.thresholds": [],
+  });
+});

@@ -1,0 +1,29 @@
+import { tmpdir } from "node:os";
+import { expect, test } from "vitest";
+import { loadConfig } from "../../../host/config/load.ts";
+import { systemClock } from "../../../host/io/clock.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { configuredAccess } from "../../../host/server/site/site-access.ts";
+import { siteOptions } from "../../../host/server/site/site-options.ts";
+import { openTestCore } from "../../support/core.ts";
+import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
+
+test.each([
+  ["limits: { catchUpKbPerSecond: 250 }", 250_000],
+  ["", undefined],
+])("the file's %j gives copies a budget of %s bytes a second", async (limits, expected) => {
+  const file = `
+mqtt: { mode: external, url: "mqtt://127.0.0.1:${await freePort()}" }
+cluster: { endpoints: ["127.0.0.1:${await freePort()}"], gateway: attic, copies: { port: ${await freePort()} } }
+${limits}`;
+  const config = loadConfig(file, "tardigrade.yaml");
+  const parts = {
+    ...{ data: tmpdir(), core: openTestCore(), clock: systemClock() },
+    ...{ logger: quietLogger, meter: new RecordingMeter() },
+  };
+  const closers: (() => unknown)[] = [];
+  const access = config.cluster && configuredAccess(config.cluster);
+  const { copies } = await siteOptions(config, access, parts, { closers });
+  for (const close of closers) await close();
+  expect([copies?.gateway, copies?.catchUpBytesPerSecond]).toEqual(["attic", expected]);
+});
