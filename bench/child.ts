@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { type Usage, usageOf } from "../host/cli/start/child.ts";
+import { type Usage, usageOf } from "../host/demo/child.ts";
 import { systemClock } from "../host/io/clock.ts";
 
 const STOP_MS = 20_000;

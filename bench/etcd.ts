@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { etcdArguments } from "../host/cli/start/etcd-processes.ts";
+import { etcdArguments } from "../host/demo/etcd-processes.ts";
 import { systemClock } from "../host/io/clock.ts";
 import { freePorts } from "../host/io/free-ports.ts";
 import { installDebianPackages } from "../scripts/debian.ts";

@@ -1,5 +1,5 @@
 /** What a suite reports: one row a claim, ours beside a peer that was measured in the same run. */
-import { table } from "../host/cli/output.ts";
+import { table } from "../host/terminal/output.ts";
 
 export interface Peer {
   readonly name: string;

@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { note, print } from "../host/cli/output.ts";
+import { note, print } from "../host/terminal/output.ts";
 import { ROOT } from "./child.ts";
 import type { SuiteOptions } from "./measure.ts";
 import { type BenchRow, formatRows } from "./rows.ts";

@@ -5,10 +5,10 @@
  */
 import { availableParallelism } from "node:os";
 import { crc32 } from "node:zlib";
-import type { ClusterJob } from "../host/cli/world-job.ts";
 import { playSeeds } from "../host/cli/world-play.ts";
-import { inThreads } from "../host/cli/world-threads.ts";
 import { systemClock } from "../host/io/clock.ts";
+import type { ClusterJob } from "../host/testing/worlds/world-job.ts";
+import { inThreads } from "../host/testing/worlds/world-threads.ts";
 import type { ClusterWorldReport } from "../host/world/world.ts";
 import { interleave, median, type SuiteOptions, sameChecksum, scaled, short, spread } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";

@@ -34,8 +34,8 @@ const OLD_MS = 3_600_000;
 /** What `tardi` is made of; threads and processes start from files of their own. */
 export const PROGRAMS: Readonly<Record<string, string>> = {
   cli: "host/cli/entry.ts",
-  "uno-worker": "host/cli/uno-worker.ts",
-  "world-thread": "host/cli/world-thread.ts",
+  "uno-worker": "host/demo/boards/uno-worker.ts",
+  "world-thread": "host/testing/worlds/world-thread.ts",
   "task-thread": "host/concurrency/tasks/task-thread.ts",
   "export-tasks": "host/cli/export/export-tasks.ts",
   "learning-tasks": "host/server/tasks/learning-tasks.ts",

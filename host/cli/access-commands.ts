@@ -25,9 +25,9 @@ import { systemClock } from "../io/clock.ts";
 import { systemSecrets } from "../io/secrets.ts";
 import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../server/setup/access.ts";
 import { readMembership } from "../server/site/membership-file.ts";
+import { age, counted, note, print, printJson, table } from "../terminal/output.ts";
 import { auditCommand } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
-import { age, counted, note, print, printJson, table } from "./output.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -2,8 +2,8 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import type { AlertMatch, AlertView, ReceiverTest, Silence } from "../gateway/alert-service.ts";
 import { factsOf, localTime, oneLine } from "../observe/alert-text.ts";
+import { bold, dim, green, print, printJson, red, yellow } from "../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
-import { bold, dim, green, print, printJson, red, yellow } from "./output.ts";
 
 /** A receiver may take 30 s to fail. */
 const TEST_MS = 40_000;

@@ -1,6 +1,7 @@
 /** `tardi config apply` and `tardi device at`. */
 import { TardigradeError } from "../../protocols/error.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
+import { BridgeClient } from "../client/bridge-client.ts";
 import {
   type ApplyReport,
   type ApplyRequest,
@@ -11,9 +12,8 @@ import { codeOf } from "../gateway/ports.ts";
 import { tagOf } from "../gateway/tags.ts";
 import { systemClock } from "../io/clock.ts";
 import { localTime, oneLine } from "../observe/alert-text.ts";
-import { BridgeClient } from "./bridge-client.ts";
+import { print, printJson, progress, red, table } from "../terminal/output.ts";
 import { type FleetOptions, parsePairs, withBridge } from "./fleet-commands.ts";
-import { print, printJson, progress, red, table } from "./output.ts";
 
 const ASK_MS = 5_000;
 /** A takeover, the votes, and another takeover. */

@@ -7,8 +7,8 @@ import { checkAudit } from "../io/audit-check.ts";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit-entry.ts";
 import { exportAudit, searchAudit } from "../io/audit-search.ts";
 import { auditCsv } from "../observe/audit-csv.ts";
+import { green, print, printJson, red, table } from "../terminal/output.ts";
 import { auditCommand } from "./audit-entry.ts";
-import { green, print, printJson, red, table } from "./output.ts";
 import { rangeOf, type TypedRange } from "./time-range.ts";
 
 const WAYS: readonly string[] = ["http", "mqtt", "cli"];

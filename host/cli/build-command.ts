@@ -9,9 +9,9 @@ import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
 import type { NativeImage } from "../../boards/toolchain/native/slot.ts";
 import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { note, print, printJson, progress, yellow } from "../terminal/output.ts";
 import type { Wiring } from "../testing/wiring.ts";
 import { wiringBeside } from "../testing/wiring-file.ts";
-import { note, print, printJson, progress, yellow } from "./output.ts";
 
 export interface BuildOptions {
   readonly board: string;

@@ -12,7 +12,7 @@ import { openMemberClient } from "../server/site/member-client.ts";
 import { changed } from "../server/site/membership-change.ts";
 import { type Membership, readMembership } from "../server/site/membership-file.ts";
 import { removeBox } from "../server/site/remove-node.ts";
-import { bold, dim, green, print, printJson, printValue, progress, red, table } from "./output.ts";
+import { bold, dim, green, print, printJson, printValue, progress, red, table } from "../terminal/output.ts";
 import { boxesCommand } from "./site/boxes-command.ts";
 
 export interface ClusterOptions {

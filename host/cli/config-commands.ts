@@ -16,9 +16,9 @@ import { systemClock } from "../io/clock.ts";
 import { writePrivately } from "../server/data/private-files.ts";
 import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "../server/settings/edit.ts";
 import { siteInForce } from "../server/site/settings/versions.ts";
+import { note, print, printJson, progress, table } from "../terminal/output.ts";
 import { auditCommand, whoIsHere } from "./audit-entry.ts";
 import { firstLine } from "./first-line.ts";
-import { note, print, printJson, progress, table } from "./output.ts";
 
 /** A gateway that runs has begun with a change by then. */
 const TAKEN_UP_MS = 3000;

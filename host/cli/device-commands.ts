@@ -3,8 +3,8 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
 import type { DeviceSummary } from "../gateway/service.ts";
 import { tagOf } from "../gateway/tags.ts";
+import { print, printJson } from "../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
-import { print, printJson } from "./output.ts";
 
 export async function deviceRenameCommand(
   device: string,

@@ -14,11 +14,11 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { type BoardChoice, type FlashTarget, flashTarget, thisComputer } from "../develop/usb-boards.ts";
 import { codeOf } from "../gateway/ports.ts";
 import { takeLock } from "../io/lock-file.ts";
+import { note, print, printJson, progress, yellow } from "../terminal/output.ts";
 import { nativeBuild, trustedKey } from "./build-command.ts";
-import { note, print, printJson, progress, yellow } from "./output.ts";
-import { type BoardChoice, type FlashTarget, flashTarget, thisComputer } from "./usb-boards.ts";
 
 export interface FlashOptions extends BoardChoice {
   readonly board: string;

@@ -8,12 +8,12 @@ import { AVR_FLASH_BYTES, flashByStk500 } from "../../boards/flashers/stk500.ts"
 import { chooseDrive, writeUf2 } from "../../boards/flashers/uf2-drive.ts";
 import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../boards/flashers/uf2-file.ts";
 import { savedText } from "../../protocols/saved-text.ts";
+import { standardFirmataPath } from "../develop/standard-firmata.ts";
+import { flashTarget, thisComputer } from "../develop/usb-boards.ts";
 import type { SerialPortInfo } from "../io/seams.ts";
 import { openWithLines, systemSerial } from "../io/serial.ts";
+import { print, printJson, progress } from "../terminal/output.ts";
 import { onlyFlasherOf } from "./flash-command.ts";
-import { print, printJson, progress } from "./output.ts";
-import { standardFirmataPath } from "./standard-firmata.ts";
-import { flashTarget, thisComputer } from "./usb-boards.ts";
 
 const IMAGE_BYTES_MAX = 64 * 2 ** 20;
 

@@ -3,11 +3,11 @@ import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../protocols/topic.ts";
 import { argumentValue } from "../../protocols/typed-value.ts";
+import { BridgeClient, type BridgeOptions } from "../client/bridge-client.ts";
 import type { CommandView, DeviceSummary, ShadowView } from "../gateway/service.ts";
 import { systemClock } from "../io/clock.ts";
-import { BridgeClient, type BridgeOptions } from "./bridge-client.ts";
-import { LiveTable } from "./live-table.ts";
-import { age, dim, green, print, printJson, red, table } from "./output.ts";
+import { LiveTable } from "../terminal/fleet-table.ts";
+import { age, dim, green, print, printJson, red, table } from "../terminal/output.ts";
 
 export interface FleetOptions extends BridgeOptions {
   readonly json?: boolean;

@@ -2,8 +2,8 @@
 import type { GroupProgress } from "../gateway/features/groups/group-report.ts";
 import type { GroupReport } from "../gateway/service.ts";
 import { tagOf } from "../gateway/tags.ts";
+import { print, printJson, progress, red, table } from "../terminal/output.ts";
 import { type CommandOptions, type FleetOptions, parsePairs, withBridge } from "./fleet-commands.ts";
-import { print, printJson, progress, red, table } from "./output.ts";
 
 const TIMEOUT_MS = 10_000;
 

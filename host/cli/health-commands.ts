@@ -10,8 +10,8 @@ import type {
 import type { RecoveryChange, RecoveryView } from "../gateway/recovery-service.ts";
 import type { DeviceSummary } from "../gateway/service.ts";
 import { systemClock } from "../io/clock.ts";
+import { age, green, print, printJson, red, table } from "../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
-import { age, green, print, printJson, red, table } from "./output.ts";
 
 /** `--json` has them all. */
 const CHANGES_SHOWN = 10;

@@ -7,10 +7,11 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
+import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access-options.ts";
 import { addAlerts } from "./alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
-import { addCheck } from "./check/check-options.ts";
+import { addCheck } from "./boards/check-options.ts";
 import { addCluster } from "./cluster-options.ts";
 import { addConfig } from "./config-options.ts";
 import { addDevelop } from "./develop/options.ts";
@@ -20,7 +21,6 @@ import { addFleet } from "./fleet-options.ts";
 import { addGossip } from "./gossip/gossip-options.ts";
 import { layOutHelp } from "./help-layout.ts";
 import { addInspect } from "./inspect/options.ts";
-import { printError } from "./output.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
@@ -149,10 +149,10 @@ function addStart(program: Command): void {
     )
     .action(async (options) => {
       if (options.drill) {
-        process.exitCode = await (await import("./start/drill-command.ts")).drillCommand(options);
+        process.exitCode = await (await import("../demo/drill.ts")).drillCommand(options);
         return;
       }
-      const { startCommand } = await import("./start/start-command.ts");
+      const { startCommand } = await import("../demo/run-demo.ts");
       const csv = options.csv ?? weatherCsv();
       if (!existsSync(csv))
         throw new TardigradeError(
@@ -252,7 +252,7 @@ function addBuild(program: Command): void {
       "user name for the broker; the password is read from TARDIGRADE_MQTT_PASSWORD",
     )
     .action(async (options) => {
-      const { runBoards } = await import("./boards-run.ts");
+      const { runBoards } = await import("../demo/boards/run-boards.ts");
       await runBoards(withPassword({ ...options, columns: options.column ?? [] }));
     });
 }

@@ -3,7 +3,7 @@ import { chownSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { EMPTY_ACCESS } from "../gateway/access/access-file.ts";
 import { aclFile, passwordFile } from "../gateway/access/acl.ts";
 import { readAccess } from "../server/setup/access.ts";
-import { print, printJson } from "./output.ts";
+import { print, printJson } from "../terminal/output.ts";
 
 const OWNER_ONLY = 0o600;
 

@@ -9,8 +9,8 @@ import {
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { createPlacement } from "../core/placement.ts";
+import { dim, green, print, printJson, table, yellow } from "../terminal/output.ts";
 import { type ClusterOptions, openStore } from "./cluster-commands.ts";
-import { dim, green, print, printJson, table, yellow } from "./output.ts";
 
 export interface OwnersOptions extends ClusterOptions {
   readonly prefix: string;

@@ -10,7 +10,7 @@ import type { Decoded, Publish } from "../gateway/links/plain/decoder.ts";
 import { decodedOf, publishOf } from "../gateway/links/plain/plugin-output.ts";
 import { systemClock } from "../io/clock.ts";
 import { openPluginFile } from "../server/setup/plugins.ts";
-import { note, print, printJson, progress, table, yellow } from "./output.ts";
+import { note, print, printJson, progress, table, yellow } from "../terminal/output.ts";
 
 export async function pluginBuildCommand(
   source: string,

@@ -2,7 +2,7 @@
 import { findDrives, type Uf2Drive } from "../../boards/flashers/uf2-drive.ts";
 import type { SerialPortInfo } from "../io/seams.ts";
 import { systemSerial } from "../io/serial.ts";
-import { print, printJson, table } from "./output.ts";
+import { print, printJson, table } from "../terminal/output.ts";
 
 export async function portsCommand(options: { readonly json?: boolean }): Promise<void> {
   const serial = await systemSerial().list();

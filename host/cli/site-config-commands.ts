@@ -23,7 +23,7 @@ import { readMembership } from "../server/site/membership-file.ts";
 import { editSite, rollBackSite } from "../server/site/settings/edit.ts";
 import { readSiteVersions } from "../server/site/settings/follow.ts";
 import type { SiteVersion, SiteVersions } from "../server/site/settings/versions.ts";
-import { progress } from "./output.ts";
+import { progress } from "../terminal/output.ts";
 
 const CLIENT_MS = 10_000;
 const LOOK_MS = 250;

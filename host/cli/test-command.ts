@@ -3,11 +3,11 @@ import { globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
+import { dim, green, print, printJson, red } from "../terminal/output.ts";
 import { buildFirmware, type Firmware, type FirmwareOptions } from "../testing/firmware.ts";
 import { junitOf, type ScenarioResult } from "../testing/junit.ts";
 import { readScenario, runScenario } from "../testing/scenario.ts";
 import type { Parts } from "../testing/wiring.ts";
-import { dim, green, print, printJson, red } from "./output.ts";
 
 export interface TestOptions extends FirmwareOptions {
   readonly app?: string;

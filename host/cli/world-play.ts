@@ -4,10 +4,10 @@ import { availableParallelism } from "node:os";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { systemClock } from "../io/clock.ts";
 import { packageVersion } from "../server/process/package-version.ts";
+import { bold, dim, green, print, printJson, progress, red, yellow } from "../terminal/output.ts";
+import type { ReportOf, WorldJob } from "../testing/worlds/world-job.ts";
+import { inThisThread, inThreads, type RanWorld, type WorldRunner } from "../testing/worlds/world-threads.ts";
 import type { FaultRates } from "../world/fault-rates.ts";
-import { bold, dim, green, print, printJson, progress, red, yellow } from "./output.ts";
-import type { ReportOf, WorldJob } from "./world-job.ts";
-import { inThisThread, inThreads, type RanWorld, type WorldRunner } from "./world-threads.ts";
 
 export interface PlayOptions {
   readonly seed: number;

@@ -5,14 +5,14 @@ import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { tryBroker } from "../cli/broker-login.ts";
 import { nodeProblem } from "../cli/node-version.ts";
-import { green, print, printJson, red, table, yellow } from "../cli/output.ts";
+import { tryBroker } from "../client/broker-login.ts";
 import type { Config } from "../config/load.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
 import { detectPlatform } from "../io/platform.ts";
 import { withoutSecrets } from "../io/yaml-secrets.ts";
+import { green, print, printJson, red, table, yellow } from "../terminal/output.ts";
 import { checkCertificates } from "./setup/certificates.ts";
 
 export interface Finding {

@@ -2,13 +2,13 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
-import { print } from "../cli/output.ts";
 import { pbftReplica } from "../cluster/pbft/replica.ts";
 import type { OpenReplica } from "../cluster/replica.ts";
 import { FIXED_MEMBERS } from "../cluster/service/protocol.ts";
 import { CLIENT } from "../core/pbft.ts";
 import { createClusterKeys, REPLICA_COUNTS, readClusterKey } from "../io/cluster-keys.ts";
 import type { Network } from "../io/seams.ts";
+import { print } from "../terminal/output.ts";
 
 const refusal = (text: string): TardigradeError => new TardigradeError("ARGUMENT", text);
 

@@ -7,7 +7,7 @@ import { Redis } from "ioredis";
 import { afterAll, describe, expect, test } from "vitest";
 import { Child } from "../../bench/child.ts";
 import { startRedis, startZooKeeper } from "../../bench/transactions/servers.ts";
-import { startEtcd } from "../../host/cli/start/etcd-processes.ts";
+import { startEtcd } from "../../host/demo/etcd-processes.ts";
 import { redisLocks, redlock } from "../../host/exports/locks.ts";
 import { freePort, freePorts } from "../../host/io/free-ports.ts";
 import { type LockKind, openLocks } from "../support/lock-holder.ts";

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
-import { countLog } from "../../host/cli/start/count-log.ts";
+import { countLog } from "../../host/demo/count-log.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { systemRandom } from "../../host/io/random.ts";
 import type { ByteStream } from "../../host/io/seams.ts";

@@ -3,12 +3,12 @@ import { detailedTrapText } from "../../../boards/toolchain/trap-text.ts";
 import { errorCodeOf, TardigradeError } from "../../../protocols/error.ts";
 import type { Message, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
+import { BoardSession } from "../../develop/board-check/session.ts";
+import type { AttachedBoard } from "../../develop/local-board.ts";
 import { textOf } from "../../gateway/state/device-error.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemRandom } from "../../io/random.ts";
-import { BoardSession } from "../check/session.ts";
-import { note, print } from "../output.ts";
-import type { AttachedBoard } from "./local-board.ts";
+import { note, print } from "../../terminal/output.ts";
 import { logLine } from "./log-line.ts";
 
 /** A real board may still be leaving its boot loader. */

@@ -5,8 +5,8 @@ import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { LIMITS } from "../../../protocols/table.ts";
-import { print } from "../output.ts";
-import { appFiles, SCRIPTS, SURROUNDINGS } from "./template.ts";
+import { appFiles, SCRIPTS, SURROUNDINGS } from "../../develop/project-template.ts";
+import { print } from "../../terminal/output.ts";
 
 type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
 

@@ -1,5 +1,5 @@
 /** One line of what a board says. */
-import { dim, red, yellow } from "../output.ts";
+import { dim, red, yellow } from "../../terminal/output.ts";
 
 const LEVEL_COLUMNS = 8;
 

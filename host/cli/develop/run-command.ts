@@ -2,13 +2,13 @@
 
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { type AttachedBoard, localBoard } from "../../develop/local-board.ts";
+import { type Computer, openLink, thisComputer, usbBoard } from "../../develop/usb-boards.ts";
+import { note, progress, yellow } from "../../terminal/output.ts";
 import { trustedKey } from "../build-command.ts";
 import { appPath, flashCommand } from "../flash-command.ts";
-import { note, progress, yellow } from "../output.ts";
-import { type Computer, openLink, thisComputer, usbBoard } from "../usb-boards.ts";
 import { BoardConsole } from "./board-console.ts";
 import { Ending } from "./ending.ts";
-import { type AttachedBoard, localBoard } from "./local-board.ts";
 import { eachTypedLine } from "./typed-lines.ts";
 
 export interface RunOptions {

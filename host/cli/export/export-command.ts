@@ -10,7 +10,7 @@ import { DATABASE, guardReading } from "../../server/data/state-database.ts";
 import { type HistoryQuery, TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries, type Series } from "../../store/history/series.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
-import { counted, print, printJson, progress } from "../output.ts";
+import { counted, print, printJson, progress } from "../../terminal/output.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
 import type * as tasks from "./export-tasks.ts";
 

@@ -3,7 +3,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigPlace, configOf } from "../../config/config-file.ts";
 import { askGossip, type Fact } from "../../exports/gossip.ts";
 import { systemClock } from "../../io/clock.ts";
-import { age, dim, green, note, print, printJson, red, table, yellow } from "../output.ts";
+import { age, dim, green, note, print, printJson, red, table, yellow } from "../../terminal/output.ts";
 
 const COLOURS = { alive: green, suspect: yellow, dead: red, left: dim } as const;
 const OWN: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };

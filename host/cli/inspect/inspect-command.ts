@@ -12,7 +12,7 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { decode } from "../../../boards/toolchain/thumb/decode.ts";
 import { watchedForm } from "../../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { note, print, printJson } from "../output.ts";
+import { note, print, printJson } from "../../terminal/output.ts";
 import { changesText, inspectionText } from "./inspection-text.ts";
 
 interface InspectOptions {

@@ -5,7 +5,7 @@
 import type { ConfigPlace } from "../../config/config-file.ts";
 import { listenForHangups } from "../../server/process/hangup.ts";
 import { openProxy } from "../../server/proxy/proxy-setup.ts";
-import { print } from "../output.ts";
+import { print } from "../../terminal/output.ts";
 
 export async function proxyCommand(options: ConfigPlace & { readonly json?: boolean }): Promise<void> {
   const hangups = listenForHangups();

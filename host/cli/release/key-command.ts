@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { newKeyPem, publicKeyPem, signingKey } from "../../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { print, printJson } from "../output.ts";
+import { print, printJson } from "../../terminal/output.ts";
 import { writeNamedFile } from "./write-file.ts";
 
 export function keyNewCommand(file: string, { json }: { readonly json?: boolean }): void {

@@ -6,8 +6,8 @@ import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { keyIdOf } from "../../../protocols/manifest.ts";
+import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 import { appPath } from "../flash-command.ts";
-import { note, print, printJson, progress, yellow } from "../output.ts";
 import { writeNamedFile } from "./write-file.ts";
 
 export interface ReleaseCommandOptions {

@@ -3,6 +3,8 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { BridgeClient } from "../../client/bridge-client.ts";
+import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
 import {
   comparisonTitle,
   DEVICE_PHASES,
@@ -13,10 +15,8 @@ import {
   waveName,
 } from "../../gateway/rollout-service.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
-import { BridgeClient } from "../bridge-client.ts";
+import { note, print, printJson, progress, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet-commands.ts";
-import { note, print, printJson, progress, table } from "../output.ts";
-import { followRollout, uploadRelease } from "./rollout-client.ts";
 
 interface UpdateOptions extends FleetOptions, Pick<RolloutRequest, "waves" | "metric" | "hours" | "force"> {
   /** Seconds, both. */

@@ -6,7 +6,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
 import { askMembers } from "../../server/site/ask-nodes.ts";
 import { readMembership, setMembershipAside } from "../../server/site/membership-file.ts";
-import { note } from "../output.ts";
+import { note } from "../../terminal/output.ts";
 
 /** Throws REQUEST_INVALID where it is alone, or the others still decide. */
 export async function aloneCommand(options: {

@@ -8,7 +8,7 @@ import {
 } from "../../cluster/members/site-boxes.ts";
 import { askMembers } from "../../server/site/ask-nodes.ts";
 import type { Membership } from "../../server/site/membership-file.ts";
-import { dim, green, print, printJson, red, table, yellow } from "../output.ts";
+import { dim, green, print, printJson, red, table, yellow } from "../../terminal/output.ts";
 
 /** Exit code 1 when the nodes have no majority. */
 export async function boxesCommand(

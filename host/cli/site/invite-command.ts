@@ -23,7 +23,7 @@ import {
   writeMembership,
 } from "../../server/site/membership-file.ts";
 import { addressAt, ownHost, ownName } from "../../server/site/own-address.ts";
-import { note, print, printJson, progress } from "../output.ts";
+import { note, print, printJson, progress } from "../../terminal/output.ts";
 
 export interface BoxOptions {
   readonly config?: string;

@@ -24,7 +24,7 @@ import {
 } from "../../server/site/membership-file.ts";
 import { ownName } from "../../server/site/own-address.ts";
 import { examineFolder, setCredentialsAside, unmergeable } from "../../server/site/used-folder.ts";
-import { note, progress } from "../output.ts";
+import { note, progress } from "../../terminal/output.ts";
 import type { BoxOptions } from "./invite-command.ts";
 
 const CONFIG = "tardigrade.yaml";

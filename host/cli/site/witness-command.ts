@@ -13,7 +13,7 @@ import { createLogger } from "../../observe/logger.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "../../server/process/end-within.ts";
 import { readMembership } from "../../server/site/membership-file.ts";
 import { openSiteBox } from "../../server/site/site-node.ts";
-import { note } from "../output.ts";
+import { note } from "../../terminal/output.ts";
 import type { BoxOptions } from "./invite-command.ts";
 import { takeUp } from "./join-command.ts";
 

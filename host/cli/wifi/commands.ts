@@ -9,10 +9,6 @@ import { checkWifiPlace, encodeWifiSettings } from "../../../boards/flashers/wif
 import { uf2OfParts } from "../../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
-import { systemSecrets } from "../../io/secrets.ts";
-import { wifiKey } from "../../io/wifi-listener.ts";
-import { onlyFlasherOf } from "../flash-command.ts";
-import { note, print } from "../output.ts";
 import {
   type BoardChoice,
   type Computer,
@@ -22,7 +18,11 @@ import {
   openSoon,
   thisComputer,
   usbBoard,
-} from "../usb-boards.ts";
+} from "../../develop/usb-boards.ts";
+import { systemSecrets } from "../../io/secrets.ts";
+import { wifiKey } from "../../io/wifi-listener.ts";
+import { note, print } from "../../terminal/output.ts";
+import { onlyFlasherOf } from "../flash-command.ts";
 import { askSecrets } from "./ask-secrets.ts";
 import { settledStatus } from "./status.ts";
 

@@ -6,7 +6,6 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { green, print, printJson, progress, red, table, yellow } from "../../cli/output.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import type { Disk } from "../../io/seams.ts";
@@ -15,6 +14,7 @@ import { clockOf, salvageChunk } from "../../store/history/salvage.ts";
 import { entriesOfPages } from "../../store/lmdb-pages.ts";
 import { recover, segmentNames } from "../../store/recovery.ts";
 import type { StateStore } from "../../store/state-store.ts";
+import { green, print, printJson, progress, red, table, yellow } from "../../terminal/output.ts";
 import { DATABASE, isStateWhole, openState } from "./state-database.ts";
 
 /** What a fresh start moves away; users, keys, the audit and the stamps' bound stay. */

@@ -10,9 +10,9 @@ import { cp, lchown, mkdir, readdir, rename, rm, stat, statfs } from "node:fs/pr
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { counted, note, print, printJson, progress } from "../../cli/output.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { baseOfName } from "../../store/segment.ts";
+import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { readAccess } from "../setup/access.ts";
 import { countEntries, isLeftOut, isOfFileSystem, LOG_FOLDER, notABackup } from "./backup.ts";
 import { takeNewerCredentials } from "./backup-credentials.ts";

@@ -2,7 +2,7 @@
  * sd_notify(3) for a unit of Type=notify. Node has no datagram sockets of that kind, so systemd-notify sends.
  */
 import { execFile } from "node:child_process";
-import { note } from "../../cli/output.ts";
+import { note } from "../../terminal/output.ts";
 
 const SEND_MS = 10_000;
 

@@ -5,7 +5,6 @@
  */
 import { resolve } from "node:path";
 import { isTardigradeError } from "../../../protocols/error.ts";
-import { note } from "../../cli/output.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
 import type { Config } from "../../config/load.ts";
 import {
@@ -26,6 +25,7 @@ import { changeVersions, readVersions, stampOf } from "../../config/versions-fil
 import type { Gateway } from "../../gateway/options.ts";
 import { LOOK_MS } from "../../io/access-store.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { note } from "../../terminal/output.ts";
 import { changesBetween } from "./edit.ts";
 import { isLive } from "./live.ts";
 import { unwell, wellNow } from "./reachability.ts";

@@ -4,13 +4,13 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { isSite } from "../../../protocols/topic.ts";
-import { note, print, printJson, table } from "../../cli/output.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
 import { dataOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { createIdentity, type Identity } from "../../io/identity.ts";
 import { CARD_PROTOCOL, dial } from "../../io/member-port.ts";
+import { note, print, printJson, table } from "../../terminal/output.ts";
 import { gatherHints } from "./address-hints.ts";
 import { readMembership } from "./membership-file.ts";
 

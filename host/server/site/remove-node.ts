@@ -1,7 +1,6 @@
 /** `tardi cluster remove` for a node of a site. What the removed node does is in removal.ts. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { print, progress } from "../../cli/output.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import type { Coordination } from "../../cluster/coordination/coordination.ts";
 import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
@@ -12,6 +11,7 @@ import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { systemClock } from "../../io/clock.ts";
 import { systemRandom } from "../../io/random.ts";
+import { print, progress } from "../../terminal/output.ts";
 import { askMembers } from "./ask-nodes.ts";
 import { forgetCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";

@@ -15,7 +15,6 @@
 import { existsSync, renameSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { note } from "../../cli/output.ts";
 import { decodeRecord } from "../../gateway/ingest/record.ts";
 import { chipIdOf } from "../../gateway/ingest/session.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
@@ -25,6 +24,7 @@ import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { openSegmentLog } from "../../store/segment-log.ts";
+import { note } from "../../terminal/output.ts";
 import { hasMark } from "../data/folder-marks.ts";
 import { DATABASE } from "../data/state-database.ts";
 import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";

@@ -9,14 +9,14 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { NorFlash } from "../../../boards/simulators/pico/flash.ts";
-import { markdown } from "../../../host/cli/check/check-report.ts";
-import { type BoardReport, runChecks } from "../../../host/cli/check/run-checks.ts";
+import { markdown } from "../../../host/develop/board-check/check-report.ts";
+import { type BoardReport, runChecks } from "../../../host/develop/board-check/run-checks.ts";
 import { systemSerial } from "../../../host/io/serial.ts";
 import { type BenchOptions, BenchPico } from "../../support/boards/bench-pico.ts";
 import { PtyPair } from "../../support/pty-pair.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const FIGURES = join(ROOT, "host/cli/check/emulated-pico.json");
+const FIGURES = join(ROOT, "host/develop/board-check/emulated-pico.json");
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const VERSIONS = { tardigrade: "0.0.0", node: "24.0.0", system: "linux x64" };
 

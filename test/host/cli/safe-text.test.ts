@@ -1,11 +1,11 @@
 /** Text from outside cannot steer a terminal, and a wrong configuration file never shows its passwords. */
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test, vi } from "vitest";
-import { note, print, printError, printJson, progress, red, table } from "../../../host/cli/output.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { loginProblem } from "../../../host/io/mqtt-problem.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
+import { note, print, printError, printJson, progress, red, table } from "../../../host/terminal/output.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 
 const NAME = "a\u001b[2J\u001b]52;c;eA==\u0007\u009b2J\u0008\u007f\u202e\rb";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { BridgeClient } from "../../../host/cli/bridge-client.ts";
+import { BridgeClient } from "../../../host/client/bridge-client.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";

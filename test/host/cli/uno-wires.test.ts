@@ -3,7 +3,7 @@
  * side is behind.
  */
 import { expect, test } from "vitest";
-import { receiveUno, type UnoMessage, UnoSender, WIRE_BYTES } from "../../../host/cli/uno-wires.ts";
+import { receiveUno, type UnoMessage, UnoSender, WIRE_BYTES } from "../../../host/demo/boards/uno-wires.ts";
 import { bytesRing } from "../../../host/exports/lockfree.ts";
 
 test("serial bytes, shares and levels arrive in order, more of them than the ring holds", async () => {

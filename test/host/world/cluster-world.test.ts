@@ -7,7 +7,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { inThreads } from "../../../host/cli/world-threads.ts";
+import { inThreads } from "../../../host/testing/worlds/world-threads.ts";
 import { FAULTS, runWorld, type WorldUser } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
 import { timeoutFor } from "../../support/timeout.ts";

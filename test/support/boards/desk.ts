@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { PicoBoard, type PicoBoardOptions } from "../../../boards/simulators/pico/board.ts";
-import type { Computer } from "../../../host/cli/usb-boards.ts";
+import type { Computer } from "../../../host/develop/usb-boards.ts";
 import type { ByteStream, SerialPortInfo } from "../../../host/io/seams.ts";
 import { usbPath } from "../../../host/io/serial.ts";
 import { ManualClock } from "../manual-clock.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { untilAllVote } from "../../../host/cli/start/joined-boxes.ts";
+import { untilAllVote } from "../../../host/demo/joined-boxes.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { becomeSwitch, plugIn, within } from "../namespaces.ts";
 import { ended, MAIN } from "../processes.ts";

@@ -1,6 +1,6 @@
 /** One list of alerts for a site, and each sent once, whichever box dies when. */
 import { expect, test } from "vitest";
-import { drillFirmware } from "../../../../host/cli/start/drill-command.ts";
+import { drillFirmware } from "../../../../host/demo/drill.ts";
 import type { Notification } from "../../../../host/gateway/features/alerts/settings.ts";
 import { LIST_KEY } from "../../../../host/gateway/features/rollouts/records.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";

@@ -1,0 +1,23 @@
+/** Opens Node's inspector for `tardi dev --inspect`. The virtual board runs in this process. */
+import { TardigradeError } from "../../protocols/error.ts";
+import { note } from "../terminal/output.ts";
+
+/** Whoever connects can run code in this process, so it listens on this machine only. */
+const HOST = "127.0.0.1";
+const DEFAULT_PORT = 9229;
+
+export async function openDebugger(port = DEFAULT_PORT): Promise<Disposable> {
+  const inspector = await import("node:inspector");
+  const isOpenAlready = inspector.url() !== undefined;
+  if (!isOpenAlready) inspector.open(port, HOST);
+  const url = inspector.url();
+  if (url === undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `The debugger cannot listen on port ${port}. End the program that uses it, or choose another with --inspect-port.`,
+    );
+  note(
+    `Attach VS Code to port ${new URL(url).port}, or open chrome://inspect in Chrome. Type restart-app to run setup() again.`,
+  );
+  return { [Symbol.dispose]: () => (isOpenAlready ? undefined : inspector.close()) };
+}

@@ -1,0 +1,121 @@
+/** A virtual board or an emulated Pico in this process, in real time, at the end of a serial line. */
+
+import { boardNamed, type NativeDefinition } from "../../boards/definitions/definition.ts";
+import type { Circuit } from "../../boards/parts/circuit.ts";
+import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+import { VirtualSlots } from "../../boards/simulators/virtual/slots.ts";
+import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { type AppImage, buildNative } from "../../boards/toolchain/native/image.ts";
+import { flashOf } from "../../boards/toolchain/native/uf2.ts";
+import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
+import { usableWiring } from "../cli/build-command.ts";
+import { systemClock } from "../io/clock.ts";
+import { systemRandom } from "../io/random.ts";
+import type { ByteStream } from "../io/seams.ts";
+import { assemble } from "../testing/wiring.ts";
+
+export interface AttachedBoard {
+  readonly title: string;
+  readonly stream: ByteStream;
+  /** What a native board runs, by which its records of traps are read. */
+  readonly image?: AppImage;
+  /** Describes how much of its heap the app has used, where that is known. */
+  heapUse?(): string | undefined;
+  /** A virtual board tells of its traps and hangs itself. */
+  powerOn?(onTrap: (uptimeUs: number, text: string) => void): void;
+}
+
+/** Analog inputs that nothing drives read half their scale. */
+const analog = (): number => 0.5;
+
+/** With the parts of the wiring.yaml beside `path`. */
+export function localBoard(app: BuiltApp, path: string, key?: string): Promise<AttachedBoard> {
+  return (app.board === "pico" ? emulatedPico : virtualBoard)(app, assemble(usableWiring(path)).circuit, key);
+}
+
+async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Promise<AttachedBoard> {
+  const { manifest, capabilities, arenaBytes, names } = app;
+  const random = systemRandom();
+  const { stream, send } = serialLine({
+    receive: (bytes) => board.receive(bytes),
+    stop: () => board.powerCut(),
+  });
+  let trapped = (_uptimeUs: number, _text: string): void => {};
+  const board: VirtualBoard = new VirtualBoard({
+    ...{ id: manifest.name, circuit, analog, clock: systemClock(), random: () => random.u32() },
+    system: await WebAssembly.compile((await buildSystem()).wasm),
+    image: {
+      ...manifest,
+      capabilities,
+      arenaBytes,
+      functions: names,
+      app: await WebAssembly.compile(app.watched),
+    },
+    ...(key !== undefined && { slots: new VirtualSlots({ key }) }),
+    link: { kind: "stream", send },
+    onTrap: (error) => trapped(board.uptimeUs, virtualTrapText(app, error as Error)),
+  });
+  return {
+    title: "a virtual board",
+    stream,
+    heapUse: () => {
+      const peak = board.heapPeakBytes;
+      return peak === undefined
+        ? undefined
+        : `The app used at most ${peak} of its ${app.heapBytes} bytes of heap.`;
+    },
+    powerOn: (onTrap) => {
+      trapped = onTrap;
+      board.powerOn();
+      board.setLink(true);
+    },
+  };
+}
+
+async function emulatedPico(app: BuiltApp, circuit: Circuit, key?: string): Promise<AttachedBoard> {
+  const { PicoBoard } = await import("../../boards/simulators/pico/board.ts");
+  const { RealTimePico } = await import("../../boards/simulators/pico/real-time.ts");
+  const definition = boardNamed("pico") as NativeDefinition;
+  const build = await buildNative(definition, app, { key });
+  const { stream, send } = serialLine({
+    receive: (bytes) => pico.receiveUart(0, bytes),
+    stop: () => pico.freeze(),
+  });
+  const board = new PicoBoard({
+    ...{ flash: flashOf(definition, build), circuit, analog, seed: systemRandom().u32() },
+    onUart: (uart, bytes) => uart === 0 && send(bytes),
+  });
+  const pico = new RealTimePico(board, systemClock());
+  return { title: "an emulated Pico", stream, image: build.app, powerOn: () => pico.powerOn() };
+}
+
+/** Bytes arrive after the call that sent them, as on a wire. The links' windows bound what is on its way. */
+function serialLine(board: { receive(bytes: Uint8Array): void; stop(): void }) {
+  const listeners = new Set<(bytes: Uint8Array) => void>();
+  const carrying =
+    (arrive: (bytes: Uint8Array) => void) =>
+    (bytes: Uint8Array): boolean => {
+      setImmediate(arrive, bytes.slice());
+      return true;
+    };
+  const never = () => () => {};
+  const stream: ByteStream = {
+    write: carrying(board.receive),
+    onData: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    onDrain: never,
+    onClose: never,
+    close: () => {
+      listeners.clear();
+      board.stop();
+    },
+  };
+  return {
+    stream,
+    send: carrying((bytes) => {
+      for (const listener of listeners) listener(bytes);
+    }),
+  };
+}
