@@ -8,26 +8,26 @@ import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";
-import { addAccess, addAudit } from "./access-options.ts";
-import { addAlerts } from "./alert-options.ts";
+import { addAccess, addAudit } from "./access/access-options.ts";
+import { addAlerts } from "./alerts/alert-options.ts";
 import { brokerUrl, integer, MQTT_PORT, seconds, withPassword } from "./arguments.ts";
 import { addCheck } from "./boards/check-options.ts";
-import { addCluster } from "./cluster-options.ts";
-import { addConfig } from "./config-options.ts";
+import { addCluster } from "./cluster/cluster-options.ts";
+import { addConfig } from "./config/config-options.ts";
 import { addDevelop } from "./develop/options.ts";
 import { addEnrol, enrolOption } from "./enrol/enrol-options.ts";
 import { addExport } from "./export/export-options.ts";
-import { addFleet } from "./fleet-options.ts";
+import { addFleet } from "./fleet/fleet-options.ts";
 import { addGossip } from "./gossip/gossip-options.ts";
-import { layOutHelp } from "./help-layout.ts";
+import { layOutHelp } from "./help/layout.ts";
+import { hintUsage } from "./help/usage-hint.ts";
 import { addInspect } from "./inspect/options.ts";
 import { addProxy } from "./proxy/proxy-options.ts";
 import { addRelease, trustOption } from "./release/options.ts";
 import { addRollout } from "./rollout/rollout-options.ts";
-import { addTest } from "./test-options.ts";
-import { hintUsage } from "./usage-hint.ts";
+import { addTest } from "./simulate/test-options.ts";
+import { addWorld } from "./simulate/world-options.ts";
 import { addWifi } from "./wifi/options.ts";
-import { addWorld } from "./world-options.ts";
 
 const HTTP_PORT = 8080;
 
@@ -179,7 +179,7 @@ function addBuild(program: Command): void {
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")
     .option("--raft", "build for a board that runs Raft consensus with two other boards and has no gateway")
-    .action(async (app, options) => (await import("./build-command.ts")).buildCommand(app, options));
+    .action(async (app, options) => (await import("./boards/build-command.ts")).buildCommand(app, options));
   program
     .command("flash <app>")
     .description(
@@ -201,7 +201,7 @@ function addBuild(program: Command): void {
     .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
     .option("--json", "print the result as JSON")
     .action(async (app, options, command: Command) => {
-      const { isImage, flashImageCommand } = await import("./flash-image.ts");
+      const { isImage, flashImageCommand } = await import("./boards/flash-image.ts");
       if (options.enrol && options.trust === undefined)
         command.error("error: --enrol needs firmware that accepts signed updates: add --trust KEY");
       if (options.trust !== undefined && isImage(app, options.board))
@@ -209,7 +209,7 @@ function addBuild(program: Command): void {
           "error: --trust works only for an app.ts on a pico; a prebuilt image is flashed unchanged",
         );
       if (isImage(app, options.board)) await flashImageCommand(app, options);
-      else await (await import("./flash-command.ts")).flashCommand(app, options);
+      else await (await import("./boards/flash-command.ts")).flashCommand(app, options);
     });
   const boards = program.command("boards").description("run virtual boards, or test a real board");
   addCheck(boards, version);
@@ -262,7 +262,7 @@ function addPorts(program: Command): void {
     .command("ports")
     .description("list this machine's serial ports and the boards connected to them")
     .option("--json", "print the result as JSON")
-    .action(async (options) => (await import("./ports-command.ts")).portsCommand(options));
+    .action(async (options) => (await import("./boards/ports-command.ts")).portsCommand(options));
 }
 
 function addGateway(program: Command): void {

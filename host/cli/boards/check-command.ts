@@ -8,7 +8,7 @@ import { systemClock } from "../../io/clock.ts";
 import { systemRandom } from "../../io/random.ts";
 import { systemSerial } from "../../io/serial.ts";
 import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../../terminal/output.ts";
-import { serialText } from "../ports-command.ts";
+import { serialText } from "./ports-command.ts";
 
 export interface CheckOptions {
   readonly quick?: boolean;

@@ -52,7 +52,7 @@ export class BoardConsole {
   async command(line: string): Promise<void> {
     const [name, ...pairs] = line.match(/(?:"[^"]*"|\S)+/g) ?? [];
     if (name === undefined) return;
-    const { parsePairs } = await import("../fleet-commands.ts");
+    const { parsePairs } = await import("../fleet/fleet-commands.ts");
     try {
       const { code, result } = await this.#session.command(
         name,

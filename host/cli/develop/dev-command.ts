@@ -11,7 +11,7 @@ import { type AttachedBoard, localBoard } from "../../develop/local-board.ts";
 import { SourceWatch } from "../../develop/source-watch.ts";
 import { systemClock } from "../../io/clock.ts";
 import { green, note, printError, yellow } from "../../terminal/output.ts";
-import { appPath } from "../flash-command.ts";
+import { appPath } from "../boards/flash-command.ts";
 import { BoardConsole } from "./board-console.ts";
 import { Ending } from "./ending.ts";
 import type { RunOptions } from "./run-command.ts";

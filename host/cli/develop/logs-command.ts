@@ -13,7 +13,7 @@ import type { DeviceSummary } from "../../gateway/service.ts";
 import { filterOf } from "../../gateway/state/log-index.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note, print } from "../../terminal/output.ts";
-import type { FleetOptions } from "../fleet-commands.ts";
+import type { FleetOptions } from "../fleet/fleet-commands.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
 import { Ending } from "./ending.ts";
 import { logLine } from "./log-line.ts";

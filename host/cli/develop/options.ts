@@ -3,7 +3,7 @@
 import { type Command, Option } from "commander";
 import { LEVELS } from "../../gateway/log-search.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { fleet } from "../fleet-options.ts";
+import { fleet } from "../fleet/fleet-options.ts";
 import { trustOption } from "../release/options.ts";
 
 export function addDevelop(program: Command): void {

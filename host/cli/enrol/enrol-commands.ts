@@ -9,7 +9,7 @@ import {
 } from "../../gateway/enrolment-service.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
-import { type FleetOptions, withBridge } from "../fleet-commands.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 export async function listCommand(options: FleetOptions): Promise<void> {
   const view = (await withBridge(options, (bridge) => bridge.request("enrolment"))) as Awaited<

@@ -15,7 +15,7 @@ import {
 } from "../../gateway/insight-service.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
-import { type FleetOptions, withBridge } from "../fleet-commands.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 /** A small box tests its models for so long. */
 const LEARNING = { timeoutMs: 120_000 };

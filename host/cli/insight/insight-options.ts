@@ -1,6 +1,6 @@
 /** The commands that ask a site about itself. */
 import { type Command, InvalidArgumentError } from "commander";
-import type { FleetOptions } from "../fleet-commands.ts";
+import type { FleetOptions } from "../fleet/fleet-commands.ts";
 
 export function addInsight(
   program: Command,

@@ -7,7 +7,7 @@ import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
-import { appPath } from "../flash-command.ts";
+import { appPath } from "../boards/flash-command.ts";
 import { writeNamedFile } from "./write-file.ts";
 
 export interface ReleaseCommandOptions {

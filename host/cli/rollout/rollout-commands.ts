@@ -16,7 +16,7 @@ import {
 } from "../../gateway/rollout-service.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { note, print, printJson, progress, table } from "../../terminal/output.ts";
-import { type FleetOptions, withBridge } from "../fleet-commands.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 interface UpdateOptions extends FleetOptions, Pick<RolloutRequest, "waves" | "metric" | "hours" | "force"> {
   /** Seconds, both. */

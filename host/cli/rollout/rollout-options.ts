@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { RolloutAction, RolloutPolicy } from "../../gateway/rollout-service.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
-import { fleet } from "../fleet-options.ts";
+import { fleet } from "../fleet/fleet-options.ts";
 
 const ACTIONS: readonly (readonly [RolloutAction, string])[] = [
   ["pause", "pause a rollout; devices that already have the release keep it"],

@@ -4,7 +4,7 @@ import { TRACE_ID_PATTERN } from "../../../protocols/trace.ts";
 import { durationText, HOPS, type Trace, type TracesView } from "../../gateway/trace-service.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
-import { type FleetOptions, withBridge } from "../fleet-commands.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 const BAR_COLUMNS = 40;
 /** `--json` has them all. */

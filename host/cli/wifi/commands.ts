@@ -22,7 +22,7 @@ import {
 import { systemSecrets } from "../../io/secrets.ts";
 import { wifiKey } from "../../io/wifi-listener.ts";
 import { note, print } from "../../terminal/output.ts";
-import { onlyFlasherOf } from "../flash-command.ts";
+import { onlyFlasherOf } from "../boards/flash-command.ts";
 import { askSecrets } from "./ask-secrets.ts";
 import { settledStatus } from "./status.ts";
 

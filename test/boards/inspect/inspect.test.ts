@@ -6,7 +6,7 @@ import { afterAll, expect, test, vi } from "vitest";
 import { inspect } from "../../../boards/toolchain/inspect/inspect.ts";
 import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { writeImage } from "../../../host/cli/build-command.ts";
+import { writeImage } from "../../../host/cli/boards/build-command.ts";
 import { inspectCommand } from "../../../host/cli/inspect/inspect-command.ts";
 import { rolloutText } from "../../../host/cli/rollout/rollout-commands.ts";
 import { builtApp } from "../../support/board-rig.ts";

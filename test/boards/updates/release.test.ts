@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { type ReleasedApp, readRelease, writeRelease } from "../../../boards/toolchain/release/file.ts";
 import { isSignedBy, readPublicKey, readSigningKey } from "../../../boards/toolchain/release/keys.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
-import { buildCommand } from "../../../host/cli/build-command.ts";
+import { buildCommand } from "../../../host/cli/boards/build-command.ts";
 import { keyNewCommand } from "../../../host/cli/release/key-command.ts";
 import { releaseCommand } from "../../../host/cli/release/release-command.ts";
 import { keyIdOf, signManifest, type UpdateManifest } from "../../../protocols/manifest.ts";

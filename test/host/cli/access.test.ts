@@ -26,9 +26,9 @@ import {
   userAdd,
   userPassword,
   userRole,
-} from "../../../host/cli/access-commands.ts";
-import { auditSearch } from "../../../host/cli/audit-commands.ts";
-import { mosquittoFiles } from "../../../host/cli/mosquitto-files.ts";
+} from "../../../host/cli/access/access-commands.ts";
+import { auditSearch } from "../../../host/cli/access/audit-commands.ts";
+import { mosquittoFiles } from "../../../host/cli/access/mosquitto-files.ts";
 import { timeOf } from "../../../host/cli/time-range.ts";
 import { placeOf } from "../../../host/config/config-file.ts";
 import { loadConfig } from "../../../host/config/load.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { writeImage } from "../../../host/cli/build-command.ts";
+import { writeImage } from "../../../host/cli/boards/build-command.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";

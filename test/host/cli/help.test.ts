@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { expect, test } from "vitest";
-import { EXAMPLES } from "../../../host/cli/help-examples.ts";
+import { EXAMPLES } from "../../../host/cli/help/examples.ts";
 import { buildProgram } from "../../../host/cli/main.ts";
 
 function descendantsOf(command: Command): readonly Command[] {

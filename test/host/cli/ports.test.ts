@@ -1,7 +1,7 @@
 /** What `tardi ports` shows. */
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
-import { drivesText, serialText } from "../../../host/cli/ports-command.ts";
+import { drivesText, serialText } from "../../../host/cli/boards/ports-command.ts";
 import { listSerialPorts } from "../../../host/io/serial-list.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 

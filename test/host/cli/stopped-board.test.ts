@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { writeImage } from "../../../host/cli/build-command.ts";
+import { writeImage } from "../../../host/cli/boards/build-command.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { type RunningGateway, runGateway } from "../../../host/server/run-gateway.ts";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
-import { faultRates } from "../../../host/cli/world-options.ts";
+import { faultRates } from "../../../host/cli/simulate/world-options.ts";
 import { ROOT } from "../../support/processes.ts";
 
 async function world(options: string) {

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
-import { testCommand } from "../../../host/cli/test-command.ts";
+import { testCommand } from "../../../host/cli/simulate/test-command.ts";
 import { PART_TYPES } from "../../../host/testing/part-types.ts";
 import { readScenario } from "../../../host/testing/scenario.ts";
 import { assemble, controlsOf } from "../../../host/testing/wiring.ts";

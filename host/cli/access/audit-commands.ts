@@ -1,0 +1,112 @@
+/** `tardi audit`: reads the data folder, so that it works beside a running gateway and without one. */
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { resolve } from "node:path";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { checkAudit } from "../../io/audit-check.ts";
+import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit-entry.ts";
+import { exportAudit, searchAudit } from "../../io/audit-search.ts";
+import { auditCsv } from "../../observe/audit-csv.ts";
+import { green, print, printJson, red, table } from "../../terminal/output.ts";
+import { rangeOf, type TypedRange } from "../time-range.ts";
+import { auditCommand } from "./local-actor.ts";
+
+const WAYS: readonly string[] = ["http", "mqtt", "cli"];
+const OWNER_ONLY = 0o600;
+
+interface Range extends TypedRange {
+  readonly data: string;
+}
+
+export async function auditSearch(
+  text: string | undefined,
+  options: Range & {
+    readonly who?: string;
+    readonly device?: string;
+    readonly via?: string;
+    readonly failed?: boolean;
+    readonly limit: number;
+    readonly json?: boolean;
+  },
+): Promise<void> {
+  const { who, device, via, failed = false, limit } = options;
+  if (via !== undefined && !WAYS.includes(via))
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `--via ${via} is not a known interface; use ${WAYS.join(", ")}.`,
+    );
+  const entries = await searchAudit(auditFolder(options.data), {
+    ...rangeOf(options),
+    ...(who === undefined ? {} : { who }),
+    ...(device === undefined ? {} : { target: device }),
+    ...(text === undefined ? {} : { text }),
+    ...(via === undefined ? {} : { via: via as AuditEntry["via"] }),
+    failed,
+    limit,
+  });
+  if (options.json) return printJson({ entries });
+  if (entries.length === 0) return print("No audit entry matches.");
+  print(table(["when", "who", "from", "what", "to", "with", "ended"], entries.map(rowOf)));
+  if (entries.length === limit) print(`Showing the newest ${limit} entries; raise --limit to see more.`);
+}
+
+export async function auditExport(file: string, options: Range): Promise<void> {
+  const folder = auditFolder(options.data);
+  let count = 0;
+  const counted = async function* () {
+    for await (const entries of exportAudit(folder, rangeOf(options))) {
+      count += entries.length;
+      yield entries;
+    }
+  };
+  await writeFile(file, auditCsv(counted()), { mode: OWNER_ONLY }).catch((cause: unknown) => {
+    if (isTardigradeError(cause)) throw cause;
+    throw new TardigradeError("DISK_IO", `${file} could not be written: ${(cause as Error).message}`, {
+      cause,
+    });
+  });
+  await auditCommand(options.data, "audit export", `${count} entries`);
+  print(`Wrote ${count} entries to ${file}.`);
+}
+
+/** Exit code: 1 when something is wrong. */
+export function auditCheck(options: { readonly data: string; readonly json?: boolean }): number {
+  const { entries, unchained, problems, digests } = checkAudit(auditFolder(options.data));
+  if (options.json) printJson({ entries, unchained, problems, digests });
+  else {
+    const former =
+      unchained === 0 ? "" : `, and ${unchained} entries from version 0.1.0, which cannot be verified`;
+    print(`${problems.length === 0 ? green("whole") : red("changed")}: ${entries} entries${former}`);
+    for (const problem of problems) print(`  ${shown(problem)}`);
+    for (const [writer, digest] of Object.entries(digests)) print(`latest digest of ${writer}: ${digest}`);
+  }
+  return problems.length === 0 ? 0 : 1;
+}
+
+/** "Whole" of a folder that is misspelt would be a wrong comfort. */
+function auditFolder(data: string): string {
+  if (existsSync(data)) return resolve(data);
+  throw new TardigradeError(
+    "FILE_UNREADABLE",
+    `There is no folder ${data}; give the gateway's data folder with --data or --config.`,
+  );
+}
+
+function rowOf(entry: AuditEntry): string[] {
+  const { timeMs, from = "", target, outcome, code, more } = entry;
+  const ended = `${code ?? outcome}${more === undefined ? "" : ` (${more} more)`}`;
+  return [localTime(timeMs), whoOf(entry), from, deedOf(entry), target, argumentsOf(entry), ended].map(shown);
+}
+
+/** What somebody sent must not steer a terminal. */
+function shown(text: string): string {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: these are looked for
+  return text.replace(/[\u0000-\u001f\u007f-\u009f]/g, "\uFFFD");
+}
+
+function localTime(timeMs: number): string {
+  const date = new Date(timeMs);
+  const two = (value: number): string => String(value).padStart(2, "0");
+  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+  return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+}

@@ -1,0 +1,90 @@
+/** `tardi alerts`: what is wrong at a site, and answers to it. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { AlertMatch, AlertView, ReceiverTest, Silence } from "../../gateway/alert-service.ts";
+import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
+import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
+
+/** A receiver may take 30 s to fail. */
+const TEST_MS = 40_000;
+
+interface Options extends FleetOptions {
+  readonly comment?: string;
+}
+
+export async function listCommand(options: Options & { readonly all?: boolean }): Promise<void> {
+  const [every, silences] = (await withBridge(options, (bridge) =>
+    Promise.all([bridge.request("alerts"), bridge.request("silences")]),
+  )) as [AlertView[], Silence[]];
+  const alerts = every.filter(({ clearedMs }) => options.all || clearedMs === undefined);
+  if (options.json) return printJson({ alerts, silences });
+  if (alerts.length === 0) print(`No alert is open at site ${options.site}.`);
+  for (const alert of alerts) {
+    const { id, state = "raised", severity, summary, message } = alert;
+    const mark = state === "raised" ? red(severity) : (state === "resolved" ? green : yellow)(state);
+    print(`${mark}  ${bold(oneLine(summary ?? message))}`);
+    for (const [heading, text] of [...factsOf(alert), ["Id", oneLine(id)] as const])
+      print(`  ${dim(heading.padEnd(13))}${text}`);
+    print("");
+  }
+  for (const silence of silences) print(lineOf(silence));
+}
+
+export async function acknowledgeCommand(id: string, options: Options): Promise<void> {
+  const alert = (await withBridge(options, (bridge) =>
+    bridge.request("alert/acknowledge", { id, comment: options.comment }),
+  )) as AlertView;
+  if (options.json) return printJson(alert);
+  print(
+    `Acknowledged: ${oneLine(alert.summary ?? alert.message)}. The alert will not be escalated, and ` +
+      "ends when the problem is gone.",
+  );
+}
+
+export async function silenceCommand(
+  kind: Silence["kind"],
+  id: string,
+  options: Options & AlertMatch & { readonly for: number; readonly from?: number },
+): Promise<void> {
+  const { device, tag, place, gateway, code, comment } = options;
+  const match = { alert: id || undefined, device, tag, place, gateway, code };
+  if (kind === "silence" && Object.values(match).every((one) => one === undefined))
+    throw new TardigradeError(
+      "ARGUMENT",
+      "Name an alert, or select alerts with --device, --tag, --place, --gateway or --code. To silence " +
+        "the whole site, use `tardi alerts maintenance`.",
+    );
+  const request = { kind, match, comment, fromMs: options.from, forMs: options.for * 1000 };
+  const silence = (await withBridge(options, (bridge) => bridge.request("silence/add", request))) as Silence;
+  if (options.json) return printJson(silence);
+  print(`${lineOf(silence)}\nTo end it early: tardi alerts unsilence ${silence.id}`);
+}
+
+export async function unsilenceCommand(id: string, options: Options): Promise<void> {
+  await withBridge(options, (bridge) => bridge.request("silence/end", { id }));
+  if (options.json) return printJson({ ended: id });
+  print(`Silence ${id} has ended.`);
+}
+
+export async function testCommand(options: Options): Promise<number> {
+  const tests = (await withBridge(options, (bridge) =>
+    bridge.request("receivers/test", {}, { timeoutMs: TEST_MS }),
+  )) as ReceiverTest[];
+  if (options.json) printJson(tests);
+  else if (tests.length === 0)
+    print("No alert receiver is configured. Add one under alerts.receivers in the settings.");
+  else
+    for (const { receiver, ok, reason = "" } of tests)
+      print(`${receiver}: ${ok ? green("sent") : red(oneLine(reason))}`);
+  return tests.length > 0 && tests.every(({ ok }) => ok) ? 0 : 1;
+}
+
+function lineOf({ id, kind, match, fromMs, untilMs, by, comment }: Silence): string {
+  const what =
+    Object.entries(match)
+      .map((entry) => entry.join(" "))
+      .join(", ") || "the whole site";
+  return oneLine(
+    `${kind} ${id}: ${what}, ${localTime(fromMs)} to ${localTime(untilMs)}, by ${by}${comment ? `: ${comment}` : ""}`,
+  );
+}

@@ -1,0 +1,125 @@
+/** `tardi flash` of an image that another toolchain has built. */
+import { readFile, stat } from "node:fs/promises";
+import { basename, extname } from "node:path";
+import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
+import { type FlashProgress, flashFailed } from "../../../boards/flashers/flash-port.ts";
+import { parseIntelHex } from "../../../boards/flashers/intel-hex.ts";
+import { AVR_FLASH_BYTES, flashByStk500 } from "../../../boards/flashers/stk500.ts";
+import { chooseDrive, writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
+import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers/uf2-file.ts";
+import { savedText } from "../../../protocols/saved-text.ts";
+import { standardFirmataPath } from "../../develop/standard-firmata.ts";
+import { flashTarget, thisComputer } from "../../develop/usb-boards.ts";
+import type { SerialPortInfo } from "../../io/seams.ts";
+import { openWithLines, systemSerial } from "../../io/serial.ts";
+import { print, printJson, progress } from "../../terminal/output.ts";
+import { onlyFlasherOf } from "./flash-command.ts";
+
+const IMAGE_BYTES_MAX = 64 * 2 ** 20;
+
+export interface FlashImageOptions {
+  readonly board: string;
+  readonly drive?: string;
+  readonly port?: string;
+  readonly baud?: number;
+  readonly address?: number;
+  readonly json?: boolean;
+}
+
+interface Job extends FlashImageOptions {
+  readonly name: string;
+  readonly bytes: Buffer;
+  readonly progress: FlashProgress;
+}
+
+interface Flashed {
+  readonly chip: string;
+  /** Port or drive. */
+  readonly at: string;
+  readonly bytes: number;
+  readonly verified: boolean;
+}
+
+const FLASHERS = [
+  { boards: /^(uno|nano)$/i, extension: ".hex", flash: flashAvr },
+  { boards: /^esp32/i, extension: ".bin", flash: flashEsp },
+  { boards: /^(pico|rp2040)$/i, extension: ".uf2", flash: (job: Job) => flashDrive(job, RP2040) },
+  { boards: /^(pico-?2|rp2350)$/i, extension: ".uf2", flash: (job: Job) => flashDrive(job, RP2350) },
+];
+
+/** False for an app's source on a board that has our base. */
+export function isImage(file: string, board: string): boolean {
+  return FLASHERS.some(
+    ({ boards, extension }) =>
+      extname(file).toLowerCase() === extension || (board !== "pico" && boards.test(board)),
+  );
+}
+
+export async function flashImageCommand(named: string, options: FlashImageOptions): Promise<void> {
+  const flasher = FLASHERS.find(({ boards }) => boards.test(options.board));
+  if (flasher === undefined)
+    throw flashFailed(
+      `Flashing is not supported for the board "${options.board}". Supported boards: uno, nano, esp32, pico, pico2.`,
+    );
+  const file = /^(standard)?firmata$/i.test(named) ? standardFirmataPath() : named;
+  if (extname(file).toLowerCase() !== flasher.extension)
+    throw flashFailed(`--board ${options.board} needs a ${flasher.extension} file, which ${named} is not.`);
+  if ((await stat(file)).size > IMAGE_BYTES_MAX)
+    throw flashFailed(`${named} is larger than 64 MB, so it cannot be a firmware image.`);
+  const name = basename(file);
+  const line = options.json ? undefined : progress(`Flashing ${name}`);
+  const shown: FlashProgress = (step, share) => line?.update(`${step} ${Math.floor(100 * share)} %`);
+  const job = { ...options, name, bytes: await readFile(file), progress: shown };
+  const done = await flasher.flash(job).finally(() => line?.clear());
+  if (options.json) printJson({ board: options.board, file: name, ...done });
+  else
+    print(
+      `${name} was written to the ${done.chip} at ${done.at}: ${done.bytes} bytes${done.verified ? ", verified" : ""}.`,
+    );
+}
+
+async function flashAvr(job: Job): Promise<Flashed> {
+  const flash = parseIntelHex(savedText(job.bytes, job), AVR_FLASH_BYTES);
+  using port = await openWithLines((await portOf(job)).path);
+  const bytes = await flashByStk500(port, flash, { baudRate: job.baud, progress: job.progress });
+  return { chip: "ATmega328", at: port.path, bytes, verified: true };
+}
+
+async function flashEsp(job: Job): Promise<Flashed> {
+  const image = espImage(job.bytes, job.address);
+  const { path, vendorId, productId } = await portOf(job);
+  const usb = vendorId
+    ? { usbVendorId: Number(`0x${vendorId}`), usbProductId: Number(`0x${productId}`) }
+    : undefined;
+  using port = await openWithLines(path);
+  const chip = await flashByEsptool(port, image, { baudRate: job.baud, usb, progress: job.progress });
+  return { chip, at: path, bytes: job.bytes.length, verified: true };
+}
+
+async function flashDrive(
+  { name, bytes, drive: path, port, progress }: Job,
+  chip: Uf2Chip,
+): Promise<Flashed> {
+  checkUf2(bytes, chip);
+  // Only an RP2040 can be running our base, which leaves for its boot loader when asked.
+  const drive =
+    chip === RP2040
+      ? await (await flashTarget(thisComputer(), { ...chip, drive: path, port })).drive()
+      : chooseDrive({ ...chip, ...(path === undefined ? {} : { path }) });
+  await using _flasher = await onlyFlasherOf(drive.path);
+  await writeUf2(drive, name, bytes, (written) => progress("writing", written / bytes.length));
+  return { chip: chip.title, at: drive.path, bytes: bytes.length, verified: false };
+}
+
+/** Never guessed: the only port of a box may be its Zigbee stick, which is an ESP32 as well. */
+async function portOf({ port }: Job): Promise<SerialPortInfo> {
+  const all = await systemSerial()
+    .list()
+    .catch(() => []);
+  if (port !== undefined)
+    return all.find((one) => [one.path, one.stablePath].includes(port)) ?? { path: port };
+  const plugged = all.filter(({ vendorId }) => vendorId !== undefined).map(({ path }) => path);
+  throw flashFailed(
+    `Name the board's port with --port. Plugged in by USB: ${plugged.join(", ") || "nothing"}.`,
+  );
+}

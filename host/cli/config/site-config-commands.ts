@@ -1,0 +1,119 @@
+/** `tardi config … --site`: settings that all boxes of a site have, by way of its store. */
+import { setTimeout as wait } from "node:timers/promises";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { KvClient } from "../../cluster/client/kv-client.ts";
+import { openNodes } from "../../cluster/client/open-client.ts";
+import type { Coordination } from "../../cluster/coordination/coordination.ts";
+import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import {
+  readMembership as readRoster,
+  membershipRange as rosterRange,
+} from "../../cluster/ownership/membership.ts";
+import type { ConfigFile } from "../../config/config-file.ts";
+import { type Author, effective, latest } from "../../config/versions.ts";
+import { readVersions } from "../../config/versions-file.ts";
+import { openCore } from "../../core/core.ts";
+import { readCoreBytes } from "../../core/core-bytes.ts";
+import { systemClock } from "../../io/clock.ts";
+import { systemRandom } from "../../io/random.ts";
+import type { Edit } from "../../server/settings/edit.ts";
+import { prefixOf } from "../../server/site/device-ownership.ts";
+import { openMemberClient } from "../../server/site/member-client.ts";
+import { readMembership } from "../../server/site/membership-file.ts";
+import { editSite, rollBackSite } from "../../server/site/settings/edit.ts";
+import { readSiteVersions } from "../../server/site/settings/follow.ts";
+import type { SiteVersion, SiteVersions } from "../../server/site/settings/versions.ts";
+import { progress } from "../../terminal/output.ts";
+
+const CLIENT_MS = 10_000;
+const LOOK_MS = 250;
+/** A box that has not begun by then is away; it takes the settings up when it is back. */
+const SILENT_MS = 45_000;
+
+interface Site {
+  readonly coordination: Coordination;
+  /** Names of its gateways. */
+  readonly boxes: readonly string[];
+}
+
+async function withSite<T>(file: ConfigFile, work: (site: Site) => Promise<T>): Promise<T> {
+  const membership = readMembership(file.data);
+  const { config } = file.load(effective(latest(readVersions(file.data))));
+  if (membership === undefined && config.cluster === undefined)
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      "This gateway is not part of a site with several nodes: leave out --site, or create such a site with `tardi cluster invite`.",
+    );
+  const kv =
+    membership === undefined
+      ? openNodes(config.cluster?.endpoints ?? [], config.cluster?.key, CLIENT_MS)
+      : await openMemberClient(file.data, membership, CLIENT_MS);
+  const seams = { core: openCore(readCoreBytes()), clock: systemClock(), random: systemRandom() };
+  const coordination = new KvCoordination(seams, { kv, site: config.site });
+  try {
+    const boxes =
+      membership?.members.map(({ gateway }) => gateway) ?? (await livingGateways(kv, prefixOf(config.site)));
+    return await work({ coordination, boxes });
+  } finally {
+    await coordination.close();
+    kv.close();
+  }
+}
+
+async function livingGateways(kv: KvClient, prefix: string): Promise<readonly string[]> {
+  return readRoster(prefix, await kv.range(rosterRange(prefix))).live.map(({ id }) => id);
+}
+
+export interface SiteOutcome {
+  /** Undefined when it was so already. */
+  readonly version: SiteVersion | undefined;
+  /** Boxes that have not answered yet. */
+  readonly missing: readonly string[];
+}
+
+export function changeSite(
+  file: ConfigFile,
+  change: Edit | { readonly backTo: number | undefined },
+  author: Author,
+  isQuiet: boolean,
+): Promise<SiteOutcome> {
+  return withSite(file, async (site) => {
+    const { coordination } = site;
+    const version =
+      "backTo" in change
+        ? await rollBackSite(file, coordination, change.backTo, author)
+        : await editSite(file, coordination, change, author);
+    return version === undefined ? { version, missing: [] } : taken(site, version, isQuiet);
+  });
+}
+
+export function siteHistory(file: ConfigFile): Promise<SiteVersions> {
+  return withSite(file, ({ coordination }) => readSiteVersions(coordination));
+}
+
+/** Until every box has confirmed it, one has refused it, or the rest is silent. */
+async function taken(
+  { coordination, boxes }: Site,
+  made: SiteVersion,
+  isQuiet: boolean,
+): Promise<SiteOutcome> {
+  const line = isQuiet ? undefined : progress(`Version ${made.number} of the site`);
+  let [last, lastMs] = ["", performance.now()];
+  for (;;) {
+    const { versions } = await readSiteVersions(coordination);
+    const version = versions.find(({ number }) => number === made.number) ?? made;
+    const states = Object.entries(version.boxes).map(([box, { state }]) => `${box} ${state}`);
+    const missing = boxes.filter((box) => version.boxes[box]?.state !== "confirmed");
+    const now = states.join(", ");
+    if (now !== last) {
+      [last, lastMs] = [now, performance.now()];
+      line?.update(now);
+    }
+    const isDone = missing.length === 0 && states.length > 0 && !now.includes("trial");
+    if (isDone || version.refused !== undefined || performance.now() - lastMs > SILENT_MS) {
+      line?.done(now);
+      return { version, missing };
+    }
+    await wait(LOOK_MS);
+  }
+}

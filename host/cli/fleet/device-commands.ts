@@ -1,0 +1,69 @@
+/** `tardi device`: what people say of a device. */
+import { TardigradeError } from "../../../protocols/error.ts";
+import { checkDeviceId } from "../../../protocols/topic.ts";
+import type { DeviceSummary } from "../../gateway/service.ts";
+import { tagOf } from "../../gateway/tags.ts";
+import { print, printJson } from "../../terminal/output.ts";
+import { type FleetOptions, withBridge } from "./fleet-commands.ts";
+
+export async function deviceRenameCommand(
+  device: string,
+  label: string,
+  options: FleetOptions,
+): Promise<void> {
+  checkDeviceId(device);
+  const renamed = (await withBridge(options, (bridge) =>
+    bridge.request("device/rename", { device, label }),
+  )) as DeviceSummary;
+  if (options.json) return printJson(renamed);
+  print(`${device} is called ${renamed.label ?? device}.`);
+}
+
+export async function deviceRemoveCommand(device: string, options: FleetOptions): Promise<void> {
+  checkDeviceId(device);
+  await withBridge(options, (bridge) => bridge.request("device/remove", { device }));
+  if (options.json) return printJson({ removed: device });
+  print(
+    `${device} is removed. Its history is kept until it expires, and the device reappears if it sends another message.`,
+  );
+}
+
+/** Puts the devices in the group, or takes them out. None is changed where one is unknown. */
+export async function deviceTagCommand(
+  tag: string,
+  ids: readonly string[],
+  options: FleetOptions & { readonly isRemoved?: boolean },
+): Promise<void> {
+  const group = tagOf(tag);
+  const wanted = [...new Set(ids)].map(checkDeviceId);
+  const noted = await withBridge(options, async (bridge) => {
+    const known = (await bridge.request("devices")) as readonly DeviceSummary[];
+    for (const id of wanted) if (!known.some((device) => device.id === id)) unknown(id, group);
+    const change = options.isRemoved ? { removeTags: [group] } : { addTags: [group] };
+    const done: DeviceSummary[] = [];
+    for (const device of wanted)
+      done.push((await bridge.request("device/note", { device, ...change })) as DeviceSummary);
+    return done;
+  });
+  if (options.json) return printJson(noted);
+  const who = noted.length === 1 ? `${noted[0]?.id} is` : `${noted.length} devices are`;
+  print(`${who} ${options.isRemoved ? "no longer in" : "in"} tag:${group}.`);
+}
+
+function unknown(id: string, tag: string): never {
+  const message = `There is no device "${id}". The tag comes first: tardi device tag ${tag} greenhouse-01`;
+  throw new TardigradeError("DEVICE_UNKNOWN", message, { context: { device: id } });
+}
+
+export async function devicePlaceCommand(
+  device: string,
+  place: string,
+  options: FleetOptions,
+): Promise<void> {
+  checkDeviceId(device);
+  const noted = (await withBridge(options, (bridge) =>
+    bridge.request("device/note", { device, place }),
+  )) as DeviceSummary;
+  if (options.json) return printJson(noted);
+  print(noted.place === undefined ? `${device} has no place.` : `${device} is at: ${noted.place}`);
+}

@@ -1,0 +1,66 @@
+/** `tardi command` and `tardi shadow set` for all devices that have a tag. */
+import type { GroupProgress } from "../../gateway/features/groups/group-report.ts";
+import type { GroupReport } from "../../gateway/service.ts";
+import { tagOf } from "../../gateway/tags.ts";
+import { print, printJson, progress, red, table } from "../../terminal/output.ts";
+import { type CommandOptions, type FleetOptions, parsePairs, withBridge } from "./fleet-commands.ts";
+
+const TIMEOUT_MS = 10_000;
+
+export async function commandGroupCommand(
+  group: string,
+  name: string,
+  pairs: readonly string[],
+  options: CommandOptions,
+): Promise<void> {
+  const timeoutMs = options.timeout === undefined ? TIMEOUT_MS : options.timeout * 1000;
+  // A broker may deliver a request twice.
+  const idempotencyKey = options.key ?? crypto.randomUUID();
+  const request = { name, args: parsePairs(pairs, false), timeoutMs, idempotencyKey };
+  await ask({ group, verb: "command", request, timeoutMs, deed: `answered ${name}` }, options);
+}
+
+export async function shadowSetGroupCommand(
+  group: string,
+  pairs: readonly string[],
+  options: FleetOptions,
+): Promise<void> {
+  const request = { desired: parsePairs(pairs, true) };
+  const deed = "have it as their desired state";
+  await ask({ group, verb: "shadow/set", request, timeoutMs: TIMEOUT_MS, deed }, options);
+}
+
+interface Asked {
+  readonly group: string;
+  readonly verb: string;
+  readonly request: Readonly<Record<string, unknown>>;
+  /** For each device. */
+  readonly timeoutMs: number;
+  /** What those did that did not fail. */
+  readonly deed: string;
+}
+
+/** A line that counts, then those that failed; the exit code says whether any did. */
+async function ask({ group, verb, request, timeoutMs, deed }: Asked, options: FleetOptions): Promise<void> {
+  const tag = tagOf(group);
+  const line = options.json ? undefined : progress(`Sending to tag:${tag}`);
+  const onProgress = (data: unknown): void => {
+    const { devices, done, failed } = data as GroupProgress;
+    line?.update(`${done} of ${devices}${failed === 0 ? "" : `, ${failed} failed`}`);
+  };
+  try {
+    const { devices, outcomes } = (await withBridge(options, (bridge) =>
+      bridge.request(verb, { tag, ...request }, { timeoutMs: timeoutMs + 5_000, onProgress }),
+    )) as GroupReport;
+    line?.clear();
+    const failed = outcomes.filter(({ outcome }) => outcome !== "ok");
+    if (failed.length > 0) process.exitCode = 1;
+    if (options.json) return printJson({ tag, devices, outcomes });
+    print(`${devices - failed.length} of ${devices} devices in tag:${tag} ${deed}.`);
+    const rows = failed.map(({ device, outcome, message = "" }) => [device, red(outcome), message]);
+    if (rows.length > 0) print(table(["failed", "code", "why"], rows));
+  } catch (error) {
+    line?.clear();
+    throw error;
+  }
+}

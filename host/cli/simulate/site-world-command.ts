@@ -1,0 +1,123 @@
+/** `tardi world run --gateways N`: simulated sites, whose boards run the shipped firmware and an app. */
+import { relative } from "node:path";
+import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
+import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
+import { buildNative } from "../../../boards/toolchain/native/image.ts";
+import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { progress } from "../../terminal/output.ts";
+import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
+import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
+import { checkRates } from "../../world/fault-rates.ts";
+import { SITE_FAULTS, type SiteFault } from "../../world/site/site-faults.ts";
+import { undisturbedReadings } from "../../world/undisturbed.ts";
+import { usableWiring } from "../boards/build-command.ts";
+import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
+
+export interface SiteWorldCommandOptions extends PlayOptions {
+  readonly gateways: number;
+  /** Dealt out among the gateways. */
+  readonly boards: number;
+  readonly serial: number;
+  readonly picos: number;
+  readonly copies?: boolean;
+  readonly ownBrokers?: boolean;
+  readonly meters: number;
+  /** Source of the app. */
+  readonly app: string;
+  readonly faults: "all" | "none" | readonly string[];
+}
+
+export async function siteWorldCommand(options: SiteWorldCommandOptions): Promise<number> {
+  const { gateways, boards, serial, picos, app, copies = false, faultEvery: faultEveryMs = {} } = options;
+  const { ownBrokers = false, meters } = options;
+  const faults = faultsOf(options.faults);
+  checkRates(faultEveryMs, faults);
+  const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
+  const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
+  const system = await WebAssembly.compile(base.wasm);
+  const image = {
+    app: await WebAssembly.compile(built.watched),
+    ...{
+      name: built.manifest.name,
+      version: built.manifest.version,
+      capabilities: built.capabilities,
+      functions: built.names,
+    },
+  };
+  const pico = boardNamed("pico") as NativeDefinition;
+  const native =
+    picos === 0 ? undefined : await buildNative(pico, await buildApp({ path: app, board: "pico" }));
+  const emulated = native === undefined ? {} : { picos: { count: picos, flash: flashOf(pico, native) } };
+  line?.done(`${image.name} ${image.version}`);
+  const forMs = options.for * SECOND_MS;
+  const job: SiteJob = {
+    kind: "site",
+    options: {
+      forMs,
+      gateways,
+      boards,
+      serial,
+      copies,
+      ownBrokers,
+      meters,
+      faults,
+      faultEveryMs,
+      system,
+      image,
+      ...emulated,
+    },
+    wiring: usableWiring(app),
+  };
+  return playWorlds(options, {
+    job,
+    rows: (sum) => [
+      ["faults", sum((report) => report.faults)],
+      ["crashes of gateways", sum(({ crashes }) => crashes)],
+      ["messages stored", sum(({ messages }) => messages)],
+      ["readings in them", sum(({ readings }) => readings)],
+      ...(copies
+        ? ([
+            ["messages forwarded", sum(({ forwarded }) => forwarded)],
+            ["  again, after ONE_COPY", sum(({ forwardedAgain }) => forwardedAgain)],
+            ["changes of shadows", sum(({ shadowChanges }) => shadowChanges)],
+            ["  conflicts shown", sum(({ shadowConflicts }) => shadowConflicts)],
+            ["disks lost", sum(({ disksLost }) => disksLost)],
+            ["records of a later version", sum(({ laterRecords }) => laterRecords)],
+          ] as const)
+        : []),
+      ...(ownBrokers
+        ? ([
+            ["readings of third-party devices", sum(({ meterReadings }) => meterReadings)],
+            ["nodes removed and replaced", sum(({ removals }) => removals)],
+            ["restores of the site", sum(({ restores }) => restores)],
+          ] as const)
+        : []),
+    ],
+    doubts: (sum) => [
+      ...faultDoubts({ isArmed: options.faults !== "none", faults: sum((report) => report.faults) }),
+      ...readingDoubts({
+        stored: sum(({ readings }) => readings),
+        undisturbed: options.seeds * undisturbedReadings(siteOf(job)),
+      }),
+    ],
+    again: () => {
+      const kinds = typeof options.faults === "string" ? options.faults : options.faults.join(",");
+      const brokers = ownBrokers ? ` --own-brokers --meters ${meters}` : "";
+      return `--gateways ${gateways}${copies ? " --copies" : ""}${brokers} --boards ${boards} --serial ${serial} --picos ${picos} --app ${relative(process.cwd(), app)} --faults ${kinds}`;
+    },
+  });
+}
+
+function faultsOf(given: SiteWorldCommandOptions["faults"]): readonly SiteFault[] {
+  if (given === "all") return SITE_FAULTS;
+  if (given === "none") return [];
+  return given.map((kind) => {
+    const known = SITE_FAULTS.find((fault) => fault === kind);
+    if (known !== undefined) return known;
+    throw new TardigradeError(
+      "ARGUMENT",
+      `There is no site fault "${kind}". The faults are: ${SITE_FAULTS.join(", ")}.`,
+    );
+  });
+}

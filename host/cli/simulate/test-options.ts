@@ -1,0 +1,30 @@
+/** What `tardi test` takes. */
+import { type Command, Option } from "commander";
+import { duration } from "../arguments.ts";
+
+export function addTest(program: Command): void {
+  program
+    .command("test [scenarios...]")
+    .description("run test scenario files, or every *.test.yaml in a folder; exits with code 1 if one fails")
+    .option(
+      "--app <file>",
+      "app for scenarios that do not name one (default: the app.ts next to each scenario)",
+    )
+    .addOption(
+      new Option("--board <name>", "board to test on: a virtual board or an emulated Pico").choices([
+        "virtual",
+        "pico",
+      ]),
+    )
+    .option(
+      "--timeout <time>",
+      "time limit for a wait-serial step, in simulated time, such as 30s or 10m",
+      duration,
+      30,
+    )
+    .option("--junit <file>", "write the results as JUnit XML")
+    .option("--json", "print the result as JSON")
+    .action(async (paths, options) => {
+      process.exitCode = await (await import("./test-command.ts")).testCommand(paths, options);
+    });
+}
