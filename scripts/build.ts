@@ -21,7 +21,7 @@ rmSync(join(DIST, "ui/.hash"), { force: true });
 const { inputs } = await bundle(
   {
     ...PROGRAMS,
-    "actor-thread": "host/concurrency/actors/actor-thread.ts",
+    "actor-thread": "host/library/actors/actor-thread.ts",
     actors: "host/exports/actors.ts",
     channels: "host/exports/channels.ts",
     stm: "host/exports/stm.ts",

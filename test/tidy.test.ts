@@ -18,7 +18,7 @@ const ENTRY_POINTS = new Set([
   "host/server/data/state-check.ts",
   "host/demo/boards/uno-worker.ts",
   "host/testing/worlds/world-thread.ts",
-  "host/concurrency/actors/actor-thread.ts",
+  "host/library/actors/actor-thread.ts",
   "host/concurrency/tasks/task-thread.ts",
   "host/core/embedded-bytes.ts",
   "host/io/plugin-thread.ts",

@@ -7,7 +7,7 @@ export {
   type ActorConnection,
   type ConnectionOptions,
   connectActors,
-} from "../concurrency/actors/connection.ts";
-export { type ActorSystem, actorSystem, type SystemOptions } from "../concurrency/actors/system.ts";
-export { type ActorThreads, actorThreads } from "../concurrency/actors/threads.ts";
-export type { Actor, Context, Parent, Ref, SpawnOptions, Supervision } from "../concurrency/actors/types.ts";
+} from "../library/actors/connection.ts";
+export { type ActorSystem, actorSystem, type SystemOptions } from "../library/actors/system.ts";
+export { type ActorThreads, actorThreads } from "../library/actors/threads.ts";
+export type { Actor, Context, Parent, Ref, SpawnOptions, Supervision } from "../library/actors/types.ts";

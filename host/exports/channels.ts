@@ -3,6 +3,7 @@
  * docs/library/channels.md.
  */
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export type { WaitOptions } from "../concurrency/waiting.ts";
 export {
   attach,
   type Case,
@@ -11,6 +12,5 @@ export {
   type SharedChannelOptions,
   type SharedChannels,
   sharedChannels,
-} from "../concurrency/channels/channel.ts";
-export { select, trySelect } from "../concurrency/channels/select.ts";
-export type { WaitOptions } from "../concurrency/waiting.ts";
+} from "../library/channels/channel.ts";
+export { select, trySelect } from "../library/channels/select.ts";

@@ -12,11 +12,6 @@
 import type { KvClient } from "../cluster/client/kv-client.ts";
 import { openEtcdStore, openNodes } from "../cluster/client/open-client.ts";
 import type { SharedStore } from "../cluster/client/shared-store.ts";
-import {
-  createFleetRateLimit,
-  type FleetRateLimit,
-  type FleetRateLimitOptions,
-} from "../cluster/limit/fleet-rate-limit.ts";
 import { DeviceOwnership, type DeviceOwnershipOptions } from "../cluster/ownership/device-ownership.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
@@ -25,6 +20,11 @@ import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/poli
 import { systemClock } from "../io/clock.ts";
 import type { EtcdTls } from "../io/etcd-http.ts";
 import { systemRandom } from "../io/random.ts";
+import {
+  createFleetRateLimit,
+  type FleetRateLimit,
+  type FleetRateLimitOptions,
+} from "../library/fleet-limit/fleet-rate-limit.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { KvClient, WriteResult } from "../cluster/client/kv-client.ts";
@@ -32,18 +32,18 @@ export type { KvCondition } from "../cluster/kv/command.ts";
 export type { KvEvent } from "../cluster/kv/events.ts";
 export type { KvItem, KvRange, KvRangeOptions } from "../cluster/kv/read.ts";
 export type {
-  FleetRateEvents,
-  FleetRateLimit,
-  FleetRateLimitOptions,
-  FleetRateState,
-} from "../cluster/limit/fleet-rate-limit.ts";
-export type {
   DeviceOwnership,
   DeviceOwnershipOptions,
   OwnershipEvents,
   OwnershipState,
 } from "../cluster/ownership/device-ownership.ts";
 export type { Member } from "../cluster/ownership/membership.ts";
+export type {
+  FleetRateEvents,
+  FleetRateLimit,
+  FleetRateLimitOptions,
+  FleetRateState,
+} from "../library/fleet-limit/fleet-rate-limit.ts";
 
 export interface OpenClusterOptions {
   /** The client addresses of the nodes, as HOST:PORT. One reachable node is enough. */

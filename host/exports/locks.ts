@@ -5,11 +5,6 @@
 import { openClient, openEtcdStore } from "../cluster/client/open-client.ts";
 import type { SharedStore } from "../cluster/client/shared-store.ts";
 import { KvCoordination } from "../cluster/coordination/kv-coordination.ts";
-import type { LockSeams } from "../cluster/locks/leased.ts";
-import { Locks } from "../cluster/locks/locks.ts";
-import { type RedisClient, redisServer } from "../cluster/locks/redis-server.ts";
-import { Redlock } from "../cluster/locks/redlock.ts";
-import { type ZooKeeperClient, ZooKeeperLocks } from "../cluster/locks/zookeeper.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { checkOptions } from "../core/policy/options.ts";
@@ -17,10 +12,15 @@ import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
 import type { EtcdTls } from "../io/etcd-http.ts";
 import { systemRandom } from "../io/random.ts";
+import type { LockSeams } from "../library/locks/leased.ts";
+import { Locks } from "../library/locks/locks.ts";
+import { type RedisClient, redisServer } from "../library/locks/redis-server.ts";
+import { Redlock } from "../library/locks/redlock.ts";
+import { type ZooKeeperClient, ZooKeeperLocks } from "../library/locks/zookeeper.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { WaitOptions } from "../cluster/coordination/coordination.ts";
-export type { HeldLock, Locks } from "../cluster/locks/locks.ts";
+export type { HeldLock, Locks } from "../library/locks/locks.ts";
 
 export interface StoreLocksOptions {
   /** The nodes' addresses as HOST:PORT, or the URLs of etcd's members. */

@@ -20,26 +20,26 @@ import { groupKey } from "../io/group-token.ts";
 import { keyedNetwork } from "../io/keyed-network.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
-import { type CrdtKind, crdtsIn, mergeOf, type ReplicatedCrdts } from "../replication/crdts.ts";
+import { type CrdtKind, crdtsIn, mergeOf, type ReplicatedCrdts } from "../library/replication/crdts.ts";
 import {
   type LeaderFollowers,
   type LeaderOptions,
   leaderFollowers,
-} from "../replication/leader-followers.ts";
-import { leaderless, type Quorums } from "../replication/leaderless.ts";
-import { hashOf } from "../replication/merkle-tree.ts";
-import { multiLeader } from "../replication/multi-leader.ts";
-import { MEMBERS_MAX, type Parts } from "../replication/replicated.ts";
-import type { MergeOptions, WithSiblings } from "../replication/versioned-copy.ts";
+} from "../library/replication/leader-followers.ts";
+import { leaderless, type Quorums } from "../library/replication/leaderless.ts";
+import { hashOf } from "../library/replication/merkle-tree.ts";
+import { multiLeader } from "../library/replication/multi-leader.ts";
+import { MEMBERS_MAX, type Parts } from "../library/replication/replicated.ts";
+import type { MergeOptions, WithSiblings } from "../library/replication/versioned-copy.ts";
 import { FolderStore } from "../transactions/folder-store.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type { CrdtKind, ReplicatedCrdts } from "../replication/crdts.ts";
-export type { LeaderFollowers, LeaderOptions } from "../replication/leader-followers.ts";
-export type { Quorums } from "../replication/leaderless.ts";
-export type { Replicated } from "../replication/replicated.ts";
-export type { MergeOptions, WithSiblings } from "../replication/versioned-copy.ts";
-export type { Merge } from "../replication/versions.ts";
+export type { CrdtKind, ReplicatedCrdts } from "../library/replication/crdts.ts";
+export type { LeaderFollowers, LeaderOptions } from "../library/replication/leader-followers.ts";
+export type { Quorums } from "../library/replication/leaderless.ts";
+export type { Replicated } from "../library/replication/replicated.ts";
+export type { MergeOptions, WithSiblings } from "../library/replication/versioned-copy.ts";
+export type { Merge } from "../library/replication/versions.ts";
 
 export interface ReplicationOptions {
   /** This member's id in `members`. It listens on the address that is listed there. */

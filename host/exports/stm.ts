@@ -3,6 +3,7 @@
  * with the lock-free commit of OneFile. The guide is docs/library/stm.md.
  */
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export type { WaitOptions } from "../concurrency/waiting.ts";
 export {
   attach,
   type Cloned,
@@ -11,5 +12,4 @@ export {
   sharedVariables,
   type Transaction,
   type Variable,
-} from "../concurrency/stm/variables.ts";
-export type { WaitOptions } from "../concurrency/waiting.ts";
+} from "../library/stm/variables.ts";

@@ -11,21 +11,20 @@ import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
 import { type HttpOptions, jsonClient, jsonListener } from "../io/json-http.ts";
 import { systemRandom } from "../io/random.ts";
-import { SagaService, type SagaServiceOptions } from "../transactions/choreography.ts";
+import { SagaService, type SagaServiceOptions } from "../library/transactions/choreography.ts";
+import { EventLog, type EventLogOptions } from "../library/transactions/event-log.ts";
+import { type MqttClient, mqttSend } from "../library/transactions/transports.ts";
 import { Coordinator } from "../transactions/coordinator.ts";
-import { EventLog, type EventLogOptions } from "../transactions/event-log.ts";
 import { FolderStore } from "../transactions/folder-store.ts";
 import type { Endpoint, Request, Send } from "../transactions/messages.ts";
 import { Participant, type ParticipantOptions } from "../transactions/participant.ts";
 import type { Seams } from "../transactions/runtime.ts";
 import type { Store } from "../transactions/store.ts";
 import type { ParkingOptions } from "../transactions/transaction.ts";
-import { type MqttClient, mqttSend } from "../transactions/transports.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { HttpOptions } from "../io/json-http.ts";
-export type { SagaService } from "../transactions/choreography.ts";
-export type { Coordinator, Try } from "../transactions/coordinator.ts";
+export type { SagaService } from "../library/transactions/choreography.ts";
 export type {
   AppendOptions,
   EventLog,
@@ -34,7 +33,9 @@ export type {
   Projected,
   Projection,
   StoredEvent,
-} from "../transactions/event-log.ts";
+} from "../library/transactions/event-log.ts";
+export { inProcess, serveMqtt } from "../library/transactions/transports.ts";
+export type { Coordinator, Try } from "../transactions/coordinator.ts";
 export type { Branch, Endpoint, Reply, Request, Send } from "../transactions/messages.ts";
 export {
   type Call,
@@ -45,7 +46,6 @@ export {
 export type { CommonOptions } from "../transactions/runtime.ts";
 export { clusterStore, type Store } from "../transactions/store.ts";
 export type { ParkingOptions, Transaction, TransactionOptions } from "../transactions/transaction.ts";
-export { inProcess, serveMqtt } from "../transactions/transports.ts";
 
 const COMMON = { store: "object", send: "function", callMs: "number", keepMs: "number", onError: "function" };
 const PARKING = { ...COMMON, parkMs: "number", onParked: "function" };

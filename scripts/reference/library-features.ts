@@ -54,7 +54,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "simulated",
       tests: [
         "conform/replication.test.ts",
-        "host/replication/replication.test.ts",
+        "host/library/replication/replication.test.ts",
         "host/exports/replication.test.ts",
       ],
     },
@@ -64,7 +64,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/exports/replica.test.ts",
         "host/gateway/shadow-merge.test.ts",
-        "host/replication/replication.test.ts",
+        "host/library/replication/replication.test.ts",
       ],
     },
     {
@@ -72,7 +72,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ran: "simulated",
       tests: [
         "conform/replication.test.ts",
-        "host/replication/replication.test.ts",
+        "host/library/replication/replication.test.ts",
         "host/exports/replication.test.ts",
       ],
     },
@@ -136,7 +136,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "assembly/limiter.test.ts",
         "host/core/policy/rate-limit.test.ts",
-        "host/cluster/limit/fleet-world.test.ts",
+        "host/library/fleet-limit/fleet-world.test.ts",
       ],
     },
     {
@@ -162,15 +162,15 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   "Concurrency in the library": [
     {
       name: "Actors with supervision, across threads",
-      tests: ["host/concurrency/actors.test.ts", "interleavings/actors.test.ts"],
+      tests: ["host/library/actors.test.ts", "interleavings/actors.test.ts"],
     },
     {
       name: "Channels and `select`, across threads",
-      tests: ["host/concurrency/channels.test.ts", "interleavings/channels.test.ts"],
+      tests: ["host/library/channels.test.ts", "interleavings/channels.test.ts"],
     },
     {
       name: "Software transactional memory",
-      tests: ["host/concurrency/stm.test.ts", "interleavings/stm.test.ts"],
+      tests: ["host/library/stm.test.ts", "interleavings/stm.test.ts"],
     },
     {
       name: "Fork-join tasks with work stealing",

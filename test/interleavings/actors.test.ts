@@ -3,8 +3,8 @@
  * and the wire breaks before each.
  */
 import { expect, test } from "vitest";
-import { type Frame, Link } from "../../host/concurrency/actors/link.ts";
 import { actorSystem, type Context } from "../../host/exports/actors.ts";
+import { type Frame, Link } from "../../host/library/actors/link.ts";
 import { ManualClock, settle } from "../support/manual-clock.ts";
 
 /** Makes the choices given, then always the first. Returns how many there were at each step. */

@@ -10,7 +10,7 @@ import {
   type Offer,
   type Place,
   SharedQueues,
-} from "../../host/concurrency/channels/shared-queues.ts";
+} from "../../host/library/channels/shared-queues.ts";
 
 const STEPS = process.env.TARDIGRADE_DEEP === "1" ? 6 : 4;
 const THREADS = [1, 2, 3];

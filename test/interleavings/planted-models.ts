@@ -27,12 +27,12 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/stm/engine.ts",
+    file: "host/library/stm/engine.ts",
     tests: "test/interleavings/stm.test.ts",
     bugs: [["reads are not validated", "return isSame;", "return true;"]],
   },
   {
-    file: "host/concurrency/stm/engine.ts",
+    file: "host/library/stm/engine.ts",
     tests: "test/host/concurrency/stm.test.ts",
     bugs: [
       ["orElse keeps what a branch overwrote", "this.#writes.values.set(before);", ""],
@@ -41,7 +41,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/channels/shared-queues.ts",
+    file: "host/library/channels/shared-queues.ts",
     tests: "test/interleavings/channels.test.ts",
     bugs: [
       ["a matched select stays in its other queues", "this.#dequeue(first);", "this.#dequeue(node);"],
@@ -54,7 +54,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/channels/choice.ts",
+    file: "host/library/channels/choice.ts",
     tests: "test/host/concurrency/channels.test.ts",
     bugs: [
       ["a local and a shared case both go ahead", "return match === undefined;", "return true;"],
@@ -62,7 +62,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/channels/select.ts",
+    file: "host/library/channels/select.ts",
     tests: "test/host/concurrency/channels.test.ts",
     bugs: [["select does not shuffle", "seedWord() %", "0 %"]],
   },
@@ -103,7 +103,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     bugs: [["NaN travels as JSON", "Number.isFinite(value) && !Object.is(value, -0)", "true"]],
   },
   {
-    file: "host/concurrency/actors/link.ts",
+    file: "host/library/actors/link.ts",
     tests: "test/interleavings/actors.test.ts",
     bugs: [
       ["calls outlive their wire", "reply?.reject(this.#broken);", "{}"],
@@ -112,7 +112,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/actors/cell.ts",
+    file: "host/library/actors/cell.ts",
     tests: "test/interleavings/actors.test.ts",
     bugs: [
       ["two messages are handled at once", " && life.busy === undefined", ""],
@@ -120,7 +120,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/actors/supervisor.ts",
+    file: "host/library/actors/supervisor.ts",
     tests: "test/host/concurrency/actors.test.ts",
     bugs: [
       ["siblings stop oldest first", "affected.toReversed()", "affected"],
@@ -128,7 +128,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/actors/incarnation.ts",
+    file: "host/library/actors/incarnation.ts",
     tests: "test/host/concurrency/actors.test.ts",
     bugs: [
       ["timers outlive a restart", "for (const disarm of this.#disarms) disarm();", ""],
@@ -136,7 +136,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
     ],
   },
   {
-    file: "host/concurrency/actors/mailbox.ts",
+    file: "host/library/actors/mailbox.ts",
     tests: "test/host/concurrency/actors.test.ts",
     bugs: [["a send that was given up arrives", "void this.#senders.delete(envelope)", "undefined"]],
   },

@@ -1,8 +1,8 @@
 /** The shipped engine on the shipped WebAssembly, access by access. */
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { Engine, type EngineOptions, RETRY } from "../../host/concurrency/stm/engine.ts";
-import { COMMITS_EVENT, TURNS_EVENT } from "../../host/concurrency/stm/region.ts";
+import { Engine, type EngineOptions, RETRY } from "../../host/library/stm/engine.ts";
+import { COMMITS_EVENT, TURNS_EVENT } from "../../host/library/stm/region.ts";
 import { expectEveryInterleaving, type Raw, type Tools } from "./replay.ts";
 
 const AT = 128;

@@ -1,10 +1,10 @@
 /** Replicating members in simulated time, each on a simulated disk. Ids begin at 1. */
-import { type LeaderFollowers, leaderFollowers } from "../../../host/replication/leader-followers.ts";
-import { leaderless } from "../../../host/replication/leaderless.ts";
-import { multiLeader } from "../../../host/replication/multi-leader.ts";
-import type { Parts, Replicated } from "../../../host/replication/replicated.ts";
-import type { WithSiblings } from "../../../host/replication/versioned-copy.ts";
-import type { Merge } from "../../../host/replication/versions.ts";
+import { type LeaderFollowers, leaderFollowers } from "../../../host/library/replication/leader-followers.ts";
+import { leaderless } from "../../../host/library/replication/leaderless.ts";
+import { multiLeader } from "../../../host/library/replication/multi-leader.ts";
+import type { Parts, Replicated } from "../../../host/library/replication/replicated.ts";
+import type { WithSiblings } from "../../../host/library/replication/versioned-copy.ts";
+import type { Merge } from "../../../host/library/replication/versions.ts";
 import { FolderStore } from "../../../host/transactions/folder-store.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";

@@ -8,7 +8,7 @@
  *   show [KIND...]                     the requests that are written down from now on
  *   homes KEY, copies KEY
  */
-import { preferenceList } from "../../../host/replication/leaderless.ts";
+import { preferenceList } from "../../../host/library/replication/leaderless.ts";
 import type { Opening } from "../transcripts.ts";
 import { Cluster, type Member, type Mode } from "./cluster.ts";
 

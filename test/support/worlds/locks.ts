@@ -2,8 +2,8 @@
  * Four programs that want one lock, on one, four or five Redis. In every third world the servers' clocks
  * jump: then two may believe that they hold it, and only the tokens keep their writes apart.
  */
-import { type HeldLock, Locks } from "../../../host/cluster/locks/locks.ts";
-import { type RedisServer, Redlock } from "../../../host/cluster/locks/redlock.ts";
+import { type HeldLock, Locks } from "../../../host/library/locks/locks.ts";
+import { type RedisServer, Redlock } from "../../../host/library/locks/redlock.ts";
 import { type Life, Process, SmallWorld } from "./small-world.ts";
 
 const TTL_MS = 2000;

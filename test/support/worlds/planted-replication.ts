@@ -8,7 +8,7 @@ const inFile =
   (file: string) =>
   (name: string, from: string, to = ""): PlantedBug => ({
     name,
-    edits: [{ file: `host/replication/${file}.ts`, from, to }],
+    edits: [{ file: `host/library/replication/${file}.ts`, from, to }],
   });
 const [leader, leaderless, versions] = [inFile("leader-followers"), inFile("leaderless"), inFile("versions")];
 const [copy, rows, tree] = [inFile("versioned-copy"), inFile("rows"), inFile("merkle-tree")];
@@ -68,8 +68,8 @@ export const PLANTED_REPLICATION: readonly PlantedBug[] = [
 
 /** Worlds of other modes do not run the file. */
 const MODES_OF: Readonly<Record<string, readonly string[]>> = {
-  "host/replication/leader-followers.ts": ["async", "semi-sync", "sync"],
-  "host/replication/leaderless.ts": ["quorum", "sloppy"],
+  "host/library/replication/leader-followers.ts": ["async", "semi-sync", "sync"],
+  "host/library/replication/leaderless.ts": ["quorum", "sloppy"],
 };
 
 /** The first seed that shows it, and how. */

@@ -3,8 +3,8 @@
  * that are set and read; "list" keys grow by update(). Afterwards all must agree; where the mode promises it
  * the history is linearizable, and no acknowledged addition is lost.
  */
-import { preferenceList } from "../../../host/replication/leaderless.ts";
-import { isQuorumMissed } from "../../../host/replication/replicated.ts";
+import { preferenceList } from "../../../host/library/replication/leaderless.ts";
+import { isQuorumMissed } from "../../../host/library/replication/replicated.ts";
 import { checkLinearizability, type Operation } from "../../../host/world/linearizability/checker.ts";
 import {
   type RegisterInput,

@@ -1,5 +1,5 @@
 /** Two coordinators on one store and four services on their own disks, running every protocol at once. */
-import { SagaService } from "../../../host/transactions/choreography.ts";
+import { SagaService } from "../../../host/library/transactions/choreography.ts";
 import { Coordinator } from "../../../host/transactions/coordinator.ts";
 import type { Send } from "../../../host/transactions/messages.ts";
 import { type Call, Refusal } from "../../../host/transactions/participant.ts";

@@ -5,7 +5,7 @@ import {
   createFleetRateLimit,
   type FleetRateLimit,
   type FleetRateLimitOptions,
-} from "../../../../host/cluster/limit/fleet-rate-limit.ts";
+} from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
 import { SimulatedClock } from "../../../../host/world/clock.ts";
 import { seededRandom } from "../../../../host/world/random.ts";
 import { TardigradeError } from "../../../../protocols/error.ts";

@@ -3,11 +3,11 @@
  * whole of it when nothing is wrong.
  */
 import { describe, expect, test } from "vitest";
+import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
 import {
   createFleetRateLimit,
   type FleetRateLimit,
-} from "../../../../host/cluster/limit/fleet-rate-limit.ts";
-import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
+} from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
 

@@ -1,15 +1,15 @@
 /** The fleet's account, its clock and the tokens a member holds: each beside a plain model. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FleetClock } from "../../../../host/cluster/limit/fleet-clock.ts";
+import { FleetClock } from "../../../../host/library/fleet-limit/fleet-clock.ts";
 import {
   decodeQuota,
   encodeQuota,
   FIRST_QUOTA,
   grantOf,
   type Quota,
-} from "../../../../host/cluster/limit/quota.ts";
-import { TokenCache } from "../../../../host/cluster/limit/token-cache.ts";
+} from "../../../../host/library/fleet-limit/quota.ts";
+import { TokenCache } from "../../../../host/library/fleet-limit/token-cache.ts";
 
 const limits = fc.record({
   limit: fc.integer({ min: 1, max: 5_000 }),

@@ -1,0 +1,242 @@
+/**
+ * An actor as its parent has it: one mailbox, and one incarnation after the other. An actor that runs
+ * elsewhere has its cell here all the same, which hands over one message at a time. So order, bounds and
+ * supervision are the same everywhere, and a thread that dies takes one message with it, not the mailbox.
+ */
+import { TardigradeError } from "../../../protocols/error.ts";
+import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
+import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
+import { Incarnation } from "./incarnation.ts";
+import { type Envelope, Mailbox } from "./mailbox.ts";
+import type { Reply, Runnable, Runtime } from "./runtime.ts";
+import type { Child, Supervisor } from "./supervisor.ts";
+import type { Actor, AnyHandlers, Host, Parent, Ref, SpawnOptions } from "./types.ts";
+
+/** Messages of one actor before the next has its turn. */
+const TURN_MAX = 64;
+
+type Handle = (name: string, message: unknown) => unknown;
+/** `home`: the cell elsewhere, for which this one runs an incarnation. */
+export type CellOptions = SpawnOptions & { readonly home?: Ref };
+
+export function spawner(runtime: Runtime, supervisor: Supervisor): Parent["spawn"] {
+  const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: CellOptions = {}): unknown => {
+    if (typeof actor !== "function") throw argument("An actor must be a function that returns its handlers.");
+    const cell = new Cell(runtime, supervisor, { actor, args, options });
+    supervisor.add(cell);
+    return cell;
+  };
+  return spawn as Parent["spawn"];
+}
+
+interface Recipe {
+  readonly actor: Actor<unknown, unknown>;
+  readonly args: unknown;
+  readonly options: CellOptions;
+}
+
+class Cell implements Address, Child, Runnable {
+  readonly name: string;
+  readonly isRestarted: boolean;
+  readonly [DEATH] = new Death();
+  readonly stopped = this[DEATH].promise;
+  readonly #runtime: Runtime;
+  readonly #supervisor: Supervisor;
+  readonly #recipe: Recipe;
+  readonly #stopMs: number;
+  readonly #mailbox: Mailbox;
+  #life: Incarnation | undefined;
+  /** There while the incarnation takes messages. */
+  #handle: Handle | undefined;
+  #failure: unknown;
+  #unanswered: Reply | undefined;
+  #isScheduled = false;
+  #wasDue = false;
+  #isStopping = false;
+  #halted: Promise<void> | undefined;
+  #onDrained: (() => void) | undefined;
+
+  constructor(runtime: Runtime, supervisor: Supervisor, recipe: Recipe) {
+    const { actor, options } = recipe;
+    this.name = options.name ?? (actor.name || "actor");
+    this.isRestarted = options.restart ?? true;
+    this.#runtime = runtime;
+    this.#supervisor = supervisor;
+    this.#recipe = recipe;
+    this.#stopMs = duration("stopMs", options.stopMs ?? 5000);
+    this.#mailbox = new Mailbox(this.name, options);
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined && !this.#isStopping;
+  }
+
+  tell(name: string, message?: unknown): boolean {
+    if (this.#isStopping || !this.#mailbox.offer({ name, message, reply: undefined })) return false;
+    this.#schedule();
+    return true;
+  }
+
+  send(name: string, message?: unknown, options?: WaitOptions): Promise<unknown> {
+    return this.#runtime.request(`The mailbox of "${this.name}" had no room`, options, (sender) => {
+      if (this.#isStopping) throw stoppedError(this.name, this.#failure);
+      this.#schedule();
+      return this.#mailbox.offerWhenRoom({ name, message, reply: undefined }, sender);
+    });
+  }
+
+  ask(name: string, message?: unknown, options?: WaitOptions): Promise<unknown> {
+    return this.#runtime.request(`The actor "${this.name}" did not answer`, options, (reply) => {
+      if (this.#isStopping) throw stoppedError(this.name, this.#failure);
+      if (!this.#mailbox.offer({ name, message, reply })) throw this.#mailbox.fullError();
+      this.#schedule();
+      return undefined;
+    });
+  }
+
+  stop(): Promise<void> {
+    return this.end(undefined);
+  }
+
+  start(): void {
+    if (this.#isStopping) return;
+    const { actor, args, options } = this.#recipe;
+    const life: Incarnation = new Incarnation({
+      runtime: this.#runtime,
+      self: options.home ?? (this as unknown as Ref),
+      stopMs: this.#stopMs,
+      spawner: (children) => spawner(this.#runtime, children),
+      onDue: () => this.#schedule(),
+      onEscalation: (error) => this.#fail(life, error),
+    });
+    this.#life = life;
+    this.#failure = undefined;
+    const begin = async (): Promise<void> => {
+      const { context } = life;
+      const handle = options.on
+        ? await this.#startOn(options.on, life)
+        : handleOf(await actor(context, args), this.name);
+      if (this.#life === life && this.#failure === undefined) this.#handle = handle;
+    };
+    this.#await(life, begin(), undefined);
+  }
+
+  async halt(): Promise<void> {
+    const life = this.#life;
+    this.#life = undefined;
+    this.#handle = undefined;
+    this.#onDrained?.();
+    if (life !== undefined) this.#halted = life.end(this.#failure);
+    await this.#halted;
+    if (this.#unanswered?.isOver === false) this.#unanswered.reject(stoppedError(this.name, this.#failure));
+  }
+
+  async end(failure: unknown): Promise<void> {
+    if (this.#isStopping) return void (await this.stopped);
+    this.#isStopping = true;
+    this.#failure ??= failure;
+    if (this.#failure === undefined && this.#life !== undefined) {
+      const drained = Promise.withResolvers<void>();
+      this.#onDrained = drained.resolve;
+      this.#schedule();
+      await this.#runtime.within(this.#stopMs, drained.promise);
+    }
+    await this.halt();
+    this.#mailbox.rejectAll(() => stoppedError(this.name, this.#failure));
+    this.#supervisor.remove(this);
+    this[DEATH].announce(this.#failure);
+  }
+
+  runTurn(): number {
+    const life = this.#life as Incarnation;
+    let count = 0;
+    for (; count < TURN_MAX && this.#handle !== undefined && life.busy === undefined; count += 1) {
+      const envelope = this.#takesDue(life) ? undefined : this.#mailbox.take();
+      if (envelope === undefined && (life.due.count === 0 || this.#isStopping)) {
+        this.#onDrained?.();
+        break;
+      }
+      this.#deliver(life, this.#handle, envelope);
+    }
+    this.#isScheduled = false;
+    if (count === TURN_MAX) this.#schedule();
+    return count;
+  }
+
+  /** Timers and messages take turns, so that neither can starve the other. */
+  #takesDue(life: Incarnation): boolean {
+    this.#wasDue = life.due.count > 0 && !this.#wasDue && !this.#isStopping;
+    return this.#wasDue;
+  }
+
+  /** Without an envelope, what is due. */
+  #deliver(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
+    const reply = envelope?.reply;
+    try {
+      const result = envelope === undefined ? life.due.shift()?.() : handle(envelope.name, envelope.message);
+      if (isPromise(result)) this.#await(life, result, reply);
+      else reply?.resolve(result);
+    } catch (error) {
+      reply?.reject(error);
+      this.#fail(life, error);
+    }
+  }
+
+  #await(life: Incarnation, work: PromiseLike<unknown>, reply: Reply | undefined): void {
+    this.#unanswered = reply;
+    life.busy = Promise.resolve(work).then(
+      (result) => {
+        life.busy = undefined;
+        reply?.resolve(result);
+        this.#schedule();
+      },
+      (error) => {
+        life.busy = undefined;
+        reply?.reject(error);
+        this.#fail(life, error);
+      },
+    );
+  }
+
+  #fail(life: Incarnation, error: unknown): void {
+    if (life !== this.#life || this.#failure !== undefined) return;
+    this.#failure = error ?? new Error(`"${this.name}" threw ${error}.`);
+    this.#handle = undefined;
+    this.#onDrained?.();
+    if (this.#recipe.options.home === undefined) this.#runtime.report(this.#failure, this.name);
+    this.#supervisor.failed(this, this.#failure);
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#runtime.schedule(this);
+  }
+
+  async #startOn(host: Host, life: Incarnation): Promise<Handle> {
+    const { context } = life;
+    const { actor, args } = this.#recipe;
+    const there = await host.start({ actor: actor.name, args, self: context.self, stopMs: this.#stopMs });
+    context.onStop(() => there.stop());
+    void there.stopped.then((failure) => this.#fail(life, failure ?? stoppedError(this.name)));
+    return (name, message) => there.ask(name, message, FOR_EVER);
+  }
+}
+
+function handleOf(handlers: unknown, actor: string): Handle {
+  if (typeof handlers !== "object" || handlers === null)
+    throw argument(`The actor "${actor}" returned no handlers; return an object of functions, or {}.`);
+  // Methods of a class count, but not what every object inherits: a name may come from another machine.
+  const own: AnyHandlers = Object.setPrototypeOf({}, null);
+  for (let one = handlers; one !== null && one !== Object.prototype; one = Object.getPrototypeOf(one))
+    for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(one)))
+      if (typeof value === "function" && name !== "constructor") own[name] ??= value;
+  return (name, message) => {
+    const handler = own[name];
+    if (handler !== undefined) return handler.call(handlers, message);
+    throw new TardigradeError(
+      "NOT_FOUND",
+      `The actor "${actor}" has no handler "${name}"; it has: ${Object.keys(own).join(", ")}.`,
+    );
+  };
+}
