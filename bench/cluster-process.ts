@@ -5,9 +5,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openClient } from "../host/cluster/client/open-client.ts";
-import { createClusterKeys, readClusterKey } from "../host/io/cluster-keys.ts";
 import { freePorts } from "../host/io/free-ports.ts";
 import type { Network } from "../host/io/seams.ts";
+import { createClusterKeys, readClusterKey } from "../host/io/tls/cluster-keys.ts";
 import { Child, SOURCE_CLI } from "./child.ts";
 import { type Cluster, leaderOf } from "./etcd.ts";
 

@@ -10,7 +10,7 @@ import type { Model, Models } from "../host/insight/forecast/model.ts";
 import { modelsOf, seasonalNaive } from "../host/insight/forecast/models.ts";
 import { dice, mean } from "../host/insight/numbers.ts";
 import { isolationForest } from "../host/insight/outliers/isolation-forest.ts";
-import { loadForecastLibraries } from "../host/io/forecast-libraries.ts";
+import { loadForecastLibraries } from "../host/io/models/forecast-libraries.ts";
 import { interleave, median, type SuiteOptions, scaled, spread } from "./measure.ts";
 import { judge, labelledSeries, standardScore, type Verdict } from "./nab.ts";
 import { type BenchRow, benchRow } from "./rows.ts";

@@ -42,8 +42,8 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   "release-tasks": "host/server/tasks/release-tasks.ts",
   "backup-process": "host/server/data/backup-process.ts",
   "state-check": "host/server/data/state-check.ts",
-  "plugin-thread": "host/io/plugin-thread.ts",
-  "plugin-transpile-process": "host/io/plugin-transpile-process.ts",
+  "plugin-thread": "host/io/plugins/plugin-thread.ts",
+  "plugin-transpile-process": "host/io/plugins/plugin-transpile-process.ts",
 };
 
 /**

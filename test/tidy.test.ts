@@ -21,8 +21,8 @@ const ENTRY_POINTS = new Set([
   "host/library/actors/actor-thread.ts",
   "host/concurrency/tasks/task-thread.ts",
   "host/core/embedded-bytes.ts",
-  "host/io/plugin-thread.ts",
-  "host/io/plugin-transpile-process.ts",
+  "host/io/plugins/plugin-thread.ts",
+  "host/io/plugins/plugin-transpile-process.ts",
 ]);
 /** The one table: data, a row after the other. */
 const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
@@ -75,7 +75,7 @@ describe("seams", () => {
     ).toEqual([]);
   });
   test("native libraries stay behind their one file", () => {
-    const homes = { lmdb: "host/store/lmdb-state.ts", serialport: "host/io/serial.ts" };
+    const homes = { lmdb: "host/store/lmdb-state.ts", serialport: "host/io/devices/serial.ts" };
     for (const [library, home] of Object.entries(homes)) {
       const native = new RegExp(`from "${library}"|import\\("${library}"\\)`);
       const elsewhere = hosts.filter((path) => path !== home);

@@ -11,7 +11,7 @@ import type { KeyedLimiter } from "../gateway/access/keyed-limiter.ts";
 import { networkOf } from "../gateway/access/network-of.ts";
 import { ANONYMOUS, nameOf, type Principal, requireRole } from "../gateway/access/principal.ts";
 import type { Clock, Secrets } from "../io/seams.ts";
-import { commonNameOf } from "../io/tls.ts";
+import { commonNameOf } from "../io/tls/server-options.ts";
 import { bearerCheck, bearerOf, OPEN_ROUTES } from "./access.ts";
 import { requireSameOrigin } from "./origin.ts";
 import { cookiesOf, Sessions } from "./sessions.ts";

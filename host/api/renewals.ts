@@ -1,7 +1,7 @@
 /** Gives renewed certificates to all the servers behind one application. */
 import type { Server } from "node:tls";
 import type { FastifyInstance } from "fastify";
-import { type ServerTls, takeRenewals } from "../io/tls.ts";
+import { type ServerTls, takeRenewals } from "../io/tls/server-options.ts";
 
 /**
  * Symbol of fastify's other servers: on "localhost" it has one for each of its addresses, and shows the first

@@ -1,6 +1,6 @@
 /** Reads MQTT's data types (version 5, section 1.5) from a packet. One instance a connection. */
 import { isUtf8 } from "node:buffer";
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { ProtocolError } from "./protocol-error.ts";
 
 const EMPTY = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 /** Adds the subscriptions of one connected client, and sends it the retained messages that they match. */
 import type { ErrorCode } from "../../protocols/table.ts";
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import type { BrokerRules, Clock } from "../io/seams.ts";
 import { parseFilter } from "./filter-index.ts";
 import type { Identity } from "./identity.ts";

@@ -7,7 +7,7 @@
  */
 
 import { isTardigradeError } from "../../protocols/error.ts";
-import { isStoredLater, REASON } from "../io/mqtt-reasons.ts";
+import { isStoredLater, REASON } from "../io/mqtt/reason-codes.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { ClientSubscriptions, type SubscriberOptions } from "./client-subscriptions.ts";
 import type { Outbox } from "./outbox.ts";

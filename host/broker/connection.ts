@@ -5,9 +5,9 @@
 
 import { isTardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import type { BrokerLogin, BrokerRules, Clock, Meter, Refusal } from "../io/seams.ts";
-import { commonNameOf } from "../io/tls.ts";
+import { commonNameOf } from "../io/tls/server-options.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { Client, RECEIVE_MAX } from "./client.ts";
 import type { ClientSocket } from "./client-socket.ts";

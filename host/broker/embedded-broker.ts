@@ -7,7 +7,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
 import { systemClock } from "../io/clock.ts";
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { systemRandom } from "../io/random.ts";
 import type {
   Broker,
@@ -22,7 +22,7 @@ import type {
   Random,
   Refusal,
 } from "../io/seams.ts";
-import { type ServerTls, tlsServer } from "../io/tls.ts";
+import { type ServerTls, tlsServer } from "../io/tls/server-options.ts";
 import { type ClientSocket, StreamSocket } from "./client-socket.ts";
 import { Connection, type ConnectionHost } from "./connection.ts";
 import { ChunkPool } from "./outbox.ts";

@@ -9,7 +9,7 @@
  * ```
  */
 
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { ProtocolError } from "./protocol-error.ts";
 
 interface Node<T> {

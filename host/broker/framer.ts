@@ -2,7 +2,7 @@
  * Cuts a connection's bytes into packets (MQTT, section 2.1). A packet inside one chunk is looked at where it
  * lies; one that is spread over many is put together once, when its last byte is there.
  */
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { ProtocolError } from "./protocol-error.ts";
 
 const LENGTH_BYTES_MAX = 4;

@@ -1,5 +1,5 @@
 /** The packets that a client sends (MQTT 3.1, 3.1.1 and 5, section 3), read out of their bytes. */
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { type ByteReader, textOf } from "./byte-reader.ts";
 import { ALLOWED, PROPERTY, type Properties, readProperties } from "./properties.ts";
 import { ProtocolError } from "./protocol-error.ts";

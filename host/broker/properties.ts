@@ -3,7 +3,7 @@
  * message (user properties, content type, response topic, correlation data, payload format) stays as the
  * bytes that came, so it leaves in the order in which it came [MQTT-3.3.2-18].
  */
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import type { ByteReader } from "./byte-reader.ts";
 import { ProtocolError } from "./protocol-error.ts";
 

@@ -2,7 +2,7 @@
  * The topic names of one connection, and the numbers that MQTT 5 lets each side use in their place (topic
  * aliases, section 3.3.2.3.4).
  */
-import { REASON } from "../io/mqtt-reasons.ts";
+import { REASON } from "../io/mqtt/reason-codes.ts";
 import { LEVELS_MAX } from "./filter-index.ts";
 import { type Publish, topicOf } from "./packets.ts";
 import { ProtocolError } from "./protocol-error.ts";

@@ -1,7 +1,7 @@
 /** Logs in at a broker, once: for `tardi doctor` and for every command that asks a gateway. */
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
-import { sendAtOnce } from "../io/mqtt-no-delay.ts";
-import { type BrokerLogin, type LoginProblem, loginProblem } from "../io/mqtt-problem.ts";
+import { type BrokerLogin, type LoginProblem, loginProblem } from "../io/mqtt/connect-errors.ts";
+import { sendAtOnce } from "../io/mqtt/no-delay.ts";
 import { systemRandom } from "../io/random.ts";
 
 const CONNECT_MS = 5_000;

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
-import { detectPlatform } from "../io/platform.ts";
+import { detectPlatform } from "../io/machine/platform.ts";
 import { knownIn } from "../server/setup/access.ts";
 import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";

@@ -13,7 +13,7 @@ import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
-import { HIDDEN, isSecretKey } from "../io/yaml-secrets.ts";
+import { HIDDEN, isSecretKey } from "../io/yaml/secrets.ts";
 import {
   dotted,
   NOWHERE,
@@ -25,7 +25,7 @@ import {
   plainValue,
   problem,
   shown,
-} from "../io/yaml-tree.ts";
+} from "../io/yaml/tree.ts";
 import { type Known, ruleProblems } from "./cross-checks.ts";
 import { type Overrides, overridden, pathOfKey } from "./overrides.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";

@@ -1,5 +1,5 @@
 /** Defaults that depend on where the gateway runs. Whatever the configuration says stands over them. */
-import { detectPlatform, type Platform } from "../io/platform.ts";
+import { detectPlatform, type Platform } from "../io/machine/platform.ts";
 import type { Logger } from "../io/seams.ts";
 
 interface Choice {

@@ -9,7 +9,7 @@ import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { duration } from "../gateway/features/alerts/wording.ts";
-import { createIdentity } from "../io/identity.ts";
+import { createIdentity } from "../io/tls/identity.ts";
 import { createLogger } from "../observe/logger.ts";
 import { ServerCertificate } from "../server/setup/server-certificate.ts";
 import { green, print, printJson, progress, red, table } from "../terminal/output.ts";

@@ -9,8 +9,8 @@ import {
 } from "../../boards/flashers/uf2-drive.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
+import { systemSerial, usbName } from "../io/devices/serial.ts";
 import type { ByteStream, Clock, SerialPortInfo, SerialPorts } from "../io/seams.ts";
-import { systemSerial, usbName } from "../io/serial.ts";
 
 const LINK_BAUD = 115_200;
 /** As firmware/port/rp2040/usb.c has it. */

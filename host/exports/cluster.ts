@@ -18,7 +18,7 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { COMMON, checkOptions, type Kinds } from "../core/policy/options.ts";
 import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
-import type { EtcdTls } from "../io/etcd-http.ts";
+import type { EtcdTls } from "../io/http/etcd.ts";
 import { systemRandom } from "../io/random.ts";
 import {
   createFleetRateLimit,

@@ -12,8 +12,8 @@ import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
 import { openDatagrams } from "../io/datagrams.ts";
-import { groupKey } from "../io/group-token.ts";
 import { systemRandom } from "../io/random.ts";
+import { groupKey } from "../io/tls/group-token.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { Fact, Gossip, GroupMember, MemberOptions } from "../cluster/gossip/gossip.ts";

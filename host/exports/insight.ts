@@ -7,8 +7,8 @@ import { type Forecast, type ForecastOptions, forecastBy } from "../insight/fore
 import { modelsOf } from "../insight/forecast/models.ts";
 import { oneClassSvmBy, type SvmOptions } from "../insight/outliers/one-class-svm.ts";
 import type { OutlierModel, Point } from "../insight/outliers/points.ts";
-import { loadForecastLibraries } from "../io/forecast-libraries.ts";
-import { loadSvm } from "../io/svm-library.ts";
+import { loadForecastLibraries } from "../io/models/forecast-libraries.ts";
+import { loadSvm } from "../io/models/svm-library.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export { evenSteps, type Timed } from "../insight/even-steps.ts";

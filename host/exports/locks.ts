@@ -10,7 +10,7 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { checkOptions } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
-import type { EtcdTls } from "../io/etcd-http.ts";
+import type { EtcdTls } from "../io/http/etcd.ts";
 import { systemRandom } from "../io/random.ts";
 import type { LockSeams } from "../library/locks/leased.ts";
 import { Locks } from "../library/locks/locks.ts";

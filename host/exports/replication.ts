@@ -16,10 +16,10 @@ import { argument } from "../core/policy/policy.ts";
 import type { Replica } from "../core/replica/replicas.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
-import { groupKey } from "../io/group-token.ts";
-import { keyedNetwork } from "../io/keyed-network.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
+import { groupKey } from "../io/tls/group-token.ts";
+import { keyedNetwork } from "../io/tls/keyed-network.ts";
 import { type CrdtKind, crdtsIn, mergeOf, type ReplicatedCrdts } from "../library/replication/crdts.ts";
 import {
   type LeaderFollowers,

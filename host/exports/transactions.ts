@@ -9,7 +9,7 @@ import { checkOptions } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
-import { type HttpOptions, jsonClient, jsonListener } from "../io/json-http.ts";
+import { type HttpOptions, jsonClient, jsonListener } from "../io/http/json-calls.ts";
 import { systemRandom } from "../io/random.ts";
 import { SagaService, type SagaServiceOptions } from "../library/transactions/choreography.ts";
 import { EventLog, type EventLogOptions } from "../library/transactions/event-log.ts";
@@ -23,7 +23,7 @@ import type { Store } from "../transactions/store.ts";
 import type { ParkingOptions } from "../transactions/transaction.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-export type { HttpOptions } from "../io/json-http.ts";
+export type { HttpOptions } from "../io/http/json-calls.ts";
 export type { SagaService } from "../library/transactions/choreography.ts";
 export type {
   AppendOptions,

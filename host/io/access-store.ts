@@ -19,7 +19,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-import { type HeldLock, KERNEL_LOCK, takeLock } from "./lock-file.ts";
+import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
 import type { Clock, Logger } from "./seams.ts";
 
 export const LOOK_MS = 500;

@@ -22,7 +22,7 @@ import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { resolve as absolute, dirname, join, normalize, sep } from "node:path";
 import { promisify } from "node:util";
 import { TardigradeError } from "../../protocols/error.ts";
-import { takeLock } from "./lock-file.ts";
+import { takeLock } from "./machine/lock-file.ts";
 import type { Disk, DiskFile } from "./seams.ts";
 
 const openAsync = promisify(open);

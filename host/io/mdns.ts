@@ -4,7 +4,7 @@
  */
 
 import multicastDns from "multicast-dns";
-import { ownAddresses } from "./own-addresses.ts";
+import { ownAddresses } from "./machine/own-addresses.ts";
 import type { Clock } from "./seams.ts";
 
 const SERVICE = "_tardigrade._tcp.local";

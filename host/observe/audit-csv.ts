@@ -2,7 +2,7 @@
  * The audit as a table for spreadsheets. What somebody typed stays text there: a cell that begins like a
  * formula gets an apostrophe.
  */
-import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit-entry.ts";
+import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../io/audit/entry.ts";
 
 export async function* auditCsv(slices: AsyncIterable<readonly AuditEntry[]>): AsyncGenerator<string, void> {
   // Most gateways never export their audit.

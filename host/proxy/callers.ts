@@ -5,7 +5,7 @@ import { bearerOf, isLoopback } from "../api/access.ts";
 import type { Identity } from "../api/identity.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import { ANONYMOUS, type Principal, requireRole } from "../gateway/access/principal.ts";
-import { commonNameOf } from "../io/tls.ts";
+import { commonNameOf } from "../io/tls/server-options.ts";
 import type { RouteSettings } from "./settings.ts";
 import { isWebSocket } from "./websocket.ts";
 

@@ -4,7 +4,7 @@ import type { TLSSocket } from "node:tls";
 import type { FastifyRequest } from "fastify";
 import { isTardigradeError } from "../../protocols/error.ts";
 import { networkOf } from "../gateway/access/network-of.ts";
-import { fingerprintOf } from "../io/identity.ts";
+import { fingerprintOf } from "../io/tls/identity.ts";
 import type { Metrics } from "../observe/metrics.ts";
 import { admit, type Caller, type Callers, hostOf } from "./callers.ts";
 import { type Exchange, exchangeOf } from "./exchange.ts";

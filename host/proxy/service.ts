@@ -5,7 +5,7 @@ import { type Bulkhead, createBulkhead } from "../core/policy/bulkhead.ts";
 import { type CircuitBreaker, createCircuitBreaker } from "../core/policy/circuit-breaker.ts";
 import { createRateLimit, type RateLimit } from "../core/policy/rate-limit.ts";
 import { createRetryBudget, type RetryBudget } from "../core/policy/retry-budget.ts";
-import { fingerprintOf } from "../io/identity.ts";
+import { fingerprintOf } from "../io/tls/identity.ts";
 import type { Box, ProxyParts, ServiceSettings } from "./settings.ts";
 
 export interface Address {

@@ -1,8 +1,8 @@
 /** What a proxy is told, defaults filled in; host/config/sections/proxy.ts has meanings and bounds. */
 import type { PolicySeams } from "../core/policy/policy.ts";
 import type { Role } from "../gateway/access/access-file.ts";
-import type { Identity } from "../io/identity.ts";
 import type { Logger, Meter } from "../io/seams.ts";
+import type { Identity } from "../io/tls/identity.ts";
 
 export interface ServiceSettings {
   readonly name: string;

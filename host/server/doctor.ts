@@ -10,8 +10,8 @@ import { tryBroker } from "../client/broker-login.ts";
 import type { Config } from "../config/load.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
-import { detectPlatform } from "../io/platform.ts";
-import { withoutSecrets } from "../io/yaml-secrets.ts";
+import { detectPlatform } from "../io/machine/platform.ts";
+import { withoutSecrets } from "../io/yaml/secrets.ts";
 import { green, print, printJson, red, table, yellow } from "../terminal/output.ts";
 import { checkCertificates } from "./setup/certificates.ts";
 
@@ -222,7 +222,7 @@ async function checkSerial(links: Config["serial"]): Promise<readonly Finding[]>
 /** A name that no port has stays, and is then not found. */
 async function pathOfPort(port: string): Promise<string> {
   if (!port.startsWith("usb:")) return port;
-  const { systemSerial, usbPath } = await import("../io/serial.ts");
+  const { systemSerial, usbPath } = await import("../io/devices/serial.ts");
   return systemSerial()
     .list()
     .then((ports) => usbPath(port, ports))

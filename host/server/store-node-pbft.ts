@@ -6,8 +6,8 @@ import { pbftReplica } from "../cluster/pbft/replica.ts";
 import type { OpenReplica } from "../cluster/replica.ts";
 import { FIXED_MEMBERS } from "../cluster/service/protocol.ts";
 import { CLIENT } from "../core/pbft.ts";
-import { createClusterKeys, REPLICA_COUNTS, readClusterKey } from "../io/cluster-keys.ts";
 import type { Network } from "../io/seams.ts";
+import { createClusterKeys, REPLICA_COUNTS, readClusterKey } from "../io/tls/cluster-keys.ts";
 import { print } from "../terminal/output.ts";
 
 const refusal = (text: string): TardigradeError => new TardigradeError("ARGUMENT", text);

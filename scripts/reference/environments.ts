@@ -1,9 +1,9 @@
 import { CHOICES, STORAGE_WARNINGS } from "../../host/config/platform-defaults.ts";
-import { KINDS } from "../../host/io/platform.ts";
+import { KINDS } from "../../host/io/machine/platform.ts";
 import { code, page, table } from "./markdown.ts";
 
 export function environmentsPage(): string {
-  return page("host/io/platform.ts and host/config/platform-defaults.ts", "Environments", [
+  return page("host/io/machine/platform.ts and host/config/platform-defaults.ts", "Environments", [
     "The gateway detects the environment in which it runs, and shows it in its log and in `tardi doctor`. It uses the first row that matches. It reads memory and CPU limits from the cgroup.",
     table(KINDS, [
       { title: "environment", of: ({ kind }) => kind },

@@ -1,7 +1,7 @@
 /** docs/reference/traces.md: the spans of a message, and which traces are kept. */
 import { HOPS } from "../../host/gateway/trace-service.ts";
 import { KEPT_MAX } from "../../host/gateway/tracing/tracer.ts";
-import { WAITING_MAX } from "../../host/io/otlp.ts";
+import { WAITING_MAX } from "../../host/io/http/otlp.ts";
 import { code, page, table } from "./markdown.ts";
 
 const SOURCE = "host/gateway/trace-service.ts";

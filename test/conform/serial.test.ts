@@ -1,7 +1,7 @@
 /** One suite for every SerialPorts: the machine's on a pair of pseudo-terminals, and the simulated one. */
 import { afterEach, describe, expect, test } from "vitest";
+import { systemSerial } from "../../host/io/devices/serial.ts";
 import type { ByteStream, SerialPorts } from "../../host/io/seams.ts";
-import { systemSerial } from "../../host/io/serial.ts";
 import { SimulatedClock } from "../../host/world/clock.ts";
 import { seededRandom } from "../../host/world/random.ts";
 import { SimulatedSerial } from "../../host/world/serial.ts";

@@ -10,7 +10,7 @@ import { type AccessFile, EMPTY_ACCESS } from "../../host/gateway/access/access-
 import { Audit, type AuditEntry } from "../../host/gateway/access/audit.ts";
 import type { Authentication } from "../../host/gateway/access/authentication.ts";
 import { KeyedLimiter } from "../../host/gateway/access/keyed-limiter.ts";
-import type { AuditArchive } from "../../host/io/audit-entry.ts";
+import type { AuditArchive } from "../../host/io/audit/entry.ts";
 import type { Clock, Secrets } from "../../host/io/seams.ts";
 import { systemSecrets } from "../../host/io/secrets.ts";
 

@@ -8,7 +8,7 @@ import { type Forwarder, openForwarder } from "../../host/gateway/features/forwa
 import { encodeRecord } from "../../host/gateway/ingest/record.ts";
 import { applyHelloRecord, type DeviceRow, newRow } from "../../host/gateway/state/device-row.ts";
 import { systemClock } from "../../host/io/clock.ts";
-import { type ForwardLinkOptions, forwardLink } from "../../host/io/mqtt-forward.ts";
+import { type ForwardLinkOptions, forwardLink } from "../../host/io/mqtt/forward-connection.ts";
 import { openSegmentLog, type SegmentLog } from "../../host/store/segment-log.ts";
 import { SimulatedDisk } from "../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../host/world/random.ts";

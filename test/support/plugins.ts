@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import wabt from "wabt";
 import { buildPlugin, componentOf } from "../../boards/toolchain/plugin.ts";
-import { openPlugin, type PluginOptions } from "../../host/io/plugin-worker.ts";
+import { openPlugin, type PluginOptions } from "../../host/io/plugins/plugin-worker.ts";
 import type { PluginRunner } from "../../host/io/seams.ts";
 
 const ROOT = join(import.meta.dirname, "../..");

@@ -2,7 +2,7 @@
  * What real machines have shown, cut to the lines that detection reads and without mount options. Each names
  * where it was published.
  */
-import type { Platform } from "../../host/io/platform.ts";
+import type { Platform } from "../../host/io/machine/platform.ts";
 
 interface Recording {
   readonly source: string;

@@ -1,7 +1,7 @@
 /** Who works at this machine, for the audit: the account behind sudo, and where an SSH session comes from. */
 import { userInfo } from "node:os";
 import { resolve } from "node:path";
-import { appendAudit } from "../../io/audit-log.ts";
+import { appendAudit } from "../../io/audit/log.ts";
 import { systemClock } from "../../io/clock.ts";
 
 export function auditCommand(data: string, action: string, target: string, outcome = "ok"): Promise<void> {

@@ -5,8 +5,8 @@ import { type CheckResult, FLASH_COMMAND, runChecks } from "../../develop/board-
 import { WIRING } from "../../develop/board-check/wiring.ts";
 import { openLink, thisComputer } from "../../develop/usb-boards.ts";
 import { systemClock } from "../../io/clock.ts";
+import { systemSerial } from "../../io/devices/serial.ts";
 import { systemRandom } from "../../io/random.ts";
-import { systemSerial } from "../../io/serial.ts";
 import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../../terminal/output.ts";
 import { serialText } from "./ports-command.ts";
 

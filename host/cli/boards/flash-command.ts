@@ -16,7 +16,7 @@ import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type BoardChoice, type FlashTarget, flashTarget, thisComputer } from "../../develop/usb-boards.ts";
 import { codeOf } from "../../gateway/ports.ts";
-import { takeLock } from "../../io/lock-file.ts";
+import { takeLock } from "../../io/machine/lock-file.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 import { nativeBuild, trustedKey } from "./build-command.ts";
 

@@ -10,8 +10,8 @@ import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers
 import { savedText } from "../../../protocols/saved-text.ts";
 import { standardFirmataPath } from "../../develop/standard-firmata.ts";
 import { flashTarget, thisComputer } from "../../develop/usb-boards.ts";
+import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
-import { openWithLines, systemSerial } from "../../io/serial.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { onlyFlasherOf } from "./flash-command.ts";
 

@@ -1,7 +1,7 @@
 /** `tardi ports`: what is plugged into this machine, and the path to write into tardigrade.yaml. */
 import { findDrives, type Uf2Drive } from "../../../boards/flashers/uf2-drive.ts";
+import { systemSerial } from "../../io/devices/serial.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
-import { systemSerial } from "../../io/serial.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 
 export async function portsCommand(options: { readonly json?: boolean }): Promise<void> {

@@ -11,7 +11,7 @@ import { type Admission, ask } from "../../cluster/members/greeting.ts";
 import { readInvitation } from "../../cluster/members/invitations.ts";
 import { configOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
-import { dial, JOIN_PROTOCOL } from "../../io/member-port.ts";
+import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { setMark } from "../../server/data/folder-marks.ts";
 import { gatewayCommand } from "../../server/run-gateway.ts";
 import {

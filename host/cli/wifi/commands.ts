@@ -19,8 +19,8 @@ import {
   thisComputer,
   usbBoard,
 } from "../../develop/usb-boards.ts";
+import { wifiKey } from "../../io/devices/wifi-listener.ts";
 import { systemSecrets } from "../../io/secrets.ts";
-import { wifiKey } from "../../io/wifi-listener.ts";
 import { note, print } from "../../terminal/output.ts";
 import { onlyFlasherOf } from "../boards/flash-command.ts";
 import { askSecrets } from "./ask-secrets.ts";

@@ -13,7 +13,7 @@ import {
   EtcdRefusal,
   encoded,
   type Json,
-} from "../../io/etcd-http.ts";
+} from "../../io/http/etcd.ts";
 import type { KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
 import type { KvItem, KvRange, KvRangeOptions } from "../kv/read.ts";

@@ -3,7 +3,7 @@ import { type Static, Type } from "typebox";
 import { ERRORS, type ErrorCode, SEVERITIES, type Severity } from "../../../protocols/table.ts";
 import { KINDS } from "../../gateway/features/alerts/kinds.ts";
 import { DEFAULT_SETTINGS } from "../../gateway/features/alerts/settings.ts";
-import { dotted, type Path } from "../../io/yaml-tree.ts";
+import { dotted, type Path } from "../../io/yaml/tree.ts";
 import { RECEIVER_TYPES } from "../../observe/receivers.ts";
 import { closed, ENVIRONMENT_NAME, FAR, oneOf, section, text, whole } from "../schema-parts.ts";
 

@@ -20,7 +20,7 @@
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
-import { topicMatcher } from "../../io/mqtt-match.ts";
+import { topicMatcher } from "../../io/mqtt/match.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { READING_VERBS } from "../bridge-verbs.ts";
 import type { AccessFile } from "./access-file.ts";

@@ -3,10 +3,10 @@
  * something or was refused. Refusals of one kind are written once an hour with their number, so that a flood
  * of wrong log-ins fills no disk.
  */
-import type { AuditEntry } from "../../io/audit-entry.ts";
+import type { AuditEntry } from "../../io/audit/entry.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 
-export type { AuditEntry } from "../../io/audit-entry.ts";
+export type { AuditEntry } from "../../io/audit/entry.ts";
 
 export const AUDIT_KEPT = 200;
 const TEXT_CHARS_MAX = 120;

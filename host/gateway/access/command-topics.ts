@@ -1,5 +1,5 @@
 /** Recognises the topics on which third-party MQTT devices take commands. */
-import { topicMatcher } from "../../io/mqtt-match.ts";
+import { topicMatcher } from "../../io/mqtt/match.ts";
 
 /**
  * Matches `cmnd/plug/POWER`, `shellies/plug/relay/0/command`, `zigbee2mqtt/lamp/set`, `shelly/rpc` and

@@ -15,7 +15,7 @@
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import type { Hello, Message, Sealed } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
-import type { Cipher, Handshake } from "../../io/noise.ts";
+import type { Cipher, Handshake } from "../../io/devices/noise.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { Enrolled } from "../enrolment-service.ts";
 import { welcomeTo } from "../ingest/device-requests.ts";

@@ -1,5 +1,5 @@
 /** What forecasts are chosen from. */
-import type { ForecastLibraries } from "../../io/forecast-libraries.ts";
+import type { ForecastLibraries } from "../../io/models/forecast-libraries.ts";
 import { deviation, mean } from "../numbers.ts";
 import { lstm } from "./lstm.ts";
 import type { Model, Models } from "./model.ts";

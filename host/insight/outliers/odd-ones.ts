@@ -1,5 +1,5 @@
 /** Which of a group are odd now, by what the group was like. Forest and support vectors must both say so. */
-import type { SvmClass } from "../../io/svm-library.ts";
+import type { SvmClass } from "../../io/models/svm-library.ts";
 import { median, quantile } from "../numbers.ts";
 import { isolationForest } from "./isolation-forest.ts";
 import { oneClassSvmBy } from "./one-class-svm.ts";

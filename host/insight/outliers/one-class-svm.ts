@@ -1,5 +1,5 @@
 /** One-class SVM (Schölkopf and others, 2001) with a Gaussian kernel, trained by LIBSVM. */
-import type { SvmClass } from "../../io/svm-library.ts";
+import type { SvmClass } from "../../io/models/svm-library.ts";
 import { deviation, dice, mean } from "../numbers.ts";
 import { checkPoint, checkPoints, type OutlierModel, type Point, sampleOf } from "./points.ts";
 

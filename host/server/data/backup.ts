@@ -11,7 +11,7 @@ import { create, list } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { KERNEL_LOCK } from "../../io/lock-file.ts";
+import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
 import { keepPrivate } from "./private-files.ts";

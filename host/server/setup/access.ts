@@ -21,9 +21,9 @@ import {
 import { KeyedLimiter } from "../../gateway/access/keyed-limiter.ts";
 import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
 import { changeText, readText, watchedFile } from "../../io/access-store.ts";
-import type { AuditArchive } from "../../io/audit-entry.ts";
-import { AuditLog } from "../../io/audit-log.ts";
-import { exportAudit, searchAudit } from "../../io/audit-search.ts";
+import type { AuditArchive } from "../../io/audit/entry.ts";
+import { AuditLog } from "../../io/audit/log.ts";
+import { exportAudit, searchAudit } from "../../io/audit/search.ts";
 import type { Clock, Logger, Secrets } from "../../io/seams.ts";
 import { systemSecrets } from "../../io/secrets.ts";
 import { redact } from "../../observe/logger.ts";

@@ -14,7 +14,7 @@ import { brokerLogin, isStillConnected } from "../../gateway/access/broker-login
 import { nodeDisk } from "../../io/disk.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Broker, Clock, Logger, Meter } from "../../io/seams.ts";
-import type { ServerTls } from "../../io/tls.ts";
+import type { ServerTls } from "../../io/tls/server-options.ts";
 import { packageVersion } from "../process/package-version.ts";
 import type { SiteAccess } from "../site/site-access.ts";
 
@@ -45,7 +45,7 @@ export async function openBroker(
   const { username, password } = mqtt;
   const { meter, logger, clock, access, audit } = parts;
   if (mqtt.mode === "external") {
-    const { openExternalBroker } = await import("../../io/mqtt-external.ts");
+    const { openExternalBroker } = await import("../../io/mqtt/external-broker.ts");
     return openExternalBroker({
       url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
       clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
@@ -105,7 +105,7 @@ export async function forwarderOptions(
   forward: NonNullable<Config["forward"]>,
   { logger, core, shared }: BrokerParts,
 ) {
-  const { DEFAULT_CLIENT_ID, forwardLink } = await import("../../io/mqtt-forward.ts");
+  const { DEFAULT_CLIENT_ID, forwardLink } = await import("../../io/mqtt/forward-connection.ts");
   const { url, clientId, username, password, topicPrefix } = forward;
   // One after the other forwards for the site, and goes on with the flows of the last.
   const suffix = shared?.copies === undefined ? suffixOf(shared) : "";

@@ -5,10 +5,10 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
 import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
-import { dateOf, nameOf, readIdentification, validityOf } from "../../io/certificate.ts";
-import { PemError } from "../../io/pem.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
-import type { ServerTls } from "../../io/tls.ts";
+import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
+import { PemError } from "../../io/tls/pem.ts";
+import type { ServerTls } from "../../io/tls/server-options.ts";
 import { ServerCertificate } from "./server-certificate.ts";
 
 type TlsConfig = NonNullable<Config["http"]["tls"]>;

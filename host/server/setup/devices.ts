@@ -38,7 +38,7 @@ export async function sourcesOf(
 /** Missing packages end the start, as for serial ports. */
 async function firmataSource(boards: Config["firmata"], core: Core): Promise<ProxySource> {
   const { FirmataSource } = await import("../../gateway/links/firmata/firmata-source.ts");
-  const { johnnyFive, loadFirmata } = await import("../../io/firmata.ts");
+  const { johnnyFive, loadFirmata } = await import("../../io/devices/firmata.ts");
   const ports = await openPorts(boards);
   await loadFirmata();
   const bindings = boards.map(({ baud, ...board }) => ({ ...board, baudRate: baud }));
@@ -47,7 +47,7 @@ async function firmataSource(boards: Config["firmata"], core: Core): Promise<Pro
 
 /** A missing package ends the start: a link that can never open would only fill the log. */
 async function openPorts(links: readonly { readonly port: string }[]): Promise<SerialPorts> {
-  const { loadSerial, systemSerial, tcpAddress } = await import("../../io/serial.ts");
+  const { loadSerial, systemSerial, tcpAddress } = await import("../../io/devices/serial.ts");
   if (links.some(({ port }) => tcpAddress(port) === undefined)) await loadSerial();
   return systemSerial();
 }

@@ -3,7 +3,7 @@
 import type { Config } from "../../config/load.ts";
 import { Registry, ROOT } from "../../gateway/enrolment/registry.ts";
 import type { EnrolmentOptions } from "../../gateway/enrolment/sealed-links.ts";
-import { noiseInitiator } from "../../io/noise.ts";
+import { noiseInitiator } from "../../io/devices/noise.ts";
 import type { Clock, Disk, Random } from "../../io/seams.ts";
 import { FolderStore } from "../../transactions/folder-store.ts";
 import { below, entriesOf, type Store } from "../../transactions/store.ts";

@@ -3,8 +3,8 @@ import { statfs } from "node:fs/promises";
 import { cpus, freemem, totalmem } from "node:os";
 import { every } from "../../gateway/every.ts";
 import type { MachineResources } from "../../gateway/machine.ts";
-import { memoryLimits, processorLimit } from "../../io/cgroup.ts";
-import { systemProbe } from "../../io/process-probe.ts";
+import { memoryLimits, processorLimit } from "../../io/machine/cgroup.ts";
+import { systemProbe } from "../../io/machine/process-probe.ts";
 import type { Clock } from "../../io/seams.ts";
 
 export const SAMPLE_MS = 5000;

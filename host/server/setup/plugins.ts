@@ -10,7 +10,7 @@ import type { Config } from "../../config/load.ts";
 import type { Core } from "../../core/core.ts";
 import type { Decoder } from "../../gateway/links/plain/decoder.ts";
 import { pluginDecoder } from "../../gateway/links/plain/plugin-decoder.ts";
-import { COMPONENT_BYTES_MAX, openPlugin } from "../../io/plugin-worker.ts";
+import { COMPONENT_BYTES_MAX, openPlugin } from "../../io/plugins/plugin-worker.ts";
 import type { Clock, Meter, PluginRunner } from "../../io/seams.ts";
 
 type PluginConfig = Config["plain"]["plugins"][number];

@@ -6,6 +6,7 @@
 import { statSync } from "node:fs";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import {
   type CertificateFiles,
   dateOf,
@@ -13,10 +14,9 @@ import {
   nameOf,
   readIdentification,
   validityOf,
-} from "../../io/certificate.ts";
-import { PemError } from "../../io/pem.ts";
-import type { Clock, Dispose, Logger } from "../../io/seams.ts";
-import type { ServerTls } from "../../io/tls.ts";
+} from "../../io/tls/certificate.ts";
+import { PemError } from "../../io/tls/pem.ts";
+import type { ServerTls } from "../../io/tls/server-options.ts";
 
 export const LOOK_MS = 10_000;
 /** A renewal may take so long to write its files before somebody is told. */

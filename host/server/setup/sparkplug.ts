@@ -3,7 +3,7 @@
 import type { Config } from "../../config/load.ts";
 import type { Feature } from "../../gateway/features/feature.ts";
 import { sparkplug } from "../../gateway/features/sparkplug/sparkplug.ts";
-import { connectingOnce } from "../../io/mqtt-once.ts";
+import { connectingOnce } from "../../io/mqtt/single-connection.ts";
 import type { Store } from "../../transactions/store.ts";
 
 export function sparkplugOf(

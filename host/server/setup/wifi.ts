@@ -3,8 +3,8 @@
 import type { Config } from "../../config/load.ts";
 import type { AccessControl } from "../../gateway/access/access-control.ts";
 import type { SerialOptions } from "../../gateway/links/serial-links.ts";
+import { WifiListener, wifiKey } from "../../io/devices/wifi-listener.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
-import { WifiListener, wifiKey } from "../../io/wifi-listener.ts";
 
 /** About what a module carries at 115,200 baud, between its commands. The link's patience follows from it. */
 const BAUD = 57_600;

@@ -2,8 +2,8 @@
  * Machines at home get other addresses now and then: a box without a fixed name tells the others its new one.
  */
 import { updateMember } from "../../cluster/members/member.ts";
-import type { MemberPort } from "../../io/member-port.ts";
 import type { Dispose } from "../../io/seams.ts";
+import type { MemberPort } from "../../io/tls/member-port.ts";
 import { announceCopies } from "./log-replication.ts";
 import { changed } from "./membership-change.ts";
 import type { BoxParts } from "./node-parts.ts";

@@ -12,7 +12,7 @@ import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { changeText, readText } from "../../io/access-store.ts";
-import { createIdentity, type Identity, identityOf } from "../../io/identity.ts";
+import { createIdentity, type Identity, identityOf } from "../../io/tls/identity.ts";
 
 export const MEMBER_PORT = 7300;
 /** In the data folder. */

@@ -22,8 +22,8 @@ import {
   leavingOf,
 } from "../../cluster/members/leaving.ts";
 import type { Member } from "../../cluster/members/member.ts";
-import { type MemberPort, REMOVAL_PROTOCOL } from "../../io/member-port.ts";
 import type { ByteStream, Dispose } from "../../io/seams.ts";
+import { type MemberPort, REMOVAL_PROTOCOL } from "../../io/tls/member-port.ts";
 import { readRemoval, writeRemoval } from "./membership-file.ts";
 import type { BoxParts } from "./node-parts.ts";
 import { forgetMember } from "./remove-node.ts";

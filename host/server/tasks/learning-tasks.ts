@@ -3,8 +3,8 @@ import type { Learning } from "../../gateway/insight-service.ts";
 import { forecastBy } from "../../insight/forecast/forecast.ts";
 import { modelsOf } from "../../insight/forecast/models.ts";
 import { oddOnes as oddOnesBy } from "../../insight/outliers/odd-ones.ts";
-import { loadForecastLibraries } from "../../io/forecast-libraries.ts";
-import { loadSvm } from "../../io/svm-library.ts";
+import { loadForecastLibraries } from "../../io/models/forecast-libraries.ts";
+import { loadSvm } from "../../io/models/svm-library.ts";
 
 export const forecast: Learning["forecast"] = async ({ values, ...options }) =>
   forecastBy(modelsOf(await loadForecastLibraries()), values, options);

@@ -11,7 +11,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { NorFlash } from "../../../boards/simulators/pico/flash.ts";
 import { markdown } from "../../../host/develop/board-check/check-report.ts";
 import { type BoardReport, runChecks } from "../../../host/develop/board-check/run-checks.ts";
-import { systemSerial } from "../../../host/io/serial.ts";
+import { systemSerial } from "../../../host/io/devices/serial.ts";
 import { type BenchOptions, BenchPico } from "../../support/boards/bench-pico.ts";
 import { PtyPair } from "../../support/pty-pair.ts";
 

@@ -18,7 +18,7 @@ import {
 } from "../../../host/broker/packets.ts";
 import { ProtocolError } from "../../../host/broker/protocol-error.ts";
 import { RetainedTree } from "../../../host/broker/retained-tree.ts";
-import { topicMatcher } from "../../../host/io/mqtt-match.ts";
+import { topicMatcher } from "../../../host/io/mqtt/match.ts";
 
 const reader = new ByteReader();
 const versions = [4, 5] as const;

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { tryBroker } from "../../../host/client/broker-login.ts";
-import { type BrokerLogin, loginProblem } from "../../../host/io/mqtt-problem.ts";
+import { type BrokerLogin, loginProblem } from "../../../host/io/mqtt/connect-errors.ts";
 
 async function askedOf(answer: (socket: Socket) => void, login: Omit<BrokerLogin, "url"> = {}) {
   const server = createServer((socket) => {

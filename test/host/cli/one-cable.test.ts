@@ -12,8 +12,8 @@ import { wifiForget, wifiSet, wifiStatus } from "../../../host/cli/wifi/commands
 import { loadConfig } from "../../../host/config/load.ts";
 import { BoardSession } from "../../../host/develop/board-check/session.ts";
 import { openLink } from "../../../host/develop/usb-boards.ts";
+import { UNPROVEN_MAX, WifiListener } from "../../../host/io/devices/wifi-listener.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { UNPROVEN_MAX, WifiListener } from "../../../host/io/wifi-listener.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
 import { connectByKey, Desk, GATEWAY_HOST } from "../../support/boards/desk.ts";
 import { nativeBuild, PICO } from "../../support/boards/pico-target.ts";

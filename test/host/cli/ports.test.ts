@@ -2,7 +2,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { drivesText, serialText } from "../../../host/cli/boards/ports-command.ts";
-import { listSerialPorts } from "../../../host/io/serial-list.ts";
+import { listSerialPorts } from "../../../host/io/devices/serial-list.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 
 test("a row a port, with what is known of it and the path that stays", () => {

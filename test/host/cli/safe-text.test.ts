@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test, vi } from "vitest";
 import { loadConfig } from "../../../host/config/load.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { loginProblem } from "../../../host/io/mqtt-problem.ts";
+import { loginProblem } from "../../../host/io/mqtt/connect-errors.ts";
 import { createLogger } from "../../../host/observe/logger.ts";
 import { note, print, printError, printJson, progress, red, table } from "../../../host/terminal/output.ts";
 import { TardigradeError } from "../../../protocols/error.ts";

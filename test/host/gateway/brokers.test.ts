@@ -11,7 +11,7 @@ import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
 import { bridgeStateTopic } from "../../../host/gateway/features/bridge.ts";
 import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { openExternalBroker } from "../../../host/io/mqtt-external.ts";
+import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";

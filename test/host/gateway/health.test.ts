@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { clusterHealthOf } from "../../../host/gateway/features/health/checks.ts";
-import { memoryLimits, processorLimit } from "../../../host/io/cgroup.ts";
+import { memoryLimits, processorLimit } from "../../../host/io/machine/cgroup.ts";
 import { SAMPLE_MS, watchMachine } from "../../../host/server/setup/machine-resources.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { brokerBoard } from "../../support/broker-board.ts";

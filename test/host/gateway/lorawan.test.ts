@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { decodedOf } from "../../../host/gateway/links/plain/plugin-output.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { openPlugin } from "../../../host/io/plugin-worker.ts";
+import { openPlugin } from "../../../host/io/plugins/plugin-worker.ts";
 import type { PluginRunner } from "../../../host/io/seams.ts";
 import { component, WORLD } from "../../support/plugins.ts";
 

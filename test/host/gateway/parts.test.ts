@@ -15,7 +15,7 @@ import type { Effects } from "../../../host/gateway/state/apply-message.ts";
 import { applyRecord } from "../../../host/gateway/state/apply-record.ts";
 import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";
 import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
-import { topicMatcher } from "../../../host/io/mqtt-match.ts";
+import { topicMatcher } from "../../../host/io/mqtt/match.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 

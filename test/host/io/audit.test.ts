@@ -16,10 +16,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { checkAudit } from "../../../host/io/audit-check.ts";
-import { readExportMark } from "../../../host/io/audit-export-mark.ts";
-import { AuditLog, type AuditLogOptions, appendAudit } from "../../../host/io/audit-log.ts";
-import { exportAudit, searchAudit } from "../../../host/io/audit-search.ts";
+import { checkAudit } from "../../../host/io/audit/check.ts";
+import { readExportMark } from "../../../host/io/audit/export-mark.ts";
+import { AuditLog, type AuditLogOptions, appendAudit } from "../../../host/io/audit/log.ts";
+import { exportAudit, searchAudit } from "../../../host/io/audit/search.ts";
 import { quietLogger } from "../../support/quiet.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@
  * johnny-five on an emulated Uno that runs StandardFirmata: what it says of the pins is what the pins are.
  */
 import { afterEach, describe, expect, test } from "vitest";
-import { type FirmataPart, johnnyFive, SYSEX_BYTES_MAX } from "../../../host/io/firmata.ts";
+import { type FirmataPart, johnnyFive, SYSEX_BYTES_MAX } from "../../../host/io/devices/firmata.ts";
 import { type UnoStream, unoStream } from "../../support/uno-stream.ts";
 import { until } from "../../support/until.ts";
 

@@ -6,7 +6,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { takeLock } from "../../../host/io/lock-file.ts";
+import { takeLock } from "../../../host/io/machine/lock-file.ts";
 
 vi.mock("node:sqlite", () => ({
   DatabaseSync: class {

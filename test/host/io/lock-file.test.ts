@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { KERNEL_LOCK, takeLock } from "../../../host/io/lock-file.ts";
+import { KERNEL_LOCK, takeLock } from "../../../host/io/machine/lock-file.ts";
 
 let folder = "";
 beforeEach(() => {
@@ -13,7 +13,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 /** A process that takes the lock, says so and stays. */
 async function holder(path: string) {
-  const module = JSON.stringify(join(import.meta.dirname, "../../../host/io/lock-file.ts"));
+  const module = JSON.stringify(join(import.meta.dirname, "../../../host/io/machine/lock-file.ts"));
   const script = `const { takeLock } = await import(${module});
     await takeLock(${JSON.stringify(path)}); console.log("held"); setInterval(() => undefined, 1000);`;
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], {

@@ -6,7 +6,7 @@ import { expect, test, vi } from "vitest";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { topicRules } from "../../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
-import { openExternalBroker } from "../../../host/io/mqtt-external.ts";
+import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 import { until } from "../../support/until.ts";
 

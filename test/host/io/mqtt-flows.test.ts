@@ -7,7 +7,7 @@ import {
   type ForwarderJournal,
   openForwarderJournal,
 } from "../../../host/gateway/features/forwarding/forwarder-journal.ts";
-import { OutgoingFlows } from "../../../host/io/mqtt-flows.ts";
+import { OutgoingFlows } from "../../../host/io/mqtt/qos2-sender.ts";
 import type { OutgoingPacket, PacketStore } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";

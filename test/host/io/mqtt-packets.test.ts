@@ -4,8 +4,8 @@
  */
 import mqttPacket from "mqtt-packet";
 import { describe, expect, test } from "vitest";
-import { type Ack, AckReader } from "../../../host/io/mqtt-acks.ts";
-import { encodePublish, encodePubrel, publishBytes } from "../../../host/io/mqtt-publish.ts";
+import { type Ack, AckReader } from "../../../host/io/mqtt/acknowledgements.ts";
+import { encodePublish, encodePubrel, publishBytes } from "../../../host/io/mqtt/publish-packets.ts";
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 

@@ -6,9 +6,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { systemSerial } from "../../../host/io/devices/serial.ts";
+import { listSerialPorts, type SerialFolders } from "../../../host/io/devices/serial-list.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
-import { systemSerial } from "../../../host/io/serial.ts";
-import { listSerialPorts, type SerialFolders } from "../../../host/io/serial-list.ts";
 
 let root = "";
 let folders: SerialFolders;

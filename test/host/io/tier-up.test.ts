@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 
-const MODULE = new URL("../../../host/io/tier-up.ts", import.meta.url);
+const MODULE = new URL("../../../host/io/machine/tier-up.ts", import.meta.url);
 
 test("this V8 knows the flags: it would complain of others at every start of a node", () => {
   const program = `

@@ -4,7 +4,7 @@
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { limitModule } from "../../../host/io/wasm-limits.ts";
+import { limitModule } from "../../../host/io/plugins/wasm-limits.ts";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { moduleOf } from "../../support/plugins.ts";
 

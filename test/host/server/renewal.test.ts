@@ -11,7 +11,7 @@ import { afterAll, expect, test, vi } from "vitest";
 import { startApi } from "../../../host/api/server.ts";
 import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import type { ServerTls } from "../../../host/io/tls.ts";
+import type { ServerTls } from "../../../host/io/tls/server-options.ts";
 import { LOOK_MS, RENEWAL_MS, ServerCertificate } from "../../../host/server/setup/server-certificate.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { testAccess } from "../../support/access.ts";

@@ -16,8 +16,8 @@ import { encodeItems, encodeResponse, KIND } from "../../../host/cluster/service
 import { openTcpTransport, REDIAL } from "../../../host/cluster/transport/tcp-transport.ts";
 import { createBackoff } from "../../../host/core/policy/backoff.ts";
 import { systemClock } from "../../../host/io/clock.ts";
-import { readClusterKey } from "../../../host/io/cluster-keys.ts";
 import { nodeDisk } from "../../../host/io/disk.ts";
+import { readClusterKey } from "../../../host/io/tls/cluster-keys.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { Stranger } from "../../../host/world/cluster/byzantine.ts";
 import { seededRandom } from "../../../host/world/random.ts";

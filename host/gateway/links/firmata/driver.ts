@@ -1,5 +1,5 @@
 /**
- * What speaks Firmata for the gateway: johnny-five in host/io/firmata.ts, a stand-in in tests of the states
+ * What speaks Firmata for the gateway: johnny-five in host/io/devices/firmata.ts, a stand-in in tests of the states
  * around it.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";

@@ -9,7 +9,7 @@
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
-import { isStoredLater } from "../../../io/mqtt-reasons.ts";
+import { isStoredLater } from "../../../io/mqtt/reason-codes.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
 import type { ProxyHandlers, ProxyHost, ProxyPort, ProxySource } from "../proxy-port.ts";

@@ -6,7 +6,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
-import { topicMatcher } from "../../../io/mqtt-match.ts";
+import { topicMatcher } from "../../../io/mqtt/match.ts";
 import { problemOf } from "../../outside-values.ts";
 import { type Decoded, type DecodedReading, deviceIdOf, type Publish } from "./decoder.ts";
 

@@ -1,0 +1,203 @@
+/**
+ * An external broker through mqtt.js, behind the Broker seam. The session is persistent (clean: false, a
+ * stable client id), so QoS 1 messages of devices wait in the broker while the gateway restarts; none of that
+ * is trusted: devices keep their messages until our own acknowledgement.
+ *
+ * While the connection is down publishes are dropped and counted, not queued: everything the gateway
+ * publishes is state that it publishes anew when the connection is back, or a message that the protocol
+ * repeats.
+ */
+import { connect, type IClientOptions, type MqttClient } from "mqtt";
+import type { Backoff } from "../../core/policy/backoff.ts";
+import type { Broker, Delivery, Dispose, Logger, Meter } from "../seams.ts";
+import { type LoginProblem, loginProblem } from "./connect-errors.ts";
+import { topicMatcher } from "./match.ts";
+import { sendAtOnce, sendTogether } from "./no-delay.ts";
+import { reconnectWithBackoff } from "./reconnect.ts";
+
+export interface ExternalBrokerOptions {
+  /** mqtt:// or mqtts://, without credentials. */
+  readonly url: string;
+  readonly clientId: string;
+  readonly username?: string;
+  readonly password?: string;
+  /** Published by the broker, retained, when this process is gone. */
+  readonly will?: { readonly topic: string; readonly payload: string };
+  /**
+   * A topic of our own. After a connection a message is sent there and back: what comes before it, the broker
+   * had kept for us, and is marked as late.
+   */
+  readonly marker?: string;
+  /** Connects only when begin() is called, so that nothing arrives before there is a subscription for it. */
+  readonly isHeld?: boolean;
+  /** Waits between connections; a second each without. */
+  readonly backoff?: Backoff;
+  readonly keepaliveSeconds?: number;
+  /** QoS 1 publishes without an answer; beyond it they are dropped and counted. */
+  readonly inFlightMax?: number;
+  /** Bytes waiting for the socket; beyond it QoS 0 publishes are dropped and counted. */
+  readonly socketBytesMax?: number;
+  /** TLS: certificates and the like, as mqtt.js takes them. */
+  readonly tls?: Pick<IClientOptions, "ca" | "cert" | "key" | "rejectUnauthorized">;
+  readonly meter: Meter;
+  readonly logger: Logger;
+}
+
+const IN_FLIGHT_MAX = 2000;
+/** A broker that lets no marker through. */
+const MARKER_MS = 10_000;
+const SOCKET_BYTES_MAX = 4 * 1024 * 1024;
+
+export interface ExternalBrokerLink extends Broker {
+  /** Connects one that is held. */
+  begin(): void;
+}
+
+/** Returns at once; onState() tells of the connection, which is tried again until close(). */
+export function openExternalBroker(options: ExternalBrokerOptions): ExternalBrokerLink {
+  return new ExternalBroker(options);
+}
+
+class ExternalBroker implements ExternalBrokerLink {
+  readonly #options: ExternalBrokerOptions;
+  readonly #client: MqttClient;
+  readonly #subscriptions = new Set<{
+    readonly matches: (topic: string) => boolean;
+    readonly handler: (delivery: Delivery) => void;
+  }>();
+  readonly #stateListeners = new Set<(up: boolean) => void>();
+  #up = false;
+  #inFlight = 0;
+  #reportedProblem = "";
+  /** Deliveries count as late until then, or until the marker is back. */
+  #lateUntilMs = 0;
+
+  constructor(options: ExternalBrokerOptions) {
+    this.#options = options;
+    this.#client = connect(options.url, {
+      clientId: options.clientId,
+      clean: false,
+      manualConnect: options.isHeld ?? false,
+      protocolVersion: 4,
+      // Its table of all 65,536 numbers as buffers would stay in memory.
+      writeCache: false,
+      reconnectPeriod: 1000,
+      reconnectOnConnackError: true,
+      connectTimeout: 10_000,
+      keepalive: options.keepaliveSeconds ?? 30,
+      queueQoSZero: false,
+      // Each packet would be put into words that nobody reads.
+      log: () => undefined,
+      resubscribe: true,
+      ...(options.username === undefined ? {} : { username: options.username }),
+      ...(options.password === undefined ? {} : { password: options.password }),
+      ...(options.will === undefined
+        ? {}
+        : { will: { ...options.will, payload: Buffer.from(options.will.payload), qos: 1, retain: true } }),
+      ...options.tls,
+    });
+    sendAtOnce(this.#client);
+    sendTogether(this.#client);
+    if (options.backoff !== undefined) reconnectWithBackoff(this.#client, options.backoff);
+    this.#client.on("connect", ({ sessionPresent }) => {
+      this.#reportedProblem = "";
+      this.#setUp(true);
+      this.#mark(sessionPresent);
+    });
+    this.#client.on("close", () => this.#setUp(false));
+    // The connection is tried again in any case; each reason is told once until there is one.
+    this.#client.on("error", (error) => this.#reportProblem(loginProblem(error, options)));
+    this.#client.on("message", (topic, payload, packet) => {
+      if (topic === options.marker) {
+        this.#lateUntilMs = 0;
+        return;
+      }
+      const delivery = {
+        topic,
+        payload,
+        retain: packet.retain,
+        isLate: performance.now() < this.#lateUntilMs,
+      };
+      for (const { matches, handler } of this.#subscriptions) if (matches(topic)) handler(delivery);
+    });
+  }
+
+  begin(): void {
+    if (this.#options.isHeld) this.#client.connect();
+  }
+
+  /** The broker sends what it has kept for a session before what comes now. */
+  #mark(sessionPresent: boolean): void {
+    const { marker } = this.#options;
+    if (marker === undefined) return;
+    this.#lateUntilMs = sessionPresent ? performance.now() + MARKER_MS : 0;
+    this.#client.subscribe(marker, { qos: 1 });
+    this.#client.publish(marker, "", { qos: 1 });
+  }
+
+  publish(
+    topic: string,
+    payload: Uint8Array | string,
+    options: { readonly retain?: boolean; readonly qos?: 0 | 1 } = {},
+  ): void {
+    const qos = options.qos ?? 0;
+    const queued = this.#client.stream?.writableLength ?? 0;
+    const full =
+      qos === 1
+        ? this.#inFlight >= (this.#options.inFlightMax ?? IN_FLIGHT_MAX)
+        : queued > (this.#options.socketBytesMax ?? SOCKET_BYTES_MAX);
+    if (!this.#up || full) {
+      this.#options.meter.count("tardigrade_broker_dropped_total");
+      return;
+    }
+    const bytes =
+      typeof payload === "string" ? payload : Buffer.from(payload.buffer, payload.byteOffset, payload.length);
+    if (qos === 0) {
+      this.#client.publish(topic, bytes, { qos, retain: options.retain ?? false });
+      return;
+    }
+    this.#inFlight += 1;
+    this.#client.publish(topic, bytes, { qos, retain: options.retain ?? false }, () => {
+      this.#inFlight -= 1;
+    });
+  }
+
+  async subscribe(
+    filter: string,
+    handler: (delivery: Delivery) => void,
+    { isRepeated = false }: { readonly isRepeated?: boolean } = {},
+  ): Promise<Dispose> {
+    const subscription = { matches: topicMatcher(filter), handler };
+    this.#subscriptions.add(subscription);
+    // The answer comes when the broker is reached, which may be much later than the gateway's start.
+    this.#client.subscribe(filter, { qos: isRepeated ? 0 : 1 }, (error) => {
+      if (error)
+        this.#options.logger.warn("the broker refused a subscription", { filter, error: error.message });
+    });
+    return () => this.#subscriptions.delete(subscription);
+  }
+
+  onState(listener: (up: boolean) => void): Dispose {
+    this.#stateListeners.add(listener);
+    listener(this.#up);
+    return () => this.#stateListeners.delete(listener);
+  }
+
+  async close(): Promise<void> {
+    this.#stateListeners.clear();
+    this.#subscriptions.clear();
+    await this.#client.endAsync(!this.#up);
+  }
+
+  #reportProblem({ detail, advice }: LoginProblem): void {
+    if (detail === this.#reportedProblem) return;
+    this.#reportedProblem = detail;
+    this.#options.logger.warn("no connection to the broker", { problem: detail, advice });
+  }
+
+  #setUp(up: boolean): void {
+    if (up === this.#up) return;
+    this.#up = up;
+    for (const listener of this.#stateListeners) listener(up);
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * MQTT connections that are not made again by themselves, for protocols in which each has a will of its own.
+ */
+import { connect } from "mqtt";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { ConnectOnce } from "../seams.ts";
+import { type BrokerLogin, loginProblem } from "./connect-errors.ts";
+
+const OPTIONS = {
+  clean: true,
+  reconnectPeriod: 0,
+  keepalive: 30,
+  connectTimeout: 10_000,
+  reschedulePings: false,
+};
+/** For the last words to a broker that may not be reading. */
+const END_MS = 1000;
+
+export function connectingOnce(login: BrokerLogin, clientId: string): ConnectOnce {
+  const { url, username, password } = login;
+  return async ({ will, signal }) => {
+    signal.throwIfAborted();
+    const client = connect(url, {
+      ...{ ...OPTIONS, clientId, ...(username && { username }), ...(password && { password }) },
+      will: { topic: will.topic, payload: Buffer.from(will.payload), qos: 1, retain: false },
+    });
+    // Each write that has to wait listens for the drain.
+    client.stream.setMaxListeners(0);
+    const waiting = new Set<(error: Error) => void>();
+    let failure: Error | undefined;
+    const cutSoon = (): void => void setTimeout(() => client.stream.destroy(), END_MS).unref();
+    const fail = (cause: unknown): void => {
+      const { detail, advice } = loginProblem(cause, login);
+      failure ??= new TardigradeError("BROKER_UNREACHABLE", `${detail}. ${advice}`, { cause });
+      signal.removeEventListener("abort", cutSoon);
+      for (const reject of waiting) reject(failure);
+      client.end(true);
+    };
+    // mqtt.js leaves promises open when the connection goes.
+    const whileOpen = (work: () => Promise<unknown>): Promise<void> =>
+      new Promise((resolve, reject) => {
+        if (failure !== undefined) return reject(failure);
+        waiting.add(reject);
+        work()
+          .then(() => resolve(), reject)
+          .finally(() => waiting.delete(reject));
+      });
+    signal.addEventListener("abort", cutSoon);
+    client.on("error", fail).once("close", () => fail(new Error("connection closed")));
+    await whileOpen(() => new Promise((resolve) => client.once("connect", resolve)));
+    return {
+      get isOpen() {
+        return failure === undefined;
+      },
+      publish: ({ topic, payload }) => whileOpen(() => client.publishAsync(topic, Buffer.from(payload))),
+      subscribe: (wanted, listener) => {
+        client.on("message", (topic, payload) => topic === wanted && listener(payload));
+        return whileOpen(() => client.subscribeAsync(wanted, { qos: 1 }));
+      },
+      end: () => {
+        cutSoon();
+        return whileOpen(() => client.endAsync()).catch(() => undefined);
+      },
+    };
+  };
+}
