@@ -7,10 +7,10 @@
  */
 import type { RunningGateway } from "../gateway/options.ts";
 
-export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/features/ownership-gate.ts";
 export { type Gateway, type GatewayOptions, openGateway } from "../gateway/gateway.ts";
 export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/health-service.ts";
 export type { RecoveryChange, RecoveryView } from "../gateway/recovery-service.ts";
+export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/runtime/ownership-gate.ts";
 export type {
   AlertView,
   CommandView,

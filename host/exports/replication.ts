@@ -6,6 +6,7 @@ import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { parseAddress } from "../cluster/address.ts";
+import { FolderStore } from "../cluster/records/folder-store.ts";
 import { isLoopback } from "../cluster/transport/loopback.ts";
 import { openTcpTransport, REDIAL } from "../cluster/transport/tcp-transport.ts";
 import { openCore } from "../core/core.ts";
@@ -31,7 +32,6 @@ import { hashOf } from "../library/replication/merkle-tree.ts";
 import { multiLeader } from "../library/replication/multi-leader.ts";
 import { MEMBERS_MAX, type Parts } from "../library/replication/replicated.ts";
 import type { MergeOptions, WithSiblings } from "../library/replication/versioned-copy.ts";
-import { FolderStore } from "../transactions/folder-store.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export type { CrdtKind, ReplicatedCrdts } from "../library/replication/crdts.ts";

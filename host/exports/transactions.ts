@@ -5,6 +5,8 @@
 import { mkdir } from "node:fs/promises";
 import type { RequestListener } from "node:http";
 import { resolve } from "node:path";
+import { FolderStore } from "../cluster/records/folder-store.ts";
+import type { Store } from "../cluster/records/store.ts";
 import { checkOptions } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
@@ -15,14 +17,13 @@ import { SagaService, type SagaServiceOptions } from "../library/transactions/ch
 import { EventLog, type EventLogOptions } from "../library/transactions/event-log.ts";
 import { type MqttClient, mqttSend } from "../library/transactions/transports.ts";
 import { Coordinator } from "../transactions/coordinator.ts";
-import { FolderStore } from "../transactions/folder-store.ts";
 import type { Endpoint, Request, Send } from "../transactions/messages.ts";
 import { Participant, type ParticipantOptions } from "../transactions/participant.ts";
 import type { Seams } from "../transactions/runtime.ts";
-import type { Store } from "../transactions/store.ts";
 import type { ParkingOptions } from "../transactions/transaction.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+export { clusterStore, type Store } from "../cluster/records/store.ts";
 export type { HttpOptions } from "../io/http/json-calls.ts";
 export type { SagaService } from "../library/transactions/choreography.ts";
 export type {
@@ -44,7 +45,6 @@ export {
   Refusal,
 } from "../transactions/participant.ts";
 export type { CommonOptions } from "../transactions/runtime.ts";
-export { clusterStore, type Store } from "../transactions/store.ts";
 export type { ParkingOptions, Transaction, TransactionOptions } from "../transactions/transaction.ts";
 
 const COMMON = { store: "object", send: "function", callMs: "number", keepMs: "number", onError: "function" };

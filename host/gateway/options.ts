@@ -1,23 +1,24 @@
 /** What a gateway is made of and what it is when it runs. */
+
+import type { Store } from "../cluster/records/store.ts";
 import type { Broker, Clock, Disk, Logger, Meter, Random } from "../io/seams.ts";
 import type { Resolution } from "../store/history/history.ts";
 import type { SegmentLogOptions } from "../store/segment-log.ts";
 import type { StateStore } from "../store/state-store.ts";
-import type { Store } from "../transactions/store.ts";
 import type { Audit } from "./access/audit.ts";
 import type { CopiesOptions } from "./copies/copies.ts";
 import type { EnrolmentOptions } from "./enrolment/sealed-links.ts";
-import type { ErrorMonitor, Threshold } from "./features/alerts/error-monitor.ts";
 import type { AlertsOptions } from "./features/alerts/settings.ts";
 import type { Feature } from "./features/feature.ts";
 import type { ForwardingOptions } from "./features/forwarding/forwarding.ts";
 import type { InsightOptions } from "./features/insight/insight.ts";
-import type { OpenShare } from "./features/ownership-gate.ts";
 import type { ProxySource } from "./links/proxy-port.ts";
 import type { SerialOptions } from "./links/serial-links.ts";
 import type { MachineResources } from "./machine.ts";
 import type { StampClock } from "./ports.ts";
 import type { ReleaseTools } from "./rollout-service.ts";
+import type { ErrorMonitor, Threshold } from "./runtime/error-monitor.ts";
+import type { OpenShare } from "./runtime/ownership-gate.ts";
 import type { GatewayService } from "./service.ts";
 import type { TracingOptions } from "./tracing/tracer.ts";
 

@@ -11,11 +11,11 @@
  * two coordinators on one store, the second takes up what the first decided.
  */
 import { TardigradeError } from "../../protocols/error.ts";
+import { jsonWithin } from "../cluster/records/store.ts";
 import { Journal } from "./journal.ts";
 import { type Branch, type Decision, type Reply, reasonOf } from "./messages.ts";
 import { RESULT_BYTES_MAX, Refusal } from "./participant.ts";
 import { Runtime, type Seams } from "./runtime.ts";
-import { jsonWithin } from "./store.ts";
 import { propose, terminateThreePhase } from "./termination.ts";
 import {
   checkedBranches,

@@ -3,8 +3,8 @@
  * says up to which deadline: so a request that comes after a year is known to be old, whatever the clocks do.
  */
 import { isTardigradeError } from "../../protocols/error.ts";
+import { below, entriesOf, type Store } from "../cluster/records/store.ts";
 import type { CommonOptions, Runtime } from "./runtime.ts";
-import { below, entriesOf, type Store } from "./store.ts";
 
 const KEEP_MS = 3_600_000;
 const REMOVED_AT_ONCE = 256;

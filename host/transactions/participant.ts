@@ -9,6 +9,7 @@
  * began is aborted by its handler even when it threw, since it may have done half.
  */
 import { TardigradeError } from "../../protocols/error.ts";
+import { jsonWithin } from "../cluster/records/store.ts";
 import type { Dispose } from "../io/seams.ts";
 import { Journal } from "./journal.ts";
 import {
@@ -23,7 +24,6 @@ import {
   reasonOf,
 } from "./messages.ts";
 import { type CommonOptions, closed, Runtime, type Seams } from "./runtime.ts";
-import { jsonWithin } from "./store.ts";
 import { terminateThreePhase, terminateTwoPhase } from "./termination.ts";
 
 export const RESULT_BYTES_MAX = 4096;

@@ -1,8 +1,8 @@
 /** Waits, retries and time-outs of one coordinator or participant, all ended by its close(). */
 import { TardigradeError } from "../../protocols/error.ts";
+import type { Store } from "../cluster/records/store.ts";
 import type { Clock, Dispose, Random } from "../io/seams.ts";
 import { isDecision, type Reply, type Request, type Send } from "./messages.ts";
-import type { Store } from "./store.ts";
 
 const RETRY_MS = { first: 50, most: 5_000 };
 

@@ -1,9 +1,10 @@
 /** A transaction as its caller gives it, and as it is shown. */
+
+import { jsonWithin } from "../cluster/records/store.ts";
 import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { argument, whole } from "../core/policy/policy.ts";
 import { type Branch, type Decision, ID, isBranch, type Protocol } from "./messages.ts";
 import type { CommonOptions, Seams } from "./runtime.ts";
-import { jsonWithin } from "./store.ts";
 
 /** The rest of a record's 64 KB is for results and reasons. */
 const BRANCHES_BYTES_MAX = 52_000;

@@ -2,9 +2,9 @@
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../host/broker/embedded-broker.ts";
 import { topicRules } from "../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
-import { ErrorMonitor } from "../../host/gateway/features/alerts/error-monitor.ts";
 import { Bridge } from "../../host/gateway/features/bridge.ts";
-import { OwnershipGate } from "../../host/gateway/features/ownership-gate.ts";
+import { ErrorMonitor } from "../../host/gateway/runtime/error-monitor.ts";
+import { OwnershipGate } from "../../host/gateway/runtime/ownership-gate.ts";
 import type { GatewayService } from "../../host/gateway/service.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { quietLogger, RecordingMeter } from "./quiet.ts";

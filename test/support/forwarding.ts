@@ -3,9 +3,9 @@
  * other broker.
  */
 import { connect, type MqttClient } from "mqtt";
-import { ErrorMonitor } from "../../host/gateway/features/alerts/error-monitor.ts";
 import { type Forwarder, openForwarder } from "../../host/gateway/features/forwarding/forwarder.ts";
 import { encodeRecord } from "../../host/gateway/ingest/record.ts";
+import { ErrorMonitor } from "../../host/gateway/runtime/error-monitor.ts";
 import { applyHelloRecord, type DeviceRow, newRow } from "../../host/gateway/state/device-row.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { type ForwardLinkOptions, forwardLink } from "../../host/io/mqtt/forward-connection.ts";

@@ -30,7 +30,7 @@ import {
 } from "../../store/history/history.ts";
 import { HOUR_MS, MINUTE_MS } from "../../store/history/streams.ts";
 import type { StateStore } from "../../store/state-store.ts";
-import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
+import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { Projection } from "../state/projection.ts";
 import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
 import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";

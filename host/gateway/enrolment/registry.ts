@@ -9,9 +9,9 @@
  * node keeps a copy of the accepted boards on its own disk, and admits those when the store does not answer.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
 import type { Proof } from "../../io/devices/noise.ts";
 import type { Clock, Random } from "../../io/seams.ts";
-import { below, entriesOf, type Store } from "../../transactions/store.ts";
 import type { Enrolled, EnrolmentDecision } from "../enrolment-service.ts";
 
 export const ROOT = "enrolment/";

@@ -12,12 +12,12 @@ import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { PART_VERBS, READING_VERBS, VERBS } from "../bridge-verbs.ts";
 import { codeOf } from "../ports.ts";
 import { checkedRequest, parse, type Request } from "../requests/verb-schemas.ts";
+import type { ErrorMonitor } from "../runtime/error-monitor.ts";
+import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
-import type { ErrorMonitor } from "./alerts/error-monitor.ts";
 import { BridgeAnswers } from "./bridge-answers.ts";
 import type { Feature } from "./feature.ts";
 import { endOf } from "./groups/group-report.ts";
-import type { OwnershipGate } from "./ownership-gate.ts";
 import { StateTopics } from "./state-topics.ts";
 
 /** Requests being answered; commands may take long. */

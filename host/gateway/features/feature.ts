@@ -12,6 +12,9 @@ import type { StateStore } from "../../store/state-store.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import type { Session } from "../ingest/session.ts";
+import type { ErrorMonitor } from "../runtime/error-monitor.ts";
+import type { OwnershipGate } from "../runtime/ownership-gate.ts";
+import type { Heard } from "../runtime/presence.ts";
 import type { DeviceState, GatewayInfo, GatewayService, HealthView } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
 import type { DeviceRow } from "../state/device-row.ts";
@@ -19,9 +22,6 @@ import type { EventHub } from "../state/events.ts";
 import type { Projection } from "../state/projection.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { Tracer } from "../tracing/tracer.ts";
-import type { ErrorMonitor } from "./alerts/error-monitor.ts";
-import type { OwnershipGate } from "./ownership-gate.ts";
-import type { Heard } from "./presence.ts";
 
 export interface GatewayHost {
   readonly site: string;

@@ -5,7 +5,7 @@
  */
 import type { Clock, Dispose } from "../../io/seams.ts";
 import { every } from "../every.ts";
-import type { ErrorMonitor } from "../features/alerts/error-monitor.ts";
+import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 
 /** Further senders share one alert. */
 const SENDERS_MAX = 32;

@@ -8,7 +8,7 @@
 import { decodeMessage } from "../../../protocols/message.ts";
 import type { Broker, Clock, Delivery, Dispose, Logger } from "../../io/seams.ts";
 import { every } from "../every.ts";
-import type { OwnershipGate } from "../features/ownership-gate.ts";
+import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import { Heartbeats, type OwnBeat, SILENT_MS } from "./heartbeats.ts";
 import { type Fate, StandIn } from "./stand-in.ts";
 

@@ -1,9 +1,9 @@
 /** What all modes of replication offer, and what they are made with. */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { jsonWithin, type Store } from "../../cluster/records/store.ts";
 import type { PeerTransport } from "../../cluster/transport/peer-transport.ts";
 import { argument } from "../../core/policy/policy.ts";
 import type { Clock, Random } from "../../io/seams.ts";
-import { jsonWithin, type Store } from "../../transactions/store.ts";
 
 /**
  * A replicated map whose values are stored as JSON. A write that rejects with QUORUM_MISSED may still take

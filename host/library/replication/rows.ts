@@ -1,6 +1,6 @@
 /** A member's copy: a row for each key, on its disk and in its memory. Only what is on the disk is shown. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { below, entriesOf, type Store } from "../../transactions/store.ts";
+import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
 import { KEYS_MAX } from "./replicated.ts";
 
 export class Rows<Row> {

@@ -3,8 +3,9 @@
  * Each write has a dot, its writer and a count. It replaces the writes that its row had seen; writes that
  * have not seen each other stay side by side, as siblings.
  */
+
+import type { Store } from "../../cluster/records/store.ts";
 import type { Random } from "../../io/seams.ts";
-import type { Store } from "../../transactions/store.ts";
 import { parsed } from "./replicated.ts";
 
 interface Sibling {

@@ -7,9 +7,9 @@
  * Two appends behind the same event want the same key, and one gets it.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
+import { below, entriesOf, jsonWithin, type Store } from "../../cluster/records/store.ts";
 import { argument } from "../../core/policy/policy.ts";
 import type { Clock } from "../../io/seams.ts";
-import { below, entriesOf, jsonWithin, type Store } from "../../transactions/store.ts";
 
 const SNAPSHOT_EVERY = 100;
 

@@ -19,7 +19,7 @@ import {
   type WayIn,
 } from "../../gateway/access/authentication.ts";
 import { KeyedLimiter } from "../../gateway/access/keyed-limiter.ts";
-import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import { changeText, readText, watchedFile } from "../../io/access-store.ts";
 import type { AuditArchive } from "../../io/audit/entry.ts";
 import { AuditLog } from "../../io/audit/log.ts";

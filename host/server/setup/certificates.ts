@@ -4,7 +4,7 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Config } from "../../config/load.ts";
-import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { dateOf, nameOf, readIdentification, validityOf } from "../../io/tls/certificate.ts";
 import { PemError } from "../../io/tls/pem.ts";

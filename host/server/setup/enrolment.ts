@@ -1,12 +1,12 @@
 /** Enrolment of a real gateway: its list is in the site's store, or in the data folder while it is alone. */
 
+import { FolderStore } from "../../cluster/records/folder-store.ts";
+import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
 import type { Config } from "../../config/load.ts";
 import { Registry, ROOT } from "../../gateway/enrolment/registry.ts";
 import type { EnrolmentOptions } from "../../gateway/enrolment/sealed-links.ts";
 import { noiseInitiator } from "../../io/devices/noise.ts";
 import type { Clock, Disk, Random } from "../../io/seams.ts";
-import { FolderStore } from "../../transactions/folder-store.ts";
-import { below, entriesOf, type Store } from "../../transactions/store.ts";
 
 const FOLDER = "enrolment";
 

@@ -5,7 +5,7 @@
  */
 import { statSync } from "node:fs";
 import type { ErrorCode } from "../../../protocols/table.ts";
-import type { ErrorMonitor } from "../../gateway/features/alerts/error-monitor.ts";
+import type { ErrorMonitor } from "../../gateway/runtime/error-monitor.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import {
   type CertificateFiles,

@@ -15,7 +15,7 @@ import {
 } from "../../cluster/ownership/membership.ts";
 import type { Core } from "../../core/core.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
-import type { DeviceShare, OpenShare } from "../../gateway/features/ownership-gate.ts";
+import type { DeviceShare, OpenShare } from "../../gateway/runtime/ownership-gate.ts";
 import { readText } from "../../io/access-store.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";

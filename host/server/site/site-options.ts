@@ -18,7 +18,7 @@ export async function siteOptions(
   const share = shareOf(site, access, parts);
   const kv = access.openKv();
   closers.unshift(() => kv.close());
-  const transactions = (await import("../../transactions/store.ts")).clusterStore(kv, `site ${site}`);
+  const transactions = (await import("../../cluster/records/store.ts")).clusterStore(kv, `site ${site}`);
   if (access.copies === undefined) return { share, transactions };
   const { openCopies } = await import("./log-replication.ts");
   const {

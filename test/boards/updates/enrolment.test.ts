@@ -5,10 +5,10 @@ import { enrolling, enrollingRecord } from "../../../boards/flashers/enrolling.t
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
+import type { Store } from "../../../host/cluster/records/store.ts";
 import { WAITING_MAX } from "../../../host/gateway/enrolment/registry.ts";
 import { openEnrolment } from "../../../host/server/setup/enrolment.ts";
-import { FolderStore } from "../../../host/transactions/folder-store.ts";
-import type { Store } from "../../../host/transactions/store.ts";
 import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
 import { builtApp, systemModule } from "../../support/board-rig.ts";
 import { PICO } from "../../support/boards/pico-target.ts";

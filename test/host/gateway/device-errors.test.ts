@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { DeviceErrors, TIMES_MAX } from "../../../host/gateway/features/alerts/device-errors.ts";
-import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
+import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
 import { deviceErrorOf, textOf } from "../../../host/gateway/state/device-error.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import type { Error as ErrorRecord } from "../../../protocols/messages.generated.ts";

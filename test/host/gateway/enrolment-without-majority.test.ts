@@ -1,8 +1,8 @@
 /** A node that cannot reach the site's store still admits the boards that the site has accepted. */
 import { expect, test } from "vitest";
+import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
+import type { Store } from "../../../host/cluster/records/store.ts";
 import { Registry } from "../../../host/gateway/enrolment/registry.ts";
-import { FolderStore } from "../../../host/transactions/folder-store.ts";
-import type { Store } from "../../../host/transactions/store.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { seededRandom } from "../../../host/world/random.ts";

@@ -2,7 +2,6 @@
 import { describe, expect, test } from "vitest";
 import { aclFile, topicRules } from "../../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
-import { ErrorMonitor, LAST_MAX, PAIRS_MAX } from "../../../host/gateway/features/alerts/error-monitor.ts";
 import {
   copyOf,
   decodeRecord,
@@ -11,6 +10,7 @@ import {
   originOf,
   type RecordBody,
 } from "../../../host/gateway/ingest/record.ts";
+import { ErrorMonitor, LAST_MAX, PAIRS_MAX } from "../../../host/gateway/runtime/error-monitor.ts";
 import type { Effects } from "../../../host/gateway/state/apply-message.ts";
 import { applyRecord } from "../../../host/gateway/state/apply-record.ts";
 import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";

@@ -1,6 +1,6 @@
 /** After which silence a device is missed. */
 import { describe, expect, test } from "vitest";
-import { NO_RHYTHM_MS, Rhythm, UNKNOWN_MS } from "../../../host/gateway/features/presence-rhythm.ts";
+import { NO_RHYTHM_MS, Rhythm, UNKNOWN_MS } from "../../../host/gateway/runtime/presence-rhythm.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
 
 const MINUTE_MS = 60_000;

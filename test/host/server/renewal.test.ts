@@ -9,7 +9,7 @@ import { connect } from "node:tls";
 import { connectAsync } from "mqtt";
 import { afterAll, expect, test, vi } from "vitest";
 import { startApi } from "../../../host/api/server.ts";
-import { ErrorMonitor } from "../../../host/gateway/features/alerts/error-monitor.ts";
+import { ErrorMonitor } from "../../../host/gateway/runtime/error-monitor.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import type { ServerTls } from "../../../host/io/tls/server-options.ts";
 import { LOOK_MS, RENEWAL_MS, ServerCertificate } from "../../../host/server/setup/server-certificate.ts";

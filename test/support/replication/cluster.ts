@@ -1,11 +1,12 @@
 /** Replicating members in simulated time, each on a simulated disk. Ids begin at 1. */
+
+import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
 import { type LeaderFollowers, leaderFollowers } from "../../../host/library/replication/leader-followers.ts";
 import { leaderless } from "../../../host/library/replication/leaderless.ts";
 import { multiLeader } from "../../../host/library/replication/multi-leader.ts";
 import type { Parts, Replicated } from "../../../host/library/replication/replicated.ts";
 import type { WithSiblings } from "../../../host/library/replication/versioned-copy.ts";
 import type { Merge } from "../../../host/library/replication/versions.ts";
-import { FolderStore } from "../../../host/transactions/folder-store.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { PeerNetwork } from "../../../host/world/peer-network.ts";

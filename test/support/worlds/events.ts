@@ -2,8 +2,9 @@
  * Writers of two versions of a program append to two streams and project them, on a disk or in the site's
  * store.
  */
+
+import type { Store } from "../../../host/cluster/records/store.ts";
 import { EventLog, type Projection } from "../../../host/library/transactions/event-log.ts";
-import type { Store } from "../../../host/transactions/store.ts";
 import { type Life, Process, SmallWorld } from "./small-world.ts";
 
 /** One is the beginning of the other's name. */

@@ -1,9 +1,10 @@
 /**
  * What the worlds of locks, events and transactions share: processes that crash and pause, and a bad network.
  */
+
+import { FolderStore } from "../../../host/cluster/records/folder-store.ts";
+import type { Store } from "../../../host/cluster/records/store.ts";
 import { every } from "../../../host/gateway/every.ts";
-import { FolderStore } from "../../../host/transactions/folder-store.ts";
-import type { Store } from "../../../host/transactions/store.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";

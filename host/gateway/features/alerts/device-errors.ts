@@ -2,9 +2,10 @@
  * Errors of devices in the gateway's monitor. A device tells of a flood by powers of two and says the count,
  * so one record may stand for many.
  */
+
+import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 import type { Applied } from "../../state/apply-message.ts";
 import type { DeviceError } from "../../state/device-error.ts";
-import type { ErrorMonitor } from "./error-monitor.ts";
 
 /** Devices, components and codes whose count is remembered; the one that was quiet for longest makes room. */
 export const COUNTS_MAX = 10_000;

@@ -1,6 +1,6 @@
 /** `config apply`, loaded by the gateways that have use for it; and what devices were at a time. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Store } from "../../../transactions/store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import { pastOf } from "../../state/device-past.ts";
 import type { Feature } from "../feature.ts";
 import type { GroupTransactions } from "./group-transactions.ts";

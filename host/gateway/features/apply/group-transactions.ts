@@ -9,11 +9,11 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { FolderStore } from "../../../cluster/records/folder-store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import { nearest } from "../../../core/nearest.ts";
 import { Coordinator } from "../../../transactions/coordinator.ts";
-import { FolderStore } from "../../../transactions/folder-store.ts";
 import { ID, type Reply, type Request, reasonOf } from "../../../transactions/messages.ts";
-import type { Store } from "../../../transactions/store.ts";
 import type { Transaction } from "../../../transactions/transaction.ts";
 import type { ApplyReport, ApplyRequest } from "../../apply-service.ts";
 import { problemOf } from "../../outside-values.ts";

@@ -26,10 +26,10 @@ import type {
 } from "../../../io/seams.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import { decodeRecord, type Origin } from "../../ingest/record.ts";
+import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 import type { GatewayInfo } from "../../service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { Tracer } from "../../tracing/tracer.ts";
-import type { ErrorMonitor } from "../alerts/error-monitor.ts";
 import type { FlowBook, FlowEvents } from "./flow-book.ts";
 import { openForwarderJournal } from "./forwarder-journal.ts";
 import { forwardedJson, type StoredRecord, splitMessage } from "./forwarder-message.ts";

@@ -6,10 +6,10 @@
  */
 import { codeOf } from "../../ports.ts";
 import type { RecoveryOutcome } from "../../recovery-service.ts";
+import type { RecoveryLog } from "../../runtime/recovery-log.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import { SavedLists } from "../../state/saved-lists.ts";
 import type { GatewayHost } from "../feature.ts";
-import type { RecoveryLog } from "./recovery-log.ts";
 
 export const RESTART_TAG = "auto-restart";
 /** Before the first, second and third try within PERIOD_MS; there is no fourth. */

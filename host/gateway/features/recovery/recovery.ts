@@ -9,9 +9,9 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { RecoveryChange, RecoveryView } from "../../recovery-service.ts";
+import type { RecoveryLog } from "../../runtime/recovery-log.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import { AppRestarts, RESTART_TAG } from "./app-restarts.ts";
-import type { RecoveryLog } from "./recovery-log.ts";
 
 export function recovery(log: RecoveryLog): Feature {
   return (host) => {

@@ -1,6 +1,6 @@
 /** Store, requests and driver put together: what rollouts.ts loads when it has use for it. */
-import { FolderStore } from "../../../transactions/folder-store.ts";
-import type { Store } from "../../../transactions/store.ts";
+import { FolderStore } from "../../../cluster/records/folder-store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import type { ReleaseTools, RolloutService } from "../../rollout-service.ts";
 import type { GatewayHost } from "../feature.ts";
 import { RolloutDriver } from "./driver.ts";

@@ -1,5 +1,5 @@
 /** Reads and writes what records.ts draws. */
-import { below, entriesOf, type Store } from "../../../transactions/store.ts";
+import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
 import type { KeptRelease } from "../../rollout-service.ts";
 import { LIST_KEY, parseList, type Report, type Rollout } from "./records.ts";
 

@@ -1,6 +1,6 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Store } from "../../../transactions/store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import { isOpen, type ReleaseTools, type RolloutService } from "../../rollout-service.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";

@@ -6,7 +6,7 @@
  * Offsets mean nothing to another box. The one that sends tells the site up to which time all is delivered,
  * and the others look up where their own logs stood a while before that.
  */
-import type { Store } from "../../../transactions/store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import { decodeJson, encodeJson } from "../../state/checkpoint.ts";
 import type { GatewayHost } from "../feature.ts";
 

@@ -2,7 +2,7 @@
  * The site as one Sparkplug B edge node, run by the box that speaks for it. Readings go out; nothing is
  * written.
  */
-import type { Store } from "../../../transactions/store.ts";
+import type { Store } from "../../../cluster/records/store.ts";
 import type { Feature } from "../feature.ts";
 import { Cursor } from "./cursor.ts";
 import { NodeSession, type SparkplugOptions } from "./session.ts";

@@ -7,7 +7,7 @@ import { openConfig } from "../../../../host/config/config-file.ts";
 import { ANY_ENVIRONMENT, type Config } from "../../../../host/config/load.ts";
 import type { Overrides } from "../../../../host/config/overrides.ts";
 import { readVersions } from "../../../../host/config/versions-file.ts";
-import { ErrorMonitor } from "../../../../host/gateway/features/alerts/error-monitor.ts";
+import { ErrorMonitor } from "../../../../host/gateway/runtime/error-monitor.ts";
 import { nodeDisk } from "../../../../host/io/disk.ts";
 import { editSettings } from "../../../../host/server/settings/edit.ts";
 import { type Followed, SettingsKeeper } from "../../../../host/server/settings/keeper.ts";

@@ -2,9 +2,10 @@
  * Devices that are silent, and those whose link comes and goes. Offline is not enough for an alert: a sleeper
  * is offline nearly always. So each device's pauses are learnt, and kept for whoever serves it next.
  */
+
+import type { Heard } from "../../../runtime/presence.ts";
+import { NO_RHYTHM_MS } from "../../../runtime/presence-rhythm.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
-import type { Heard } from "../../presence.ts";
-import { NO_RHYTHM_MS } from "../../presence-rhythm.ts";
 import type { Patience } from "../records.ts";
 import { quantity } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";

@@ -2,9 +2,9 @@
  * A store of one process: a segment log of [key, value], with all that is current in memory. When most of the
  * log is outdated, what is current is appended once more and all before it removed.
  */
-import { TardigradeError } from "../../protocols/error.ts";
-import { OrderedMap } from "../store/ordered-map.ts";
-import { openSegmentLog, type SegmentLog, type SegmentLogOptions } from "../store/segment-log.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { OrderedMap } from "../../store/ordered-map.ts";
+import { openSegmentLog, type SegmentLog, type SegmentLogOptions } from "../../store/segment-log.ts";
 import type { KeyRange, Store } from "./store.ts";
 
 const SEGMENT_BYTES = 1 << 20;

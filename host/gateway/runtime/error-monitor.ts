@@ -4,12 +4,12 @@
  * rate above its threshold, and one that a component raises and clears itself (disk full, forwarder
  * blocked). Reporting never throws.
  */
-import { ERRORS, type ErrorCode, type Severity } from "../../../../protocols/table.ts";
-import { recoveryOf } from "../../../core/recovery.ts";
-import type { Clock, Dispose, Logger, Meter } from "../../../io/seams.ts";
-import { every } from "../../every.ts";
-import type { ErrorReports, Raised, Report } from "../../ports.ts";
-import type { AlertView, ErrorView } from "../../service.ts";
+import { ERRORS, type ErrorCode, type Severity } from "../../../protocols/table.ts";
+import { recoveryOf } from "../../core/recovery.ts";
+import type { Clock, Dispose, Logger, Meter } from "../../io/seams.ts";
+import { every } from "../every.ts";
+import type { ErrorReports, Raised, Report } from "../ports.ts";
+import type { AlertView, ErrorView } from "../service.ts";
 
 /** Kept of one code and component. */
 export const LAST_MAX = 16;

@@ -1,7 +1,7 @@
 /** What was done to recover, and the switches of this gateway's links and plugins. */
-import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Clock, Logger, Meter } from "../../../io/seams.ts";
-import type { StateStore } from "../../../store/state-store.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import type { StateStore } from "../../store/state-store.ts";
 import type {
   RecoveryAction,
   RecoveryChange,
@@ -9,8 +9,8 @@ import type {
   RecoverySwitch,
   Supervised,
   Supervisor,
-} from "../../recovery-service.ts";
-import { SavedLists } from "../../state/saved-lists.ts";
+} from "../recovery-service.ts";
+import { SavedLists } from "../state/saved-lists.ts";
 
 /** Beyond it the oldest goes; the process's log has them all. */
 export const ACTIONS_MAX = 200;

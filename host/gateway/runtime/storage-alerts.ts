@@ -1,5 +1,5 @@
 /** What the gateway's disk gives cause to tell: no room, and what was found damaged at the start. */
-import type { SegmentLog } from "../../../store/segment-log.ts";
+import type { SegmentLog } from "../../store/segment-log.ts";
 import type { ErrorMonitor } from "./error-monitor.ts";
 
 /** Places named in one alert. */

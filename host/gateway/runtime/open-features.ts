@@ -2,9 +2,9 @@
 import type { TardigradeError } from "../../../protocols/error.ts";
 import type { CommandResult, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Delivery } from "../../io/seams.ts";
+import type { Feature, GatewayHost, OpenFeature } from "../features/feature.ts";
 import type { DeviceState } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
-import type { Feature, GatewayHost, OpenFeature } from "./feature.ts";
 
 export class OpenFeatures {
   readonly #onError: (feature: string, error: unknown) => void;

@@ -1,7 +1,7 @@
 /** Where transactions and events are kept: texts by key, each write durable and conditional. */
-import { TardigradeError } from "../../protocols/error.ts";
-import type { SharedStore } from "../cluster/client/shared-store.ts";
-import { VALUE_BYTES_MAX } from "../cluster/kv/limits.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { SharedStore } from "../client/shared-store.ts";
+import { VALUE_BYTES_MAX } from "../kv/limits.ts";
 
 const PAGE_KEYS = 256;
 const utf8 = new TextEncoder();
