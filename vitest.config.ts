@@ -21,6 +21,7 @@ const ROOMS = [
   "host/concurrency",
   "host/cluster",
   "host/transactions",
+  "host/library",
   "host/insight",
   "host/gateway",
   "host/observe",

@@ -2,8 +2,8 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { buildApp } from "../boards/toolchain/build.ts";
-import { writeImage } from "../host/cli/boards/build-command.ts";
 import type { BoardsFigures } from "../host/demo/boards/run-boards.ts";
+import { writeImage } from "../host/develop/image-folder.ts";
 import { Child, ROOT, SOURCE_CLI } from "./child.ts";
 import { SITE } from "./gateway-process.ts";
 

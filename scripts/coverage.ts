@@ -13,7 +13,7 @@ import { installDebianPackages } from "./debian.ts";
 import { ROOT, runStep } from "./run-steps.ts";
 
 const PROCESSES = join(ROOT, "build/coverage-processes");
-const ROOM = "host/cli";
+const ROOM = "host/{cli,client,config,demo,develop,server,terminal}";
 const SHARE_MIN = 0.8;
 
 interface Range {
@@ -47,7 +47,7 @@ function linesOf(source: string, ranges: readonly Range[]): (boolean | undefined
 /** Whether the room of processes is covered well enough; says so for each file. */
 function commandLine(): boolean {
   const files = new Map<string, (boolean | undefined)[]>();
-  for (const path of globSync(`${ROOM}/*.ts`, { cwd: ROOT })) {
+  for (const path of globSync(`${ROOM}/**/*.ts`, { cwd: ROOT })) {
     const lines = linesOf(readFileSync(join(ROOT, path), "utf8"), []);
     // What no process has loaded counts too.
     files.set(

@@ -27,8 +27,9 @@ const ENTRY_POINTS = new Set([
 /** The one table: data, a row after the other. */
 const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
 /** Where the real clock, dice, timers and processes may be touched. */
-const SEAMS = /^host\/(io|cli|exports)\/|^host\/api\/ui\/clock\.ts$/;
-const NODE_FREE = /^(host\/(store|cluster|transactions|replication|gateway|observe|world)|protocols)\//;
+const SEAMS =
+  /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$/;
+const NODE_FREE = /^(host\/(store|cluster|transactions|library|gateway|observe|world)|protocols)\//;
 
 const tracked = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
   cwd: ROOT,
@@ -56,7 +57,7 @@ function offenders(paths: readonly string[], pattern: RegExp): string[] {
 }
 
 describe("seams", () => {
-  test("clock, dice and timers are touched in host/io and host/cli only", () => {
+  test("clock, dice and timers are touched only in host/io and in the layers that assemble programs", () => {
     const clocks =
       /\bDate\.now\(|\bperformance\.now\(|\bMath\.random\(|(?<![.\w])(setTimeout|setInterval)\(|new Date\(\)/;
     expect(
@@ -73,6 +74,10 @@ describe("seams", () => {
         /from "node:|import\("node:|\bprocess\.[a-z]|\bBuffer\b/,
       ),
     ).toEqual([]);
+  });
+  test("only the public entry points import host/library", () => {
+    const others = hosts.filter((path) => !/^host\/(library|exports)\//.test(path));
+    expect(offenders(others, /(from |import\()"[./]+\/library\//)).toEqual([]);
   });
   test("native libraries stay behind their one file", () => {
     const homes = { lmdb: "host/store/lmdb-state.ts", serialport: "host/io/devices/serial.ts" };

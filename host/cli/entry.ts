@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-import { becomeSmall } from "../server/process/restart-in-place.ts";
 /** What `tardi` starts: looks at Node before it reads what an old one cannot. Loads nothing itself. */
-import { nodeProblem } from "./node-version.ts";
+import { nodeProblem } from "../io/machine/node-version.ts";
+import { becomeSmall } from "../server/process/restart-in-place.ts";
 
 const problem = nodeProblem(process.versions.node);
 if (problem === "") {

@@ -274,7 +274,7 @@ function addGateway(program: Command): void {
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
       becomeSmall();
-      process.exitCode = await (await import("../server/run-gateway.ts")).gatewayCommand(options);
+      process.exitCode = await (await import("../server/process/gateway-process.ts")).gatewayCommand(options);
     });
   config(program.command("doctor"))
     .description("check this machine, the configuration and the configured brokers for problems")
@@ -282,7 +282,7 @@ function addGateway(program: Command): void {
     .option("--json", "print the result as JSON")
     .action(async (options) => {
       const { configOf } = await import("../config/config-file.ts");
-      const { doctorCommand } = await import("../server/doctor.ts");
+      const { doctorCommand } = await import("./doctor-command.ts");
       const { config: loaded, source } = configOf(options.config, options.data);
       process.exitCode = await doctorCommand(loaded, source, options.json === true);
     });

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
-import { askUntilDecided } from "../cli/config/apply-commands.ts";
+import { askUntilDecided } from "../client/apply-client.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import type { ShadowView } from "../gateway/service.ts";
 import { askEach } from "./ask-each.ts";

@@ -9,7 +9,7 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
 import { newKeyPem, signingKey } from "../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../boards/toolchain/release/make.ts";
-import { nativeBuild, usableWiring, writeImage } from "../cli/boards/build-command.ts";
+import { nativeBuild, usableWiring, writeImage } from "../develop/image-folder.ts";
 import { standardFirmataPath } from "../develop/standard-firmata.ts";
 import { freePorts } from "../io/free-ports.ts";
 import { note, progress, yellow } from "../terminal/output.ts";

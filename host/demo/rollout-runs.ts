@@ -9,12 +9,12 @@ import { buildApp } from "../../boards/toolchain/build.ts";
 import type { SigningKey } from "../../boards/toolchain/release/keys.ts";
 import { makeRelease } from "../../boards/toolchain/release/make.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { rolloutProgress, rolloutText } from "../cli/rollout/rollout-commands.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../client/rollout-client.ts";
 import type { RolloutView } from "../gateway/rollout-service.ts";
 import type { DeviceSummary, GatewayInfo } from "../gateway/service.ts";
 import { note } from "../terminal/output.ts";
+import { rolloutProgress, rolloutText } from "../terminal/rollout-text.ts";
 import { askEach } from "./ask-each.ts";
 
 const TAG = "greenhouses";

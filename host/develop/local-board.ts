@@ -8,11 +8,11 @@ import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { type AppImage, buildNative } from "../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../boards/toolchain/native/uf2.ts";
 import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
-import { usableWiring } from "../cli/boards/build-command.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
 import { assemble } from "../testing/wiring.ts";
+import { usableWiring } from "./image-folder.ts";
 
 export interface AttachedBoard {
   readonly title: string;

@@ -5,14 +5,13 @@ import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { nodeProblem } from "../cli/node-version.ts";
 import { tryBroker } from "../client/broker-login.ts";
 import type { Config } from "../config/load.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
+import { nodeProblem } from "../io/machine/node-version.ts";
 import { detectPlatform } from "../io/machine/platform.ts";
 import { withoutSecrets } from "../io/yaml/secrets.ts";
-import { green, print, printJson, red, table, yellow } from "../terminal/output.ts";
 import { checkCertificates } from "./setup/certificates.ts";
 
 export interface Finding {
@@ -34,9 +33,9 @@ const finding = (check: string, state: Finding["state"], detail: string, advice 
   advice,
 });
 
-/** Exit code: 1 when a check failed. */
-export async function doctorCommand(config: Config, source: string, json: boolean): Promise<number> {
-  const findings = [
+/** Runs every check. `source` names the configuration file. */
+export async function examine(config: Config, source: string): Promise<readonly Finding[]> {
+  return [
     checkNode(),
     checkPlatform(config.data),
     finding("configuration", "ok", source),
@@ -61,17 +60,6 @@ export async function doctorCommand(config: Config, source: string, json: boolea
     ...(await checkSerial(config.serial)),
     await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript"),
   ];
-  if (json) printJson(findings);
-  else {
-    const mark = { ok: green("ok"), warning: yellow("warning"), failed: red("failed") };
-    print(
-      table(
-        ["check", "", "found", "what to do"],
-        findings.map((row) => [row.check, mark[row.state], row.detail, row.advice]),
-      ),
-    );
-  }
-  return findings.some((row) => row.state === "failed") ? 1 : 0;
 }
 
 function checkPlatform(data: string): Finding {

@@ -1,13 +1,11 @@
 /**
- * `tardi gateway run`: puts a gateway together from its configuration and the real clock, disk, dice and
- * network, serves until it is told to stop, and ends in order. The process ends with 1 when the log says that
- * it cannot be trusted any more.
+ * Puts a gateway together from its configuration and the real clock, disk, random numbers and network. The
+ * folder setup/ has a file for each part.
  */
 import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { ConfigService } from "../api/config-service.ts";
 import { startApi } from "../api/server.ts";
-import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import { logPlatform } from "../config/platform-defaults.ts";
 import { openCore } from "../core/core.ts";
@@ -18,25 +16,17 @@ import type { RunningGateway } from "../gateway/options.ts";
 import { DEFAULT_THRESHOLDS } from "../gateway/runtime/error-monitor.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
-import { leaveLocks } from "../io/machine/lock-file.ts";
 import { systemProbe } from "../io/machine/process-probe.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Clock } from "../io/seams.ts";
 import { createLogger } from "../observe/logger.ts";
 import { createMetrics } from "../observe/metrics.ts";
 import { memoryState } from "../store/memory-state.ts";
-import { note, progress } from "../terminal/output.ts";
 import { mustNotBeRestoring, setMark } from "./data/folder-marks.ts";
 import { keepPrivate } from "./data/private-files.ts";
 import { type OpenedState, openState } from "./data/state-database.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "./process/end-within.ts";
-import { type Hangups, listenForHangups } from "./process/hangup.ts";
-import { endWithStarter } from "./process/lifeline.ts";
+import { FAILED_MS } from "./process/end-within.ts";
 import { packageVersion } from "./process/package-version.ts";
-import { becomeCommand } from "./process/restart-in-place.ts";
-import { type Supervised, systemd } from "./process/systemd.ts";
-import { SettingsKeeper } from "./settings/keeper.ts";
-import { configService } from "./settings/service.ts";
 import { openAccess } from "./setup/access.ts";
 import { openAlerts } from "./setup/alerts.ts";
 import { type BrokerParts, forwarderOptions, openBroker } from "./setup/broker.ts";
@@ -46,7 +36,6 @@ import { openHttpToken } from "./setup/http-token.ts";
 import { watchMachine } from "./setup/machine-resources.ts";
 import { openObservers } from "./setup/observers.ts";
 import { optionalParts } from "./setup/optional-parts.ts";
-import { isMember } from "./site/membership-file.ts";
 import { boxStatus } from "./site/node-status.ts";
 import { siteAccess, siteOptions } from "./site/site-options.ts";
 import { releaseTools } from "./tasks/release-tools.ts";
@@ -55,152 +44,6 @@ export type { RunningGateway } from "../gateway/options.ts";
 
 const DAY_MS = 86_400_000;
 const MB = 2 ** 20;
-const SITE_LOOK_MS = 500;
-
-interface GatewayRunOptions extends ConfigPlace {
-  readonly announce?: boolean;
-}
-
-export async function gatewayCommand(options: GatewayRunOptions): Promise<number> {
-  endWithStarter();
-  const hangups = listenForHangups();
-  const settings = new SettingsKeeper(options);
-  const signal = signalled();
-  const supervisor = systemd();
-  for (;;) {
-    const ended = await serve(options, { hangups, settings, signal, supervisor });
-    if (ended !== "again") return ended;
-  }
-}
-
-interface Process {
-  readonly hangups: Hangups;
-  readonly settings: SettingsKeeper;
-  readonly signal: Signal;
-  readonly supervisor: Supervised;
-}
-
-/** Until the process ends with that code, or the gateway begins anew. */
-async function serve(
-  options: GatewayRunOptions,
-  { hangups, settings, signal, supervisor }: Process,
-): Promise<number | "again"> {
-  const { config, source } = await settings.begin();
-  // Whoever wants the announcement says in its own words that it waits.
-  const line = options.announce
-    ? undefined
-    : progress(`Gateway of site ${config.site} (${source})`, { isLogging: true });
-  const wasAlone = !isMember(config.data);
-  // Told to end, a trial is repeated at the next start instead of being held against the version.
-  if (settings.isTrying) signal.listen();
-  settings.guard(() => becomeAnew(options));
-  let running: GatewayProcess;
-  try {
-    running = await runGateway(config, configService(options));
-  } catch (error) {
-    if (await settings.failed(error)) return "again";
-    endWithin(0, 1);
-    throw error;
-  }
-  // Before anybody hears that it serves: a signal that comes sooner would end it without order.
-  const signalled = signal.listen();
-  const mqtt =
-    config.mqtt.mode === "embedded"
-      ? `mqtt${secure(config.mqtt)}://${config.mqtt.host}:${config.mqtt.port}`
-      : config.mqtt.url;
-  line?.done(`MQTT ${mqtt}, HTTP http${secure(config.http)}://${config.http.host}:${running.httpPort}`);
-  if (options.announce)
-    process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
-  supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
-  hangups.reload = running.reload;
-  const changed = whenSiteChanged(config.data, wasAlone);
-  const followed = settings.follow(running);
-  const how = await Promise.race([
-    running.failed,
-    signalled,
-    hangups.terminalClosed,
-    changed.promise,
-    followed.promise,
-  ]);
-  supervisor.restarting();
-  changed.stop();
-  followed.stop();
-  hangups.reload = () => undefined;
-  if (how === "changed" || how === "settings") {
-    note(
-      "The gateway is restarting " +
-        `${how === "settings" ? "with new settings" : wasAlone ? "as the first node of its site" : "alone"}.`,
-    );
-    await closeOrLeave(running, options);
-    return "again";
-  }
-  if (how === "signal") {
-    endWithin(STOP_MS, 0);
-    await settings.interrupted();
-    await running.close();
-    return 0;
-  }
-  if (await settings.failed(how)) {
-    await closeOrLeave(running, options);
-    return "again";
-  }
-  note(`The gateway is stopping: ${how.message}`);
-  endWithin(FAILED_MS, 1);
-  await running.close().catch(() => undefined);
-  return 1;
-}
-
-/** What does not close in time goes with the process, which then begins again in its place. */
-async function closeOrLeave(running: GatewayProcess, options: GatewayRunOptions): Promise<void> {
-  const late = setTimeout(becomeAnew, STOP_MS, options);
-  await running
-    .close()
-    .catch((error: Error) => note(`The gateway did not shut down cleanly: ${error.message}`));
-  clearTimeout(late);
-}
-
-/** It may have begun as `tardi cluster join`, which is done once. */
-function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
-  const place = [...(config ? ["--config", config] : []), ...(data ? ["--data", data] : [])];
-  leaveLocks();
-  becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
-}
-
-/**
- * Resolves when `tardi cluster invite` has made a gateway that was alone a box of its site, or `tardi cluster
- * alone` a box a gateway that is alone.
- */
-function whenSiteChanged(
-  data: string,
-  wasAlone: boolean,
-): { readonly promise: Promise<"changed">; stop(): void } {
-  const { promise, resolve: begin } = Promise.withResolvers<"changed">();
-  const timer = setInterval(() => {
-    if (isMember(data) === wasAlone) begin("changed");
-  }, SITE_LOOK_MS);
-  return { promise, stop: () => clearInterval(timer) };
-}
-
-const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
-
-interface Signal {
-  /** From the first call on a signal no longer ends the process by itself. */
-  listen(): Promise<"signal">;
-}
-
-function signalled(): Signal {
-  const { promise, resolve: told } = Promise.withResolvers<"signal">();
-  let isHeard = false;
-  return {
-    listen: () => {
-      if (isHeard) return promise;
-      isHeard = true;
-      process.once("SIGTERM", () => told("signal"));
-      process.once("SIGINT", () => told("signal"));
-      return promise;
-    },
-  };
-}
 
 /** It takes up some settings while it runs. */
 export interface GatewayProcess extends RunningGateway {

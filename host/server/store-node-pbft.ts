@@ -1,32 +1,13 @@
-/** PBFT on the command line: `tardi cluster keys`, and what `tardi cluster run` makes of a key. */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+/** Makes the PBFT replica and the authenticated networks of a node from the node's key file. */
 import { TardigradeError } from "../../protocols/error.ts";
 import { pbftReplica } from "../cluster/pbft/replica.ts";
 import type { OpenReplica } from "../cluster/replica.ts";
 import { FIXED_MEMBERS } from "../cluster/service/protocol.ts";
 import { CLIENT } from "../core/pbft.ts";
 import type { Network } from "../io/seams.ts";
-import { createClusterKeys, REPLICA_COUNTS, readClusterKey } from "../io/tls/cluster-keys.ts";
-import { print } from "../terminal/output.ts";
+import { REPLICA_COUNTS, readClusterKey } from "../io/tls/cluster-keys.ts";
 
-const refusal = (text: string): TardigradeError => new TardigradeError("ARGUMENT", text);
-
-export function keysCommand(folder: string, { nodes }: { readonly nodes: number }): void {
-  mustBeEnough(nodes);
-  const files = [...createClusterKeys(nodes)].map(([name, text]) => [join(folder, name), text] as const);
-  const there = files.find(([path]) => existsSync(path));
-  if (there !== undefined)
-    throw refusal(`${there[0]} already exists, and a cluster may depend on it. Name another folder.`);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const [path, text] of files) writeFileSync(path, text, { mode: 0o600, flag: "wx" });
-  print(
-    `Keys for ${nodes} nodes and their clients are in ${folder}. Move each node's key to that node's ` +
-      `machine only:\n\n  tardi cluster run --consensus pbft --id 1 --key ${join(folder, "node-1.key")}\n  ` +
-      `tardi cluster put greeting hello --key ${join(folder, "client.key")}\n\nAnyone with client.key can ` +
-      "write anything, so do not keep it on the nodes' machines.",
-  );
-}
+export const refusal = (text: string): TardigradeError => new TardigradeError("ARGUMENT", text);
 
 /** Throws ARGUMENT, FILE_UNREADABLE. */
 export function pbftParts(options: {
@@ -52,7 +33,7 @@ export function pbftParts(options: {
   return { replica: pbftReplica({ signer }), network: network("nodes"), clientNetwork: network("clients") };
 }
 
-function mustBeEnough(nodes: number): void {
+export function mustBeEnough(nodes: number): void {
   if (REPLICA_COUNTS.includes(nodes)) return;
   throw refusal(
     `PBFT needs 4 nodes to tolerate one malicious node, or 7 to tolerate two, not ${nodes}. If you ` +

@@ -1,7 +1,4 @@
-/**
- * `tardi cluster run`: one node of the replicated key-value store, on the real clock, disk and network, until
- * it is told to stop or its log says that it cannot be trusted any more.
- */
+/** Opens one node of the replicated key-value store on the real clock, disk and network. */
 import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,16 +16,11 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { createBackoff } from "../core/policy/backoff.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeDisk } from "../io/disk.ts";
-import { tierUpEarly } from "../io/machine/tier-up.ts";
 import { nodeNetwork } from "../io/network.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Logger, Network } from "../io/seams.ts";
-import { createLogger, type LoggerLevel } from "../observe/logger.ts";
 import { openLmdbState } from "../store/lmdb-state.ts";
-import { note, progress } from "../terminal/output.ts";
 import { keepPrivate } from "./data/private-files.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "./process/end-within.ts";
-import { endWithStarter } from "./process/lifeline.ts";
 
 export interface ClusterNodeOptions {
   readonly id: number;
@@ -135,43 +127,4 @@ function mustBeOf(consensus: ProtocolName, data: string): void {
     `${data} belongs to a cluster that runs ${other}, not ${consensus}. Start it with --consensus ` +
       `${other}, or create a new cluster in empty folders.`,
   );
-}
-
-export async function clusterRunCommand(
-  options: Omit<ClusterNodeOptions, "logger"> & {
-    readonly logLevel: LoggerLevel;
-    readonly announce?: boolean;
-  },
-): Promise<number> {
-  endWithStarter();
-  tierUpEarly();
-  const { id, nodes, data, announce } = options;
-  const line = announce
-    ? undefined
-    : progress(`Node ${id} of cluster ${options.cluster} (${data})`, { isLogging: true });
-  const logger = createLogger({ level: options.logLevel, clock: systemClock(), base: { node: id } });
-  const running = await openClusterNode({ ...options, logger }).catch((error: unknown) => {
-    endWithin(0, 1);
-    throw error;
-  });
-  const own = nodes.get(id) as NodeAddresses;
-  line?.done(`listening for nodes at ${own.peer}, and for clients at ${own.client}`);
-  if (announce) process.stdout.write(`${JSON.stringify({ type: "ready", id })}\n`);
-  const how = await Promise.race([running.failed, signalled()]);
-  if (how instanceof Error) {
-    note(`Node ${id} is stopping: ${how.message}`);
-    endWithin(FAILED_MS, 1);
-    await running.close().catch(() => undefined);
-    return 1;
-  }
-  endWithin(STOP_MS, 0);
-  await running.close();
-  return 0;
-}
-
-function signalled(): Promise<"signal"> {
-  return new Promise((resolve) => {
-    process.once("SIGTERM", () => resolve("signal"));
-    process.once("SIGINT", () => resolve("signal"));
-  });
 }

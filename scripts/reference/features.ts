@@ -114,7 +114,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Firmware rollouts in waves, with automatic rollback",
       ran: "emulated",
-      tests: ["host/gateway/rollouts/rollouts.test.ts", "host/demo.test.ts"],
+      tests: ["host/gateway/rollouts/rollouts.test.ts", "host/cli/start.test.ts"],
     },
     {
       name: "A setting that is applied to all devices of a group or to none",

@@ -33,7 +33,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/stm/engine.ts",
-    tests: "test/host/concurrency/stm.test.ts",
+    tests: "test/host/library/stm.test.ts",
     bugs: [
       ["orElse keeps what a branch overwrote", "this.#writes.values.set(before);", ""],
       ["a conflict can be caught", "this.#unwinding === undefined && this.#commit()", "this.#commit()"],
@@ -55,7 +55,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/channels/choice.ts",
-    tests: "test/host/concurrency/channels.test.ts",
+    tests: "test/host/library/channels.test.ts",
     bugs: [
       ["a local and a shared case both go ahead", "return match === undefined;", "return true;"],
       ["shared cases are preferred", "offer.index < index", "true"],
@@ -63,7 +63,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/channels/select.ts",
-    tests: "test/host/concurrency/channels.test.ts",
+    tests: "test/host/library/channels.test.ts",
     bugs: [["select does not shuffle", "seedWord() %", "0 %"]],
   },
   {
@@ -121,7 +121,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/actors/supervisor.ts",
-    tests: "test/host/concurrency/actors.test.ts",
+    tests: "test/host/library/actors.test.ts",
     bugs: [
       ["siblings stop oldest first", "affected.toReversed()", "affected"],
       ["old restarts count for ever", "nowMs - atMs < withinMs", "true"],
@@ -129,7 +129,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/actors/incarnation.ts",
-    tests: "test/host/concurrency/actors.test.ts",
+    tests: "test/host/library/actors.test.ts",
     bugs: [
       ["timers outlive a restart", "for (const disarm of this.#disarms) disarm();", ""],
       ["children outlive their parent", "await this.#children.stop(failure);", ""],
@@ -137,7 +137,7 @@ export const PLANTED_MODELS: readonly PlantedFile[] = [
   },
   {
     file: "host/library/actors/mailbox.ts",
-    tests: "test/host/concurrency/actors.test.ts",
+    tests: "test/host/library/actors.test.ts",
     bugs: [["a send that was given up arrives", "void this.#senders.delete(envelope)", "undefined"]],
   },
 ];

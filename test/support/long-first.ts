@@ -24,7 +24,7 @@ export const LONG: readonly string[] = [
   "boards/native/oracle",
   "host/cluster/kill",
   "interleavings/structures",
-  "host/cli/settings/process",
+  "host/server/settings/process",
   "boards/native/raft-ring",
   "conform/mps2",
   "boards/raft-ring",

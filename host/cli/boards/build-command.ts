@@ -4,14 +4,13 @@ import { statSync } from "node:fs";
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../../boards/definitions/definition.ts";
-import { type BuiltApp, buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
+import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import type { NativeImage } from "../../../boards/toolchain/native/slot.ts";
 import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { nativeBuild, usableWiring, writeImage } from "../../develop/image-folder.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
-import type { Wiring } from "../../testing/wiring.ts";
-import { wiringBeside } from "../../testing/wiring-file.ts";
 
 export interface BuildOptions {
   readonly board: string;
@@ -71,31 +70,10 @@ export async function trustedKey({
   return readPublicKey(trust);
 }
 
-/** Firmware does not depend on it, and a file of that name may be another tool's: so a fault only warns. */
-export function usableWiring(app: string): Wiring {
-  try {
-    return wiringBeside(app);
-  } catch (error) {
-    if (!isTardigradeError(error)) throw error;
-    note(`${yellow("warning")} ${error.message} Simulated boards get no parts.`);
-    return [];
-  }
-}
-
 async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {
   if (definition.kind !== "hosted") return undefined;
   const { buildProgram } = await import("../../../boards/toolchain/native/program.ts");
   return buildProgram(definition, app);
-}
-
-export async function nativeBuild(
-  definition: BoardDefinition,
-  app: BuiltApp,
-  key?: string,
-): Promise<NativeBuild | undefined> {
-  if (definition.kind !== "native") return undefined;
-  const { buildNative } = await import("../../../boards/toolchain/native/image.ts");
-  return buildNative(definition, app, { key });
 }
 
 /** An image for a board among peers; written as NAME-BOARD.uf2 and flash.bin. */
@@ -159,34 +137,4 @@ function describe(app: BuiltApp, native: NativeBuild | undefined, { out, stats }
     ...(stats && native ? { stats: { base: native.base.sizes, app: native.app.sizes } } : {}),
     ...(out === undefined ? {} : { out }),
   };
-}
-
-/**
- * What a virtual board runs (system.wasm, app.wasm and its watched form, image.json), and what a native one
- * is flashed with.
- */
-export async function writeImage(
-  folder: string,
-  app: BuiltApp,
-  native?: NativeBuild,
-  wiring: Wiring = [],
-  key?: string,
-): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  const { name, version } = app.manifest;
-  await writeFile(join(folder, "system.wasm"), (await buildSystem()).wasm);
-  await writeFile(join(folder, "app.wasm"), app.wasm);
-  await writeFile(join(folder, "watched.wasm"), app.watched);
-  await writeFile(
-    join(folder, "image.json"),
-    `${JSON.stringify({ name, version, capabilities: app.capabilities, functions: app.names, wiring, key })}\n`,
-  );
-  const definition = boardNamed(app.board);
-  if (native === undefined || definition.kind !== "native") return;
-  const { flashOf, uf2Of } = await import("../../../boards/toolchain/native/uf2.ts");
-  await writeFile(join(folder, "base.bin"), native.base.bytes);
-  await writeFile(join(folder, "app.bin"), native.app.bytes);
-  await writeFile(join(folder, "flash.bin"), flashOf(definition, native));
-  if (definition.uf2 !== undefined)
-    await writeFile(join(folder, `${name}-${app.board}.uf2`), uf2Of(definition, native));
 }

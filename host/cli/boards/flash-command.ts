@@ -14,11 +14,12 @@ import { buildApp } from "../../../boards/toolchain/build.ts";
 import { packageRoot } from "../../../boards/toolchain/compile.ts";
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { nativeBuild } from "../../develop/image-folder.ts";
 import { type BoardChoice, type FlashTarget, flashTarget, thisComputer } from "../../develop/usb-boards.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { takeLock } from "../../io/machine/lock-file.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
-import { nativeBuild, trustedKey } from "./build-command.ts";
+import { trustedKey } from "./build-command.ts";
 
 export interface FlashOptions extends BoardChoice {
   readonly board: string;

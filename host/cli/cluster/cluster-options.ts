@@ -75,7 +75,7 @@ export function addCluster(program: Command): void {
     .option("--log-level <level>", "lowest level to log: debug, info, warn, error or silent", "info")
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
-      const { clusterRunCommand } = await import("../../server/store-node.ts");
+      const { clusterRunCommand } = await import("./run-command.ts");
       process.exitCode = await clusterRunCommand({
         ...options,
         nodes: options.node ?? localNodes(options.consensus),
@@ -92,9 +92,7 @@ export function addCluster(program: Command): void {
       integer(1, 100),
       4,
     )
-    .action(async (folder, options) =>
-      (await import("../../server/store-node-pbft.ts")).keysCommand(folder, options),
-    );
+    .action(async (folder, options) => (await import("./keys-command.ts")).keysCommand(folder, options));
   const box = (command: Command) =>
     command
       .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
@@ -141,7 +139,7 @@ export function addCluster(program: Command): void {
     .option("--seed <names>", SEED_HELP, commaList)
     .option("--json", "print the result as JSON")
     .action(async (options) => {
-      process.exitCode = await (await import("../../server/site/find-nodes.ts")).findCommand(options);
+      process.exitCode = await (await import("./find-command.ts")).findCommand(options);
     });
   reach(
     cluster

@@ -13,7 +13,7 @@ import { configOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
 import { setMark } from "../../server/data/folder-marks.ts";
-import { gatewayCommand } from "../../server/run-gateway.ts";
+import { gatewayCommand } from "../../server/process/gateway-process.ts";
 import {
   isMember,
   MEMBER_PORT,

@@ -1,24 +1,12 @@
 /** `tardi config apply` and `tardi device at`. */
-import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
+import { askUntilDecided } from "../../client/apply-client.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import {
-  type ApplyReport,
-  type ApplyRequest,
-  type DevicePast,
-  PAST_PARTS,
-} from "../../gateway/apply-service.ts";
-import { codeOf } from "../../gateway/ports.ts";
+import { type ApplyRequest, type DevicePast, PAST_PARTS } from "../../gateway/apply-service.ts";
 import { tagOf } from "../../gateway/tags.ts";
-import { systemClock } from "../../io/clock.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
 import { type FleetOptions, parsePairs, withBridge } from "../fleet/fleet-commands.ts";
-
-const ASK_MS = 5_000;
-/** A takeover, the votes, and another takeover. */
-const PATIENCE_MS = 90_000;
-const PASSING = /^(GATEWAY_UNREACHABLE|LINK_DOWN|TIMED_OUT|QUEUE_FULL|KV_SESSION_EXPIRED)$/;
 
 export async function applyCommand(
   group: string,
@@ -42,31 +30,6 @@ export async function applyCommand(
     line?.clear();
     await bridge.close();
   }
-}
-
-/** Under one id, so that whichever box speaks for the site by then gives the one outcome. */
-export async function askUntilDecided(
-  bridge: BridgeClient,
-  tag: string,
-  request: Required<ApplyRequest>,
-): Promise<ApplyReport> {
-  const clock = systemClock();
-  for (const endMs = clock.monotonicMs() + PATIENCE_MS; clock.monotonicMs() < endMs; )
-    try {
-      return (await bridge.request(
-        "config/apply",
-        { tag, ...request },
-        { timeoutMs: ASK_MS, isRepeatable: true },
-      )) as ApplyReport;
-    } catch (error) {
-      if (!PASSING.test(codeOf(error))) throw error;
-      await new Promise<void>((resolve) => clock.alarm(500, resolve));
-    }
-  throw new TardigradeError(
-    "COMMAND_OUTCOME_UNKNOWN",
-    "The site does not respond. The change is applied to all devices or to none; to find out which, " +
-      `run this again with --id ${request.id}`,
-  );
 }
 
 export async function deviceAtCommand(device: string, timeMs: number, options: FleetOptions): Promise<void> {

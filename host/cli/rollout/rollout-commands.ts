@@ -5,17 +5,15 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
-import {
-  comparisonTitle,
-  DEVICE_PHASES,
-  type FirmwareView,
-  type RolloutAction,
-  type RolloutRequest,
-  type RolloutView,
-  waveName,
+import type {
+  FirmwareView,
+  RolloutAction,
+  RolloutRequest,
+  RolloutView,
 } from "../../gateway/rollout-service.ts";
-import { localTime, oneLine } from "../../observe/alert-text.ts";
-import { note, print, printJson, progress, table } from "../../terminal/output.ts";
+import { oneLine } from "../../observe/alert-text.ts";
+import { note, print, printJson, table } from "../../terminal/output.ts";
+import { rolloutProgress, rolloutText } from "../../terminal/rollout-text.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 interface UpdateOptions extends FleetOptions, Pick<RolloutRequest, "waves" | "metric" | "hours" | "force"> {
@@ -93,51 +91,7 @@ export async function listCommand(options: FleetOptions): Promise<void> {
   for (const rollout of view.rollouts) print(`\n${rolloutText(rollout)}`);
 }
 
-/** A line for each step, with the counts of its wave. */
-export function rolloutProgress(): (rollout: RolloutView) => void {
-  let step: { readonly title: string; readonly line: ReturnType<typeof progress> } | undefined;
-  return (rollout) => {
-    const title = `${waveName(rollout.wave)}: ${stateText(rollout)}`;
-    if (step?.title !== title) {
-      step?.line.done();
-      step =
-        rollout.state === "done" || rollout.state === "reverted"
-          ? undefined
-          : { title, line: progress(title) };
-    }
-    step?.line.update(
-      oneLine(rollout.reason ?? countsText(rollout.waves[rollout.wave] ?? {}, rollout.state)).slice(0, 60),
-    );
-  };
-}
-
-export function rolloutText(rollout: RolloutView): string {
-  const { id, firmware, target, reason = "", waves, problems } = rollout;
-  const lines = [
-    `Rollout ${id}, ${firmware} to ${target}: ${stateText(rollout)}. ${reason}`,
-    ...waves.map((counts, wave) => `${waveName(wave)}: ${countsText(counts, rollout.state)}`),
-    ...problems.map(({ device, problem }) => `${device}: ${problem}`),
-  ];
-  const title = comparisonTitle(rollout);
-  if (title !== undefined)
-    lines.push(title, ...(rollout.comparison?.changes ?? []).map((change) => `- ${change}`));
-  return lines.map((line) => oneLine(line).trim()).join("\n  ");
-}
-
 function printRollout(rollout: RolloutView, { json }: FleetOptions): void {
   if (json) printJson(rollout);
   else print(rolloutText(rollout));
-}
-
-function stateText({ state, sinceMs, watchMs }: RolloutView): string {
-  return state === "watching"
-    ? `watching until ${localTime(sinceMs + watchMs, { withSeconds: true })}`
-    : state;
-}
-
-function countsText(counts: RolloutView["waves"][number], state: RolloutView["state"]): string {
-  return DEVICE_PHASES.flatMap((phase) => {
-    const label = state === "reverting" && phase === "updated" ? "still to be reverted" : phase;
-    return counts[phase] ? `${counts[phase]} ${label}` : [];
-  }).join(", ");
 }

@@ -5,13 +5,13 @@ import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { buildNative } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { usableWiring } from "../../develop/image-folder.ts";
 import { progress } from "../../terminal/output.ts";
 import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
 import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
 import { checkRates } from "../../world/fault-rates.ts";
 import { SITE_FAULTS, type SiteFault } from "../../world/site/site-faults.ts";
 import { undisturbedReadings } from "../../world/undisturbed.ts";
-import { usableWiring } from "../boards/build-command.ts";
 import { type PlayOptions, playWorlds, SECOND_MS } from "./world-play.ts";
 
 export interface SiteWorldCommandOptions extends PlayOptions {

@@ -1,22 +1,18 @@
 /**
- * `tardi cluster find` and `--find`: boxes for a command that knows no address. Each is asked over TLS who it
- * is and where its broker is, so a password goes only where a box with a trusted key has said.
+ * Finds nodes for a command that knows no address. Each node is asked over TLS who it is and where its broker
+ * is, so a password goes only to an address that a node with a trusted key has named.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { isSite } from "../../../protocols/topic.ts";
 import { parseAddress } from "../../cluster/address.ts";
 import { lineOf } from "../../cluster/members/greeting.ts";
-import { dataOf } from "../../config/config-file.ts";
 import { systemClock } from "../../io/clock.ts";
 import { createIdentity, type Identity } from "../../io/tls/identity.ts";
 import { CARD_PROTOCOL, dial } from "../../io/tls/member-port.ts";
-import { note, print, printJson, table } from "../../terminal/output.ts";
 import { gatherHints } from "./address-hints.ts";
-import { readMembership } from "./membership-file.ts";
 
 /** As many characters as an invitation has, or more. */
 const FINGERPRINT = /^[\w-]{22,43}$/;
-const FINGERPRINT_CHARS = 22;
 
 /** What a box tells anybody who asks. */
 export interface BoxCard {
@@ -29,34 +25,6 @@ export interface BoxCard {
 interface FoundBox extends BoxCard {
   readonly address: string;
   readonly fingerprint: string;
-}
-
-/** Exit code 1 when there is none. */
-export async function findCommand({
-  seed,
-  json,
-}: {
-  readonly seed?: readonly string[];
-  readonly json?: boolean;
-}): Promise<number> {
-  const members = readMembership(dataOf({}))?.members ?? [];
-  const boxes = (await Promise.allSettled(await askAll(seed)))
-    .flatMap((result) => (result.status === "fulfilled" ? [result.value] : []))
-    .map((box) => ({ ...box, isMember: members.some(({ fingerprint }) => fingerprint === box.fingerprint) }))
-    .sort((one, other) => one.gateway.localeCompare(other.gateway));
-  const rows = boxes.map(({ site, gateway, address, broker = "-", fingerprint, isMember }) => [
-    ...[site, gateway, address, broker, fingerprint.slice(0, FINGERPRINT_CHARS)],
-    isMember ? "yes" : "unproven",
-  ]);
-  if (json) printJson({ boxes });
-  else if (rows.length === 0)
-    note("No node was found. mDNS works only within one network: give a node's address with --seed.");
-  else print(table(["site", "node", "address", "broker", "fingerprint", "member"], rows));
-  if (!json && boxes.some(({ isMember }) => !isMember))
-    note(
-      "Anyone on the network can announce a node. For --find, use fingerprints that this command prints on one of your own nodes.",
-    );
-  return boxes.length === 0 ? 1 : 0;
 }
 
 /** The first that answers. Throws ARGUMENT, BROKER_UNREACHABLE. */
@@ -82,7 +50,7 @@ export async function findBroker(
   return Promise.any(trusted).catch(() => Promise.reject(none));
 }
 
-async function askAll(seeds: readonly string[] = []): Promise<readonly Promise<FoundBox>[]> {
+export async function askAll(seeds: readonly string[] = []): Promise<readonly Promise<FoundBox>[]> {
   const identity = createIdentity("client");
   const hints = await gatherHints({ mdns: seeds.length === 0, seeds }, systemClock());
   return hints.map((address) => askCard(address, identity));

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { keysCommand } from "../../../host/cli/cluster/keys-command.ts";
 import { parseAddress } from "../../../host/cluster/address.ts";
 import type { KvClient } from "../../../host/cluster/client/kv-client.ts";
 import { openClient } from "../../../host/cluster/client/open-client.ts";
@@ -13,7 +14,7 @@ import { openCluster } from "../../../host/exports/cluster.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { readClusterKey } from "../../../host/io/tls/cluster-keys.ts";
-import { keysCommand, pbftParts } from "../../../host/server/store-node-pbft.ts";
+import { pbftParts } from "../../../host/server/store-node-pbft.ts";
 import { startMosquitto } from "../../support/brokers.ts";
 import { type HostileNode, openHostileNode } from "../../support/pbft/hostile-node.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";

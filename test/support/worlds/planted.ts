@@ -8,13 +8,16 @@ const inFile =
     edits: [{ file: `host/${file}.ts`, from, to }],
   });
 const [locks, redlock, lease] = [
-  inFile("cluster/locks/locks"),
-  inFile("cluster/locks/redlock"),
+  inFile("library/locks/locks"),
+  inFile("library/locks/redlock"),
   inFile("cluster/coordination/kept-lease"),
 ];
-const [log, folder] = [inFile("transactions/event-log"), inFile("transactions/folder-store")];
+const [log, folder] = [inFile("library/transactions/event-log"), inFile("cluster/records/folder-store")];
 const [participant, coordinator] = [inFile("transactions/participant"), inFile("transactions/coordinator")];
-const [termination, choreography] = [inFile("transactions/termination"), inFile("transactions/choreography")];
+const [termination, choreography] = [
+  inFile("transactions/termination"),
+  inFile("library/transactions/choreography"),
+];
 
 export const FAMILIES = {
   locks: [

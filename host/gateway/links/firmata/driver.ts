@@ -1,6 +1,6 @@
 /**
- * What speaks Firmata for the gateway: johnny-five in host/io/devices/firmata.ts, a stand-in in tests of the states
- * around it.
+ * What speaks Firmata for the gateway: johnny-five in host/io/devices/firmata.ts, or a stand-in in tests of
+ * the states around it.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { ErrorCode } from "../../../../protocols/table.ts";

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { rolloutText, updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
+import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
 import { RolloutBridge } from "../../../../host/gateway/features/rollouts/bridge-requests.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
+import { rolloutText } from "../../../../host/terminal/rollout-text.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";
 import { DIAL, FILE, RolloutFleet } from "../../../support/updates/rollout-fleet.ts";
 

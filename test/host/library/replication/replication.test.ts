@@ -1,10 +1,10 @@
 /** Replication in simulated time. `npm run planted -- replication` shows what finds each bug. */
 import { expect, test } from "vitest";
-import { openReplicationStage } from "../../support/replication/player.ts";
-import { testTranscripts } from "../../support/transcripts.ts";
-import { huntInReplication, PLANTED_REPLICATION } from "../../support/worlds/planted-replication.ts";
-import { run } from "../../support/worlds/replication.ts";
-import { planted } from "../world/planted-hunt.ts";
+import { openReplicationStage } from "../../../support/replication/player.ts";
+import { testTranscripts } from "../../../support/transcripts.ts";
+import { huntInReplication, PLANTED_REPLICATION } from "../../../support/worlds/planted-replication.ts";
+import { run } from "../../../support/worlds/replication.ts";
+import { planted } from "../../world/planted-hunt.ts";
 
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const LONG = { timeout: 3_600_000 };

@@ -1,0 +1,164 @@
+/**
+ * The life of a gateway process: it serves until it gets a signal, restarts the gateway when the settings or
+ * the membership change, and exits with 1 when the log has failed.
+ */
+import type { ConfigPlace } from "../../config/config-file.ts";
+import type { Config } from "../../config/load.ts";
+import { leaveLocks } from "../../io/machine/lock-file.ts";
+import { note, progress } from "../../terminal/output.ts";
+import { type GatewayProcess, runGateway } from "../run-gateway.ts";
+import { SettingsKeeper } from "../settings/keeper.ts";
+import { configService } from "../settings/service.ts";
+import { isMember } from "../site/membership-file.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
+import { type Hangups, listenForHangups } from "./hangup.ts";
+import { endWithStarter } from "./lifeline.ts";
+import { becomeCommand } from "./restart-in-place.ts";
+import { type Supervised, systemd } from "./systemd.ts";
+
+const SITE_LOOK_MS = 500;
+
+interface GatewayRunOptions extends ConfigPlace {
+  readonly announce?: boolean;
+}
+
+export async function gatewayCommand(options: GatewayRunOptions): Promise<number> {
+  endWithStarter();
+  const hangups = listenForHangups();
+  const settings = new SettingsKeeper(options);
+  const signal = signalled();
+  const supervisor = systemd();
+  for (;;) {
+    const ended = await serve(options, { hangups, settings, signal, supervisor });
+    if (ended !== "again") return ended;
+  }
+}
+
+interface Process {
+  readonly hangups: Hangups;
+  readonly settings: SettingsKeeper;
+  readonly signal: Signal;
+  readonly supervisor: Supervised;
+}
+
+/** Until the process ends with that code, or the gateway begins anew. */
+async function serve(
+  options: GatewayRunOptions,
+  { hangups, settings, signal, supervisor }: Process,
+): Promise<number | "again"> {
+  const { config, source } = await settings.begin();
+  // Whoever wants the announcement says in its own words that it waits.
+  const line = options.announce
+    ? undefined
+    : progress(`Gateway of site ${config.site} (${source})`, { isLogging: true });
+  const wasAlone = !isMember(config.data);
+  // Told to end, a trial is repeated at the next start instead of being held against the version.
+  if (settings.isTrying) signal.listen();
+  settings.guard(() => becomeAnew(options));
+  let running: GatewayProcess;
+  try {
+    running = await runGateway(config, configService(options));
+  } catch (error) {
+    if (await settings.failed(error)) return "again";
+    endWithin(0, 1);
+    throw error;
+  }
+  // Before anybody hears that it serves: a signal that comes sooner would end it without order.
+  const signalled = signal.listen();
+  const mqtt =
+    config.mqtt.mode === "embedded"
+      ? `mqtt${secure(config.mqtt)}://${config.mqtt.host}:${config.mqtt.port}`
+      : config.mqtt.url;
+  line?.done(`MQTT ${mqtt}, HTTP http${secure(config.http)}://${config.http.host}:${running.httpPort}`);
+  if (options.announce)
+    process.stdout.write(`${JSON.stringify({ type: "ready", httpPort: running.httpPort })}\n`);
+  supervisor.ready(`Serving site ${config.site}`, () => running.gateway.health().live);
+  hangups.reload = running.reload;
+  const changed = whenSiteChanged(config.data, wasAlone);
+  const followed = settings.follow(running);
+  const how = await Promise.race([
+    running.failed,
+    signalled,
+    hangups.terminalClosed,
+    changed.promise,
+    followed.promise,
+  ]);
+  supervisor.restarting();
+  changed.stop();
+  followed.stop();
+  hangups.reload = () => undefined;
+  if (how === "changed" || how === "settings") {
+    note(
+      "The gateway is restarting " +
+        `${how === "settings" ? "with new settings" : wasAlone ? "as the first node of its site" : "alone"}.`,
+    );
+    await closeOrLeave(running, options);
+    return "again";
+  }
+  if (how === "signal") {
+    endWithin(STOP_MS, 0);
+    await settings.interrupted();
+    await running.close();
+    return 0;
+  }
+  if (await settings.failed(how)) {
+    await closeOrLeave(running, options);
+    return "again";
+  }
+  note(`The gateway is stopping: ${how.message}`);
+  endWithin(FAILED_MS, 1);
+  await running.close().catch(() => undefined);
+  return 1;
+}
+
+/** What does not close in time goes with the process, which then begins again in its place. */
+async function closeOrLeave(running: GatewayProcess, options: GatewayRunOptions): Promise<void> {
+  const late = setTimeout(becomeAnew, STOP_MS, options);
+  await running
+    .close()
+    .catch((error: Error) => note(`The gateway did not shut down cleanly: ${error.message}`));
+  clearTimeout(late);
+}
+
+/** It may have begun as `tardi cluster join`, which is done once. */
+function becomeAnew({ config, data, announce }: GatewayRunOptions): void {
+  const place = [...(config ? ["--config", config] : []), ...(data ? ["--data", data] : [])];
+  leaveLocks();
+  becomeCommand(["gateway", "run", ...place, ...(announce ? ["--announce"] : [])]);
+}
+
+/**
+ * Resolves when `tardi cluster invite` has made a gateway that was alone a box of its site, or `tardi cluster
+ * alone` a box a gateway that is alone.
+ */
+function whenSiteChanged(
+  data: string,
+  wasAlone: boolean,
+): { readonly promise: Promise<"changed">; stop(): void } {
+  const { promise, resolve: begin } = Promise.withResolvers<"changed">();
+  const timer = setInterval(() => {
+    if (isMember(data) === wasAlone) begin("changed");
+  }, SITE_LOOK_MS);
+  return { promise, stop: () => clearInterval(timer) };
+}
+
+const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
+
+interface Signal {
+  /** From the first call on a signal no longer ends the process by itself. */
+  listen(): Promise<"signal">;
+}
+
+function signalled(): Signal {
+  const { promise, resolve: told } = Promise.withResolvers<"signal">();
+  let isHeard = false;
+  return {
+    listen: () => {
+      if (isHeard) return promise;
+      isHeard = true;
+      process.once("SIGTERM", () => told("signal"));
+      process.once("SIGINT", () => told("signal"));
+      return promise;
+    },
+  };
+}
