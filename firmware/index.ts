@@ -36,6 +36,7 @@ export { Cusum, Detector, Hampel } from "./sdk/detectors";
 export { Driver, reported, Steps } from "./sdk/driver";
 export { EdgeListener, Edges } from "./sdk/edges";
 export { Fade } from "./sdk/fade";
+export { callHost, callHostWith, onHostCall } from "./sdk/host";
 export { I2c } from "./sdk/i2c";
 export { FixedWindow, Gcra, SlidingCounter, SlidingLog, TokenBucket } from "./sdk/limiters";
 export { LocalTime, wallMs } from "./sdk/local-time";

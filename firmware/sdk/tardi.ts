@@ -58,3 +58,5 @@ export declare function pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: 
 export declare function strip_write(pin: u32, ptr: usize, pixels: u32): i32;
 export declare function update_hold(level: u32): void;
 export declare function update_health(isHealthy: u32): void;
+export declare function host_call(call: usize): i32;
+export declare function host_listen(call: usize): i32;

@@ -5,7 +5,9 @@ import * as tardi from "./tardi";
 /** Callback ids between those of the eighth and the ninth timer. */
 export const CALLBACK_ALARM: i32 = 8;
 export const CALLBACK_EDGE: i32 = 9;
-const callbacks = new StaticArray<() => void>(TIMERS_MAX + 2);
+/** The id after those of all timers. */
+export const CALLBACK_HOST: i32 = TIMERS_MAX + 2;
+const callbacks = new StaticArray<() => void>(TIMERS_MAX + 3);
 
 /**
  * Calls `callback` every `periodMs` (1 ms to 7 days), starting one period from now. Call this in setup()

@@ -23,8 +23,10 @@ import {
   hal_app_read,
   hal_app_write,
   hal_edge_watch,
+  hal_i2c_driver,
   hal_pulses_read,
   hal_pwm_frequency,
+  hal_spi_driver,
   hal_strip_write,
   hal_uart_flush,
   hal_uart_open,
@@ -77,16 +79,21 @@ export function i2c_transfer(
     return -ARGUMENT;
   let status = fetch(ptr, max(writes, reads));
   if (status < 0) return status;
-  i2cSelect(pins & 0xff, (pins >> 8) & 0xff, hz, timeoutUs);
-  status = i2cTransfer(address, buildSpare(), writes, reads);
+  status = hal_i2c_driver(pins, hz, timeoutUs, address, buildSpare(), writes, reads);
+  if (status == 0) {
+    i2cSelect(pins & 0xff, (pins >> 8) & 0xff, hz, timeoutUs);
+    status = i2cTransfer(address, buildSpare(), writes, reads);
+  }
   return status < 0 ? status : hal_app_write(ptr, buildSpare(), reads);
 }
 
 export function spi_transfer(pins: u32, hz: u32, mode: u32, ptr: usize, length: u32): i32 {
   if (!areClaimed(pins, 4, CAPABILITY_SPI)) return -PIN_INVALID;
-  const status = hz < BUS_HZ_MIN || mode > 3 ? -ARGUMENT : fetch(ptr, length);
+  let status = hz < BUS_HZ_MIN || mode > 3 ? -ARGUMENT : fetch(ptr, length);
   if (status < 0) return status;
-  spiTransfer(pins, hz, mode, buildSpare(), length);
+  status = hal_spi_driver(pins, hz, mode, buildSpare(), length);
+  if (status < 0) return status;
+  if (status == 0) spiTransfer(pins, hz, mode, buildSpare(), length);
   return hal_app_write(ptr, buildSpare(), length);
 }
 

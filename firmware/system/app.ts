@@ -17,6 +17,7 @@ import {
 import {
   ARGUMENT,
   CAPABILITY_DENIED,
+  NOT_SUPPORTED,
   SETUP_ONLY,
   SEVERITY_ERROR,
 } from "../../assembly/errors/codes.generated";
@@ -223,4 +224,15 @@ export function pin_read(pin: u32): i32 {
 }
 export function adc_read(channel: u32): i32 {
   return allowed(CAPABILITY_ADC) ? adcRead(channel) : -CAPABILITY_DENIED;
+}
+
+/**
+ * The app's imports for calls from and to C. A component (firmware/component) replaces them with its own;
+ * other boards have no C program.
+ */
+export function host_call(_call: usize): i32 {
+  return -NOT_SUPPORTED;
+}
+export function host_listen(_call: usize): i32 {
+  return -NOT_SUPPORTED;
 }

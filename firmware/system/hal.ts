@@ -79,6 +79,20 @@ export declare function hal_line(pin: u32, drive: u32, holdNs: u32): i32;
 export declare function hal_line_pulse(pin: u32, lowUs: u32, sampleUs: u32): i32;
 export declare function hal_pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: u32): i32;
 export declare function hal_strip_write(pin: u32, app: usize, pixels: u32): i32;
+/**
+ * A whole transfer through the driver of a vendor's SDK. Returns 1 when it is done, or a negative error code.
+ * A board without such a driver returns 0, and the system then drives the lines itself.
+ */
+export declare function hal_i2c_driver(
+  pins: u32,
+  hz: u32,
+  timeoutUs: u32,
+  address: u32,
+  ptr: usize,
+  writes: u32,
+  reads: u32,
+): i32;
+export declare function hal_spi_driver(pins: u32, hz: u32, mode: u32, ptr: usize, length: u32): i32;
 export declare function hal_pwm_frequency(pin: u32, hz: u32): i32;
 export declare function hal_edge_watch(pin: u32): i32;
 export declare function hal_edge_take(): u64;

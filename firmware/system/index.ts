@@ -76,7 +76,7 @@ import { shadowAnnounce, shadowApply, shadowSend } from "./shadow";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { batchRecover, errorAdd, errorSeldom, readingsBatched, readingsProduced } from "./telemetry";
-import { CALLBACK_EDGE, timerDeadline, timerFirst, timerTake } from "./timers";
+import { CALLBACK_EDGE, CALLBACK_HOST, timerDeadline, timerFirst, timerTake } from "./timers";
 import { takesUpdates, WORK_BYTES } from "./update/record";
 import { updateAnnounce, updateBoot, updatePoll, updateReceive, updateSend } from "./update/update";
 
@@ -93,6 +93,8 @@ export {
   every,
   exact_us,
   histogram,
+  host_call,
+  host_listen,
   log,
   metric,
   now_us,
@@ -178,6 +180,15 @@ function afterCallback(status: i32): void {
     sessionHelloRequested();
   }
   appLeave();
+}
+
+/** Runs the app's handler for the call that a component has put into its memory. Returns 0 or a status. */
+export function host_deliver(): i32 {
+  if (appStopped() != 0) return -(<i32>appStopped());
+  appEnter(hal_now_us(), IN_TIMER);
+  const status = hal_app_timer(CALLBACK_HOST);
+  afterCallback(status);
+  return status;
 }
 
 export function link_up(): void {

@@ -336,6 +336,19 @@ declare module "tardigrade/firmware" {
     get isMoving(): boolean;
   }
   /**
+   * Calls the C function that the surrounding program has registered as `name` (up to 24 bytes), and returns
+   * its result. If there is no such function, as on a board without a C program, it reports the error
+   * NOT_SUPPORTED and returns NaN.
+   */
+  export function callHost(name: string, a?: f64, b?: f64, c?: f64): f64;
+  /** Works like `callHost`, and lets the C function read and change `bytes`. */
+  export function callHostWith(name: string, bytes: Uint8Array, a?: f64, b?: f64, c?: f64): f64;
+  /**
+   * Registers the handler that C code reaches with `tardi_call()` or `tardi_post()` under `name` (up to 24
+   * bytes). Call this in setup() only. Returns 0, -ARGUMENT, or -NOT_SUPPORTED on a board without a C program.
+   */
+  export function onHostCall(name: string, handler: (a: f64, b: f64, c: f64) => f64): i32;
+  /**
    * An I2C bus on any two pins. It needs the capability `i2c`, and a 4.7 kΩ pull-up to 3V3 on each pin unless a
    * module has them. `hz` (10,000 to 400,000) is the maximum clock rate; a Pico reaches 210,000. A part may
    * stretch the clock by `timeoutMs` (up to 500) in each transfer. Addresses have 7 bits. Calls block until the

@@ -66,6 +66,8 @@ export class VirtualPeripherals {
       },
       hal_strip_write: (pin: number, ptr: number, pixels: number) =>
         this.#writeStrip(pin, appBytes(ptr, 3 * pixels)),
+      hal_i2c_driver: () => 0,
+      hal_spi_driver: () => 0,
       hal_pwm_frequency: (pin: number, hz: number) => pins.setFrequency(pin, hz),
       hal_edge_watch: (pin: number) => {
         this.#watched.add(pin);

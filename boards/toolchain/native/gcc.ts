@@ -19,6 +19,7 @@ import {
   sources,
   startedSystem,
   translated,
+  WITHOUT_BUS_DRIVERS,
   WITHOUT_UPDATES,
 } from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
@@ -121,7 +122,7 @@ export async function buildBase(
       module: "system",
       arenaBytes,
       arenaSection: isUpdatable ? ".arena" : ".noinit.system",
-      zeroImports: isUpdatable ? [] : WITHOUT_UPDATES,
+      zeroImports: [...WITHOUT_BUS_DRIVERS, ...(isUpdatable ? [] : WITHOUT_UPDATES)],
       clearedBytes: retainedBase,
       checked: false,
     });

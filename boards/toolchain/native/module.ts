@@ -38,6 +38,8 @@ export type BaseKind = "small" | "full" | "updatable";
 
 /** Where this import is 0, the compiler drops the system's updates and signatures. */
 export const WITHOUT_UPDATES = ["hal_slot_bytes"];
+/** Where these imports are 0, the system makes I2C and SPI from lines. Only a component has drivers. */
+export const WITHOUT_BUS_DRIVERS = ["hal_i2c_driver", "hal_spi_driver"];
 
 /** The smallest base that has all that an app imports. */
 export function baseKindOf(wasm: Uint8Array<ArrayBuffer>): BaseKind {

@@ -5,7 +5,15 @@ import type { HostedDefinition } from "../../definitions/definition.ts";
 import { type BuiltApp, type BuiltSystem, buildSystem } from "../build.ts";
 import { cached, cacheFolder, digestOf } from "../cache.ts";
 import { COMMON_SOURCES, MEANING_FLAGS } from "./flags.ts";
-import { abiEntries, portFolder, retainedBaseOf, sources, translated, WITHOUT_UPDATES } from "./module.ts";
+import {
+  abiEntries,
+  portFolder,
+  retainedBaseOf,
+  sources,
+  translated,
+  WITHOUT_BUS_DRIVERS,
+  WITHOUT_UPDATES,
+} from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
 import { type CrossTools, hostTools, run } from "./tools.ts";
 
@@ -24,7 +32,6 @@ export async function buildProgram(board: HostedDefinition, app: BuiltApp): Prom
   const system = await buildSystem();
   const common = {
     PORT_THREADS: 1,
-    STACK_REGISTER: process.arch === "arm64" ? '"sp"' : '"rsp"',
     STACK_LIMIT: "app_stack_floor",
     APP_STACK_BYTES,
     ABI_ENTRIES: abiEntries().length,
@@ -96,7 +103,7 @@ async function buildBase(
       arenaSection: '.noinit.system,\\"aw\\",@nobits#',
       clearedBytes: retainedBase,
       checked: false,
-      zeroImports: WITHOUT_UPDATES,
+      zeroImports: [...WITHOUT_BUS_DRIVERS, ...WITHOUT_UPDATES],
     });
     await writeFile(join(folder, "hal.h"), result.importsHeader);
     const port = portFolder();

@@ -26,8 +26,8 @@ export interface TranslateOptions {
   /** Name of the module, as given to wasm2c; its functions are called that way in C. */
   readonly module: string;
   readonly arenaBytes: number;
-  /** Section of the arena in the image. */
-  readonly arenaSection: string;
+  /** Section of the arena in the image. Without one, another file defines the arena. */
+  readonly arenaSection?: string;
   /** First byte that instantiation leaves alone: what a warm reset keeps. The arena's end when nothing is. */
   readonly clearedBytes: number;
   /** True for an app: it may be wrong, so its accesses and its stack are checked. */
@@ -79,7 +79,7 @@ export function translate(options: TranslateOptions): Translated {
   const text = [
     `#define MODULE_ARENA ${module}_arena`,
     `#define MODULE_ARENA_BYTES ${options.arenaBytes}`,
-    `#define MODULE_ARENA_SECTION "${options.arenaSection}"`,
+    ...(options.arenaSection ? [`#define MODULE_ARENA_SECTION "${options.arenaSection}"`] : []),
     `#define MODULE_CHECKED ${options.checked ? 1 : 0}`,
     '#include "wasm/module.h"',
     "",

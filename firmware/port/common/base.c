@@ -240,9 +240,8 @@ static bool receive(void) {
   return length > 0;
 }
 
-_Noreturn void base_run(const struct app_image* app) {
+void base_open(const struct app_image* app) {
   image = app;
-  journal_open();
   if (port_panic_notes[0] == PANIC_MAGIC) {
     journal_write(KEY_PANIC, (uint64_t)(port_panic_notes[1] + 0x100u) << 32 | port_panic_notes[2]);
     port_panic_notes[0] = 0;
@@ -251,11 +250,15 @@ _Noreturn void base_run(const struct app_image* app) {
   system_start();
   system_boot();
   system_link_up();
-  for (;;) {
-    while (receive()) continue;
-    uint64_t deadline = system_poll();
-    waited_us -= port_now_us();
-    port_wait(deadline);
-    waited_us += port_now_us();
-  }
+}
+
+uint64_t base_poll(void) {
+  while (receive()) continue;
+  uint64_t deadline = system_poll();
+  waited_us -= port_now_us();
+  return deadline;
+}
+
+void base_waited(void) {
+  waited_us += port_now_us();
 }

@@ -3,9 +3,25 @@
 #include <stdint.h>
 
 #include "image.h"
+#include "journal.h"
+#include "port.h"
+
+/** Boots the system and the app. Call journal_open() first. */
+void base_open(const struct app_image* image);
+/** Does what is due, and returns the latest time for the next call. Idle time is counted from here. */
+uint64_t base_poll(void);
+/** Ends the idle time. Call it once between two calls of base_poll(). */
+void base_waited(void);
 
 /** Runs the app of an image that app_image_problem() found nothing against; 0 for none. Never returns. */
-__attribute__((noreturn)) void base_run(const struct app_image* image);
+__attribute__((noreturn)) static inline void base_run(const struct app_image* image) {
+  journal_open();
+  base_open(image);
+  for (;;) {
+    port_wait(base_poll());
+    base_waited();
+  }
+}
 
 /** Why an image cannot run, 0 when it can. `from` and `to` bound the RAM for apps. */
 const char* app_image_problem(const struct app_image* image, uint32_t bytes_max, uint32_t abi_entries,

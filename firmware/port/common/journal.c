@@ -26,7 +26,7 @@ static uint32_t generation;
 static uint32_t next;
 
 static const struct record* record_at(uint32_t in, uint32_t index) {
-  return (const struct record*)(const void*)(port_journal_data() + in * PORT_FLASH_SECTOR + index * RECORD);
+  return (const struct record*)(const void*)port_journal_record(in * PORT_FLASH_SECTOR + index * RECORD);
 }
 static bool is_whole(const struct record* record) {
   return record->crc == crc32_update(0, record->words, sizeof record->words);

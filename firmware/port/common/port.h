@@ -71,6 +71,12 @@ uint32_t port_peer_read(uint32_t link, uint8_t* bytes, uint32_t capacity);
 /** Bytes of the area, a multiple of PORT_FLASH_SECTOR, at least two sectors. */
 uint32_t port_journal_bytes(void);
 const uint8_t* port_journal_data(void);
+#ifdef PORT_COPIES_FLASH
+/** For flash that is not mapped into memory: returns a copy of 16 bytes, which lasts until the next call. */
+const uint8_t* port_journal_record(uint32_t offset);
+#else
+#define port_journal_record(offset) (port_journal_data() + (offset))
+#endif
 /** Erases one sector to ones. */
 void port_journal_erase(uint32_t offset);
 /** Programs 16 bytes at a multiple of 16: ones to zeros only. */

@@ -77,7 +77,6 @@ async function native(
     "-fsanitize-sections=.structs",
     "-fno-sanitize-recover=all",
     `-DARENA=${ARENA_BYTES}`,
-    `-DSTACK_REGISTER="${process.arch === "arm64" ? "sp" : "rsp"}"`,
     `-I${port}`,
     `-I${join(port, "common")}`,
     "-I.",
