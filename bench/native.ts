@@ -1,7 +1,7 @@
 /**
  * Native code on the emulated Cortex-M0+: cycles of the core's algorithms as apps have them, beside the same
- * written by hand in C; and how many emulated Picos one thread carries in real time. Cycles are exact and the
- * same each time: one round is enough.
+ * written by hand in C and in TypeScript; and how many emulated Picos one thread carries in real time. Cycles
+ * are exact and the same each time: one round is enough.
  */
 import { join } from "node:path";
 import type { NativeDefinition } from "../boards/definitions/definition.ts";
@@ -14,7 +14,7 @@ import { compilerRows } from "./compiler-rows.ts";
 import { EmulatedPico, gccVersion, pico } from "./emulated-pico.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled, short } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
-import { typescriptRows } from "./typescript-rows.ts";
+import { CYCLES_RATIO_MAX, typescriptRows } from "./typescript-rows.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 
@@ -31,9 +31,14 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
   const app = await buildApp({ path: join(ROOT, "bench/apps/native/app.ts"), board: "pico" });
   const built = await buildNative(board, app);
   const byGcc = await buildAppWithGcc(board, app);
+  const inTypeScript = await buildApp({
+    path: join(ROOT, "bench/apps/native-typescript/app.ts"),
+    board: "pico",
+  });
   const sides: { readonly name: string; readonly image: NativeImage }[] = [
     { name: "ours", image: built.app },
     { name: "gcc", image: byGcc },
+    { name: "TypeScript", image: (await buildNative(board, inTypeScript)).app },
   ];
   for (const level of ["-O2", "-Os"])
     sides.push({ name: `C ${level}`, image: await peerImage(board, app, level) });
@@ -43,7 +48,7 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
     options.say(`kernels, ${name}`);
     results.set(name, await kernels(board, built.base, image, options.scale));
   }
-  for (const [index, { claim, goal }] of KERNELS.entries()) {
+  for (const [index, { name, claim, goal }] of KERNELS.entries()) {
     const ours = results.get("ours")?.[index] as Measured;
     for (const level of ["-O2", "-Os"]) {
       const peer = results.get(`C ${level}`)?.[index] as Measured;
@@ -56,10 +61,26 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
           peer: { name: `gcc ${level}`, version: gcc, value: peer.cycles },
           ...(level === "-O2" ? { goal } : {}),
           checksum: sameChecksum({ ours: ours.checksum, [level]: peer.checksum }),
+          cells: { line: claim, ours: "AssemblyScript", peer: `C ${level}` },
           note: `difference of two runs, ${short(ours.rounds)} rounds apart, on the emulated M0+; ours with every access checked and the base's arithmetic, C with the compiler's own`,
         }),
       );
     }
+    const typescript = results.get("TypeScript")?.[index] as Measured;
+    rows.push(
+      benchRow({
+        claim: `${claim}, TypeScript / the core's AssemblyScript`,
+        unit: "cycles",
+        better: "less",
+        ours: typescript.cycles,
+        peer: { name: "checked AssemblyScript", version: "-", value: ours.cycles },
+        // Only the CRC computes with 32-bit integers.
+        ...(name === "crc" ? { goal: 1 / CYCLES_RATIO_MAX } : {}),
+        checksum: sameChecksum({ typescript: typescript.checksum, assemblyscript: ours.checksum }),
+        cells: { line: claim, ours: "TypeScript", peer: "AssemblyScript" },
+        note: "",
+      }),
+    );
   }
   const compared = KERNELS.map(({ claim }, index) => ({
     claim,

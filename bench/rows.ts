@@ -19,6 +19,8 @@ export interface BenchRow {
   /** Checksum of the work that was done, the same for ours and the peer. */
   readonly checksum: string;
   readonly note: string;
+  /** Where the two values also stand in a table that has a column for each side. */
+  readonly cells?: { readonly line: string; readonly ours: string; readonly peer: string };
 }
 
 export interface RowInput extends Omit<BenchRow, "ratio" | "goal"> {
@@ -47,7 +49,9 @@ function significant(value: number): number {
 
 const HEAD = ["claim", "unit", "ours", "peer", "peer's", "ratio", "goal", "met", "checksum"] as const;
 
-/** An aligned table, and below it the notes that are not empty. */
+/**
+ * Returns an aligned table of the rows. Below it are the sides in columns, and the notes that are not empty.
+ */
 export function formatRows(rows: readonly BenchRow[]): string {
   const cells = rows.map(({ claim, unit, ours, peer, ratio, goal, checksum }) => {
     const met = goal === null ? "" : ratio >= goal ? "yes" : "no";
@@ -55,5 +59,24 @@ export function formatRows(rows: readonly BenchRow[]): string {
     return [claim, unit, ours, name, peer.value, ours === 0 ? "" : ratio, goal ?? "", met, checksum];
   });
   const notes = rows.filter(({ note }) => note !== "").map(({ claim, note }) => `- ${claim}: ${note}`);
-  return [table(HEAD, cells), ...(notes.length > 0 ? ["", ...notes] : [])].join("\n");
+  return [table(HEAD, cells), ...sideBySide(rows), ...(notes.length > 0 ? ["", ...notes] : [])].join("\n");
+}
+
+/** Returns the table of the rows that have `cells`, after an empty line. */
+function sideBySide(rows: readonly BenchRow[]): string[] {
+  const placed = rows.flatMap(({ cells, unit, ours, peer }) =>
+    cells === undefined
+      ? []
+      : [
+          { line: `${cells.line} (${unit})`, column: cells.ours, value: ours },
+          { line: `${cells.line} (${unit})`, column: cells.peer, value: peer.value },
+        ],
+  );
+  if (placed.length === 0) return [];
+  const columns = [...new Set(placed.map(({ column }) => column))];
+  const lines = [...Map.groupBy(placed, ({ line }) => line)].map(([line, values]) => [
+    line,
+    ...columns.map((name) => values.find(({ column }) => column === name)?.value ?? ""),
+  ]);
+  return ["", table(["measurement", ...columns], lines)];
 }

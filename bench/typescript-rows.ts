@@ -16,10 +16,11 @@ const KERNELS = [
   { name: "filter", claim: "fixed-point filter of 64 samples" },
   { name: "median", claim: "median of 64 samples" },
 ] as const;
-const CYCLES_RATIO_MAX = 1.2;
+export const CYCLES_RATIO_MAX = 1.2;
 const GREENHOUSE_EXTRA_BYTES_MAX = 2048;
 const RUNTIME_BYTES_MAX = 16_384;
 const BY_HAND = { name: "AssemblyScript by hand", version: "-" };
+const COLUMNS = { ours: "TypeScript", peer: "AssemblyScript" };
 
 export async function typescriptRows(board: NativeDefinition, options: SuiteOptions): Promise<BenchRow[]> {
   const built = async (folder: string) =>
@@ -45,6 +46,7 @@ export async function typescriptRows(board: NativeDefinition, options: SuiteOpti
       peer: { ...BY_HAND, value: other.cycles },
       goal: 1 / CYCLES_RATIO_MAX,
       checksum: sameChecksum({ typescript: one.checksum, assemblyscript: other.checksum }),
+      cells: { line: claim, ...COLUMNS },
       note: `difference of two runs, ${rounds} rounds apart; the AssemblyScript leaves out its index checks`,
     });
   });
@@ -64,6 +66,7 @@ export async function typescriptRows(board: NativeDefinition, options: SuiteOpti
       peer: { ...BY_HAND, value: greenhouseByHand },
       goal: greenhouseByHand / (greenhouseByHand + GREENHOUSE_EXTRA_BYTES_MAX),
       checksum: hex(greenhouse),
+      cells: { line: "flash of the greenhouse", ...COLUMNS },
       note: "the app's image for the Pico; the goal is at most 2 KB more",
     }),
     benchRow({

@@ -5,14 +5,18 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { nativeSuite } from "../../bench/native.ts";
+import { formatRows } from "../../bench/rows.ts";
 import { expectRows } from "../support/bench-rows.ts";
 
 test.runIf(process.env.TARDIGRADE_DEEP === "1")(
-  "native: AssemblyScript and C compute the same on the emulated M0+",
+  "native: AssemblyScript, TypeScript and C compute the same on the emulated M0+",
   async () => {
     const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
     expectRows(rows);
-    expect(rows).toHaveLength(18);
+    expect(rows).toHaveLength(21);
+    expect(formatRows(rows)).toMatch(
+      /^measurement +AssemblyScript +C -O2 +C -Os +TypeScript\n(.*\n)?CRC-32 of 1 KiB \(cycles\)( +\d+){4}$/im,
+    );
     // Kernels: each with C at -O2, which has the goal, and at -Os.
     expect(rows.filter(({ goal }) => goal === 0.4).map(({ unit }) => unit)).toEqual([
       "cycles",
