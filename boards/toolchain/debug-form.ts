@@ -5,16 +5,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { type MeterFacts, meterFactsOf, watchedOffsets } from "../simulators/virtual/meter.ts";
 import type { BuiltApp } from "./build.ts";
 import { isOwn } from "./source-map.ts";
 import { customSection, unsigned } from "./watched/edit.ts";
-
-/** Source maps write a number in groups of five bits, lowest first, and the sign is its lowest bit. */
-const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-const MORE = 32;
-/** The first number of each segment, which is the distance in bytes from the segment before. */
-const DISTANCE = /(?<=^|,)[g-z0-9+/]*[A-Za-f]/g;
 
 /** `app` must have been built with `isDebug`. */
 export function debugForm({ watched, lines }: BuiltApp): Uint8Array<ArrayBuffer> {
@@ -43,18 +38,8 @@ export function debugForm({ watched, lines }: BuiltApp): Uint8Array<ArrayBuffer>
 /** Moves the map's offsets from the plain form to the watched one. */
 function moved(mappings: string, facts: MeterFacts): string {
   const watchedOffset = watchedOffsets(facts);
-  let [plainAt, watchedAt] = [0, 0];
-  return mappings.replace(DISTANCE, (digits) => {
-    plainAt +=
-      [...digits].reduceRight((value, digit) => value * MORE + (DIGITS.indexOf(digit) % MORE), 0) / 2;
-    const before = watchedAt;
-    watchedAt = watchedOffset(plainAt);
-    return encoded(2 * (watchedAt - before));
-  });
-}
-
-function encoded(value: number): string {
-  return value < MORE
-    ? DIGITS.charAt(value)
-    : DIGITS.charAt(MORE + (value % MORE)) + encoded(Math.floor(value / MORE));
+  const lines = decode(mappings);
+  // The map of a module has one line, whose columns are offsets in bytes.
+  for (const segment of lines.flat()) segment[0] = watchedOffset(segment[0]);
+  return encode(lines);
 }

@@ -134,12 +134,12 @@ describe("says what to write instead of", () => {
     expect((error as Error).message).toContain(line);
   });
   test.each([
-    ["function f({ x }: P): void {}", /one name and a type/],
+    ["function f({ x }: P): void {}", /a name and a type/],
     ["type P = { x: number };", /class Point/],
-    ["function noResult() {}", /void for nothing/],
+    ["function noResult() {}", /void if it returns nothing/],
     ["class Pid {\n  private sum = 0;\n}", /app\.ts:2:11 .*write `sum: f64 = 0`.*private sum = 0;/s],
     ["class A { #n: i32 = 0; }", /`private n`/],
-    ['import type { Args } from "tardigrade/firmware";', /word `type` out/],
+    ['import type { Args } from "tardigrade/firmware";', /Remove the word `type`/],
   ])("%s, at top level", async (line, words) => {
     await expect(build(`${line}\nexport function setup(): void {}`)).rejects.toEqual(
       refused("BUILD_TYPE", words),
