@@ -94,7 +94,17 @@ export function wholePower(base: f64, exponent: i32): f64 {
 export function power(base: f64, exponent: f64): f64 {
   const whole = toInt32(exponent);
   if (f64(whole) == exponent && whole >= -1100 && whole <= 1100) return wholePower(base, whole);
-  return abs(base) == 1 && !isFinite(exponent) ? NaN : base ** exponent;
+  if (abs(base) == 1 && !isFinite(exponent)) return NaN;
+  // AssemblyScript takes an exponent that is almost whole for a whole one, so the sign is decided here.
+  const isWhole = trunc(exponent) == exponent;
+  if (base < 0 && isFinite(base) && !isWhole) return NaN;
+  const magnitude = abs(base) ** exponent;
+  return isWhole && trunc(exponent / 2) != exponent / 2 ? copysign(magnitude, base) : magnitude;
+}
+
+/** AssemblyScript's result for 1 is one bit above `Math.E`. */
+export function exponential(value: f64): f64 {
+  return value == 1 ? NativeMath.E : NativeMath.exp(value);
 }
 
 /** Reads a float of 4 or 8 bytes from its bits. */

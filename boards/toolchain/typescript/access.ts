@@ -8,6 +8,7 @@ import {
   findMembers,
   initializeFields,
   instantiate,
+  LIBRARY_SUFFIX,
   storeParameters,
 } from "./classes.ts";
 import { consoleLevelOf, lowerConsoleCall } from "./console.ts";
@@ -46,6 +47,9 @@ type Access = ts.PropertyAccessExpression | ts.ElementAccessExpression | ts.Call
 /** Continues with the value of a link of a chain. `?.` skips it. */
 type Rest = (value: Value) => Value;
 
+/** The library's classes for these only hold methods. Their objects would not wrap a value, as Node's do. */
+const WRAPPERS = ["Object", "Function", "Number", "String", "Boolean", "BigInt"];
+
 export function lowerAccess(body: Body, node: Access | ts.Identifier): Value {
   return ts.isIdentifier(node)
     ? namedValue(body, named(body, node) as Named)
@@ -83,6 +87,11 @@ export function lowerNew(body: Body, node: ts.NewExpression): Value {
 /** A class of the library can have a static method `construct` that stands for its constructor. */
 export function createObject(body: Body, declaration: ts.ClassDeclaration, given: Arguments): Value {
   const isLibrary = body.world.program.originOf(declaration) === "library";
+  const name = declaration.name?.text.replace(LIBRARY_SUFFIX, "") ?? "";
+  if (isLibrary && WRAPPERS.includes(name))
+    return body.refuse(
+      `Creating an object with ${name} is not supported. Write a literal, or convert a value without \`new\`.`,
+    );
   const [create] = isLibrary ? findMembers(body.world, declaration, "construct", true) : [];
   const isOwnFile = body.unit.node.getSourceFile() === declaration.getSourceFile();
   return create && !isOwnFile ? callDeclared(body, create, { given }) : instantiate(body, declaration, given);

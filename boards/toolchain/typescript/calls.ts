@@ -46,6 +46,10 @@ export function unitOf(world: World, node: ts.Node, context: unknown = "plain"):
  */
 export function callDeclared(body: Body, node: ts.Node, call: Call, context?: unknown): Value {
   const { world } = body;
+  if (passesThis(world, node, call.given))
+    return body.refuse(
+      `The last argument of ${nameOf(node)} is not supported. Use an arrow function, which keeps \`this\`.`,
+    );
   const isSpecialized = world.memo(node, "specialized", () => {
     const trivia = node.getSourceFile().text.slice(node.pos, node.getStart());
     return world.program.originOf(node) === "library" && trivia.includes("@specialize");
@@ -57,6 +61,17 @@ export function callDeclared(body: Body, node: ts.Node, call: Call, context?: un
       () => ({}),
     );
   return callUnit(body, unitOf(world, node, isSpecialized ? place() : context), call);
+}
+
+/** In Node, these methods take one more argument, which becomes the `this` of their callback. */
+function passesThis(world: World, node: ts.Node, given: Arguments): boolean {
+  return (
+    ts.isMethodDeclaration(node) &&
+    "length" in given &&
+    given.length > parametersOf(node).length &&
+    world.program.originOf(node) === "library" &&
+    /^(forEach|map|flatMap|filter|some|every|find\w*|from)$/.test(nameOf(node) ?? "")
+  );
 }
 
 export function callUnit(

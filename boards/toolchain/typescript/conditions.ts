@@ -1,8 +1,8 @@
 /** Expressions that are used as tests: comparisons, `!`, `&&`, `||`, `typeof`, `instanceof` and `in`. */
 import ts from "typescript";
 import { type Body, type Condition, joinFacts, negated } from "./body.ts";
-import { classShape } from "./classes.ts";
-import { conditionValue, looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
+import { classShape, findMembers, libraryClass } from "./classes.ts";
+import { looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
 import { toText, truthOf } from "./conversions.ts";
 import { dispatch, isOf, type Variant } from "./dispatch.ts";
 import { stop } from "./exceptions.ts";
@@ -13,7 +13,7 @@ import { dictionaryShape, isStandardMember, readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { sdkShape } from "./sdk-values.ts";
 import { lineageOf } from "./shapes.ts";
-import { unwrapped } from "./syntax.ts";
+import { nameOf, unwrapped } from "./syntax.ts";
 import { booleanValue, stringValue, type Value } from "./values.ts";
 
 const PRIMITIVE_TYPES: ReadonlyMap<number, string> = new Map([
@@ -46,15 +46,11 @@ export function lowerCondition(body: Body, expression: ts.Expression): Condition
       );
     if (isTest(operator)) return body.at(node, () => comparison(body, node, operator));
   }
-  if (
-    ts.isCallExpression(node) &&
-    /^(Array\.isArray|isArray|isTypedArray)$/.test(node.expression.getText())
-  ) {
-    const origin = body.world.program.originOf(body.world.program.declarationOf(node.expression) ?? node);
-    const { array, typedBits } = body.world.shapes;
-    const shapes = node.expression.getText() === "isTypedArray" ? typedBits : array.bit;
-    if (origin !== "app" && node.arguments[0])
-      return isOf(body, body.expression(node.arguments[0]), 0, shapes);
+  if (ts.isCallExpression(node) && node.arguments.length === 1) {
+    const [argument] = node.arguments as readonly ts.Expression[] as [ts.Expression];
+    const shapes = shapesTestedBy(body, node.expression);
+    if (shapes !== undefined && !ts.isSpreadElement(argument))
+      return isOf(body, body.expression(argument), 0, shapes);
   }
   return truthOf(body, body.expression(node));
 }
@@ -64,6 +60,18 @@ export function typeOf(body: Body, value: Value): Value {
     const name = typeNameOf(body, variant);
     return { key: name, run: () => stringValue(name) };
   });
+}
+
+/** A call of `Array.isArray`, or of the library's own tests for arrays, narrows its argument. */
+function shapesTestedBy(body: Body, callee: ts.Expression): bigint | undefined {
+  const { world } = body;
+  const target = named(body, callee);
+  if (target?.kind !== "primitive" && target?.kind !== "function") return undefined;
+  const { declaration } = target;
+  const name = target.kind === "primitive" ? nameOf(declaration) : undefined;
+  if (name === "isTypedArray") return world.shapes.typedBits;
+  const [isArray] = findMembers(world, libraryClass(world, "Array"), "isArray", true);
+  return name === "isArray" || declaration === isArray ? world.shapes.array.bit : undefined;
 }
 
 function conjunction(body: Body, left: Condition, lowerRight: () => Condition): Condition {
@@ -121,11 +129,13 @@ function instanceOf(body: Body, value: Value, name: ts.Expression): Condition {
       0,
       world.shapes.where(world.shapes.typedBits, ({ name }) => name === target.shape.name),
     );
-  if (target?.kind !== "class" || /^(Object|Function)$/.test(name.getText())) {
+  const isStandard = (standard: string): boolean =>
+    target?.kind === "class" && target.declaration === libraryClass(world, standard);
+  if (target?.kind !== "class" || isStandard("Object") || isStandard("Function")) {
     body.refuse("`instanceof` needs the name of a class. For other tests, use `typeof`.");
     return body.test(false);
   }
-  if (name.getText() === "Array") return isOf(body, value, 0, world.shapes.array.bit);
+  if (isStandard("Array")) return isOf(body, value, 0, world.shapes.array.bit);
   const isSdk = world.program.originOf(target.declaration) === "sdk";
   const shape = (isSdk ? sdkShape : classShape)(world, target.declaration);
   return isOf(
@@ -145,7 +155,11 @@ function hasProperty(body: Body, object: Value, key: Value): Value {
       const isError = typeof variant !== "number" && lineageOf(variant).at(-1)?.name === "Error";
       if (isError && key.text === "stack") return booleanValue(true);
       if (isError && key.text === "cause")
-        return conditionValue(body, negated(isOf(body, readMember(body, one, "cause"), UNDEFINED)));
+        return body.select(
+          isOf(body, readMember(body, one, "cause"), UNDEFINED),
+          () => readMember(body, one, "$hasCause"),
+          () => booleanValue(true),
+        );
       const isOwn =
         typeof variant !== "number" && (hasFixedKeys(body, variant) || (isError && key.text !== undefined));
       const isName = key.text !== undefined && !/^\d/.test(key.text);

@@ -26,9 +26,9 @@ import {
 
 type MathFunction = (body: Body, one: Value, other: Value) => Value;
 
-/** These come from AssemblyScript's library. ECMAScript lets implementations differ in their last bit. */
+/** These come from AssemblyScript's library. ECMAScript lets implementations differ in their last bits. */
 const APPROXIMATED =
-  "sin cos tan asin acos atan sinh cosh tanh asinh acosh atanh exp expm1 log log1p log2 log10 cbrt";
+  "sin cos tan asin acos atan sinh cosh tanh asinh acosh atanh expm1 log log1p log2 log10 cbrt";
 
 const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
   floor: (_, value) => rounded(value, Math.floor, "floor<f64>"),
@@ -59,6 +59,7 @@ const FUNCTIONS: Readonly<Record<string, MathFunction>> = {
   fround: (body, value) => toSized(body, value, "f32"),
   sqrt: (_, value) => typedValue(ANY_NUMBER, `sqrt<f64>(${floatOf(value)})`),
   pow: (body, one, other) => arithmetic(body, "**", one, other),
+  exp: (_, value) => typedValue(ANY_NUMBER, `$.exponential(${floatOf(value)})`),
   atan2: (_, one, other) => typedValue(ANY_NUMBER, `NativeMath.atan2(${floatOf(one)}, ${floatOf(other)})`),
   ...Object.fromEntries(
     APPROXIMATED.split(" ").map((name): [string, MathFunction] => [

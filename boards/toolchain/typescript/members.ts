@@ -34,8 +34,6 @@ const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
   [BOOLEAN]: "Boolean",
 };
 
-const TAKES_THIS = /^(forEach|map|flatMap|filter|some|every|find\w*)$/;
-
 export function dictionaryShape(world: World): Shape {
   return classShape(world, libraryClass(world, "Dictionary"));
 }
@@ -166,15 +164,6 @@ export function callMember(
       () => call({ ...values, isLong: true }),
     );
   }
-  if (
-    TAKES_THIS.test(key) &&
-    "length" in values &&
-    values.length > 1 &&
-    receiver.type.shapes & (world.shapes.array.bit | world.shapes.typedBits)
-  )
-    return body.refuse(
-      `The second argument of ${key} is not supported. Use an arrow function, which keeps \`this\`.`,
-    );
   return dispatch(body, receiver, (variant): Plan => {
     // The library has shorter versions of some methods, such as `push1` for one argument.
     const short =

@@ -62,7 +62,7 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
     byShape(body, object, (shape) =>
       hasFixedKeys(body, shape)
         ? arrayOf(body, ownKeysOf(shape).map(stringValue))
-        : stop(body, `The properties of a ${shape.name} cannot be listed`),
+        : stop(body, `The properties of this ${shape.name} cannot be listed. Read them by their names`),
     ),
   resume: (body, frame) =>
     byShape(body, frame, (shape, one) => resume(body, body.world.functionOf.get(shape) as Unit, one)),

@@ -1,11 +1,16 @@
-/** Arrays of literal numbers, such as a font or a calibration curve. They are copied from static data. */
+/**
+ * Arrays of literal numbers, such as a font or a calibration curve. They are copied from static data. A typed
+ * array that a top-level variable is declared with is created only once, so it stays in the static data. It
+ * then takes its memory once, and its address is a constant that needs no check.
+ */
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { newArray, newTypedArray } from "./elements.ts";
-import { join, ofNumber } from "./inferred.ts";
+import { join, ofNumber, ofShapes } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
 import { unwrapped } from "./syntax.ts";
-import { numberValue, type Value } from "./values.ts";
+import { numberValue, typedValue, type Value } from "./values.ts";
+import { variableOf } from "./variables.ts";
 
 /** Returns the array or typed array of these elements, or undefined if they are not all literal numbers. */
 export function constantTable(
@@ -19,6 +24,16 @@ export function constantTable(
   const Elements = Reflect.get(globalThis, typed?.name ?? "Float64Array") as Float64ArrayConstructor;
   const bytes = new Uint8Array(Elements.from(numbers).buffer);
   const { world } = body;
+  const declaration = topLevelDeclarationOf(elements);
+  if (typed !== undefined && declaration !== undefined) {
+    const variable = variableOf(body, declaration);
+    const header = new Uint8Array(Uint32Array.of(typed.id as number, bytes.length).buffer);
+    const address = `${variable.name}$address`;
+    const data = `memory.data<u8>([${[...header, ...bytes].join(", ")}], 8)`;
+    world.declarations.set(address, `@lazy const ${address}: u32 = u32(${data}) + ${header.length};`);
+    if (variable.isConstant && !variable.isChecked) variable.address = address;
+    return typedValue({ ...ofShapes(typed.bit), shortest: numbers.length, longest: numbers.length }, address);
+  }
   const name = world.memo("table", bytes.join(), () => world.uniqueName("table"));
   world.declarations.set(name, `@lazy const ${name}: usize = memory.data<u8>([${bytes.join(", ")}], 4);`);
   const array = typed
@@ -28,6 +43,16 @@ export function constantTable(
   body.emit(`memory.copy(${typed ? array.code : `load<u32>(${array.code})`}, ${name}, ${bytes.length});`);
   if (typed === undefined) body.write(world.elements, numbers.map(ofNumber).reduce(join));
   return array;
+}
+
+/** Returns the top-level variable whose first value is the table of these elements. */
+function topLevelDeclarationOf([first]: readonly ts.Expression[]): ts.VariableDeclaration | undefined {
+  const table = ts.findAncestor(first, (node) => ts.isCallExpression(node) || ts.isNewExpression(node));
+  const declaration = table?.parent;
+  if (!declaration || !ts.isVariableDeclaration(declaration) || !ts.isIdentifier(declaration.name))
+    return undefined;
+  const statement = declaration.parent.parent;
+  return ts.isVariableStatement(statement) && ts.isSourceFile(statement.parent) ? declaration : undefined;
 }
 
 function literalNumberOf(expression: ts.Expression): number | undefined {

@@ -15,6 +15,8 @@ export interface Variable {
   readonly owner: Unit | undefined;
   /** Whether it keeps its first value. */
   readonly isConstant: boolean;
+  /** For a constant that holds a table in static data, the code of that table's address. */
+  address?: string;
   /** The shape of the object that holds it, if closures share it. */
   readonly cell: Shape | undefined;
   /** Whether it may be used before its declaration has run. It then holds a box, which at first is a hole. */

@@ -111,7 +111,7 @@ export function readVariable(body: Body, declaration: ts.Node): Value {
   const representation = storageOf(body, variable);
   const isDirect =
     variable.isConstant && !variable.isChecked && variable.cell === undefined && isNear(body, variable);
-  const content = contentCode(body, variable);
+  const content = variable.address ?? contentCode(body, variable);
   if (variable.isChecked) requireSet(body, variable, content);
   const fact = body.facts?.get(variable) ?? { type: variable.slot.type };
   const value = isDirect

@@ -204,7 +204,8 @@ export class TypedArrayObject<T> extends Sequence<T> {
   get BYTES_PER_ELEMENT(): number {
     return bytesPerElement(this);
   }
-  set(this: T[], source: T[], offset?: number): void {
+  set(this: T[], given: unknown, offset?: number): void {
+    const source = (isArray(given) || isTypedArray(given) ? given : elementsOf(given)) as T[];
     const at = whole(offset);
     if (at < 0 || at + source.length > this.length) throw new RangeError("offset is out of bounds");
     const isShared = isTypedArray(source) && bufferOf(source) === bufferOf(this);
@@ -288,7 +289,7 @@ function sortedElements<T>(array: T[], compare: Comparer<T> | undefined): T[] {
   }
   const sorted = sortList(
     defined,
-    compare ?? ((isTypedArray(array) ? compareNumbers : compareAsText) as Comparer<T>),
+    compare ?? ((isTypedArray(array) ? compareElements : compareAsText) as Comparer<T>),
   );
   for (; undefinedCount > 0; undefinedCount--) sorted.push(undefined as T);
   return sorted;
@@ -296,6 +297,15 @@ function sortedElements<T>(array: T[], compare: Comparer<T> | undefined): T[] {
 
 function compareAsText(one: unknown, other: unknown): number {
   return `${one}` < `${other}` ? -1 : 0;
+}
+
+function compareElements(one: unknown, other: unknown): number {
+  if (typeof one !== "bigint" || typeof other !== "bigint")
+    return compareNumbers(one as number, other as number);
+  // A bigint has no `<` here, so its digits are compared.
+  const first = `${one}`;
+  const second = `${other}`;
+  return first.length - second.length || compareAsText(first, second);
 }
 
 /** -0 comes before 0, and NaN comes last. */

@@ -5,10 +5,13 @@ export class ErrorObject {
   name = "Error";
   readonly message: string;
   readonly cause: unknown;
+  /** The front end reads this for `"cause" in error`, because a cause can be undefined. */
+  readonly $hasCause: boolean;
 
   constructor(message?: string, options?: { cause?: unknown }) {
     this.message = message === undefined ? "" : `${message}`;
     this.cause = options?.cause;
+    this.$hasCause = options !== undefined && options !== null && "cause" in options;
   }
   /** A board keeps no stack, so this is only the first line of Node's. */
   get stack(): string {
@@ -38,12 +41,11 @@ export class ReferenceErrorObject extends ErrorObject {
 }
 export class AggregateErrorObject extends ErrorObject {
   override name = "AggregateError";
+  readonly errors: unknown[];
 
-  constructor(
-    readonly errors: unknown[],
-    message?: string,
-  ) {
-    super(message);
+  constructor(errors: Iterable<unknown>, message?: string, options?: { cause?: unknown }) {
+    super(message, options);
+    this.errors = [...errors];
   }
 }
 

@@ -114,7 +114,7 @@ export class PromiseObject {
   }
   static race(values: unknown): PromiseObject {
     const promise = newPromise();
-    for (const value of listOf(values))
+    for (const value of listFor(promise, values))
       promiseOf(value).then(
         (result) => settle(promise, FULFILLED, result),
         (error) => settle(promise, REJECTED, error),
@@ -178,8 +178,9 @@ export function promiseOf(value: unknown): PromiseObject {
 }
 
 export function resolvePromise(promise: PromiseObject, value: unknown): void {
-  if (value instanceof PromiseObject) enqueue(new AdoptJob(value, promise));
-  else settle(promise, FULFILLED, value);
+  if (!(value instanceof PromiseObject)) settle(promise, FULFILLED, value);
+  else if (value === promise) settle(promise, REJECTED, new TypeError("Chaining cycle detected for promise"));
+  else enqueue(new AdoptJob(value, promise));
 }
 export function rejectPromise(promise: PromiseObject, error: unknown): void {
   settle(promise, REJECTED, error);
@@ -255,6 +256,13 @@ function enqueue(job: Job): void {
   lastJob = job;
 }
 
+/** Returns the values that a combinator waits for. If they are missing, it rejects its promise. */
+function listFor(promise: PromiseObject, values: unknown): unknown[] {
+  if (values !== undefined && values !== null) return listOf(values);
+  settle(promise, REJECTED, new TypeError("the value is not iterable"));
+  return [];
+}
+
 /**
  * Waits for all values. `take` gives each one's entry in the result, or settles the promise early.
  * @specialize
@@ -265,7 +273,7 @@ function gather(
   finalState: number,
 ): PromiseObject {
   const promise = newPromise();
-  const results = listOf(values);
+  const results = listFor(promise, values);
   let left = results.length;
   const finish = (): void => {
     if (left > 0) return;
