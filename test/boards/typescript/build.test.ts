@@ -48,6 +48,13 @@ test("parts of the library that are not supported are refused with their line an
   expectProblems([
     ["Date.now();", /Use now\(\)/],
     ["[1].forEach(() => {}, {});", /arrow function/],
+    ["new Map().forEach(() => {}, {});", /arrow function/],
+    ["Array.from([1], (n) => n, {});", /arrow function/],
+    ["Uint8Array.from([1], (n) => n, {});", /arrow function/],
+    ['new String("a");', /without `new`/],
+    ["new Number(1);", /without `new`/],
+    ["Object(1);", /Write a literal/],
+    ["({}) instanceof (Object);", /use `typeof`/],
     ['"a".localeCompare("b");', /Compare with </],
     ["console.log({ a: 1 });", /JSON\.stringify/],
     ['console.log("%d", 1);', /template string/],

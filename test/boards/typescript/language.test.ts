@@ -1,16 +1,39 @@
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
+import { unusedBy } from "../../support/typescript/coverage.ts";
 
-const SUITES = ["language", "classes", "numbers", "strings", "arrays", "typed-arrays", "promises", "corners"];
+const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
+const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
+
+test("the cases use all supported syntax and every member of the library", { timeout: 60_000 }, () => {
+  expect(unusedBy(SUITES.map(sourceOf))).toEqual([]);
+});
+
+test("a member counts as used only if it is used on its own kind of value", { timeout: 60_000 }, () => {
+  const unused = unusedBy(["export const own = { sinh: 1 }.sinh + Math.cosh([1].indexOf(1));"]);
+  expect(unused).toEqual(
+    expect.arrayContaining([
+      "Math.sinh",
+      "String.prototype.indexOf",
+      "TypedArray.prototype.indexOf",
+      "DataView.prototype.setInt8",
+      "Number.parseInt",
+      "setTimeout",
+      "DoStatement",
+    ]),
+  );
+  expect(unused).not.toContain("Math.cosh");
+  expect(unused).not.toContain("Array.prototype.indexOf");
+});
 
 test.each(SUITES)(
   "%s: the virtual board and the Pico show what Node shows",
   { timeout: 240_000 },
   async (name) => {
-    using comparison = new Comparison(readFileSync(join(FIXTURES, `${name}.ts`), "utf8"));
+    using comparison = new Comparison(sourceOf(name));
     const expected = await comparison.inNode();
     expect(Object.values(expected).flat().length).toBeGreaterThan(10);
     expect(await comparison.onBoard("virtual")).toEqual(expected);

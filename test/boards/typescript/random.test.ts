@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
+import { unusedBy } from "../../support/typescript/coverage.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
 const PROGRAMS_A_MODULE = 20;
@@ -29,6 +30,15 @@ async function compare(firstSeed: number, count: number): Promise<void> {
     await compare(firstSeed + (count >> 1), count - (count >> 1));
   }
 }
+
+test("the first 2,000 programs use all supported syntax and every member of the library", {
+  timeout: 120_000,
+}, () => {
+  const modules = Array.from({ length: 2000 / PROGRAMS_A_MODULE }, (_, at) =>
+    randomModule(1 + at * PROGRAMS_A_MODULE, PROGRAMS_A_MODULE),
+  );
+  expect(unusedBy(modules)).toEqual([]);
+});
 
 test.each(SEEDS)(
   "20 programs from seed %i show the same in Node and on both boards",

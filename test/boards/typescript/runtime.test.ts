@@ -111,6 +111,26 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
     expect(gateway.logs()[0]).toMatch(/^app\.ts:16: out of memory: needs 808 bytes, has \d+$/);
   });
 
+  test("a table at the top level has its first values again after the app has restarted", SLOW, async () => {
+    const path = write(
+      [
+        'import { onCommand } from "tardigrade/firmware";',
+        "const counts = Uint8Array.of(5, 0);",
+        "export function setup() {",
+        '  onCommand("count", (args) => args.answer(counts[0]++));',
+        '  onCommand("list", () => void Object.keys(new Error("a")));',
+        "}",
+      ],
+      { capabilities: ["commands", "log"] },
+    );
+    const { gateway, clock } = await (await buildFirmware(path, { board })).start({ allowTraps: true });
+    expect([await gateway.command("count"), await gateway.command("count")]).toEqual([5, 6]);
+    await expect(gateway.command("list")).rejects.toThrow();
+    await clock.advance("61s");
+    expect(gateway.logs()[0]).toMatch(/^app\.ts:5: The properties of this Error cannot be listed/);
+    expect(await gateway.command("count")).toBe(5);
+  });
+
   test("an exception that nothing catches reaches the gateway with its line and message", SLOW, async () => {
     const { gateway, clock } = await (await buildFirmware(HEAP, { board })).start({ allowTraps: true });
     await expect(gateway.command("throw")).rejects.toThrow();

@@ -1,12 +1,13 @@
 /**
  * Runs the same TypeScript in Node and on a board. The source exports *cases*: functions without parameters
- * that pass values to `show`. The result has what each case showed, or threw.
+ * that pass values to `show`. The result has what each case wrote to the console, and then what it showed or
+ * threw.
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runInNewContext } from "node:vm";
 import { buildSync } from "esbuild";
 import { buildFirmware } from "../../../host/exports/testing.ts";
+import { NodeContext } from "./node-context.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 export const FIXTURES = join(ROOT, "test/fixtures/typescript");
@@ -14,6 +15,12 @@ export const FIXTURES = join(ROOT, "test/fixtures/typescript");
 const END = "¶";
 
 export type Shown = Record<string, string[]>;
+
+interface NodeRun {
+  readonly shown: Shown;
+  /** For each case, the time until the last of its timers is due. */
+  readonly durationsMs: readonly number[];
+}
 
 const ATTEMPT = `function attempt(run: () => unknown) {
   const fail = (error: unknown) => show(\`threw \${error instanceof Error ? error.name : error}\`);
@@ -48,9 +55,15 @@ ${names.map((name, index) => `    if (index === ${index}) attempt(cases.${name})
 `;
 }
 
+/** The board splits a long line into several records, so the console's lines are compared as one. */
+function printedLines(printed: readonly string[]): string[] {
+  return printed.length === 0 ? [] : [`console: ${printed.join("")}`];
+}
+
 export class Comparison implements Disposable {
   readonly folder: string;
   readonly names: readonly string[];
+  #inNode: Promise<NodeRun> | undefined;
 
   constructor(source: string) {
     mkdirSync(join(ROOT, "build"), { recursive: true });
@@ -71,30 +84,41 @@ export class Comparison implements Disposable {
   }
 
   async inNode(): Promise<Shown> {
+    return (await this.#nodeRun()).shown;
+  }
+
+  #nodeRun(): Promise<NodeRun> {
+    this.#inNode ??= this.#runInNode();
+    return this.#inNode;
+  }
+
+  async #runInNode(): Promise<NodeRun> {
     const contents = `import { show } from "./show.ts"; export * as cases from "./cases.ts";
 export { lines } from "./show.ts"; export ${ATTEMPT}`;
     const { outputFiles } = buildSync({
       stdin: { contents, resolveDir: this.folder, loader: "ts" },
       tsconfigRaw: { compilerOptions: { useDefineForClassFields: true } },
       bundle: true,
+      external: ["tardigrade/firmware"],
       write: false,
       globalName: "loaded",
       logLevel: "error",
     });
-    // A context of its own is needed, because AssemblyScript replaces Array.prototype.sort in this one.
-    const code = `"use strict"; const queueMicrotask = (job) => void Promise.resolve().then(job);
-${outputFiles[0]?.text}; loaded`;
-    const { cases, lines, attempt } = runInNewContext(code);
+    const context = new NodeContext();
+    const { cases, lines, attempt } = context.evaluate(`${outputFiles[0]?.text}; loaded`);
     const shown: Shown = {};
+    const durationsMs: number[] = [];
     for (const name of this.names) {
       attempt(cases[name]);
-      await new Promise(setImmediate);
-      shown[name] = [...(lines as string[]).splice(0)].map((line) => line.toWellFormed());
+      durationsMs.push(await context.runTimers());
+      const all = [...printedLines(context.printed.splice(0)), ...(lines as string[]).splice(0)];
+      shown[name] = all.map((line) => line.toWellFormed());
     }
-    return shown;
+    return { shown, durationsMs };
   }
 
   async onBoard(board: "virtual" | "pico"): Promise<Shown> {
+    const { durationsMs } = await this.#nodeRun();
     const firmware = await buildFirmware(join(this.folder, "app.ts"), { board });
     const { gateway, clock } = await firmware.start({ allowTraps: true });
     const shown: Shown = {};
@@ -104,11 +128,13 @@ ${outputFiles[0]?.text}; loaded`;
         () => false,
         () => true,
       );
-      if (isStopped) await clock.advance("61s");
+      await clock.advance(isStopped ? "61s" : 200 + Math.ceil(1.1 * (durationsMs[index] ?? 0)));
+      const printed = gateway.logs().slice(before);
       while (!isStopped && ((await gateway.command("read")) as number) > 0) await clock.advance(50);
       await clock.advance(200);
-      const lines = gateway.logs().slice(before).join("").split(END);
-      shown[name] = isStopped ? [`stopped: ${lines} ${gateway.records.at(-1)?.text}`] : lines.slice(0, -1);
+      const read = gateway.logs().slice(before + printed.length);
+      const lines = [...printedLines(printed), ...read.join("").split(END).slice(0, -1)];
+      shown[name] = isStopped ? [`stopped: ${lines} ${gateway.records.at(-1)?.text}`] : lines;
     }
     return shown;
   }
