@@ -40,7 +40,7 @@ const TOGETHER = [
   "test/{docs,tidy,bench/device,bench/native}.test.ts",
   "test/boards/*.test.ts",
   "test/boards/inspect/inspect.test.ts",
-  "test/boards/{native,pico,thumb,uno,flashers,updates}/*.test.ts",
+  "test/boards/{component,native,pico,thumb,uno,flashers,updates}/*.test.ts",
   "test/host/**/*.test.ts",
   "firmware/apps/*/*.test.ts",
 ];

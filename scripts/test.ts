@@ -11,6 +11,7 @@ const VITEST = "node_modules/vitest/vitest.mjs";
 /** Suites that talk to programs of Debian packages. */
 const NEEDS_DEBIAN = [
   "test/peers/**",
+  "test/boards/component/**",
   "test/boards/flashers/**",
   "test/boards/native/**",
   "test/boards/pico/**",
@@ -18,6 +19,7 @@ const NEEDS_DEBIAN = [
   "test/bench/native.test.ts",
   "test/chaos/site.test.ts",
   "test/conform/board.test.ts",
+  "test/conform/component.test.ts",
   "test/conform/mps2.test.ts",
   "test/conform/serial.test.ts",
   "test/firmware/**",

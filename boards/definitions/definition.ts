@@ -31,6 +31,8 @@ export interface BoardPins {
   readonly firstAdcPin?: number;
   /** Whether it has I2C, SPI, a UART, 1-Wire, timed pulses, edge detection and PWM frequencies. */
   readonly hasPeripherals: boolean;
+  /** Any pin may then serve a UART, and no two pins share a PWM channel. Otherwise a Pico's rules apply. */
+  readonly hasUnknownPinout?: boolean;
 }
 
 interface Common extends BoardPins {

@@ -9,7 +9,7 @@ import { type Compiled, type CompileOptions, compile, type EditOptions, packageR
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
-import { checkRefusals, type Rehearsed, rehearse } from "./rehearsal/rehearse.ts";
+import { checkRefusals, type RehearsalOptions, type Rehearsed, rehearse } from "./rehearsal/rehearse.ts";
 import type { SourceLines } from "./source-map.ts";
 import { compileTypeScript } from "./typescript/compile.ts";
 import { checkWear } from "./wear.ts";
@@ -72,6 +72,8 @@ export async function buildApp(
     readonly board: string;
     /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
     readonly wantsHeap?: boolean;
+    /** The pins that the app's declarations are checked against, in place of the board's. */
+    readonly pins?: RehearsalOptions["board"];
   },
 ): Promise<BuiltApp> {
   const board = boardNamed(options.board).name;
@@ -97,7 +99,7 @@ export async function buildApp(
   checkImports(module, options.path);
   const rehearsed = await rehearse({
     form: compiled.rehearsal,
-    board: boardNamed(board),
+    board: options.pins ?? boardNamed(board),
     system: (await buildSystem()).wasm,
     listing,
     shown: options.path,

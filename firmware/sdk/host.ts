@@ -80,18 +80,20 @@ function writeName(name: string): bool {
 }
 
 function deliver(): void {
+  let handler = handlers;
+  while (handler !== null && !isCalled(handler.name)) handler = handler.next;
+  if (handler === null) return;
   const incoming = incomingCall();
-  const outgoing = outgoingCall();
-  const length = load<i32>(incoming, NAME_LENGTH);
-  for (let handler = handlers; handler !== null; handler = handler.next) {
-    writeName(handler.name);
-    if (load<i32>(outgoing, NAME_LENGTH) != length) continue;
-    if (memory.compare(outgoing + NAME, incoming + NAME, length) != 0) continue;
-    const result = handler.callback(load<f64>(incoming), load<f64>(incoming, 8), load<f64>(incoming, 16));
-    store<f64>(incoming, result, RESULT);
-    store<u32>(incoming, 1, IS_HANDLED);
-    return;
-  }
+  const result = handler.callback(load<f64>(incoming), load<f64>(incoming, 8), load<f64>(incoming, 16));
+  store<f64>(incoming, result, RESULT);
+  store<u32>(incoming, 1, IS_HANDLED);
+}
+
+function isCalled(name: string): bool {
+  writeName(name);
+  const length = load<i32>(outgoingCall(), NAME_LENGTH);
+  if (load<i32>(incomingCall(), NAME_LENGTH) != length) return false;
+  return memory.compare(outgoingCall() + NAME, incomingCall() + NAME, length) == 0;
 }
 
 // These are functions, because a constant would take its memory in apps that never use it.

@@ -174,7 +174,15 @@ function addBuild(program: Command): void {
     .command("build <app>")
     .description("compile an app.ts for a board")
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
-    .option("--out <folder>", "write the firmware image to this folder")
+    .addOption(
+      new Option("--sdk <name>", "write C sources for your own firmware instead: cmake").conflicts([
+        "board",
+        "trust",
+        "raft",
+        "stats",
+      ]),
+    )
+    .option("--out <folder>", "write the firmware image or the C sources to this folder")
     .addOption(trustOption().conflicts("raft"))
     .option("--stats", "show the flash and RAM that each function uses")
     .option("--json", "print sizes and capabilities as JSON")

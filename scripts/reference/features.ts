@@ -29,6 +29,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["conform/board.test.ts", "conform/mps2.test.ts", "host/io/platform.test.ts"],
     },
     {
+      name: "An app can be exported as C sources for another program's firmware",
+      limits: "A component has no signed updates, enrolment, 1-Wire or timed pulses.",
+      ran: "emulated",
+      tests: ["conform/component.test.ts", "boards/component/calls.test.ts"],
+    },
+    {
       name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
       limits:
         "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM, and it takes only images that other tools have built.",

@@ -25,9 +25,12 @@ export class AppUart {
     this.#onReceived = onReceived;
   }
 
-  open({ tx, rx, baud, format }: Readonly<Record<"tx" | "rx" | "baud" | "format", number>>): number {
+  open(
+    { tx, rx, baud, format }: Readonly<Record<"tx" | "rx" | "baud" | "format", number>>,
+    hasPicoPinout: boolean,
+  ): number {
     if (this.#open !== undefined) return -ERRORS.POOL_FULL.number;
-    if (!TX_PINS.includes(tx) || !RX_PINS.includes(rx)) return -ERRORS.PIN_INVALID.number;
+    if (hasPicoPinout && !(TX_PINS.includes(tx) && RX_PINS.includes(rx))) return -ERRORS.PIN_INVALID.number;
     const transmitter = this.#transmitters.get(tx) ?? new UartTransmitter(tx);
     if (!this.#transmitters.has(tx)) this.#circuit.connect(transmitter.lead);
     this.#transmitters.set(tx, transmitter);

@@ -75,7 +75,7 @@ export class VirtualPeripherals {
       },
       hal_edge_take: () => this.#edges.shift() ?? 0n,
       hal_uart_open: (tx: number, rx: number, baud: number, format: number) =>
-        uart.open({ tx, rx, baud, format }),
+        uart.open({ tx, rx, baud, format }, pins.hasPicoPinout),
       hal_uart_write: (ptr: number, length: number) => uart.write(systemBytes(ptr, length)),
       hal_uart_read: (ptr: number, capacity: number) => uart.read(systemBytes(ptr, capacity)),
       hal_uart_flush: () => {

@@ -53,6 +53,10 @@ export class VirtualPins {
     this.#analog = options.analog;
   }
 
+  get hasPicoPinout(): boolean {
+    return this.#target?.hasUnknownPinout !== true;
+  }
+
   /** Turns every pin off, as a reset does. */
   reset(): void {
     this.#modes.fill("off");
@@ -84,8 +88,8 @@ export class VirtualPins {
   setMode(pin: number, mode: number): number {
     const name = MODES[mode & ~BEGINS_HIGH];
     const isMissing = pin >= this.#count || this.#target?.reservedPins.includes(pin);
-    if (isMissing || name === undefined || (name === "pwm" && this.mode(pin ^ PWM_TWIN) === "pwm"))
-      return -ERRORS.PIN_INVALID.number;
+    const isChannelTaken = name === "pwm" && this.hasPicoPinout && this.mode(pin ^ PWM_TWIN) === "pwm";
+    if (isMissing || name === undefined || isChannelTaken) return -ERRORS.PIN_INVALID.number;
     const isHigh = (mode & BEGINS_HIGH) !== 0;
     if (name !== "input" || this.mode(pin) !== "input" || isHigh !== this.#isPulledUp[pin])
       this.#levels[pin] = isHigh ? (name === "pwm" ? 65535 : 1) : 0;
@@ -96,7 +100,10 @@ export class VirtualPins {
   }
   setFrequency(pin: number, hz: number): number {
     const isShared = this.mode(pin ^ 1) === "pwm" || this.mode(pin ^ 1 ^ PWM_TWIN) === "pwm";
-    if (this.mode(pin) !== "pwm" || (isShared && this.#frequencies[sliceOf(pin)] !== hz))
+    if (
+      this.mode(pin) !== "pwm" ||
+      (isShared && this.hasPicoPinout && this.#frequencies[sliceOf(pin)] !== hz)
+    )
       return -ERRORS.PIN_INVALID.number;
     this.#frequencies[sliceOf(pin)] = hz;
     return 0;

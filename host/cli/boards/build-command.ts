@@ -18,6 +18,7 @@ export interface BuildOptions {
   readonly out?: string;
   readonly stats?: boolean;
   readonly raft?: boolean;
+  readonly sdk?: string;
   readonly trust?: string;
 }
 
@@ -33,6 +34,9 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
       "ARGUMENT",
       `${options.out} is a file, but --out needs a folder, such as --out image`,
     );
+  const { sdk } = options;
+  if (sdk !== undefined)
+    return (await import("./component-command.ts")).componentCommand(path, { ...options, sdk });
   if (options.raft) return buildRaftCommand(path, definition, options);
   const key = await trustedKey(options);
   const line = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);

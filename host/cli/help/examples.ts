@@ -31,7 +31,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   init: ["tardi init lamp"],
   dev: ["tardi dev app.ts", "tardi dev app.ts --inspect"],
   run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
-  build: ["tardi build app.ts --out image", "tardi build app.ts --board pico --stats"],
+  build: [
+    "tardi build app.ts --out image",
+    "tardi build app.ts --board pico --stats",
+    "tardi build app.ts --sdk cmake --out tardigrade",
+  ],
   test: ["tardi test", "tardi test lamp.test.yaml --board pico --junit junit.xml"],
   inspect: ["tardi inspect app.ts", "tardi inspect lamp-1.0.0.wasm lamp-1.1.0.wasm"],
   flash: [

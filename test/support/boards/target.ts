@@ -7,7 +7,7 @@ import type { Circuit } from "../../../boards/parts/circuit.ts";
 export type Series = readonly (readonly number[])[];
 
 export interface TargetBoard {
-  readonly name: "virtual" | "pico" | "posix" | "mps2" | "serial";
+  readonly name: "virtual" | "pico" | "posix" | "mps2" | "cortex-m3" | "rv32imc" | "serial";
   /**
    * Where the board's time is the wall's: how long to wait at least, in its milliseconds, for what must
    * happen.

@@ -1,0 +1,162 @@
+/**
+ * An app as C sources for another program's build: the system and the app, both translated from WebAssembly,
+ * the base that every board has (firmware/port/common), and the shared layer of firmware/component.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { CAPABILITIES } from "../../../protocols/table.ts";
+import type { BoardPins } from "../../definitions/definition.ts";
+import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
+import { abiEntries, retainedBaseOf, translated, WITHOUT_UPDATES } from "../native/module.ts";
+import type { Translated } from "../native/translate.ts";
+import { type ComponentFiles, firmwareFile } from "./files.ts";
+import { buildFiles, type Sdk } from "./sdks.ts";
+
+export interface AppComponent {
+  readonly app: BuiltApp;
+  readonly files: ComponentFiles;
+}
+
+/** The build cannot know the user's board, so it refuses only what no port could give. */
+const ANY_BOARD: BoardPins & { readonly name: string } = {
+  name: "component",
+  pins: 128,
+  reservedPins: [],
+  adcChannels: 128,
+  hasPeripherals: true,
+  hasUnknownPinout: true,
+};
+const RETAINED_BYTES = 8192;
+
+const COPIED = [
+  ...["base.c", "base.h", "crc32.c", "crc32.h", "image.h", "journal.c", "journal.h"],
+  ...["peripherals.h", "port.h", "table.generated.h"],
+]
+  .map((name) => `port/common/${name}`)
+  .concat(["module.h", "numbers.h", "traps.h"].map((name) => `port/wasm/${name}`))
+  .concat(["calls.c", "flash.c", "link.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
+  .concat(["component/component.h", "component/prelude.h"]);
+
+/** Imports of the app that the shared layer answers in place of the system. */
+const OWN_IMPORTS = new Set(["tardi_host_call", "tardi_host_listen", "tardi_pin_claim"]);
+/** Code that is not optimized still calls these, although it never reaches the calls. */
+const UPDATE_IMPORTS = [
+  ...WITHOUT_UPDATES,
+  ...["hal_slot_read", "hal_slot_erase", "hal_slot_program", "hal_record_read", "hal_record_write"],
+  "hal_restart",
+];
+/** The names that our sources share with each other. The user's program may have the same ones. */
+const INTERNAL_NAME = /\b(?:app|base|component|crc32|hal|journal|port|system)_(?![pl]\d+\b)\w+/g;
+
+/** Throws BUILD_* like `buildApp`. */
+export async function buildAppComponent(path: string, sdk: Sdk): Promise<AppComponent> {
+  const app = await buildApp({ path, board: "virtual", pins: ANY_BOARD });
+  return { app, files: await appComponentFiles(app, sdk) };
+}
+
+async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFiles> {
+  const system = await buildSystem();
+  const retainedBase = await retainedBaseOf(system.wasm, RETAINED_BYTES);
+  const memoryBytes = retainedBase + RETAINED_BYTES;
+  const [ofSystem, ofApp] = await Promise.all([
+    inC(system.wasm, {
+      module: "system",
+      arenaBytes: memoryBytes,
+      clearedBytes: retainedBase,
+      checked: false,
+      zeroImports: UPDATE_IMPORTS,
+    }),
+    inC(app.wasm, { module: "app", arenaBytes: app.arenaBytes, clearedBytes: app.arenaBytes, checked: true }),
+  ]);
+  const imports = new Set(
+    WebAssembly.Module.imports(new WebAssembly.Module(app.wasm)).map(({ name }) => name),
+  );
+  const internal = new Map([
+    ...COPIED.map((path) => [basename(path), firmwareFile(path)] as const),
+    ["system.c", ofSystem.c],
+    ["system.h", ofSystem.exportsHeader.replace("extern uint8_t system_arena[];\n", "")],
+    ["hal.h", ofSystem.importsHeader],
+    [
+      "app.c",
+      `uint8_t app_arena[APP_ARENA_BYTES] __attribute__((aligned(8)));\n${withImportsBound(ofApp.c)}`,
+    ],
+    ["app.h", ofApp.exportsHeader],
+    [
+      "settings.h",
+      defines({
+        SYSTEM_RETAINED_BYTES: RETAINED_BYTES,
+        APP_ARENA_BYTES: app.arenaBytes,
+        APP_CAPABILITIES: app.capabilities,
+        APP_HAS_HANDLERS: imports.has("host_listen"),
+        APP_USES_FLOAT: /\bf32\b/.test(ofApp.c),
+        CAPABILITY_I2C: 1 << CAPABILITIES.i2c,
+        CAPABILITY_SPI: 1 << CAPABILITIES.spi,
+        CAPABILITY_UART: 1 << CAPABILITIES.uart,
+      }),
+    ],
+  ]);
+  const facts = defines({
+    TARDI_APP_NAME: JSON.stringify(app.manifest.name),
+    TARDI_APP_VERSION: JSON.stringify(app.manifest.version),
+    TARDI_APP_USES_ADC: imports.has("adc_read"),
+    TARDI_APP_USES_EDGES: imports.has("edge_watch"),
+    TARDI_APP_USES_I2C: imports.has("i2c_transfer"),
+    TARDI_APP_USES_SPI: imports.has("spi_transfer"),
+    TARDI_APP_USES_UART: imports.has("uart_open"),
+    TARDI_HAS_DEFAULT_PORT: sdk !== "cmake",
+    TARDI_MEMORY_BYTES: memoryBytes,
+  });
+  const header = firmwareFile("component/tardigrade.h").replace(
+    '#include "build.generated.h"\n',
+    `/* Facts about this build. A port can leave out the drivers that the app does not use. */\n\n${facts}`,
+  );
+  const files = new Map([
+    ["include/tardigrade.h", header],
+    ...[...internal].map(([name, text]) => exported(name, text)),
+  ]);
+  const sources = [...files.keys()].filter((path) => path.endsWith(".c")).sort();
+  return new Map([
+    ...files,
+    ...buildFiles(sdk, { name: "tardigrade", version: app.manifest.version, sources }),
+  ]);
+}
+
+async function inC(
+  wasm: Uint8Array<ArrayBuffer>,
+  options: Parameters<typeof translated>[2],
+): Promise<Translated> {
+  const folder = await mkdtemp(join(tmpdir(), "tardigrade-component-"));
+  try {
+    return await translated(folder, wasm, options);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** In one program the app needs no jump table, and calls the system's functions by their names. */
+function withImportsBound(c: string): string {
+  const targets = new Map(abiEntries().map((entry) => [entry.name, entry.function]));
+  return c.replace(/\btardi_\w+/g, (name) =>
+    OWN_IMPORTS.has(name) ? name.replace("tardi", "component") : (targets.get(name) ?? name),
+  );
+}
+
+/** Puts a source into the one folder src/, where it needs no include path and has no name of the user's. */
+function exported(name: string, text: string): readonly [string, string] {
+  const isSource = name.endsWith(".c");
+  const first = isSource ? '#include "prelude.h"\n#include "settings.h"\n#include "component.h"\n' : "";
+  const body = text
+    .replace(/^#include "(?:.*\/)?(.*)"$/gm, (_line, file: string) =>
+      file === "tardigrade.h" ? '#include "../include/tardigrade.h"' : `#include "${file}"`,
+    )
+    .replace("extern const char port_board_name[];", "extern char port_board_name[];")
+    .replace(INTERNAL_NAME, "tg_$&");
+  return [`src/${isSource ? "tardi-" : ""}${name}`, first + body];
+}
+
+function defines(values: Readonly<Record<string, string | number | boolean>>): string {
+  return Object.entries(values)
+    .map(([name, value]) => `#define ${name} ${typeof value === "boolean" ? Number(value) : value}\n`)
+    .join("");
+}

@@ -1,0 +1,44 @@
+/** The files of an exported component, and how they get into the user's folder without harming others. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { packageRoot } from "../compile.ts";
+
+/** Texts by their paths in the component, with forward slashes. */
+export type ComponentFiles = ReadonlyMap<string, string>;
+
+const BANNER = "Written by `tardi build --sdk`, which overwrites this file.";
+
+/** Returns the text of a file below the package's folder firmware/. */
+export function firmwareFile(path: string): string {
+  return readFileSync(join(packageRoot(), "firmware", path), "utf8").replaceAll("\r", "");
+}
+
+/** Throws ARGUMENT, before it writes anything, if a file that is not ours would be overwritten. */
+export async function writeComponent(folder: string, files: ComponentFiles): Promise<void> {
+  const foreign = [...files.keys()].find((path) => isOurs(join(folder, path)) === false);
+  if (foreign !== undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${join(folder, foreign)} was not written by tardi, and would be overwritten. Give the component a folder of its own, such as --out ${join(folder, "tardigrade")}`,
+    );
+  // A source of an earlier export would be compiled by a build that takes every file in src/.
+  const sources = join(folder, "src");
+  for (const name of existsSync(sources) ? readdirSync(sources) : [])
+    if (/\.[ch]$/.test(name) && !files.has(`src/${name}`) && isOurs(join(sources, name)))
+      await rm(join(sources, name));
+  for (const [path, body] of files) {
+    const file = join(folder, path);
+    const text = `${/\.[ch]$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;
+    // An unchanged file keeps its time, so that the user's build compiles only what has changed.
+    if (existsSync(file) && readFileSync(file, "utf8") === text) continue;
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, text);
+  }
+}
+
+/** Returns undefined for a file that does not exist. */
+function isOurs(file: string): boolean | undefined {
+  return existsSync(file) ? readFileSync(file, "utf8").split("\n", 1)[0]?.includes(BANNER) : undefined;
+}

@@ -1,0 +1,151 @@
+/** Pins, edges, buses and the app's UART over the port. What the port lacks answers NOT_SUPPORTED. */
+#include "peripherals.h"
+
+#include "component.h"
+#include "port.h"
+#include "system.h"
+#include "table.generated.h"
+
+/** Calls a member of the port that may be missing. */
+#define OPTIONAL(member, ...) (component_port.member ? component_port.member(__VA_ARGS__) : TARDI_NOT_SUPPORTED)
+/** An edge has six bits for its pin (firmware/system/edges.ts). */
+#define EDGE_PINS 64u
+#define EDGE_LOST (1u << 7)
+#define DONE_BY_DRIVER 1
+
+int32_t port_pin_mode(uint32_t pin, uint32_t mode) {
+  return OPTIONAL(pin_mode, pin, (tardi_pin_mode_t)(mode & ~PIN_BEGINS_HIGH), (mode & PIN_BEGINS_HIGH) != 0);
+}
+int32_t port_pin_write(uint32_t pin, uint32_t value) {
+  return OPTIONAL(pin_write, pin, value);
+}
+int32_t port_pin_read(uint32_t pin) {
+  return OPTIONAL(pin_read, pin);
+}
+int32_t port_adc_read(uint32_t channel) {
+  return OPTIONAL(adc_read, channel);
+}
+int32_t port_pwm_frequency(uint32_t pin, uint32_t hz) {
+  return OPTIONAL(pwm_frequency, pin, hz);
+}
+
+/* Buses */
+
+/** Stands in for the app's import, so that a bus without a driver fails where the app creates it. */
+uint32_t component_pin_claim(uint32_t pin, uint32_t capability) {
+  bool has_driver = (capability == CAPABILITY_I2C && component_port.i2c_transfer) ||
+                    (capability == CAPABILITY_SPI && component_port.spi_transfer) ||
+                    (capability == CAPABILITY_UART && component_port.uart_open && component_port.lock);
+  return has_driver ? system_pin_claim(pin, capability) : (uint32_t)TARDI_NOT_SUPPORTED;
+}
+
+uint32_t hal_i2c_driver(uint32_t pins, uint32_t hz, uint32_t timeout_us, uint32_t address, uint32_t at,
+                        uint32_t writes, uint32_t reads) {
+  tardi_i2c_t transfer = {pins, pins >> 8, address, hz, timeout_us, system_arena + at, writes, reads};
+  int status = component_port.i2c_transfer(&transfer);
+  return status < 0 ? status : DONE_BY_DRIVER;
+}
+uint32_t hal_spi_driver(uint32_t pins, uint32_t hz, uint32_t mode, uint32_t at, uint32_t length) {
+  tardi_spi_t transfer = {pins, pins >> 8, pins >> 16, pins >> 24, mode, hz, system_arena + at, length};
+  int status = component_port.spi_transfer(&transfer);
+  return status < 0 ? status : DONE_BY_DRIVER;
+}
+
+/** With drivers, the system calls this only to release a pin that it has just made an input. */
+int32_t port_line(uint32_t pin, uint32_t drive, uint32_t hold_ns) {
+  return drive == LINE_RELEASED ? 1 : TARDI_NOT_SUPPORTED;
+}
+int32_t port_line_pulse(uint32_t pin, uint32_t low_us, uint32_t sample_us) {
+  return TARDI_NOT_SUPPORTED;
+}
+int32_t port_pulses_read(uint32_t pin, uint32_t low_us, uint8_t* widths, uint32_t capacity) {
+  return TARDI_NOT_SUPPORTED;
+}
+int32_t port_strip_write(uint32_t pin, const uint8_t* bytes, uint32_t pixels) {
+  return TARDI_NOT_SUPPORTED;
+}
+/** Saving power is left to the program, which knows what else must run. */
+void port_sleep(bool is_asleep) {}
+
+/* Edges. The port's lock protects the queue. */
+
+#define QUEUED_MAX (TARDI_APP_USES_EDGES || TARDI_APP_USES_UART ? EDGES_MAX : 1)
+static uint64_t edges[QUEUED_MAX];
+static uint32_t head, tail, lost;
+/** The pins whose edges the app wants, as a bit set. */
+static uint64_t watched;
+static uint32_t uart_rx_pin;
+static bool is_uart_open;
+
+static void set_watched(uint64_t pins) {
+  uint32_t key = component_port.lock(TARDI_FROM_TASK);
+  watched = pins;
+  if (pins == 0) head = tail = lost = 0;
+  component_port.unlock(TARDI_FROM_TASK, key);
+}
+
+void tardi_edge(tardi_context_t from, uint32_t pin, bool level) {
+  if (!component_port.lock || pin >= EDGE_PINS) return;
+  uint64_t now_us = port_now_us();
+  uint32_t key = component_port.lock(from);
+  if (watched >> pin & 1) {
+    if (head - tail == QUEUED_MAX) lost = EDGE_LOST;
+    else {
+      /* The system takes an entry of 0 for none. */
+      edges[head++ % QUEUED_MAX] = (now_us == 0 ? 1 : now_us) << 8 | lost | pin << 1 | level;
+      lost = 0;
+    }
+  }
+  component_port.unlock(from, key);
+  tardi_wake(from);
+}
+
+int32_t port_edge_watch(uint32_t pin) {
+  if (!component_port.edge_watch || !component_port.lock) return TARDI_NOT_SUPPORTED;
+  if (pin >= EDGE_PINS) return TARDI_PIN_INVALID;
+  if (watched >> pin & 1) return 0;
+  uint64_t before = watched;
+  set_watched(before | 1ull << pin);
+  int status = component_port.edge_watch(pin);
+  if (status < 0) set_watched(before);
+  return status;
+}
+
+uint64_t port_edge_take(void) {
+  if (watched == 0) return 0;
+  uint32_t key = component_port.lock(TARDI_FROM_TASK);
+  uint64_t edge = head == tail ? 0 : edges[tail++ % QUEUED_MAX];
+  component_port.unlock(TARDI_FROM_TASK, key);
+  return edge;
+}
+
+/* The app's UART. The app learns of received bytes through an edge of its receiving pin. */
+
+void tardi_uart_received(tardi_context_t from) {
+  tardi_edge(from, uart_rx_pin, true);
+}
+
+int32_t port_uart_open(uint32_t tx, uint32_t rx, uint32_t baud, uint32_t format) {
+  if (is_uart_open) return TARDI_NO_ROOM;
+  if (rx >= EDGE_PINS) return TARDI_PIN_INVALID;
+  uart_rx_pin = rx;
+  set_watched(watched | 1ull << rx);
+  int status = component_port.uart_open(tx, rx, baud, (tardi_uart_format_t)format);
+  is_uart_open = status == 0;
+  return status;
+}
+int32_t port_uart_write(const uint8_t* bytes, uint32_t length) {
+  return is_uart_open ? OPTIONAL(uart_write, bytes, length) : TARDI_PIN_INVALID;
+}
+int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
+  return is_uart_open ? OPTIONAL(uart_read, bytes, capacity) : TARDI_PIN_INVALID;
+}
+int32_t port_uart_flush(void) {
+  return is_uart_open ? OPTIONAL(uart_flush, ) : TARDI_PIN_INVALID;
+}
+
+void port_peripherals_reset(void) {
+  if (component_port.close_peripherals) component_port.close_peripherals();
+  if (watched != 0) set_watched(0);
+  is_uart_open = false;
+}

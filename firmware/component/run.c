@@ -1,0 +1,215 @@
+/** Starts and polls the base (firmware/port/common) inside another program, and gives it time and resets. */
+#include <string.h>
+
+#include "app.h"
+#include "base.h"
+#include "component.h"
+
+#define STACK_BYTES_DEFAULT 6144u
+#define STACK_RESERVE_BYTES 2048u
+#define WAIT_US_MAX 1000000u
+/** How soon to offer bytes again that the link had no room for. */
+#define LINK_RETRY_US 1000u
+#define RESET_TRAP 3u
+
+/** tardi_memory.notes: a mark that RAM was kept, why the board restarted itself, and port_panic_notes. */
+enum { NOTE_MARK, NOTE_REASON, NOTE_PANIC };
+#define MARK 0x4b455054u
+
+tardi_port_t component_port;
+uintptr_t app_stack_floor;
+uint32_t port_panic_notes[4];
+char port_board_name[24];
+
+static const struct app_image image = {
+    .arena = app_arena,
+    .arena_bytes = APP_ARENA_BYTES,
+    .instantiate = app_instantiate,
+    .start = app_start,
+    .setup = app_setup,
+    .on_timer = app_on_timer,
+    .on_command = app_on_command,
+    .on_shadow = app_on_shadow,
+    .capabilities = APP_CAPABILITIES,
+    .name = TARDI_APP_NAME,
+    .version = TARDI_APP_VERSION,
+};
+
+static enum { CLOSED, POLLED, IN_TASK } mode;
+static bool is_entered;
+static bool is_idle;
+static uint64_t started_us;
+static uint32_t reset_reason;
+static int refusal;
+static const char* problem = "";
+
+int tardi_refuse(int status, const char* text) {
+  problem = text;
+  refusal = status;
+  return status;
+}
+const char* tardi_problem(void) {
+  return problem;
+}
+/** Unlike tardi_refuse(), it lets the program try again with another port. */
+static int fail(int status, const char* text) {
+  problem = text;
+  return status;
+}
+
+/** The linker and the start-up code can change arithmetic too, as -Ofast and the RP2040's ROM do. */
+static bool has_subnormal_numbers(void) {
+  volatile union {
+    double number;
+    uint64_t bits;
+  } wide = {.bits = 1};
+  wide.number += wide.number;
+#if APP_USES_FLOAT
+  volatile union {
+    float number;
+    uint32_t bits;
+  } narrow = {.bits = 1};
+  narrow.number += narrow.number;
+  if (narrow.bits != 2) return false;
+#endif
+  return wide.bits == 2;
+}
+
+static const char* port_problem(const tardi_port_t* port) {
+  if (!port || !port->name || !port->now_us || !port->random_bits || !port->restart)
+    return "The port needs name, now_us, random_bits and restart.";
+  if (!port->link_read || !port->link_write) return "The port needs link_read and link_write.";
+  uint32_t sector = port->flash_sector_bytes;
+  if (!port->flash_read || !port->flash_program || !port->flash_erase || sector < 16 ||
+      (sector & (sector - 1)) != 0 || port->flash_bytes / 2 < sector || port->flash_bytes < 8192)
+    return "The port needs flash of at least two sectors and 8192 bytes.";
+  if (port->stack_bytes != 0 && port->stack_bytes < 2 * STACK_RESERVE_BYTES)
+    return "The port's stack_bytes must be at least 4096.";
+  return 0;
+}
+
+static int take_port(const tardi_port_t* port) {
+  if (refusal != 0) return refusal;
+  if (mode != CLOSED) return fail(TARDI_BUSY, "The app is already started.");
+  if (port_problem(port)) return fail(TARDI_ARGUMENT, port_problem(port));
+  if (!has_subnormal_numbers())
+    return fail(TARDI_NOT_SUPPORTED, "Floating point flushes to zero. Link without -Ofast or -ffast-math.");
+  component_port = *port;
+  if (port->stack_bytes == 0) component_port.stack_bytes = STACK_BYTES_DEFAULT;
+  for (uint32_t at = 0; at < sizeof port_board_name && port->name[at] != 0; at += 1)
+    port_board_name[at] = port->name[at];
+  /* Without a journal every boot would have the same number, and the gateway would drop its readings. */
+  journal_open();
+  journal_prepare();
+  if (journal_is_due()) return fail(TARDI_FLASH_FAILED, "The port's flash does not keep what is written.");
+  return 0;
+}
+
+static void read_notes(void) {
+  uint32_t* notes = tardi_memory.notes;
+  bool is_kept = notes[NOTE_MARK] == MARK;
+  reset_reason = component_port.reset_reason ? (uint32_t)component_port.reset_reason() : is_kept;
+  if (is_kept && notes[NOTE_REASON] == RESET_TRAP) {
+    reset_reason = RESET_TRAP;
+    memcpy(port_panic_notes, notes + NOTE_PANIC, sizeof port_panic_notes);
+  }
+  notes[NOTE_MARK] = MARK;
+  notes[NOTE_REASON] = 0;
+}
+
+static void enter(void) {
+  is_entered = true;
+  uintptr_t here = (uintptr_t)__builtin_frame_address(0);
+  app_stack_floor = here - (component_port.stack_bytes - STACK_RESERVE_BYTES);
+}
+bool component_enter(void) {
+  if (mode != POLLED || is_entered) return false;
+  enter();
+  return true;
+}
+void component_leave(void) {
+  is_entered = false;
+}
+
+static void boot(void) {
+  started_us = component_port.now_us();
+  read_notes();
+  enter();
+  base_open(&image);
+  component_leave();
+}
+
+static uint32_t poll_once(void) {
+  enter();
+  if (component_port.feed_watchdog) component_port.feed_watchdog();
+  if (is_idle) base_waited();
+  component_flush_link();
+  component_deliver_posts();
+  uint64_t deadline_us = base_poll();
+  is_idle = true;
+  uint32_t wait_us = WAIT_US_MAX;
+  /* The system may have more to send as soon as there is room. */
+  if (component_flush_link()) wait_us = component_link_is_empty() ? 0 : LINK_RETRY_US;
+  component_leave();
+  uint64_t now_us = port_now_us();
+  if (deadline_us <= now_us) return 0;
+  return deadline_us - now_us < wait_us ? (uint32_t)(deadline_us - now_us) : wait_us;
+}
+
+static void run(void) {
+  boot();
+  for (;;) component_port.wait(poll_once());
+}
+
+int tardi_start(const tardi_port_t* port) {
+  if (refusal == 0 && port && !port->wait) return fail(TARDI_ARGUMENT, "The port needs wait.");
+  int status = take_port(port);
+  if (status != 0) return status;
+  mode = IN_TASK;
+  if (!port->spawn) run();
+  if (port->spawn(run, component_port.stack_bytes) == 0) return 0;
+  mode = CLOSED;
+  return fail(TARDI_NO_ROOM, "There is no memory for the task's stack.");
+}
+
+int tardi_init(const tardi_port_t* port) {
+  int status = take_port(port);
+  if (status != 0) return status;
+  mode = POLLED;
+  boot();
+  return 0;
+}
+
+uint32_t tardi_poll(void) {
+  return mode == POLLED && !is_entered ? poll_once() : WAIT_US_MAX;
+}
+
+void tardi_wake(tardi_context_t from) {
+  if (component_port.wake) component_port.wake(from);
+}
+
+uint64_t port_now_us(void) {
+  return component_port.now_us() - started_us;
+}
+uint32_t port_random(void) {
+  return component_port.random_bits();
+}
+uint64_t port_chip_id(void) {
+  return component_port.chip_id ? component_port.chip_id() : 0;
+}
+uint32_t port_reset_reason(void) {
+  return reset_reason;
+}
+_Noreturn void port_restart(uint32_t reason) {
+  tardi_memory.notes[NOTE_REASON] = reason;
+  memcpy(tardi_memory.notes + NOTE_PANIC, port_panic_notes, sizeof port_panic_notes);
+  component_port.restart();
+  __builtin_trap();
+}
+int32_t port_usage(uint32_t which) {
+  if (!component_port.stack_used || which > RESOURCE_STACK) return TARDI_NOT_SUPPORTED;
+  return (int32_t)(which == RESOURCE_STACK ? component_port.stack_bytes : component_port.stack_used());
+}
+void port_console(const char* line) {
+  if (component_port.console) component_port.console(line);
+}

@@ -1,0 +1,237 @@
+/**
+ * Runs a Tardigrade app inside your C or C++ program. `tardi build --sdk` wrote this component; run that
+ * command again after you change the app.
+ *
+ *   tardi_port_t port;
+ *   tardi_default_port(&port);           // or fill in the members yourself
+ *   if (tardi_start(&port) != 0) puts(tardi_problem());
+ *
+ * A program that has its own main loop calls tardi_init() once, and then tardi_poll() in that loop.
+ * Functions that return `int` or `int32_t` return 0 or a count on success, and otherwise a negative status.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#include "build.generated.h"
+
+/* Statuses. They are the negatives of the error codes that the gateway and the app see. */
+
+#define TARDI_NO_ROOM (-202)         /* POOL_FULL */
+#define TARDI_ARGUMENT (-203)        /* ARGUMENT */
+#define TARDI_APP_TRAP (-206)        /* APP_TRAP: the app failed, and is restarted */
+#define TARDI_UNKNOWN_NAME (-207)    /* COMMAND_UNKNOWN */
+#define TARDI_PIN_INVALID (-209)     /* PIN_INVALID */
+#define TARDI_FLASH_FAILED (-213)    /* JOURNAL_FAILED */
+#define TARDI_APP_STOPPED (-216)     /* APP_ISOLATED: the app failed too often */
+#define TARDI_NOT_SUPPORTED (-221)   /* NOT_SUPPORTED */
+#define TARDI_PART_MISSING (-222)    /* PART_MISSING: no I2C target acknowledged */
+#define TARDI_BUSY (-226)            /* PART_BUSY */
+#define TARDI_BUS_TIMEOUT (-228)     /* BUS_TIMEOUT */
+#define TARDI_INPUT_LOST (-229)      /* INPUT_LOST */
+
+/** Says where a call comes from, because an RTOS has other functions for interrupts than for tasks. */
+typedef enum { TARDI_FROM_TASK, TARDI_FROM_INTERRUPT } tardi_context_t;
+
+/* Memory */
+
+/**
+ * The system's memory, which holds the messages that are not yet acknowledged. The ports for ESP-IDF, Zephyr
+ * and the Pico SDK define it. With FreeRTOS or plain CMake, define it in one of your files:
+ *
+ *   tardi_memory_t tardi_memory __attribute__((section(".noinit")));
+ *
+ * Name a section that your start-up code does not clear, so that those messages survive a reset. Without the
+ * attribute, a reset loses them as a power cut does, and the board reports the loss.
+ */
+typedef struct {
+  uint8_t bytes[TARDI_MEMORY_BYTES] __attribute__((aligned(8)));
+  uint32_t notes[6];
+} tardi_memory_t;
+extern tardi_memory_t tardi_memory;
+
+/* The port: what Tardigrade needs from your board */
+
+typedef enum { TARDI_RESET_POWER_ON, TARDI_RESET_SOFTWARE, TARDI_RESET_WATCHDOG } tardi_reset_t;
+typedef enum { TARDI_PIN_OFF, TARDI_PIN_INPUT, TARDI_PIN_OUTPUT, TARDI_PIN_PWM } tardi_pin_mode_t;
+typedef enum { TARDI_UART_8N1, TARDI_UART_8E1, TARDI_UART_8O1, TARDI_UART_8N2 } tardi_uart_format_t;
+
+/** Writes `writes` bytes, and then reads `reads` bytes into the same buffer after a repeated START. */
+typedef struct {
+  uint8_t sda, scl;
+  uint8_t address; /* 7 bits */
+  uint32_t hz, timeout_us;
+  uint8_t* bytes;
+  uint32_t writes, reads; /* With both 0, only check that the target acknowledges its address. */
+} tardi_i2c_t;
+
+/** Exchanges `length` bytes in place, highest bit first, while `cs` is low. */
+typedef struct {
+  uint8_t sck, mosi, miso, cs;
+  uint8_t mode; /* CPOL << 1 | CPHA */
+  uint32_t hz;
+  uint8_t* bytes;
+  uint32_t length;
+} tardi_spi_t;
+
+/**
+ * Set the members that you do not have to 0. The app then gets NOT_SUPPORTED for that feature. Tardigrade
+ * calls these functions from its one task, except where a comment says otherwise.
+ */
+typedef struct {
+  /** The board's name in the gateway, up to 24 bytes. Required. */
+  const char* name;
+  /**
+   * The stack that Tardigrade may use, 6144 bytes if it is 0. An app that recurses is stopped when 2048 bytes
+   * are left, which are for the system and for your functions. Use twice the default with -O0.
+   */
+  uint32_t stack_bytes;
+
+  /** Microseconds that never go back, in steps of at most 1 ms. Required. tardi_edge() calls it too. */
+  uint64_t (*now_us)(void);
+  /** Returns 32 random bits, which must differ from one boot to the next. Required. */
+  uint32_t (*random_bits)(void);
+  /** Resets the board, and does not return. Required. */
+  void (*restart)(void);
+
+  /** Takes bytes that came from the gateway, without waiting. Buffer at least 512 bytes. Required. */
+  uint32_t (*link_read)(uint8_t* bytes, uint32_t capacity);
+  /** Sends as many bytes as fit without waiting, and returns their count. Required. */
+  uint32_t (*link_write)(const uint8_t* bytes, uint32_t length);
+
+  /**
+   * Flash for the journal, which counts boots and keeps the app's stored numbers. Required. It needs at least
+   * two sectors and 8192 bytes. Offsets start at 0. A sector's size is a power of two.
+   */
+  uint32_t flash_bytes, flash_sector_bytes;
+  int (*flash_read)(uint32_t offset, uint8_t bytes[16]);
+  /** Programs 16 erased bytes at a multiple of 16. */
+  int (*flash_program)(uint32_t offset, const uint8_t bytes[16]);
+  /** Erases one sector, so that it reads as 0xff. */
+  int (*flash_erase)(uint32_t offset);
+
+  /** Creates the task of tardi_start(). Without it, tardi_start() runs in its caller. */
+  int (*spawn)(void (*run)(void), uint32_t stack_bytes);
+  /** Sleeps for `us`, or until wake() has been called since the last return. tardi_start() requires it. */
+  void (*wait)(uint32_t us);
+  /** Ends the current or the next wait(). Any task or interrupt may call it. */
+  void (*wake)(tardi_context_t from);
+  /**
+   * Enter and leave a short critical section, which excludes other tasks, cores and interrupts. tardi_post(),
+   * edges and the app's UART require them. unlock() is given what lock() returned.
+   */
+  uint32_t (*lock)(tardi_context_t from);
+  void (*unlock)(tardi_context_t from, uint32_t key);
+
+  /** Is called at least once a second while the app is healthy. Let the watchdog expire after 4 s. */
+  void (*feed_watchdog)(void);
+  /** Without it, a start that finds tardi_memory intact counts as a software reset. */
+  tardi_reset_t (*reset_reason)(void);
+  /** Returns a number that no other board has. The gateway notices a replaced board by it. */
+  uint64_t (*chip_id)(void);
+  /** Returns the most stack that the task has used so far, in bytes. */
+  uint32_t (*stack_used)(void);
+  /** Prints a line about a fault that cannot be sent to the gateway. */
+  void (*console)(const char* line);
+
+  /**
+   * A pin that is off must be as it is at power-on. With `is_high`, an input is pulled up instead of down,
+   * and an output starts high without ever being low.
+   */
+  int (*pin_mode)(uint32_t pin, tardi_pin_mode_t mode, bool is_high);
+  /** `value` is 0 or 1, or a duty cycle from 0 to 65535 for PWM. */
+  int (*pin_write)(uint32_t pin, uint32_t value);
+  int (*pin_read)(uint32_t pin);
+  int (*pwm_frequency)(uint32_t pin, uint32_t hz);
+  /** Returns a fraction of the full scale, from 0 to 65535. */
+  int32_t (*adc_read)(uint32_t channel);
+  /** Makes an interrupt call tardi_edge() for both edges of an input. */
+  int (*edge_watch)(uint32_t pin);
+
+  /** The pins of a bus are inputs with pull-ups before its first transfer. */
+  int (*i2c_transfer)(const tardi_i2c_t* transfer);
+  int (*spi_transfer)(const tardi_spi_t* transfer);
+  /** Opens the app's one UART, with a buffer of 256 bytes each way. Call tardi_uart_received() for input. */
+  int (*uart_open)(uint32_t tx, uint32_t rx, uint32_t baud, tardi_uart_format_t format);
+  /** Queues all the bytes, or none of them and returns TARDI_BUSY. */
+  int (*uart_write)(const uint8_t* bytes, uint32_t length);
+  /** Returns the count, or TARDI_INPUT_LOST once after a byte was lost or garbled. */
+  int32_t (*uart_read)(uint8_t* bytes, uint32_t capacity);
+  /** Waits until the last stop bit has been sent. */
+  int (*uart_flush)(void);
+  /** Is called when the app stops. It ends edge interrupts, and closes the buses and the UART. */
+  void (*close_peripherals)(void);
+} tardi_port_t;
+
+#if TARDI_HAS_DEFAULT_PORT
+/**
+ * Fills in all that the SDK provides, sets the other members to 0, and opens the link and the flash. You can
+ * replace members afterwards. If it fails, tardi_start() and tardi_init() fail too and name the cause.
+ */
+int tardi_default_port(tardi_port_t* port);
+#endif
+
+/* Running the app */
+
+/**
+ * Runs the app in a task of its own, and returns 0. If the port has no spawn(), it runs the app in the
+ * caller, and returns only if it fails. The port is copied.
+ */
+int tardi_start(const tardi_port_t* port);
+
+/** Runs the app's setup(), for a program that then calls tardi_poll(). The port is copied. */
+int tardi_init(const tardi_port_t* port);
+/**
+ * Runs the callbacks that are due, and serves the link. Returns the microseconds, at most a million, after
+ * which you must call it again. Call it sooner when bytes arrive on the link, or after the port's wake().
+ */
+uint32_t tardi_poll(void);
+
+/** Returns a sentence that says why tardi_start() or tardi_init() failed. */
+const char* tardi_problem(void);
+/** Makes tardi_start() and tardi_init() fail with this sentence, and returns `status`. Ports use it. */
+int tardi_refuse(int status, const char* problem);
+
+/** Makes the task poll now. Call it when bytes have arrived on the link. */
+void tardi_wake(tardi_context_t from);
+/** Queues an edge of a watched pin for the app, with the current time. */
+void tardi_edge(tardi_context_t from, uint32_t pin, bool level);
+/** Tells the app that its UART has received bytes. */
+void tardi_uart_received(tardi_context_t from);
+
+/* Calls between C and the app. A name has 1 to 24 bytes. */
+
+typedef struct {
+  double a, b, c;
+  /** The array that the app passed to callHostWith(). You may change it until your function returns. */
+  uint8_t* bytes;
+  uint32_t length;
+} tardi_arguments_t;
+
+/**
+ * Lets the app call `function` with callHost(name, a, b, c). Register up to 16 functions before you start the
+ * app. The name is not copied. The function runs in Tardigrade's task, and must return well within a second.
+ */
+int tardi_register(const char* name, double (*function)(const tardi_arguments_t* arguments));
+
+/**
+ * Queues a call of the handler that the app has registered with onHostCall(name, handler). Any task or
+ * interrupt may call this once the app is started. The name is not copied. Returns TARDI_NO_ROOM if eight
+ * calls are waiting. If the app has no handler of that name, the gateway gets the error COMMAND_UNKNOWN.
+ */
+int tardi_post(tardi_context_t from, const char* name, double a, double b, double c);
+
+/**
+ * Calls that handler now, and stores what it returns in `result`, which may be NULL. Call this between two
+ * calls of tardi_poll(), from the same task. After tardi_start(), or inside a call from the app, it returns
+ * TARDI_BUSY.
+ */
+int tardi_call(const char* name, double a, double b, double c, double* result);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,36 @@
+/** `tardi build --sdk`: writes C sources for another program's build. */
+import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { note, print, printJson, yellow } from "../../terminal/output.ts";
+
+export interface ComponentOptions {
+  readonly sdk: string;
+  readonly out?: string;
+  readonly json?: boolean;
+}
+
+export async function componentCommand(
+  path: string,
+  { sdk: name, out, json }: ComponentOptions,
+): Promise<void> {
+  const sdk = sdkNamed(name);
+  if (out === undefined)
+    throw new TardigradeError("ARGUMENT", "--sdk needs a folder for the component, such as --out tardigrade");
+  const { app, files } = await buildAppComponent(path, sdk);
+  await writeComponent(out, files);
+  const { manifest, warnings } = app;
+  if (json)
+    return printJson({
+      sdk,
+      name: manifest.name,
+      version: manifest.version,
+      warnings,
+      out,
+      files: [...files.keys()],
+    });
+  for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
+  print(`${manifest.name} ${manifest.version} for ${sdk}`);
+  print(`written to ${out}; include/tardigrade.h says how to start it`);
+}

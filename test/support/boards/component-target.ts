@@ -1,0 +1,39 @@
+/** An exported component inside a bare-metal program (test/fixtures/component/board.c), under QEMU. */
+import { randomBytes } from "node:crypto";
+import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { MACHINES, type Machine, machineImage } from "../component/programs.ts";
+import { qemuBoard } from "./qemu-board.ts";
+import type { TargetBoard, TargetOptions } from "./target.ts";
+
+/** These follow machine.ld and board.c. */
+const RAM_AT = 0x10_0000;
+const FLASH_AT = 0x20_0000;
+const PINS_AT = FLASH_AT + 0x4000;
+const ADC_AT = FLASH_AT + 0x5000;
+const TIME_SCALE = 10;
+const USED_RAM_BYTES = 0x2_0000;
+
+const images = new Map<string, Promise<Uint8Array>>();
+
+export async function componentTarget(
+  machine: Machine,
+  { app, series = [] }: TargetOptions,
+): Promise<TargetBoard> {
+  const key = `${machine} ${app}`;
+  const image =
+    images.get(key) ??
+    buildAppComponent(app, "cmake").then(({ files }) => machineImage(machine, files, "board.c"));
+  images.set(key, image);
+  const channels = series.map((words, channel) => ({
+    offset: ADC_AT + 256 * channel,
+    bytes: new Uint8Array(Uint16Array.of(words.length, ...words).buffer),
+  }));
+  return qemuBoard({
+    name: machine,
+    command: MACHINES[machine].command,
+    parts: [{ offset: 0, bytes: Uint8Array.from(await image) }, ...channels],
+    atPowerOn: [{ offset: RAM_AT, bytes: Uint8Array.from(randomBytes(USED_RAM_BYTES)) }],
+    pinsAt: PINS_AT,
+    timeScale: TIME_SCALE,
+  });
+}

@@ -1,0 +1,91 @@
+/** Builds a user's program around an exported component, for this machine or for one of QEMU's. */
+import { readdirSync, readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { cached, cacheFolder, digestOf } from "../../../boards/toolchain/cache.ts";
+import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { run } from "../../../boards/toolchain/native/tools.ts";
+import { MPS2_COMMAND } from "../boards/qemu-board.ts";
+
+export const FIXTURES = join(import.meta.dirname, "../../fixtures/component");
+/** A user's project may well treat these warnings as errors. */
+export const STRICT = ["-Wall", "-Wextra", "-Wshadow", "-Wdouble-promotion", "-Werror"];
+
+export const MACHINES = {
+  "cortex-m3": {
+    prefix: "arm-none-eabi-",
+    flags: ["-mcpu=cortex-m3", "-mthumb", "--specs=nano.specs"],
+    start: "0x21000000",
+    command: MPS2_COMMAND,
+  },
+  rv32imc: {
+    prefix: "riscv64-unknown-elf-",
+    // With rv32imc_zicsr in place of the older specification, gcc would pick its 64-bit libraries.
+    flags: ["-march=rv32imc", "-misa-spec=2.2", "-mabi=ilp32", "--specs=picolibc.specs"],
+    start: "0x80000000",
+    command: [
+      "qemu-system-riscv32",
+      ...["-object", "memory-backend-file,id=ram,mem-path=flash.bin,size=16M,share=on", "-m", "16M"],
+      ...["-M", "virt,memory-backend=ram", "-cpu", "rv32,a=false,f=false,d=false", "-bios", "none"],
+    ],
+  },
+} as const;
+export type Machine = keyof typeof MACHINES;
+
+/** Returns the image of a bare-metal program that CMake has built from `main` and the component. */
+export async function machineImage(
+  machine: Machine,
+  files: ComponentFiles,
+  main: string,
+): Promise<Uint8Array> {
+  const { prefix, flags, start } = MACHINES[machine];
+  const library = files.has("include/tardigrade.h") ? "tardigrade" : "tardigrade_core";
+  const project = `cmake_minimum_required(VERSION 3.13)
+set(CMAKE_SYSTEM_NAME Generic)
+set(CMAKE_C_COMPILER ${prefix}gcc)
+set(CMAKE_C_FLAGS "${[...flags, ...STRICT, "-Os"].join(" ")}")
+set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
+project(program C)
+add_subdirectory(component)
+add_executable(program ${join(FIXTURES, main)} ${join(FIXTURES, `${machine}.c`)})
+target_compile_definitions(program PRIVATE BOARD_NAME="${machine}")
+target_link_libraries(program PRIVATE ${library})
+target_link_options(program PRIVATE -nostartfiles -Wl,--gc-sections,-e,0,--defsym=MEMORY_START=${start}
+  -T${join(FIXTURES, "machine.ld")})
+`;
+  const [image] = await cached(keyOf(files, project), ["program.bin"], async (folder) => {
+    await writeComponent(join(folder, "component"), files);
+    await writeFile(join(folder, "CMakeLists.txt"), project);
+    await run("cmake", ["-B", "build", "-G", "Ninja"], folder);
+    await run("sh", ["-c", "ninja -C build 1>&2"], folder);
+    await run(`${prefix}objcopy`, ["-O", "binary", "build/program", "program.bin"], folder);
+  });
+  return image as Uint8Array;
+}
+
+/**
+ * Returns the path of a program for this machine. It is compiled without the component's build file, so that
+ * `flags` are the only ones.
+ */
+export async function hostProgram(
+  files: ComponentFiles,
+  main: string,
+  [compiler, ...flags]: readonly [string, ...string[]],
+  linkFlags: readonly string[] = [],
+): Promise<string> {
+  const key = keyOf(files, [main, compiler, ...flags, "/", ...linkFlags].join(" "));
+  await cached(key, [], async (folder) => {
+    await writeComponent(folder, files);
+    const sources = [...files.keys()].filter((path) => path.endsWith(".c"));
+    await run(compiler, [...STRICT, ...flags, "-c", ...sources], folder);
+    const objects = readdirSync(folder).filter((name) => name.endsWith(".o"));
+    const inputs = ["-Iinclude", "-O1", join(FIXTURES, main), ...objects];
+    await run(compiler, [...STRICT, ...inputs, ...linkFlags, "-o", "program", "-lm", "-pthread"], folder);
+  });
+  return join(cacheFolder(), key, "program");
+}
+
+export function keyOf(files: ComponentFiles, recipe: string): string {
+  const fixtures = readdirSync(FIXTURES).map((name) => readFileSync(join(FIXTURES, name)));
+  return digestOf(["component", recipe, ...[...files].flat(), ...fixtures]);
+}
