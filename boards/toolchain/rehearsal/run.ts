@@ -47,7 +47,9 @@ export function runSetup(stage: Stage, inputs: Inputs, tracedAllocation = -1): R
   // A call that the compiler adds, as for a template string, has no line. The expression around it follows.
   const locateNear = ({ functionIndex, at }: WasmFrame, bytes = 0): readonly SourceFrame[] => {
     const frames = locate(functionIndex, at + bytes);
-    return frames[0]?.place || bytes === NEAR_BYTES ? frames : locateNear({ functionIndex, at }, bytes + 1);
+    // In a function of the library that has no lines at all, the search would run on into the next function.
+    const isFinal = frames[0]?.place || bytes === NEAR_BYTES || !isOwn(frames[0]?.name ?? "");
+    return isFinal ? frames : locateNear({ functionIndex, at }, bytes + 1);
   };
   const ownFrame = (error: unknown): SourceFrame | undefined =>
     wasmFrames(error, facts)

@@ -97,6 +97,19 @@ test("problems of the top level and of setup() name their line", SLOW, async () 
   ).toMatch(/app\.ts:2: .*not of its declared type/);
 });
 
+test("a refused declaration names its line when it leaves out optional arguments", SLOW, async () => {
+  const message = await refusal(
+    [
+      'import { Pwm, Uart } from "tardigrade/firmware";',
+      "const gps = new Uart(4, 5, 9600);",
+      "const fan = new Pwm(41);",
+      "export function setup() {}",
+    ],
+    { capabilities: ["pins", "uart"] },
+  );
+  expect(message).toMatch(/app\.ts:2: .* uses pin 4 itself.*\n.*app\.ts:3: .* has no pin 41/);
+});
+
 test("the manifest's keys are checked", async () => {
   expect(await refusal([], { language: "TypeScript" })).toMatch(/must be "typescript" or "assemblyscript"/);
   expect(await refusal([], { heapBytes: "8k" })).toMatch(/whole number from 256/);
