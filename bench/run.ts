@@ -61,6 +61,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./device.ts")).deviceSuite,
   },
+  component: {
+    about: "flash and RAM of the exported C sources (gcc-arm-none-eabi, gcc-riscv64-unknown-elf)",
+    rounds: 1,
+    load: async () => (await import("./component.ts")).componentSuite,
+  },
   develop: {
     about: "from `tardi run`, and from a save under `tardi dev`, to running code (npm run build first)",
     rounds: 9,

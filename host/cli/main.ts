@@ -172,7 +172,9 @@ function addStart(program: Command): void {
 function addBuild(program: Command): void {
   program
     .command("build <app>")
-    .description("compile an app.ts for a board")
+    .description(
+      "compile an app.ts for a board, or to C sources; the name `core` stands for the library for C",
+    )
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
     .addOption(
       new Option("--sdk <name>", "write C sources for your own firmware instead: cmake").conflicts([

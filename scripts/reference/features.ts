@@ -35,6 +35,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["conform/component.test.ts", "boards/component/calls.test.ts"],
     },
     {
+      name: "Breaker, retry, limiters, clocks, ring, queue and Raft are available as a library for C",
+      limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
+      ran: "emulated",
+      tests: ["boards/component/core.test.ts"],
+    },
+    {
       name: "Flashing of a Pico, an Arduino Uno and an ESP32, with verification",
       limits:
         "A Pico's UF2 drive cannot be read back. The ESP32 was tested against a model of its boot ROM, and it takes only images that other tools have built.",

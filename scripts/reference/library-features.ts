@@ -179,7 +179,7 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Lock-free structures between threads",
       limits:
-        "They cannot be used between an interrupt handler and an app. The ports have their own ring buffers in C for that.",
+        "Between an interrupt handler and C code, only the ring and the queue are available, through the library for C.",
       tests: ["interleavings/structures.test.ts", "host/concurrency/histories.test.ts"],
     },
   ],

@@ -10,7 +10,7 @@ import type { BoardPins } from "../../definitions/definition.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
 import { abiEntries, retainedBaseOf, translated, WITHOUT_UPDATES } from "../native/module.ts";
 import type { Translated } from "../native/translate.ts";
-import { type ComponentFiles, firmwareFile } from "./files.ts";
+import { type ComponentFiles, defines, firmwareFile, inOneFolder, withFacts } from "./files.ts";
 import { buildFiles, type Sdk } from "./sdks.ts";
 
 export interface AppComponent {
@@ -107,18 +107,15 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFile
     TARDI_HAS_DEFAULT_PORT: sdk !== "cmake",
     TARDI_MEMORY_BYTES: memoryBytes,
   });
-  const header = firmwareFile("component/tardigrade.h").replace(
-    '#include "build.generated.h"\n',
-    `/* Facts about this build. A port can leave out the drivers that the app does not use. */\n\n${facts}`,
-  );
+  const about = "Facts about this build. A port can leave out the drivers that the app does not use.";
+  const header = withFacts(firmwareFile("component/tardigrade.h"), about, facts);
   const files = new Map([
     ["include/tardigrade.h", header],
     ...[...internal].map(([name, text]) => exported(name, text)),
   ]);
-  const sources = [...files.keys()].filter((path) => path.endsWith(".c")).sort();
   return new Map([
     ...files,
-    ...buildFiles(sdk, { name: "tardigrade", version: app.manifest.version, sources }),
+    ...buildFiles(sdk, { name: "tardigrade", version: app.manifest.version, files }),
   ]);
 }
 
@@ -142,21 +139,13 @@ function withImportsBound(c: string): string {
   );
 }
 
-/** Puts a source into the one folder src/, where it needs no include path and has no name of the user's. */
 function exported(name: string, text: string): readonly [string, string] {
-  const isSource = name.endsWith(".c");
-  const first = isSource ? '#include "prelude.h"\n#include "settings.h"\n#include "component.h"\n' : "";
-  const body = text
-    .replace(/^#include "(?:.*\/)?(.*)"$/gm, (_line, file: string) =>
-      file === "tardigrade.h" ? '#include "../include/tardigrade.h"' : `#include "${file}"`,
-    )
+  const own = text
     .replace("extern const char port_board_name[];", "extern char port_board_name[];")
     .replace(INTERNAL_NAME, "tg_$&");
-  return [`src/${isSource ? "tardi-" : ""}${name}`, first + body];
-}
-
-function defines(values: Readonly<Record<string, string | number | boolean>>): string {
-  return Object.entries(values)
-    .map(([name, value]) => `#define ${name} ${typeof value === "boolean" ? Number(value) : value}\n`)
-    .join("");
+  return inOneFolder(name, own, {
+    header: "tardigrade.h",
+    prefix: "tardi-",
+    first: ["settings.h", "component.h"],
+  });
 }

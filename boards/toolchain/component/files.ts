@@ -15,6 +15,38 @@ export function firmwareFile(path: string): string {
   return readFileSync(join(packageRoot(), "firmware", path), "utf8").replaceAll("\r", "");
 }
 
+export function defines(values: Readonly<Record<string, string | number | boolean>>): string {
+  return Object.entries(values)
+    .map(([name, value]) => `#define ${name} ${typeof value === "boolean" ? Number(value) : value}\n`)
+    .join("");
+}
+
+/** Writes definitions into the place that a public header keeps for them, so that it stays one file. */
+export function withFacts(header: string, comment: string, facts: string): string {
+  return header.replace('#include "build.generated.h"\n', () => `/* ${comment} */\n\n${facts}`);
+}
+
+/**
+ * Returns the path and the text of a source in the folder src/, where it needs no include path. A C file gets
+ * `prefix`, so that its object file has no name of the user's. It includes prelude.h, and then `first`.
+ */
+export function inOneFolder(
+  name: string,
+  text: string,
+  options: { readonly header: string; readonly prefix: string; readonly first?: readonly string[] },
+): readonly [string, string] {
+  const { header, prefix, first = [] } = options;
+  const body = text.replace(
+    /^#include "(?:.*\/)?(.*)"$/gm,
+    (_line, file: string) => `#include "${file === header ? "../include/" : ""}${file}"`,
+  );
+  if (!name.endsWith(".c")) return [`src/${name}`, body];
+  return [
+    `src/${prefix}${name}`,
+    ["prelude.h", ...first].map((file) => `#include "${file}"\n`).join("") + body,
+  ];
+}
+
 /** Throws ARGUMENT, before it writes anything, if a file that is not ours would be overwritten. */
 export async function writeComponent(folder: string, files: ComponentFiles): Promise<void> {
   const foreign = [...files.keys()].find((path) => isOurs(join(folder, path)) === false);

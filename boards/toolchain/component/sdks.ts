@@ -10,7 +10,7 @@ export interface Library {
   /** The name of its CMake target. */
   readonly name: "tardigrade" | "tardigrade_core";
   readonly version: string;
-  readonly sources: readonly string[];
+  readonly files: ComponentFiles;
 }
 
 /** Throws BUILD_BOARD naming the SDKs that there are. */
@@ -27,7 +27,8 @@ export function buildFiles(_sdk: Sdk, library: Library): ComponentFiles {
 /** The sources set their own options for GCC. Clang takes these only from its command line. */
 const OPTIONS = "-fno-fast-math -ffp-contract=off -fno-strict-aliasing -ffunction-sections -fdata-sections";
 
-function staticLibrary({ name, sources }: Library): string {
+function staticLibrary({ name, files }: Library): string {
+  const sources = [...files.keys()].filter((path) => path.endsWith(".c")).sort();
   return `# In your CMakeLists.txt:
 #   add_subdirectory(THIS_FOLDER)
 #   target_link_libraries(YOUR_PROGRAM PRIVATE ${name})

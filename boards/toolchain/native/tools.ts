@@ -88,9 +88,14 @@ export function run(command: string, args: readonly string[], cwd: string): Prom
 }
 
 /** wabt's wasm2c, pinned by the lockfile. Writes NAME.c and NAME.h beside the module. */
-export async function wasm2c(wasmFile: string, module: string, cwd: string): Promise<void> {
+export async function wasm2c(
+  wasmFile: string,
+  module: string,
+  cwd: string,
+  flags: readonly string[] = [],
+): Promise<void> {
   const script = createRequire(import.meta.url).resolve("wabt/bin/wasm2c");
   // Its optimizing compiler would take longer than the translation.
-  const args = ["--liftoff-only", script, wasmFile, "-n", module, "-o", `${module}.c`];
+  const args = ["--liftoff-only", script, ...flags, wasmFile, "-n", module, "-o", `${module}.c`];
   await run(process.execPath, args, cwd);
 }

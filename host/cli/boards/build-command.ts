@@ -35,8 +35,15 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
       `${options.out} is a file, but --out needs a folder, such as --out image`,
     );
   const { sdk } = options;
-  if (sdk !== undefined)
-    return (await import("./component-command.ts")).componentCommand(path, { ...options, sdk });
+  if (sdk !== undefined) {
+    const { componentCommand, coreCommand } = await import("./component-command.ts");
+    return path === "core" ? coreCommand({ ...options, sdk }) : componentCommand(path, { ...options, sdk });
+  }
+  if (path === "core")
+    throw new TardigradeError(
+      "ARGUMENT",
+      "The library for C needs an SDK: tardi build core --sdk cmake --out tardigrade_core",
+    );
   if (options.raft) return buildRaftCommand(path, definition, options);
   const key = await trustedKey(options);
   const line = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);

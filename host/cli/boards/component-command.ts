@@ -1,5 +1,6 @@
 /** `tardi build --sdk`: writes C sources for another program's build. */
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import { writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { sdkNamed } from "../../../boards/toolchain/component/sdks.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
@@ -11,13 +12,8 @@ export interface ComponentOptions {
   readonly json?: boolean;
 }
 
-export async function componentCommand(
-  path: string,
-  { sdk: name, out, json }: ComponentOptions,
-): Promise<void> {
-  const sdk = sdkNamed(name);
-  if (out === undefined)
-    throw new TardigradeError("ARGUMENT", "--sdk needs a folder for the component, such as --out tardigrade");
+export async function componentCommand(path: string, options: ComponentOptions): Promise<void> {
+  const { sdk, out, json } = checked(options);
   const { app, files } = await buildAppComponent(path, sdk);
   await writeComponent(out, files);
   const { manifest, warnings } = app;
@@ -33,4 +29,19 @@ export async function componentCommand(
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
   print(`${manifest.name} ${manifest.version} for ${sdk}`);
   print(`written to ${out}; include/tardigrade.h says how to start it`);
+}
+
+export async function coreCommand(options: ComponentOptions): Promise<void> {
+  const { sdk, out, json } = checked(options);
+  const files = await buildCoreComponent(sdk);
+  await writeComponent(out, files);
+  if (json) return printJson({ sdk, out, files: [...files.keys()] });
+  print(`the core for ${sdk}`);
+  print(`written to ${out}; include/tardigrade-core.h says how to use it`);
+}
+
+function checked({ sdk, out, json }: ComponentOptions) {
+  if (out === undefined)
+    throw new TardigradeError("ARGUMENT", "--sdk needs a folder for the component, such as --out tardigrade");
+  return { sdk: sdkNamed(sdk), out, json };
 }

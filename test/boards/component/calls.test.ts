@@ -103,7 +103,7 @@ async function started(program: string): Promise<{ readonly rig: StreamRig; read
 test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
   "C and the app call each other, with the same results under %s",
   async ([, compiler]) => {
-    const { rig, printed } = await started(await hostProgram(files, "calls.c", compiler));
+    const { rig, printed } = await started(await hostProgram(files, ["calls.c"], compiler));
     expect(printed).toBe(TRANSCRIPT);
     const errors = () =>
       rig.accepted.flatMap((one) => (one.kind === "error" ? [[one.code, one.component]] : []));
@@ -118,7 +118,7 @@ test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
 );
 
 test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
-  const { printed } = await started(await hostProgram(files, "calls.c", ["gcc", "-O0"], ["-ffast-math"]));
+  const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));
   expect(printed).toContain("Floating point flushes to zero. Link without -Ofast or -ffast-math.");
 });
 

@@ -26,6 +26,7 @@ test("the command writes a component, and names what is wrong with its options",
   );
   await expect(build(APP, "--sdk", "cmake")).rejects.toThrow("--sdk needs a folder");
   await expect(build(APP, "--sdk", "arduino", "--out", out)).rejects.toThrow("The SDKs are: cmake");
+  await expect(build("core", "--out", out)).rejects.toThrow("The library for C needs an SDK");
 });
 
 test("a file of the user's is never overwritten, and nothing is written beside it", async () => {
@@ -51,9 +52,12 @@ test("a second export removes its own stale sources, and leaves unchanged files 
   expect(statSync(join(out, "src/kept.c")).mtimeMs).toBe(1000);
 });
 
-test.for(["component/tardigrade.h"])("the statuses in %s are the error codes that they name", (header) => {
-  const statuses = [...firmwareFile(header).matchAll(/^#define TARDI_\w+ \(-(\d+)\) +\/\* ([A-Z_]+)/gm)];
-  expect(statuses.length).toBeGreaterThan(8);
-  for (const [line, number, code] of statuses)
-    expect(Number(number), line).toBe(ERRORS[code as ErrorCode].number);
-});
+test.for(["component/tardigrade.h", "library/tardigrade-core.h"])(
+  "the statuses in %s are the error codes that they name",
+  (header) => {
+    const statuses = [...firmwareFile(header).matchAll(/^#define TARDI_\w+ \(-(\d+)\) +\/\* ([A-Z_]+)/gm)];
+    expect(statuses.length).toBeGreaterThan(8);
+    for (const [line, number, code] of statuses)
+      expect(Number(number), line).toBe(ERRORS[code as ErrorCode].number);
+  },
+);

@@ -22,7 +22,7 @@ export async function componentTarget(
   const key = `${machine} ${app}`;
   const image =
     images.get(key) ??
-    buildAppComponent(app, "cmake").then(({ files }) => machineImage(machine, files, "board.c"));
+    buildAppComponent(app, "cmake").then(({ files }) => machineImage(machine, files, ["board.c"]));
   images.set(key, image);
   const channels = series.map((words, channel) => ({
     offset: ADC_AT + 256 * channel,

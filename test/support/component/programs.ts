@@ -32,11 +32,11 @@ export const MACHINES = {
 } as const;
 export type Machine = keyof typeof MACHINES;
 
-/** Returns the image of a bare-metal program that CMake has built from `main` and the component. */
+/** Returns the image of a bare-metal program that CMake has built from fixtures and the component. */
 export async function machineImage(
   machine: Machine,
   files: ComponentFiles,
-  main: string,
+  sources: readonly string[],
 ): Promise<Uint8Array> {
   const { prefix, flags, start } = MACHINES[machine];
   const library = files.has("include/tardigrade.h") ? "tardigrade" : "tardigrade_core";
@@ -47,7 +47,7 @@ set(CMAKE_C_FLAGS "${[...flags, ...STRICT, "-Os"].join(" ")}")
 set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 project(program C)
 add_subdirectory(component)
-add_executable(program ${join(FIXTURES, main)} ${join(FIXTURES, `${machine}.c`)})
+add_executable(program ${[...sources, `${machine}.c`].map((name) => join(FIXTURES, name)).join(" ")})
 target_compile_definitions(program PRIVATE BOARD_NAME="${machine}")
 target_link_libraries(program PRIVATE ${library})
 target_link_options(program PRIVATE -nostartfiles -Wl,--gc-sections,-e,0,--defsym=MEMORY_START=${start}
@@ -69,17 +69,17 @@ target_link_options(program PRIVATE -nostartfiles -Wl,--gc-sections,-e,0,--defsy
  */
 export async function hostProgram(
   files: ComponentFiles,
-  main: string,
+  fixtures: readonly string[],
   [compiler, ...flags]: readonly [string, ...string[]],
   linkFlags: readonly string[] = [],
 ): Promise<string> {
-  const key = keyOf(files, [main, compiler, ...flags, "/", ...linkFlags].join(" "));
+  const key = keyOf(files, [...fixtures, compiler, ...flags, "/", ...linkFlags].join(" "));
   await cached(key, [], async (folder) => {
     await writeComponent(folder, files);
     const sources = [...files.keys()].filter((path) => path.endsWith(".c"));
     await run(compiler, [...STRICT, ...flags, "-c", ...sources], folder);
     const objects = readdirSync(folder).filter((name) => name.endsWith(".o"));
-    const inputs = ["-Iinclude", "-O1", join(FIXTURES, main), ...objects];
+    const inputs = ["-Iinclude", "-O1", ...fixtures.map((name) => join(FIXTURES, name)), ...objects];
     await run(compiler, [...STRICT, ...inputs, ...linkFlags, "-o", "program", "-lm", "-pthread"], folder);
   });
   return join(cacheFolder(), key, "program");

@@ -1,0 +1,65 @@
+/** The library that `tardi build core` exports, inside C programs for this machine and for QEMU's two. */
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { breakerRows } from "../../../bench/component.ts";
+import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
+import type { ComponentFiles } from "../../../boards/toolchain/component/files.ts";
+import { run } from "../../../boards/toolchain/native/tools.ts";
+import { qemuBoard } from "../../support/boards/qemu-board.ts";
+import { hostProgram, MACHINES, machineImage } from "../../support/component/programs.ts";
+import { until } from "../../support/until.ts";
+
+const CHECKS = ["core-policies.c", "core-raft.c"];
+const SANITIZE = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"];
+
+let files: ComponentFiles;
+let onHost: (seeds: number) => Promise<string>;
+beforeAll(async () => {
+  files = await buildCoreComponent("cmake");
+  const program = await hostProgram(
+    files,
+    [...CHECKS, "core-threads.c"],
+    ["gcc", "-O0", ...SANITIZE],
+    SANITIZE,
+  );
+  const runs = new Map<number, ReturnType<typeof run>>();
+  onHost = async (seeds) => {
+    if (!runs.has(seeds))
+      runs.set(seeds, run("env", ["ASAN_OPTIONS=detect_leaks=0", program, `${seeds}`], "."));
+    return (await runs.get(seeds))?.stdout ?? "";
+  };
+});
+
+test("gives the known answers, keeps Raft's history, and passes a million items between threads", async () => {
+  expect(await onHost(process.env.TARDIGRADE_DEEP === "1" ? 600 : 3)).toMatch(
+    /^raft \d+\nring 1000000\nqueue 1000000\n$/,
+  );
+});
+
+test.for(["cortex-m3", "rv32imc"] as const)(
+  "decides the same on %s, and its ring and queue lose nothing that an interrupt writes",
+  async (name) => {
+    const image = await machineImage(name, files, [...CHECKS, "core-interrupts.c"]);
+    const parts = [{ offset: 0, bytes: Uint8Array.from(image) }];
+    const board = qemuBoard({ name, command: MACHINES[name].command, parts, pinsAt: 0 });
+    onTestFinished(() => board.close());
+    let printed = "";
+    board.onBytes = (bytes) => {
+      printed += new TextDecoder().decode(bytes);
+    };
+    await board.powerOn();
+    await until("the program has finished", () => /(wrong \d+|failed .*)\n/.test(printed), {
+      limitMs: 120_000,
+    });
+    const [raft] = (await onHost(3)).split("\n");
+    expect(printed).toBe(`${raft}\nring 50000\nqueue 50000\nwrong 0\n`);
+  },
+);
+
+test("a breaker takes at most 2 KB of flash", async () => {
+  const breakers = await breakerRows(files);
+  expect(breakers).toHaveLength(3);
+  for (const { ours } of breakers) {
+    expect(ours).toBeGreaterThan(500);
+    expect(ours).toBeLessThanOrEqual(2048);
+  }
+});
