@@ -180,6 +180,7 @@ const device = (number: number, severity: Severity, recovery: Recovery, help: st
   help,
 });
 const update = (number: number, help: string): ErrorRow => device(number, "warning", "escalate", help);
+const network = (number: number, help: string): ErrorRow => device(number, "warning", "retry", help);
 const gateway = (number: number, severity: Severity, recovery: Recovery, help: string): ErrorRow => ({
   number,
   severity,
@@ -469,6 +470,64 @@ export const ERRORS = {
   UPDATE_NO_GATEWAY: update(253, "The new firmware did not reach a gateway in time."),
   UPDATE_DAMAGED: update(254, "The image was damaged in the board's flash."),
   UPDATE_TAKEN_BACK: update(255, "A gateway rolled the release back."),
+
+  NETWORK_DOWN: network(260, "The board has no network. Check its cable, or its Wi-Fi name and password."),
+  NETWORK_NO_ADDRESS: network(
+    261,
+    "The board has a network but no IP address. Check that a DHCP server serves that network.",
+  ),
+  MQTT_HOST_UNKNOWN: network(
+    262,
+    "The broker's host name could not be resolved. Check the name and the network's DNS server.",
+  ),
+  MQTT_UNREACHABLE: network(
+    263,
+    "Nothing accepts connections at the broker's address. Check that the broker runs, and its host and port.",
+  ),
+  MQTT_CLOSED: network(
+    264,
+    "The broker closed the connection. It has restarted, another client uses the same device id, or it did not allow a topic.",
+  ),
+  MQTT_SILENT: network(
+    265,
+    "The broker stopped responding without closing the connection. Its machine or the network has failed.",
+  ),
+  MQTT_LOGIN: network(
+    266,
+    "The broker rejected the user name or password. Check them, and that the device is not revoked.",
+  ),
+  MQTT_REFUSED: network(
+    267,
+    "The broker refused the connection: it is unavailable, rejects the device id, or lacks MQTT 3.1.1. See its log.",
+  ),
+  MQTT_PROTOCOL: network(
+    268,
+    "The server's response is not MQTT. Check the port, and whether it needs mqtts:// in place of mqtt://.",
+  ),
+  TLS_FAILED: network(
+    269,
+    "The TLS handshake failed. Check that the port uses TLS, and the pre-shared key or client certificate.",
+  ),
+  TLS_CERTIFICATE_EXPIRED: network(
+    270,
+    "The broker's certificate has expired or is not valid yet. Renew it, or correct the board's clock.",
+  ),
+  TLS_CERTIFICATE_UNTRUSTED: network(
+    271,
+    "The broker's certificate is not signed by an authority that the board trusts. Give the board the right CA certificate.",
+  ),
+  TLS_CERTIFICATE_NAME: network(
+    272,
+    "The broker's certificate is for a different host. Connect by a name that the certificate lists.",
+  ),
+  MQTT_TOPIC_REFUSED: network(
+    273,
+    "The broker or the gateway does not allow the device to use a topic. Grant it that topic.",
+  ),
+  MQTT_SETTINGS: network(
+    274,
+    "The MQTT settings are invalid. Give URLs like mqtts://host:8883 with one scheme, a site and device id of up to 31 characters, and at most 1,000 bytes of user name and password.",
+  ),
 
   SESSION_UNKNOWN: gateway(
     300,

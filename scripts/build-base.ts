@@ -19,7 +19,11 @@ export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> 
     );
     files.set(file, bytes).set(file.replace(/\w+$/, "json"), Buffer.from(`{\n${lines.join(",\n")}\n}\n`));
   };
-  const modules = { system: await compileOwn("system"), runtime: await compileOwn("runtime") };
+  const modules = {
+    system: await compileOwn("system"),
+    runtime: await compileOwn("runtime"),
+    mqtt: await compileOwn("mqtt"),
+  };
   for (const [name, { wasm, ...facts }] of Object.entries(modules))
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);
   for (const board of BOARDS.map(boardNamed).filter((one) => one.kind === "native"))

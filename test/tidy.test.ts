@@ -28,7 +28,7 @@ const ENTRY_POINTS = new Set([
 const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
 /** Where the real clock, dice, timers and processes may be touched. */
 const SEAMS =
-  /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$/;
+  /^host\/(io|cli|client|config|demo|develop|exports|server|terminal|testing\/worlds)\/|^host\/ui\/clock\.ts$|virtual\/mqtt-link\.ts$/;
 const NODE_FREE = /^(host\/(store|cluster|transactions|library|gateway|observe|world)|protocols)\//;
 
 const tracked = execFileSync("git", ["ls-files", "-co", "--exclude-standard"], {
@@ -204,7 +204,7 @@ describe("language", () => {
   test("AssemblyScript of the core and the system never throws", () => {
     expect(
       offenders(
-        own.filter((path) => /^(assembly|firmware\/(raft|system|sdk))\//.test(path)),
+        own.filter((path) => /^(assembly|firmware\/(mqtt|raft|system|sdk))\//.test(path)),
         /\bthrow\b/,
       ),
     ).toEqual([]);
@@ -214,7 +214,12 @@ describe("language", () => {
       (path) =>
         lines(path).some((line) => /^export declare function/.test(line)) && path.startsWith("firmware/"),
     );
-    expect(declared).toEqual(["firmware/raft/hal.ts", "firmware/sdk/tardi.ts", "firmware/system/hal.ts"]);
+    expect(declared).toEqual([
+      "firmware/mqtt/hal.ts",
+      "firmware/raft/hal.ts",
+      "firmware/sdk/tardi.ts",
+      "firmware/system/hal.ts",
+    ]);
   });
 });
 

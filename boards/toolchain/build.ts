@@ -241,7 +241,11 @@ export interface BuiltSystem {
   readonly names: readonly string[];
 }
 
-const OWN_MODULES = { system: "firmware/system/index.ts", runtime: "firmware/port/cortex-m0plus/runtime.ts" };
+const OWN_MODULES = {
+  system: "firmware/system/index.ts",
+  runtime: "firmware/port/cortex-m0plus/runtime.ts",
+  mqtt: "firmware/mqtt/index.ts",
+};
 
 /** `system.wasm`, as the package's own sources give it. */
 export function buildSystem(): Promise<BuiltSystem> {

@@ -3,7 +3,6 @@
  * `bridge/response/<verb>`.
  */
 import type { MqttClient } from "mqtt";
-import { followBrokers } from "../../boards/simulators/virtual/broker-failover.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
@@ -13,6 +12,7 @@ import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Dispose } from "../io/seams.ts";
+import { followBrokers } from "./broker-failover.ts";
 import { logInPreferringVersion5 } from "./broker-login.ts";
 
 export interface BridgeOptions {

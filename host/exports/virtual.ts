@@ -9,7 +9,11 @@ export {
   VirtualBoard,
   type VirtualBoardOptions,
 } from "../../boards/simulators/virtual/board.ts";
-export { MqttLink, type MqttLinkOptions } from "../../boards/simulators/virtual/mqtt-link.ts";
+export {
+  MqttLink,
+  type MqttLinkOptions,
+  type MqttLinkStatus,
+} from "../../boards/simulators/virtual/mqtt-link.ts";
 export type { AnalogSource, VirtualPins } from "../../boards/simulators/virtual/pins.ts";
 export { type Channel, readColumn, replay } from "../../boards/simulators/virtual/replay.ts";
 export { type BuiltApp, buildApp, buildSystem } from "../../boards/toolchain/build.ts";

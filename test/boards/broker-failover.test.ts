@@ -1,7 +1,7 @@
 /** A virtual board learns the brokers of its site, and moves when its own is gone. */
 import { expect, onTestFinished, test } from "vitest";
-import { endpointsOf } from "../../boards/simulators/virtual/broker-failover.ts";
 import { MqttLink } from "../../boards/simulators/virtual/mqtt-link.ts";
+import { endpointsOf } from "../../host/client/broker-failover.ts";
 import { topicRules } from "../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
 import { LinkedBrokers } from "../support/linked-brokers.ts";

@@ -1,105 +1,126 @@
 /**
- * The network part of a virtual board: an MQTT client of its own, as a device with Wi-Fi has. The client id
- * is the device's id, which is what the broker's access rules go by; the last will says offline.
+ * Connects a virtual board to a broker, with the MQTT client that real boards run (firmware/mqtt). The client
+ * id is the device's id, which is what the broker's access rules go by. The last will says "offline".
  */
-import { connect, type IClientOptions, type MqttClient } from "mqtt";
-import { deviceTopic } from "../../../protocols/topic.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { ErrorCode } from "../../../protocols/table.ts";
 import type { BoardLink } from "./board.ts";
-import { followBrokers } from "./broker-failover.ts";
+import { type BrokerAddress, MqttClient } from "./mqtt-client.ts";
+import { openSocketStream, type StreamTarget } from "./socket-stream.ts";
+import type { BoardClock } from "./wire-clock.ts";
 
 export interface MqttLinkOptions {
+  /** The broker, with the scheme `mqtt`, `mqtts`, `ws` or `wss`. */
   readonly url: string;
+  /** Brokers to try when that one is gone. The link also learns those of its site by itself. */
+  readonly fallbackUrls?: readonly string[];
+  /** An empty site means that there is no gateway. */
   readonly site: string;
   readonly device: string;
   readonly username?: string;
   readonly password?: string;
+  /** PEM certificates of the authorities to trust, in place of those that Node.js trusts. */
+  readonly ca?: string;
+  /** The longest silence before a ping: 1 to 3600 seconds, and 30 by default. */
+  readonly keepAliveS?: number;
   /**
    * Returns a random number in [0, 1). It spreads reconnects, so that the boards do not all reconnect at
    * once.
    */
   readonly unit: () => number;
+  /** Is called whenever `status` changes. */
+  readonly onStatus?: (status: MqttLinkStatus) => void;
 }
+
+/** An error code says why the last connection or attempt ended. The link keeps trying. */
+export type MqttLinkStatus = "connecting" | "connected" | "closed" | ErrorCode;
 
 export interface LinkedBoard {
   setLink(up: boolean): void;
   receive(bytes: Uint8Array): void;
+  /** The link can take messages again. */
+  linkReady?(): void;
 }
 
-const KEEPALIVE_S = 30;
-const RECONNECT_MS = 500;
-/** Publishes that wait for a PUBACK; beyond it the link takes no more and the outbox keeps them. */
-const IN_FLIGHT_MAX = 64;
+interface Broker extends StreamTarget {
+  readonly username: string | undefined;
+  readonly password: string | undefined;
+}
+
+const DEFAULT_PORTS: Readonly<Record<string, number>> = {
+  "mqtt:": 1883,
+  "tcp:": 1883,
+  "mqtt+unix:": 1883,
+  "mqtts:": 8883,
+  "ssl:": 8883,
+  "tls:": 8883,
+  "ws:": 80,
+  "wss:": 443,
+};
+
+/** An alarm lets input go first, so that a pause of this process does not look like a silent broker. */
+const REAL_CLOCK: BoardClock = {
+  monotonicMs: () => performance.now(),
+  alarm: (delayMs, call) => {
+    let immediate: NodeJS.Immediate | undefined;
+    const timer = setTimeout(() => {
+      immediate = setImmediate(call);
+    }, delayMs);
+    return () => {
+      clearTimeout(timer);
+      clearImmediate(immediate);
+    };
+  },
+};
 
 export class MqttLink implements BoardLink {
   readonly kind = "message";
   readonly #options: MqttLinkOptions;
   #client: MqttClient | undefined;
   #board: LinkedBoard | undefined;
-  #inFlight = 0;
-  /** Counts connections, so that a PUBACK for an earlier one is not counted against this one. */
-  #connection = 0;
+  #status: MqttLinkStatus = "closed";
 
   constructor(options: MqttLinkOptions) {
     this.#options = options;
   }
 
+  get status(): MqttLinkStatus {
+    return this.#status;
+  }
+
   /**
    * Connects, and keeps reconnecting until it is closed. If the site has several brokers, it fails over to
-   * another.
+   * another. Throws MQTT_SETTINGS.
    */
   open(board: LinkedBoard): void {
-    const { url, site, device } = this.#options;
-    const availability = deviceTopic(site, device, "availability");
-    const down = deviceTopic(site, device, "down");
-    const options: IClientOptions = {
-      clientId: device,
-      clean: true,
-      keepalive: KEEPALIVE_S,
-      reconnectPeriod: Math.round(RECONNECT_MS * (1 + this.#options.unit())),
-      queueQoSZero: false,
-      will: { topic: availability, payload: Buffer.from("offline"), qos: 1, retain: true },
-      ...(this.#options.username === undefined ? {} : { username: this.#options.username }),
-      ...(this.#options.password === undefined ? {} : { password: this.#options.password }),
-    };
-    const client = connect(url, options);
-    this.#client = client;
+    const { url, fallbackUrls = [], site, device, username, password, ca, keepAliveS, unit } = this.#options;
+    const first = brokerOf(url);
+    const brokers = [first, ...fallbackUrls.map(brokerOf)];
     this.#board = board;
-    client.on("connect", () => {
-      this.#connection += 1;
-      this.#inFlight = 0;
-      client.publish(availability, "online", { qos: 1, retain: true });
-      client.subscribe(down, { qos: 1 }, (error) => {
-        if (!error && client.connected) board.setLink(true);
-      });
+    this.#client = new MqttClient({
+      brokers: brokers.map(plainUrl).join(),
+      site,
+      device,
+      username: first.username ?? username,
+      password: first.password ?? password,
+      keepAliveS,
+      clock: REAL_CLOCK,
+      random: () => Math.floor(unit() * 2 ** 32),
+      openStream: (address, wake) => {
+        const configured = brokers.find((broker) => plainUrl(broker) === plainUrl(address));
+        return openSocketStream({ ...(configured ?? address), ca }, wake);
+      },
+      onStatus: (cause) => this.#setStatus(cause ?? "connected"),
+      onWarning: () => {},
+      onMessage: (bytes) => board.receive(bytes),
+      onTopic: () => {},
+      onRoom: () => board.linkReady?.(),
     });
-    client.on("close", () => {
-      board.setLink(false);
-      // The board repeats what it must, after a new hello. An old hello would only mislead the gateway.
-      for (const id of Object.keys(client.outgoing)) client.removeOutgoingMessage(Number(id));
-    });
-    client.on("message", (topic, payload) => {
-      if (topic === down) board.receive(payload);
-    });
-    followBrokers(client, site, this.#options.unit);
-    client.on("error", () => {
-      // The client reconnects by itself; `close` tells the board.
-    });
+    this.#setStatus("connecting");
   }
 
   send(bytes: Uint8Array): boolean {
-    const client = this.#client;
-    if (client === undefined || !client.connected || this.#inFlight >= IN_FLIGHT_MAX) return false;
-    this.#inFlight += 1;
-    const connection = this.#connection;
-    client.publish(
-      deviceTopic(this.#options.site, this.#options.device, "up"),
-      Buffer.from(bytes),
-      { qos: 1 },
-      () => {
-        if (connection === this.#connection) this.#inFlight -= 1;
-      },
-    );
-    return true;
+    return this.#client?.send(bytes) === 0;
   }
 
   /** Publishes "offline" and disconnects. */
@@ -107,15 +128,39 @@ export class MqttLink implements BoardLink {
     const client = this.#client;
     this.#client = undefined;
     if (client === undefined) return;
-    if (client.connected) {
-      const topic = deviceTopic(this.#options.site, this.#options.device, "availability");
-      // A broker that goes away meanwhile never answers; its will says offline then.
-      await new Promise<void>((resolve) => {
-        client.once("close", () => resolve());
-        client.publish(topic, "offline", { qos: 1, retain: true }, () => resolve());
-      });
-    }
-    await client.endAsync(true);
-    this.#board?.setLink(false);
+    await client.close();
+    this.#setStatus("closed");
   }
+
+  #setStatus(status: MqttLinkStatus): void {
+    if (status === this.#status) return;
+    this.#status = status;
+    if (status !== "connecting") this.#board?.setLink(status === "connected");
+    this.#options.onStatus?.(status);
+  }
+}
+
+function brokerOf(text: string): Broker {
+  const url = URL.parse(text);
+  const defaultPort = DEFAULT_PORTS[url?.protocol ?? ""];
+  // The message leaves the URL out, because it may hold a password.
+  if (url === null || defaultPort === undefined)
+    throw new TardigradeError(
+      "MQTT_SETTINGS",
+      "A broker's URL must look like mqtt://host:1883, with the scheme mqtt, mqtts, ws or wss.",
+    );
+  return {
+    host: url.hostname.replace(/^\[(.*)\]$/, "$1") || "localhost",
+    port: Number(url.port || defaultPort),
+    isTls: defaultPort === 8883 || url.protocol === "wss:",
+    username: decodeURIComponent(url.username) || undefined,
+    password: decodeURIComponent(url.password) || undefined,
+    ...(url.protocol === "mqtt+unix:" && { unixPath: url.pathname }),
+    ...(url.protocol.startsWith("ws") && { webSocketUrl: `${url.origin}${url.pathname}${url.search}` }),
+  };
+}
+
+/** Returns the URL in the form that the firmware reads. */
+function plainUrl({ host, port, isTls }: BrokerAddress): string {
+  return `${isTls ? "mqtts" : "mqtt"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

@@ -9,12 +9,13 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { columnOf } from "../../../boards/simulators/virtual/csv-column.ts";
-import { MqttLink } from "../../../boards/simulators/virtual/mqtt-link.ts";
+import { MqttLink, type MqttLinkStatus } from "../../../boards/simulators/virtual/mqtt-link.ts";
 import type { AnalogSource } from "../../../boards/simulators/virtual/pins.ts";
 import { type Channel, replay } from "../../../boards/simulators/virtual/replay.ts";
 import { HungApp } from "../../../boards/simulators/virtual/running-app.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { ERRORS } from "../../../protocols/table.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
@@ -204,6 +205,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
     });
   const picos = await openPicos(options, common.wiring, (index) => analogOf(options.count + index));
   const uno = await openUno(options, analogOf(0));
+  const reportStatus = statusReporter();
   const open = (id: string, { system, image, wiring }: typeof common): Running => {
     const { circuit, parts } = assemble(wiring);
     const link = new MqttLink({
@@ -211,6 +213,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       site: options.site,
       device: id,
       unit: () => random.unit(),
+      onStatus: (status) => reportStatus(id, status),
       ...(options.username === undefined ? {} : { username: options.username }),
       ...(options.password === undefined ? {} : { password: options.password }),
     });
@@ -247,6 +250,17 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
   }
   const station = weather && open(WEATHER_STATION, weather);
   return { boards: station ? [...boards, station] : boards, station, picos, uno, wiring: common.wiring };
+}
+
+/** Prints each cause once, because all boards use the same broker. The figures show an ordinary outage. */
+function statusReporter(): (id: string, status: MqttLinkStatus) => void {
+  const skipped = new Set<string>(["MQTT_CLOSED", "MQTT_UNREACHABLE", "MQTT_SILENT"]);
+  return (id, status) => {
+    if (status === "connecting" || status === "connected" || status === "closed" || skipped.has(status))
+      return;
+    skipped.add(status);
+    process.stderr.write(`${id}: ${status}: ${ERRORS[status].help}\n`);
+  };
 }
 
 /** The emulator is loaded where a Pico is wanted. */

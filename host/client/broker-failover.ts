@@ -3,7 +3,7 @@
  * which it has logged in, on a topic that only gateways may publish on.
  */
 import type { MqttClient } from "mqtt";
-import { brokersTopic } from "../../../protocols/topic.ts";
+import { brokersTopic } from "../../protocols/topic.ts";
 
 const BROKERS_MAX = 16;
 /** A box without power closes no connection. Where there is another, waiting long is not worth it. */
