@@ -22,7 +22,7 @@ const LARGE_NUMBERS = [2 ** 30, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 **
 const NUMBERS = [...SMALL_NUMBERS, ...LARGE_NUMBERS, 0.5, 0.1, 2.5, 1e-7, NaN];
 const STRINGS = ['""', '"a"', '"ab,c"', '" 12 "', '"-0.5"', '"1e3"', '"Grüße"', '"😀"', '"0x1f"', '"7"'];
 const ASSIGNMENTS = "= = += += -= *= /= %= **= |= &= ^= <<= >>= >>>= ||= &&= ++ ++ --".split(" ");
-/** A pattern gives a narrower type than these, or an unrelated one in the case of `bytes`. */
+/** A pattern gives a narrower type than these. */
 const CAST_TYPES: readonly Type[] = [
   "maybe",
   "mixed",
@@ -51,9 +51,7 @@ export function randomExpression(random: Random, scope: Scope, type: Type, depth
   const pattern = depth <= 0 || random.unit() < 0.15 ? undefined : randomPattern(random, scope, type);
   if (pattern !== undefined) {
     const code = filled(random, scope, pattern, depth - 1);
-    return CAST_TYPES.includes(type)
-      ? `(${code} as ${type === "bytes" ? "unknown as " : ""}${TYPES[type]})`
-      : code;
+    return CAST_TYPES.includes(type) ? `(${code} as ${TYPES[type]})` : code;
   }
   const variables = scope.variables.filter((variable) => variable.type === type);
   if (variables.length > 0 && random.unit() < 0.75)

@@ -67,19 +67,21 @@ const STRINGS: Patterns = {
 /** Arrays and typed arrays have these in common. */
 function sequencePatterns(type: "list" | "bytes"): Patterns {
   const self = `<${type}>`;
+  // TypeScript cannot call an overloaded method of a union, so those are called on one kind of typed array.
+  const single = type === "list" ? self : `${KIND}.from(${self})`;
   return {
     number: [
       `${self}.<indexOf|lastIndexOf>(<number>)`,
       `${self}.<indexOf|lastIndexOf>(<number>, <number>)`,
       `${self}.<findIndex|findLastIndex>((n) => n > <number>)`,
-      `${self}.<reduce|reduceRight>((sum, n) => sum + n * <number>, 0)`,
-      `${self}.<reduce|reduceRight>((a, b) => a - b)`,
+      `${single}.<reduce|reduceRight>((sum, n) => sum + n * <number>, 0)`,
+      `${single}.<reduce|reduceRight>((a, b) => a - b)`,
     ],
     string: [`${self}.join(<string>)`, `${self}.toString()`, `[...${self}.<keys|values|entries>()].join()`],
     boolean: [`${self}.includes(<number>)`, `${self}.<some|every>((n) => n > <number>)`],
     maybe: [
       `${self}.at(<number>)`,
-      `${self}.<find|findLast>((n) => n < <number>)`,
+      `${single}.<find|findLast>((n) => n < <number>)`,
       `${self}.values().next().value`,
     ],
     [type]: [

@@ -45,14 +45,13 @@ export type Type = keyof typeof TYPES;
 export type Patterns = Readonly<Partial<Record<Type | "effect", readonly string[]>>>;
 
 /**
- * What all programs of a module share. TypeScript cannot call the methods of a union of typed arrays, so each
- * kind is declared as a Float64Array. A rejection that nothing handles stops an app, so every promise that
+ * What all programs of a module share. A rejection that nothing handles stops an app, so every promise that
  * can be rejected goes through `handled`.
  */
 export const PRELUDE = `import { sleep } from "tardigrade/firmware";
 import * as shared from "./show.ts";
 import { opaque, show } from "./show.ts";
-type Bytes = Float64Array;
+type Bytes = ${TYPED_ARRAYS.map((name) => `${name}<ArrayBuffer>`).join(" | ")};
 interface Point { x: number; label: string; z?: number; scale?: (n: number) => number }
 type Message = { kind: "move"; to: number } | { kind: "say"; text: string };
 enum Level { Low = -1, Mid, High = 70000 }
@@ -95,7 +94,7 @@ export const LEAVES: Readonly<Record<Exclude<Type, "number" | "string">, string>
   mixed: '("3" as number | string | null)',
   list: "[4, -1.5, 0]",
   words: '["x", "10"]',
-  bytes: "(Uint8Array.of(1, 200, 3) as unknown as Bytes)",
+  bytes: "(Uint8Array.of(1, 200, 3) as Bytes)",
   view: "new DataView(Int32Array.of(-2, 0x3fc01234, 77, 1 << 31).buffer)",
   point: '({ x: 1, label: "p" } as Point)',
   message: '({ kind: "move", to: 2 } as Message)',

@@ -74,10 +74,8 @@ export class StatementWriter {
   topLevelVariable(file: Place): string {
     const literal = (): string => randomExpression(this.#random, file, "number", 0);
     if (this.#random.unit() < 0.3) {
-      const name = this.#name();
       const table = `${this.#oneOf(TYPED_ARRAYS)}.of(${literal()}, ${literal()}, ${literal()})`;
-      file.variables.push({ name: `(${name} as unknown as Bytes)`, type: "bytes", isMutable: false });
-      return `const ${name} = ${table};`;
+      return `const ${this.#declare(file, "bytes")} = ${table};`;
     }
     const value = literal();
     return `let ${this.#declare(file, "number", true)}: number = ${value};`;
