@@ -9,7 +9,8 @@ struct tardi_queue {
   uint8_t memory[];
 };
 
-tardi_queue_t* tardi_queue_init(uint64_t* memory, size_t memory_bytes, uint32_t capacity, uint32_t item_bytes) {
+tardi_queue_t* tardi_queue_init(uint64_t* memory, size_t memory_bytes, uint32_t capacity,
+                                uint32_t item_bytes) {
   tardi_queue_t* queue = (tardi_queue_t*)memory;
   uint32_t bytes = core_mpmcBytes(OF(0), capacity, item_bytes);
   if (!queue || bytes == 0 || memory_bytes < sizeof *queue + bytes) return NULL;

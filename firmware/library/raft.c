@@ -86,7 +86,8 @@ static bool restore(tardi_raft_t* raft, const void* saved, uint32_t length) {
   if (header.crc != crc_of_buffer(raft, length) || header.id != raft->options.id ||
       header.state_bytes != raft->options.state_bytes)
     return false;
-  if (core_raftRestore(core, 0, header.term, header.vote, header.index, header.index_term, CONFIGURATION, bytes))
+  if (core_raftRestore(core, 0, header.term, header.vote, header.index, header.index_term, CONFIGURATION,
+                       bytes))
     return false;
   if (length > at && core_raftRestoreEntries(core, 0, BUFFER + at, length - at) != 0) return false;
   memcpy(raft->options.state, (const uint8_t*)saved + sizeof header, header.state_bytes);
@@ -104,7 +105,8 @@ int tardi_raft_init(tardi_raft_t* raft, const tardi_raft_options_t* given, const
     return TARDI_ARGUMENT;
   core_raftInit(core, 0, options.id, RAFT_ENTRIES, RAFT_PAYLOAD_BYTES, RAFT_READS, RAFT_OUTBOX_BYTES,
                 RAFT_MESSAGE_BYTES);
-  if (core_raftConfigure(core, 0, options.election_us, options.heartbeat_us, 0, IN_FLIGHT_ENTRIES, IN_FLIGHT_BYTES))
+  if (core_raftConfigure(core, 0, options.election_us, options.heartbeat_us, 0, IN_FLIGHT_ENTRIES,
+                         IN_FLIGHT_BYTES))
     return TARDI_ARGUMENT;
   if (!restore(raft, saved, length)) return TARDI_STATE_LOST;
   raft->saved_sequence = core_raftStateSequence(core, 0);
@@ -118,8 +120,13 @@ static bool save(tardi_raft_t* raft) {
   w2c_core* core = OF(raft);
   const tardi_raft_options_t* options = &raft->options;
   uint64_t index = core_raftLastApplied(core, 0), last = core_raftLast(core, 0);
-  struct header header = {0, options->id, options->state_bytes, core_raftVote(core, 0), core_raftTerm(core, 0),
-                          index, core_logTerm(core, 0, index)};
+  struct header header = {0,
+                          options->id,
+                          options->state_bytes,
+                          core_raftVote(core, 0),
+                          core_raftTerm(core, 0),
+                          index,
+                          core_logTerm(core, 0, index)};
   uint32_t at = entries_at(raft);
   memset(raft->buffer, 0, at);
   memcpy(raft->buffer, &header, sizeof header);

@@ -177,12 +177,10 @@ function addBuild(program: Command): void {
     )
     .addOption(new Option("--board <name>", "type of board").default("virtual"))
     .addOption(
-      new Option("--sdk <name>", "write C sources for your own firmware instead: cmake").conflicts([
-        "board",
-        "trust",
-        "raft",
-        "stats",
-      ]),
+      new Option(
+        "--sdk <name>",
+        "write C sources for your own firmware instead: cmake, freertos or pico-sdk",
+      ).conflicts(["board", "trust", "raft", "stats"]),
     )
     .option("--out <folder>", "write the firmware image or the C sources to this folder")
     .addOption(trustOption().conflicts("raft"))

@@ -24,7 +24,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
       limits:
-        "The only RTOS that was tried is a small scheduler of our own on QEMU's Cortex-M3. The gateway has not run in a Kubernetes pod, in a serverless function or on an SD card. It recognises those from published recordings, and a WebAssembly host from its documentation.",
+        "The tests use a small scheduler of our own on QEMU's Cortex-M3. The README says how far FreeRTOS and the vendors' SDKs were tried. The gateway has not run in a Kubernetes pod, in a serverless function or on an SD card. It recognises those from published recordings, and a WebAssembly host from its documentation.",
       ran: "emulated",
       tests: ["conform/board.test.ts", "conform/mps2.test.ts", "host/io/platform.test.ts"],
     },
@@ -32,7 +32,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       name: "An app can be exported as C sources for another program's firmware",
       limits: "A component has no signed updates, enrolment, 1-Wire or timed pulses.",
       ran: "emulated",
-      tests: ["conform/component.test.ts", "boards/component/calls.test.ts"],
+      tests: [
+        "conform/component.test.ts",
+        "boards/component/calls.test.ts",
+        "boards/component/pico-sdk.test.ts",
+      ],
     },
     {
       name: "Breaker, retry, limiters, clocks, ring, queue and Raft are available as a library for C",

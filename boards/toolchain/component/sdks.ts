@@ -1,8 +1,9 @@
 /** The ecosystems that a component is exported for, and the build files that each of them expects. */
+import { basename } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { ComponentFiles } from "./files.ts";
+import { type ComponentFiles, firmwareFile } from "./files.ts";
 
-export const SDKS = ["cmake"] as const;
+export const SDKS = ["cmake", "freertos", "pico-sdk"] as const;
 export type Sdk = (typeof SDKS)[number];
 
 /** What a build file has to say about a component. */
@@ -20,22 +21,85 @@ export function sdkNamed(name: string): Sdk {
   throw new TardigradeError("BUILD_BOARD", `There is no SDK "${name}". The SDKs are: ${SDKS.join(", ")}.`);
 }
 
-export function buildFiles(_sdk: Sdk, library: Library): ComponentFiles {
-  return new Map([["CMakeLists.txt", staticLibrary(library)]]);
+/** The sources of each SDK's port, below firmware/. They use only the public header and the SDK's. */
+const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
+  cmake: [],
+  freertos: ["component/ports/freertos.c"],
+  "pico-sdk": [
+    ...["pico-sdk.c", "pico-sdk.h", "pico-sdk-drivers.c"].map((name) => `component/ports/${name}`),
+    "port/common/ring.h",
+  ],
+};
+
+/** Returns the build files, and for an app's component the sources of the SDK's port. */
+export function buildFiles(sdk: Sdk, { name, files }: Library): ComponentFiles {
+  const port = (name === "tardigrade" ? PORTS[sdk] : []).map(
+    (path) => [`port/${path.endsWith(".c") ? "tardi-" : ""}${basename(path)}`, firmwareFile(path)] as const,
+  );
+  const sourcesOf = (paths: Iterable<string>) => [...paths].filter((path) => path.endsWith(".c")).sort();
+  const target = { name, own: sourcesOf(files.keys()), port: sourcesOf(port.map(([path]) => path)) };
+  return new Map([...port, ["CMakeLists.txt", CMAKE_LISTS[sdk](target)]]);
+}
+
+interface Target {
+  readonly name: Library["name"];
+  readonly own: readonly string[];
+  readonly port: readonly string[];
 }
 
 /** The sources set their own options for GCC. Clang takes these only from its command line. */
 const OPTIONS = "-fno-fast-math -ffp-contract=off -fno-strict-aliasing -ffunction-sections -fdata-sections";
+const PICO_LIBRARIES = [
+  ...["adc", "flash", "i2c", "pwm", "spi", "watchdog"].map((name) => `hardware_${name}`),
+  ...["flash", "rand", "stdlib", "unique_id"].map((name) => `pico_${name}`),
+];
 
-function staticLibrary({ name, files }: Library): string {
-  const sources = [...files.keys()].filter((path) => path.endsWith(".c")).sort();
+const CMAKE_LISTS: Readonly<Record<Sdk, (target: Target) => string>> = {
+  cmake: ({ name, own }) => linkedUsage(name) + staticLibrary(name, own),
+  freertos: ({ name, own, port }) =>
+    linkedUsage(name) +
+    staticLibrary(name, own) +
+    (port.length === 0
+      ? ""
+      : `# The port is compiled as a part of your program, which knows where FreeRTOSConfig.h is.
+target_sources(${name} INTERFACE${absolute(port)})
+`),
+  "pico-sdk": ({ name, own, port }) =>
+    port.length === 0
+      ? `${linkedUsage(name)}${staticLibrary(name, own)}target_link_libraries(${name} INTERFACE pico_atomic)\n`
+      : `# In your CMakeLists.txt, after pico_sdk_init() and add_executable():
+#   add_subdirectory(THIS_FOLDER)
+#   tardigrade_add_to(YOUR_PROGRAM)
+${staticLibrary(name, own)}target_sources(${name} INTERFACE${absolute(port)})
+target_link_libraries(${name} INTERFACE
+  ${PICO_LIBRARIES.join(" ")})
+
+function(tardigrade_add_to program)
+  target_link_libraries(\${program} ${name})
+  target_compile_definitions(\${program} PRIVATE PICO_STACK_SIZE=4096)
+  # The SDK's faster routines flush tiny numbers to zero, so the app would not compute what its tests do.
+  pico_set_float_implementation(\${program} compiler)
+  pico_set_double_implementation(\${program} compiler)
+endfunction()
+`,
+};
+
+function linkedUsage(name: string): string {
   return `# In your CMakeLists.txt:
 #   add_subdirectory(THIS_FOLDER)
 #   target_link_libraries(YOUR_PROGRAM PRIVATE ${name})
-add_library(${name} STATIC
+`;
+}
+
+function staticLibrary(name: string, sources: readonly string[]): string {
+  return `add_library(${name} STATIC
   ${sources.join("\n  ")})
 target_include_directories(${name} PUBLIC include)
 target_compile_options(${name} PRIVATE ${OPTIONS})
 target_link_libraries(${name} PRIVATE m)
 `;
+}
+
+function absolute(paths: readonly string[]): string {
+  return paths.map((path) => `\n  \${CMAKE_CURRENT_LIST_DIR}/${path}`).join("");
 }

@@ -1,0 +1,161 @@
+/** A Pico SDK project around an exported component, and the emulator rp2350js that runs it. */
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { cached, cacheFolder } from "../../../boards/toolchain/cache.ts";
+import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { run } from "../../../boards/toolchain/native/tools.ts";
+import type { TargetBoard } from "../boards/target.ts";
+import { unpacked } from "./npm-packages.ts";
+import { FIXTURES, keyOf, STRICT } from "./programs.ts";
+
+export type PicoBoardName = "pico" | "pico2";
+
+interface Core {
+  PC: number;
+  waiting: boolean;
+  readonly registers?: Uint32Array;
+  readonly regs?: { readonly r: Uint32Array };
+  executeInstruction(): number;
+}
+interface Uart {
+  onByte?: (byte: number) => void;
+  readonly baudRate: number;
+  feedByte(byte: number): void;
+}
+
+/** What the tests use of rp2350js, whose own types are not installed. */
+export interface Chip {
+  readonly core: readonly [Core, Core];
+  readonly clock: { readonly nanos: number; readonly nanosToNextAlarm: number; tick(nanos: number): void };
+  readonly clkSys: number;
+  readonly flash: Uint8Array;
+  readonly uart: readonly [Uart, Uart];
+  readonly adc: { readonly channelValues: number[] };
+  readonly gpio: readonly {
+    readonly outputValue: boolean;
+    readonly outputEnable: boolean;
+    setInputValue(level: boolean): void;
+  }[];
+  readonly i2c: readonly {
+    intRaw: number;
+    onConnect(address: number): void;
+    onWriteByte(byte: number): void;
+    onReadByte(): void;
+    completeConnect(isAcknowledged: boolean): void;
+    completeWrite(isAcknowledged: boolean): void;
+    completeRead(byte: number): void;
+  }[];
+  readonly spi: readonly { onTransmit(byte: number): void; completeTransmit(byte: number): void }[];
+  logger: unknown;
+  loadFirmware(path: string, options?: { readonly entryPc: number }): void;
+  readUint8(address: number): number;
+  step(): void;
+}
+
+export interface PicoProgram {
+  readonly board: PicoBoardName;
+  readonly hex: string;
+  readonly symbols: ReadonlyMap<string, number>;
+}
+
+export async function picoProgram(board: PicoBoardName, files: ComponentFiles): Promise<PicoProgram> {
+  // Without the SDK's operator new, the build does not need Debian's C++ library of 1.5 GB.
+  const project = `cmake_minimum_required(VERSION 3.13)
+set(PICO_BOARD ${board})
+set(PICO_NO_PICOTOOL 1)
+include(${await unpacked("pico-sdk")}/pico_sdk_init.cmake)
+project(program C CXX ASM)
+pico_sdk_init()
+add_executable(program ${join(FIXTURES, "pico-sdk-main.c")})
+add_subdirectory(tardigrade)
+tardigrade_add_to(program)
+# The emulator does not have all instructions of the RP2350's GPIO coprocessor.
+target_compile_definitions(program PRIVATE PICO_USE_GPIO_COPROCESSOR=0)
+file(GLOB port tardigrade/port/*.c)
+set_source_files_properties(\${port} PROPERTIES COMPILE_OPTIONS "${STRICT.join(";")}")
+set_source_files_properties(\${PICO_SDK_PATH}/src/rp2_common/pico_cxx_options/new_delete.cpp PROPERTIES HEADER_FILE_ONLY ON)
+set_target_properties(program PROPERTIES LINKER_LANGUAGE C)
+`;
+  const key = keyOf(files, project);
+  const [nm] = await cached(key, ["nm.txt"], async (folder) => {
+    await writeComponent(join(folder, "tardigrade"), files);
+    await writeFile(join(folder, "CMakeLists.txt"), project);
+    await run("cmake", ["-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=MinSizeRel"], folder);
+    await run("sh", ["-c", "ninja -C build --quiet 1>&2"], folder);
+    await run("arm-none-eabi-objcopy", ["-O", "ihex", "build/program.elf", "program.hex"], folder);
+    await writeFile(
+      join(folder, "nm.txt"),
+      (await run("arm-none-eabi-nm", ["build/program.elf"], folder)).stdout,
+    );
+  });
+  const lines = [...new TextDecoder().decode(nm).matchAll(/^(\w+) \w (\S+)$/gm)];
+  const symbols = new Map(lines.map(([, address = "", name = ""]) => [name, Number.parseInt(address, 16)]));
+  return { board, hex: join(cacheFolder(), key, "program.hex"), symbols };
+}
+
+const XIP_BASE = 0x1000_0000;
+const STEP_NS = 1_000_000;
+/** About what 115,200 baud carry in a step. */
+const BYTES_A_STEP = 11;
+const LINK_REGISTER = 14;
+
+/**
+ * The board runs in its own time. The emulator has no flash chip behind the ROM's functions, so this answers
+ * the SDK's two functions that write, and keeps what they wrote over a power cut.
+ */
+export async function picoSdkBoard({ board, hex, symbols }: PicoProgram, wire: (chip: Chip) => void) {
+  const emulator = await import(pathToFileURL(join(await unpacked("rp2350js"), "dist/esm/index.js")).href);
+  const [erase, program] = ["flash_range_erase", "flash_range_program"].map((name) => symbols.get(name));
+  const written = new Map<number, number>();
+  const incoming: number[] = [];
+  let chip: Chip;
+  let earlierMs = 0;
+  const writeFlash = (core: Core, isErase: boolean): void => {
+    const registers = (core.registers ?? core.regs?.r) as Uint32Array;
+    const [offset = 0, second = 0, third = 0] = registers;
+    for (let at = 0; at < (isErase ? second : third); at += 1) {
+      const byte = isErase ? 0xff : (chip.flash[offset + at] ?? 0) & chip.readUint8(second + at);
+      chip.flash[offset + at] = byte;
+      written.set(offset + at, byte);
+    }
+    core.PC = (registers[LINK_REGISTER] ?? 0) & ~1;
+  };
+  const step = (): void => {
+    const [core] = chip.core;
+    const { clock } = chip;
+    for (const byte of incoming.splice(0, BYTES_A_STEP)) chip.uart[0].feedByte(byte);
+    for (const endNs = clock.nanos + STEP_NS; clock.nanos < endNs; ) {
+      const pc = core.PC & ~1;
+      if (core.waiting) clock.tick(Math.min(clock.nanosToNextAlarm || STEP_NS, endNs - clock.nanos));
+      else if (pc === erase || pc === program) writeFlash(core, pc === erase);
+      else chip.step();
+    }
+  };
+  const target: TargetBoard = {
+    name: "pico",
+    onBytes: () => {},
+    write: (bytes) => void incoming.push(...bytes),
+    powerOn: async () => {
+      chip = board === "pico" ? new emulator.RP2040() : new emulator.RP2350({ coreArch: "arm" });
+      chip.logger = { debug() {}, info() {}, warn() {}, error() {} };
+      chip.loadFirmware(hex, board === "pico" ? { entryPc: XIP_BASE } : undefined);
+      for (const [offset, byte] of written) chip.flash[offset] = byte;
+      chip.uart[0].onByte = (byte) => target.onBytes(Uint8Array.of(byte));
+      wire(chip);
+    },
+    powerCut: async () => {
+      earlierMs = target.nowMs();
+      incoming.length = 0;
+    },
+    reset: () => Promise.reject(new Error("The emulator has no reset that keeps the RAM.")),
+    nowMs: () => earlierMs + chip.clock.nanos / 1e6,
+    run: async (ms, until) => {
+      for (const endMs = target.nowMs() + ms; target.nowMs() < endMs && !until?.(); ) step();
+    },
+    pinLevel: (pin) => Number(chip.gpio[pin]?.outputValue),
+    drivePin: (pin, level) => chip.gpio[pin]?.setInputValue(level === 1),
+    close: async () => {},
+  };
+  return target;
+}
