@@ -41,6 +41,23 @@ export async function componentSuite({ say }: SuiteOptions): Promise<BenchRow[]>
     rows.push(sizeRow(`flash of the greenhouse on a serial link, ${processor}`, flash));
     rows.push(sizeRow(`RAM of the greenhouse on a serial link, without its stack, ${processor}`, ram));
   }
+  say("MQTT");
+  return [...rows, ...(await mqttRows("blink")), ...(await mqttRows("greenhouse"))];
+}
+
+/** The goals are for the component itself, so they apply to the smallest app. TCP/IP and TLS are left out. */
+async function mqttRows(app: "blink" | "greenhouse"): Promise<BenchRow[]> {
+  const { files } = await buildAppComponent(join(ROOT, `firmware/apps/${app}/app.ts`), "cmake", {
+    usesMqtt: true,
+  });
+  const own = new Map([...files].filter(([path]) => !path.startsWith("streams/")));
+  const goal = (kilobytes: number) => (app === "blink" ? kilobytes * 1024 : undefined);
+  const rows: BenchRow[] = [];
+  for (const processor of ["Cortex-M3", "RV32IMC"] as const) {
+    const { flash, ram } = await sizesOf(own, processor, ["tardi_start"]);
+    rows.push(sizeRow(`flash of the ${app} app with MQTT, ${processor}`, flash, goal(32)));
+    rows.push(sizeRow(`RAM of the ${app} app with MQTT, without its stack, ${processor}`, ram, goal(24)));
+  }
   return rows;
 }
 

@@ -3,8 +3,8 @@
  * is never skipped for one.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, globSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 
 export interface DebianPackage {
   readonly name: string;
@@ -12,10 +12,14 @@ export interface DebianPackage {
   readonly proof: string;
   /** Only files of it are read: it is unpacked into build/, without what it depends on. */
   readonly isData?: boolean;
+  /** It is a source package, which is unpacked into build/ to be compiled for other processors. */
+  readonly isSource?: boolean;
 }
 
 const UNPACKED = join(import.meta.dirname, "../build/debian");
 export const AVR_BOOT_LOADERS = join(UNPACKED, "usr/share/arduino/hardware/arduino/avr/bootloaders");
+export const LWIP_SOURCES = join(UNPACKED, "lwip");
+export const MBEDTLS_SOURCES = join(UNPACKED, "mbedtls");
 
 const PACKAGES: readonly DebianPackage[] = [
   { name: "mosquitto", proof: "/usr/sbin/mosquitto" },
@@ -32,6 +36,9 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "qemu-system-misc", proof: "/usr/bin/qemu-system-riscv32" },
   { name: "cmake", proof: "/usr/bin/cmake" },
   { name: "ninja-build", proof: "/usr/bin/ninja" },
+  { name: "libmbedtls-dev", proof: "/usr/include/mbedtls/ssl.h" },
+  { name: "lwip", proof: join(LWIP_SOURCES, "src"), isSource: true },
+  { name: "mbedtls", proof: join(MBEDTLS_SOURCES, "library"), isSource: true },
   { name: "openssl", proof: "/usr/bin/openssl" },
   { name: "curl", proof: "/usr/bin/curl" },
   { name: "chromium-headless-shell", proof: "/usr/bin/chromium-headless-shell" },
@@ -57,7 +64,8 @@ export function installDebianPackages(packages: readonly DebianPackage[] = PACKA
   if (names.length === 0) return true;
   console.error(`the Debian packages ${names.join(", ")} are needed; installing them`);
   const data = names.filter((name) => packages.some((one) => one.name === name && one.isData));
-  const programs = names.filter((name) => !data.includes(name));
+  const sources = names.filter((name) => packages.some((one) => one.name === name && one.isSource));
+  const programs = names.filter((name) => !data.includes(name) && !sources.includes(name));
   if (process.getuid?.() === 0 && existsSync("/usr/bin/apt-get")) {
     const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
     spawnSync("apt-get", ["update", "-q"], { stdio: ["ignore", 2, 2], env });
@@ -67,6 +75,7 @@ export function installDebianPackages(packages: readonly DebianPackage[] = PACKA
     });
   }
   if (data.length > 0) unpack(data);
+  if (sources.length > 0) unpackSources(sources);
   const still = missing();
   if (still.length > 0)
     console.error(
@@ -79,6 +88,31 @@ function unpack(names: readonly string[]): void {
   mkdirSync(UNPACKED, { recursive: true });
   spawnSync("apt-get", ["download", "-q", ...names], { cwd: UNPACKED, stdio: ["ignore", 2, 2] });
   for (const file of globSync(join(UNPACKED, "*.deb"))) spawnSync("dpkg-deb", ["--extract", file, UNPACKED]);
+}
+
+/** It asks the machine's own Debian mirrors, with private lists, so that apt's settings stay as they are. */
+function unpackSources(names: readonly string[]): void {
+  const apt = join(UNPACKED, "apt");
+  for (const folder of ["lists/partial", "archives/partial", "parts"])
+    mkdirSync(join(apt, folder), { recursive: true });
+  for (const file of globSync(["/etc/apt/sources.list", "/etc/apt/sources.list.d/debian.{list,sources}"])) {
+    const text = readFileSync(file, "utf8").replace(/^(deb|Types: deb)(?=\s)/gm, "$1-src");
+    writeFileSync(join(apt, "parts", basename(file)), text);
+  }
+  const settings = [
+    "Dir::Etc::sourcelist=/dev/null",
+    `Dir::Etc::sourceparts=${apt}/parts`,
+    `Dir::State::lists=${apt}/lists`,
+    `Dir::Cache=${apt}`,
+  ].flatMap((setting) => ["-o", setting]);
+  for (const command of [["update"], ["source", "--download-only", ...names]])
+    spawnSync("apt-get", [...settings, "-q", ...command], { cwd: apt, stdio: ["ignore", 2, 2] });
+  for (const name of names)
+    for (const archive of globSync(join(apt, `${name}_*.orig.tar.?z`))) {
+      mkdirSync(join(UNPACKED, name), { recursive: true });
+      spawnSync("tar", ["-xf", archive, "--strip-components=1", "-C", join(UNPACKED, name)]);
+    }
+  rmSync(apt, { recursive: true, force: true });
 }
 
 if (import.meta.main && !installDebianPackages()) process.exitCode = 1;

@@ -3,6 +3,7 @@
 #include "tardigrade.h"
 
 #define PORT_COPIES_FLASH
+#define PORT_SENDS_MESSAGES TARDI_USES_MQTT
 #define STACK_LIMIT app_stack_floor
 #define system_arena (tardi_memory.bytes)
 
@@ -14,8 +15,9 @@ extern uintptr_t app_stack_floor;
 /** Begins a call into the system. Returns false if the caller must not make one now. */
 bool component_enter(void);
 void component_leave(void);
-/** Sends what the link has room for. Returns true if there was something to send. */
-bool component_flush_link(void);
-bool component_link_is_empty(void);
+/** Prepares the link. Returns why the port is of no use for it, or 0. */
+const char* component_link_problem(const tardi_port_t* port);
+/** Serves the link around one call of `poll_base`. Both return the latest time for the next call. */
+uint64_t component_poll_link(uint64_t (*poll_base)(void));
 /** Runs the calls that tardi_post() has queued. */
 void component_deliver_posts(void);

@@ -8,8 +8,6 @@
 #define STACK_BYTES_DEFAULT 6144u
 #define STACK_RESERVE_BYTES 2048u
 #define WAIT_US_MAX 1000000u
-/** How soon to offer bytes again that the link had no room for. */
-#define LINK_RETRY_US 1000u
 #define RESET_TRAP 3u
 
 /** tardi_memory.notes: a mark that RAM was kept, why the board restarted itself, and port_panic_notes. */
@@ -78,20 +76,20 @@ static bool has_subnormal_numbers(void) {
 static const char* port_problem(const tardi_port_t* port) {
   if (!port || !port->name || !port->now_us || !port->random_bits || !port->restart)
     return "The port needs name, now_us, random_bits and restart.";
-  if (!port->link_read || !port->link_write) return "The port needs link_read and link_write.";
   uint32_t sector = port->flash_sector_bytes;
   if (!port->flash_read || !port->flash_program || !port->flash_erase || sector < 16 ||
       (sector & (sector - 1)) != 0 || port->flash_bytes / 2 < sector || port->flash_bytes < 8192)
     return "The port needs flash of at least two sectors and 8192 bytes.";
   if (port->stack_bytes != 0 && port->stack_bytes < 2 * STACK_RESERVE_BYTES)
     return "The port's stack_bytes must be at least 4096.";
-  return 0;
+  return component_link_problem(port);
 }
 
 static int take_port(const tardi_port_t* port) {
   if (refusal != 0) return refusal;
   if (mode != CLOSED) return fail(TARDI_BUSY, "The app is already started.");
-  if (port_problem(port)) return fail(TARDI_ARGUMENT, port_problem(port));
+  const char* unusable = port_problem(port);
+  if (unusable) return fail(TARDI_ARGUMENT, unusable);
   if (!has_subnormal_numbers())
     return fail(TARDI_NOT_SUPPORTED, "Floating point flushes to zero. Link without -Ofast or -ffast-math.");
   component_port = *port;
@@ -143,17 +141,13 @@ static uint32_t poll_once(void) {
   enter();
   if (component_port.feed_watchdog) component_port.feed_watchdog();
   if (is_idle) base_waited();
-  component_flush_link();
   component_deliver_posts();
-  uint64_t deadline_us = base_poll();
+  uint64_t deadline_us = component_poll_link(base_poll);
   is_idle = true;
-  uint32_t wait_us = WAIT_US_MAX;
-  /* The system may have more to send as soon as there is room. */
-  if (component_flush_link()) wait_us = component_link_is_empty() ? 0 : LINK_RETRY_US;
   component_leave();
   uint64_t now_us = port_now_us();
   if (deadline_us <= now_us) return 0;
-  return deadline_us - now_us < wait_us ? (uint32_t)(deadline_us - now_us) : wait_us;
+  return deadline_us - now_us < WAIT_US_MAX ? (uint32_t)(deadline_us - now_us) : WAIT_US_MAX;
 }
 
 static void run(void) {

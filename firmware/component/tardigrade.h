@@ -55,6 +55,64 @@ typedef struct {
 } tardi_memory_t;
 extern tardi_memory_t tardi_memory;
 
+/* MQTT, for a component that is built with --mqtt */
+
+/** What tardi_mqtt_status() returns, besides 0 for "connected". The client keeps trying in every case. */
+#define TARDI_CONNECTING 1                 /* The first attempt has not ended yet. */
+#define TARDI_NETWORK_DOWN (-260)          /* NETWORK_DOWN: no cable, or Wi-Fi is not joined */
+#define TARDI_NO_ADDRESS (-261)            /* NETWORK_NO_ADDRESS: no answer from DHCP */
+#define TARDI_HOST_UNKNOWN (-262)          /* MQTT_HOST_UNKNOWN */
+#define TARDI_UNREACHABLE (-263)           /* MQTT_UNREACHABLE */
+#define TARDI_CLOSED (-264)                /* MQTT_CLOSED: the broker has restarted, for example */
+#define TARDI_SILENT (-265)                /* MQTT_SILENT: a half-open connection */
+#define TARDI_LOGIN (-266)                 /* MQTT_LOGIN: a wrong user name or password */
+#define TARDI_REFUSED (-267)               /* MQTT_REFUSED */
+#define TARDI_NOT_MQTT (-268)              /* MQTT_PROTOCOL */
+#define TARDI_TLS_FAILED (-269)            /* TLS_FAILED */
+#define TARDI_CERTIFICATE_EXPIRED (-270)   /* TLS_CERTIFICATE_EXPIRED */
+#define TARDI_CERTIFICATE_UNTRUSTED (-271) /* TLS_CERTIFICATE_UNTRUSTED */
+#define TARDI_CERTIFICATE_NAME (-272)      /* TLS_CERTIFICATE_NAME */
+#define TARDI_TOPIC_REFUSED (-273)         /* MQTT_TOPIC_REFUSED */
+
+/**
+ * One connection at a time. No function may wait, and each may return one of the negative statuses above.
+ * tardigrade-streams.h has streams for lwIP, sockets and Mbed TLS.
+ */
+typedef struct {
+  /** Starts to connect, and returns 0. A stream that cannot do TLS must refuse `is_tls`. */
+  int (*open)(const char* host, uint16_t port, bool is_tls);
+  /** Returns the count of bytes, which is 0 while none have arrived. */
+  int32_t (*read)(uint8_t* bytes, uint32_t capacity);
+  /** Returns the count that it took, which is 0 while it is connecting or full. The rest is offered again. */
+  int32_t (*write)(const uint8_t* bytes, uint32_t length);
+  /** Is called once after each open(), also if that failed. */
+  void (*close)(void);
+  /** Set this if the stream calls tardi_wake() for new bytes and for its end. Otherwise it is polled. */
+  bool wakes;
+} tardi_stream_t;
+
+/** Nothing is copied, so the settings must outlive the app. An empty string counts as NULL. */
+typedef struct {
+  /** URLs with the same scheme, separated by commas: "mqtts://gateway-1:8883,mqtts://gateway-2:8883". */
+  const char* brokers;
+  /** The gateway's site, or NULL for a board that has no gateway. */
+  const char* site;
+  /** The device id, which is also the MQTT client id. */
+  const char* device;
+  /** With only a password, the user name is the device id. */
+  const char *username, *password;
+  /** The longest silence before a ping, up to 3600 seconds. 0 means 30. */
+  uint32_t keep_alive_s;
+  const tardi_stream_t* stream;
+  /** Is called in Tardigrade's task whenever tardi_mqtt_status() changes. It may be NULL. */
+  void (*on_status)(int status);
+} tardi_mqtt_t;
+
+#if TARDI_USES_MQTT
+/** Returns 0 while the board is connected, and otherwise why it is not. Any task may call this. */
+int tardi_mqtt_status(void);
+#endif
+
 /* The port: what Tardigrade needs from your board */
 
 typedef enum { TARDI_RESET_POWER_ON, TARDI_RESET_SOFTWARE, TARDI_RESET_WATCHDOG } tardi_reset_t;
@@ -99,10 +157,12 @@ typedef struct {
   /** Resets the board, and does not return. Required. */
   void (*restart)(void);
 
-  /** Takes bytes that came from the gateway, without waiting. Buffer at least 512 bytes. Required. */
+  /** Takes bytes that came from the gateway, without waiting. Buffer at least 512 bytes. */
   uint32_t (*link_read)(uint8_t* bytes, uint32_t capacity);
-  /** Sends as many bytes as fit without waiting, and returns their count. Required. */
+  /** Sends as many bytes as fit without waiting, and returns their count. */
   uint32_t (*link_write)(const uint8_t* bytes, uint32_t length);
+  /** A component that is built with --mqtt requires this, and any other requires the two functions above. */
+  const tardi_mqtt_t* mqtt;
 
   /**
    * Flash for the journal, which counts boots and keeps the app's stored numbers. Required. It needs at least

@@ -200,6 +200,11 @@ export function link_down(): void {
   sessionLinkDown();
 }
 
+/** Records why the link failed, for the gateway to see once it is back. */
+export function link_failed(code: u32): void {
+  errorSeldom(code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
+}
+
 /** Takes what the port put into the receive buffer: one message, or bytes of the stream. */
 export function link_receive(length: i32): void {
   if (length < 0 || length > linkCapacity() || sleepIsQuiet()) return;

@@ -182,6 +182,7 @@ function addBuild(program: Command): void {
         "write C sources for your own firmware instead: cmake, freertos or pico-sdk",
       ).conflicts(["board", "trust", "raft", "stats"]),
     )
+    .option("--mqtt", "with --sdk: connect to an MQTT broker instead of a serial line")
     .option("--out <folder>", "write the firmware image or the C sources to this folder")
     .addOption(trustOption().conflicts("raft"))
     .option("--stats", "show the flash and RAM that each function uses")

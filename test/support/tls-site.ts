@@ -27,7 +27,7 @@ export interface TlsSite extends TlsBroker {
 
 /** Starts mosquitto with TLS on `port`, and without it on `plainPort`. */
 export async function startTlsMosquitto(
-  server: KeyPair | { readonly psk: string },
+  server: (KeyPair & { readonly clientCa?: string }) | { readonly psk: string },
 ): Promise<TlsBroker & { readonly plainPort: number }> {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-tls-"));
   const plainPort = await freePort();
@@ -35,13 +35,17 @@ export async function startTlsMosquitto(
     "psk" in server
       ? { psk_hint: "test", psk_file: written(folder, "psk", `${server.psk}\n`) }
       : { certfile: written(folder, "cert", server.cert), keyfile: written(folder, "key", server.key) };
+  const ca = "clientCa" in server && {
+    cafile: written(folder, "ca", server.clientCa),
+    require_certificate: "true",
+  };
   // This is how mosquitto_passwd stores a password.
   const salt = Buffer.from("0123456789ab");
   const hash = pbkdf2Sync(LOGIN.password, salt, 101, 64, "sha512").toString("base64");
   const broker = await startMosquitto({
     anonymous: false,
     passwords: `${LOGIN.username}:$7$101$${salt.toString("base64")}$${hash}\n`,
-    settings: { ...tls, listener: `${plainPort} 127.0.0.1` },
+    settings: { ...tls, ...ca, listener: `${plainPort} 127.0.0.1` },
   });
   const close = async (): Promise<void> => {
     await broker.close();

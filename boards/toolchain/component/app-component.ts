@@ -11,11 +11,17 @@ import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
 import { abiEntries, retainedBaseOf, translated, WITHOUT_UPDATES } from "../native/module.ts";
 import type { Translated } from "../native/translate.ts";
 import { type ComponentFiles, defines, firmwareFile, inOneFolder, withFacts } from "./files.ts";
+import { mqttSources, streamFiles, WITHOUT_SERIAL } from "./mqtt-sources.ts";
 import { buildFiles, type Sdk } from "./sdks.ts";
 
 export interface AppComponent {
   readonly app: BuiltApp;
   readonly files: ComponentFiles;
+}
+
+export interface AppComponentOptions {
+  /** Connects by MQTT over a stream, in place of a serial link. */
+  readonly usesMqtt?: boolean;
 }
 
 /** The build cannot know the user's board, so it refuses only what no port could give. */
@@ -35,7 +41,7 @@ const COPIED = [
 ]
   .map((name) => `port/common/${name}`)
   .concat(["module.h", "numbers.h", "traps.h"].map((name) => `port/wasm/${name}`))
-  .concat(["calls.c", "flash.c", "link.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
+  .concat(["calls.c", "flash.c", "peripherals.c", "run.c"].map((name) => `component/${name}`))
   .concat(["component/component.h", "component/prelude.h"]);
 
 /** Imports of the app that the shared layer answers in place of the system. */
@@ -47,15 +53,19 @@ const UPDATE_IMPORTS = [
   "hal_restart",
 ];
 /** The names that our sources share with each other. The user's program may have the same ones. */
-const INTERNAL_NAME = /\b(?:app|base|component|crc32|hal|journal|port|system)_(?![pl]\d+\b)\w+/g;
+const INTERNAL_NAME = /\b(?:app|base|component|crc32|hal|journal|mqttc|port|system)_(?![pl]\d+\b)\w+/g;
 
 /** Throws BUILD_* like `buildApp`. */
-export async function buildAppComponent(path: string, sdk: Sdk): Promise<AppComponent> {
+export async function buildAppComponent(
+  path: string,
+  sdk: Sdk,
+  { usesMqtt = false }: AppComponentOptions = {},
+): Promise<AppComponent> {
   const app = await buildApp({ path, board: "virtual", pins: ANY_BOARD });
-  return { app, files: await appComponentFiles(app, sdk) };
+  return { app, files: await appComponentFiles(app, sdk, usesMqtt) };
 }
 
-async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFiles> {
+async function appComponentFiles(app: BuiltApp, sdk: Sdk, usesMqtt: boolean): Promise<ComponentFiles> {
   const system = await buildSystem();
   const retainedBase = await retainedBaseOf(system.wasm, RETAINED_BYTES);
   const memoryBytes = retainedBase + RETAINED_BYTES;
@@ -65,7 +75,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFile
       arenaBytes: memoryBytes,
       clearedBytes: retainedBase,
       checked: false,
-      zeroImports: UPDATE_IMPORTS,
+      zeroImports: [...UPDATE_IMPORTS, ...(usesMqtt ? WITHOUT_SERIAL : [])],
     }),
     inC(app.wasm, { module: "app", arenaBytes: app.arenaBytes, clearedBytes: app.arenaBytes, checked: true }),
   ]);
@@ -74,6 +84,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFile
   );
   const internal = new Map([
     ...COPIED.map((path) => [basename(path), firmwareFile(path)] as const),
+    ...(usesMqtt ? await mqttSources(inC) : [["link.c", firmwareFile("component/link.c")] as const]),
     ["system.c", ofSystem.c],
     ["system.h", ofSystem.exportsHeader.replace("extern uint8_t system_arena[];\n", "")],
     ["hal.h", ofSystem.importsHeader],
@@ -106,6 +117,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFile
     TARDI_APP_USES_UART: imports.has("uart_open"),
     TARDI_HAS_DEFAULT_PORT: sdk !== "cmake",
     TARDI_MEMORY_BYTES: memoryBytes,
+    TARDI_USES_MQTT: usesMqtt,
   });
   const about = "Facts about this build. A port can leave out the drivers that the app does not use.";
   const header = withFacts(firmwareFile("component/tardigrade.h"), about, facts);
@@ -115,6 +127,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk): Promise<ComponentFile
   ]);
   return new Map([
     ...files,
+    ...(usesMqtt ? streamFiles() : []),
     ...buildFiles(sdk, { name: "tardigrade", version: app.manifest.version, files }),
   ]);
 }

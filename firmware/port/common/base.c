@@ -148,18 +148,6 @@ uint32_t hal_retained_bytes(void) {
   return SYSTEM_RETAINED_BYTES;
 }
 
-uint32_t hal_link_kind(void) {
-  return 1;
-}
-uint32_t hal_link_room(void) {
-  return port_link_room();
-}
-uint32_t hal_link_send(uint32_t from, uint32_t length) {
-  if (port_link_room() < length) return -ERROR_QUEUE_FULL;
-  port_link_write(system_arena + from, length);
-  return 0;
-}
-
 uint64_t hal_journal_read(uint32_t key) {
   return journal_read(key);
 }
@@ -233,12 +221,27 @@ void hal_sleep(uint32_t is_asleep) {
   port_sleep(is_asleep != 0);
 }
 
+/* The serial link. A port that carries whole messages, as MQTT does, connects the system by itself. */
+
+#if !PORT_SENDS_MESSAGES
+uint32_t hal_link_kind(void) {
+  return 1;
+}
+uint32_t hal_link_room(void) {
+  return port_link_room();
+}
+uint32_t hal_link_send(uint32_t from, uint32_t length) {
+  if (port_link_room() < length) return -ERROR_QUEUE_FULL;
+  port_link_write(system_arena + from, length);
+  return 0;
+}
 static bool receive(void) {
   uint32_t capacity = system_receive_capacity();
   uint32_t length = port_link_read(system_arena + system_receive_buffer(), capacity);
   if (length > 0) system_link_receive(length);
   return length > 0;
 }
+#endif
 
 void base_open(const struct app_image* app) {
   image = app;
@@ -249,11 +252,15 @@ void base_open(const struct app_image* app) {
   system_instantiate();
   system_start();
   system_boot();
+#if !PORT_SENDS_MESSAGES
   system_link_up();
+#endif
 }
 
 uint64_t base_poll(void) {
+#if !PORT_SENDS_MESSAGES
   while (receive()) continue;
+#endif
   uint64_t deadline = system_poll();
   waited_us -= port_now_us();
   return deadline;

@@ -19,6 +19,7 @@ export interface BuildOptions {
   readonly stats?: boolean;
   readonly raft?: boolean;
   readonly sdk?: string;
+  readonly mqtt?: boolean;
   readonly trust?: string;
 }
 
@@ -39,6 +40,8 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
     const { componentCommand, coreCommand } = await import("./component-command.ts");
     return path === "core" ? coreCommand({ ...options, sdk }) : componentCommand(path, { ...options, sdk });
   }
+  if (options.mqtt)
+    throw new TardigradeError("ARGUMENT", "--mqtt needs --sdk, because the prebuilt boards have no network.");
   if (path === "core")
     throw new TardigradeError(
       "ARGUMENT",

@@ -9,12 +9,13 @@ import { note, print, printJson, yellow } from "../../terminal/output.ts";
 export interface ComponentOptions {
   readonly sdk: string;
   readonly out?: string;
+  readonly mqtt?: boolean;
   readonly json?: boolean;
 }
 
 export async function componentCommand(path: string, options: ComponentOptions): Promise<void> {
   const { sdk, out, json } = checked(options);
-  const { app, files } = await buildAppComponent(path, sdk);
+  const { app, files } = await buildAppComponent(path, sdk, { usesMqtt: options.mqtt === true });
   await writeComponent(out, files);
   const { manifest, warnings } = app;
   if (json)
@@ -33,6 +34,7 @@ export async function componentCommand(path: string, options: ComponentOptions):
 
 export async function coreCommand(options: ComponentOptions): Promise<void> {
   const { sdk, out, json } = checked(options);
+  if (options.mqtt) throw new TardigradeError("ARGUMENT", "--mqtt is for an app. The core has no link.");
   const files = await buildCoreComponent(sdk);
   await writeComponent(out, files);
   if (json) return printJson({ sdk, out, files: [...files.keys()] });

@@ -24,6 +24,7 @@ test("the command writes a component, and names what is wrong with its options",
   expect(readFileSync(join(out, "include/tardigrade.h"), "utf8")).toContain(
     '#define TARDI_APP_NAME "conform"',
   );
+  await expect(build(APP, "--mqtt")).rejects.toThrow("--mqtt needs --sdk");
   await expect(build(APP, "--sdk", "cmake")).rejects.toThrow("--sdk needs a folder");
   await expect(build(APP, "--sdk", "arduino", "--out", out)).rejects.toThrow("The SDKs are: cmake");
   await expect(build("core", "--out", out)).rejects.toThrow("The library for C needs an SDK");

@@ -1,0 +1,116 @@
+/**
+ * The link over the MQTT client (firmware/mqtt) and the port's stream. It takes the place of link.c in a
+ * component that is built with --mqtt.
+ */
+#include <string.h>
+
+#include "client-hal.h"
+#include "client.h"
+#include "component.h"
+#include "hal.h"
+#include "port.h"
+#include "system.h"
+
+/** How often a stream is polled if it does not wake the task, or has not taken all bytes. */
+#define STREAM_POLL_US 20000u
+/** A board needs some time to join its network. Only after this is the lack of one an error. */
+#define JOIN_US 30000000u
+
+static const tardi_mqtt_t* settings;
+static int status = TARDI_CONNECTING;
+static bool has_stream;
+
+const char* component_link_problem(const tardi_port_t* port) {
+  settings = port->mqtt;
+  const tardi_stream_t* stream = settings ? settings->stream : 0;
+  if (!stream || !stream->open || !stream->read || !stream->write || !stream->close)
+    return "The port needs mqtt, with a stream.";
+  mqttc_instantiate();
+  mqttc_start();
+  if (mqttc_connect(settings->keep_alive_s) == 0) return 0;
+  return "The MQTT settings are invalid. Check the brokers' URLs, the site and the device id.";
+}
+
+int tardi_mqtt_status(void) {
+  return status;
+}
+
+static uint64_t earlier(uint64_t one_us, uint64_t other_us) {
+  return one_us < other_us ? one_us : other_us;
+}
+
+uint64_t component_poll_link(uint64_t (*poll_base)(void)) {
+  uint64_t deadline_us = mqttc_poll();
+  bool was_writing = mqttc_is_writing() != 0;
+  deadline_us = earlier(deadline_us, poll_base());
+  bool needs_polls = was_writing || mqttc_is_writing() != 0 || (has_stream && !settings->stream->wakes);
+  return needs_polls ? earlier(deadline_us, port_now_us() + STREAM_POLL_US) : deadline_us;
+}
+
+/* What the system needs */
+
+uint32_t hal_link_send(uint32_t from, uint32_t length) {
+  int32_t to = (int32_t)mqttc_begin_message(length);
+  if (to < 0) return (uint32_t)to;
+  memcpy(mqttc_arena + to, system_arena + from, length);
+  mqttc_commit();
+  return 0;
+}
+
+/* What the client needs */
+
+static bool has_gateway(void) {
+  return settings->site && settings->site[0] != 0;
+}
+
+uint32_t hal_mqtt_setting(uint32_t which, uint32_t to, uint32_t capacity) {
+  const char* const texts[] = {settings->brokers, settings->site, settings->device, settings->username,
+                               settings->password};
+  if (!texts[which] || texts[which][0] == 0) return (uint32_t)-1;
+  uint32_t length = (uint32_t)strlen(texts[which]);
+  if (length <= capacity) memcpy(mqttc_arena + to, texts[which], length);
+  return length;
+}
+
+uint32_t hal_stream_open(uint32_t host, uint32_t port, uint32_t is_tls) {
+  has_stream = true;
+  return (uint32_t)settings->stream->open((const char*)mqttc_arena + host, (uint16_t)port, is_tls != 0);
+}
+uint32_t hal_stream_read(uint32_t to, uint32_t capacity) {
+  return (uint32_t)settings->stream->read(mqttc_arena + to, capacity);
+}
+uint32_t hal_stream_write(uint32_t from, uint32_t length) {
+  return (uint32_t)settings->stream->write(mqttc_arena + from, length);
+}
+void hal_stream_close(void) {
+  has_stream = false;
+  settings->stream->close();
+}
+
+void hal_mqtt_status(uint32_t code) {
+  static int recorded;
+  int next = -(int)code;
+  bool is_joining = (next == TARDI_NETWORK_DOWN || next == TARDI_NO_ADDRESS) && port_now_us() < JOIN_US;
+  /* The record waits in the outbox, and later shows the gateway why the board was offline. */
+  if (next != recorded && !is_joining) {
+    recorded = next;
+    if (code != 0) system_link_failed(code);
+  }
+  if (next == status) return;
+  status = next;
+  if (code != 0) system_link_down();
+  else if (has_gateway()) system_link_up();
+  if (settings->on_status) settings->on_status(status);
+}
+
+void hal_mqtt_warning(uint32_t code) {
+  system_link_failed(code);
+}
+
+void hal_mqtt_message(uint32_t from, uint32_t length) {
+  memcpy(system_arena + system_receive_buffer(), mqttc_arena + from, length);
+  system_link_receive(length);
+}
+
+/** The app has no subscriptions, so such a message was not asked for. */
+void hal_mqtt_topic(uint32_t from, uint32_t topic_length, uint32_t payload_length) {}
