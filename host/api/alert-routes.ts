@@ -1,9 +1,9 @@
 /** Alerts of the site, and what people answer to them. */
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
-import { ALERT_STATES, ALERT_STEPS, type AlertService } from "../gateway/alert-service.ts";
+import { ALERT_STATES, ALERT_STEPS, type AlertService } from "../gateway/features/alerts/types.ts";
+import { Count, closed, list, oneOf, Severity, TimeMs } from "../gateway/operations/schema-parts.ts";
 import { Acknowledgement, NewSilence, SilenceKind, SilenceMatch } from "../gateway/requests/bodies.ts";
-import { Count, closed, list, oneOf, Severity, TimeMs } from "../gateway/requests/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";

@@ -1,13 +1,13 @@
 /** Settings of a group as one transaction, and what a device's were at a time. */
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
-import { type ApplyRequest, type ApplyService, PAST_PARTS } from "../gateway/apply-service.ts";
-import { Count, closed, oneOf, ShadowValue, TimeMs } from "../gateway/requests/schema-parts.ts";
+import { type ApplyRequest, type ApplyService, PAST_PARTS } from "../gateway/features/apply/types.ts";
+import { Count, closed, oneOf, ShadowValue, TimeMs } from "../gateway/operations/schema-parts.ts";
+import { timeMsOf } from "../gateway/operations/time.ts";
 import type { Clock } from "../io/seams.ts";
 import { endings } from "./audit-hook.ts";
 import { DeviceParams, NoQuery, TagParams } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { timeMsOf } from "./time.ts";
 
 const Change = Type.Object(
   {

@@ -1,9 +1,13 @@
 /** Which boards belong to the site. */
 import type { FastifyInstance } from "fastify";
 import { Type } from "typebox";
-import { type EnrolmentDecision, type EnrolmentService, STANDINGS } from "../gateway/enrolment-service.ts";
+import {
+  type EnrolmentDecision,
+  type EnrolmentService,
+  STANDINGS,
+} from "../gateway/features/enrolment/types.ts";
+import { oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
 import { Decision } from "../gateway/requests/bodies.ts";
-import { oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";

@@ -1,8 +1,8 @@
 /** Shapes of health, resources and recovery. */
 import { Type } from "typebox";
-import { RECOVERY_OUTCOMES } from "../gateway/recovery-service.ts";
+import { RECOVERY_OUTCOMES } from "../gateway/features/recovery/types.ts";
+import { Count, oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
 import { RecoveryPatch } from "../gateway/requests/bodies.ts";
-import { Count, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 
 const STATES = ["ok", "degraded", "failed"] as const;
 const figure = (description: string) => Type.Optional(Type.Number({ description }));

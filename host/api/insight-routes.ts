@@ -1,8 +1,8 @@
 /** Routes of what the site knows of itself. */
 import type { FastifyInstance } from "fastify";
 import { type Static, type TSchema, Type } from "typebox";
-import { CHANGE_KINDS, type InsightService, PART_STATES } from "../gateway/insight-service.ts";
-import { Count, closed, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
+import { CHANGE_KINDS, type InsightService, PART_STATES } from "../gateway/features/insight/types.ts";
+import { Count, closed, oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
 import { DeviceParams, NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
 

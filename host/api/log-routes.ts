@@ -3,11 +3,11 @@ import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { ENTRY_TYPES, LEVELS } from "../gateway/log-search.ts";
-import { closed, oneOf, ShadowValue, TimeMs } from "../gateway/requests/schema-parts.ts";
+import { closed, oneOf, ShadowValue, TimeMs } from "../gateway/operations/schema-parts.ts";
+import { TIME_PATTERN, timeMsOf } from "../gateway/operations/time.ts";
 import type { GatewayService } from "../gateway/service.ts";
 import { DeviceId } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
-import { TIME_PATTERN, timeMsOf } from "./time.ts";
 
 const PAGE_MAX = 1000;
 const TEXT_CHARS_MAX = 200;

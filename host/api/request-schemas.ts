@@ -1,9 +1,9 @@
 /** Schemas of what the API is asked; each request is checked against them. */
 import { type Static, type TSchema, Type } from "typebox";
 import { LIMITS } from "../../protocols/table.ts";
+import { closed, ShadowValue } from "../gateway/operations/schema-parts.ts";
+import { TIME_PATTERN } from "../gateway/operations/time.ts";
 import { TAG_CHARS_MAX } from "../gateway/requests/bodies.ts";
-import { closed, ShadowValue } from "../gateway/requests/schema-parts.ts";
-import { TIME_PATTERN } from "./time.ts";
 
 export const HISTORY_POINTS_MAX = 10_000;
 export const DEVICES_PAGE_MAX = 1000;

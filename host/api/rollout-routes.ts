@@ -3,14 +3,14 @@ import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { RELEASE_BYTES_MAX } from "../../protocols/manifest.ts";
-import { NewRollout, Steer } from "../gateway/requests/bodies.ts";
-import { Count, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
 import {
   DEVICE_PHASES,
   ROLLOUT_STATES,
   type RolloutRequest,
   type RolloutService,
-} from "../gateway/rollout-service.ts";
+} from "../gateway/features/rollouts/types.ts";
+import { Count, oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
+import { NewRollout, Steer } from "../gateway/requests/bodies.ts";
 import type { Identity } from "./identity.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";

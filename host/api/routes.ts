@@ -5,6 +5,7 @@ import type { TSchema } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode } from "../../protocols/table.ts";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
+import { timeMsOf } from "../gateway/operations/time.ts";
 import { DevicePatch } from "../gateway/requests/bodies.ts";
 import type { DeviceSummary, GatewayService } from "../gateway/service.ts";
 import { tagOf } from "../gateway/tags.ts";
@@ -14,8 +15,7 @@ import { Health } from "./health-schemas.ts";
 import type { Identity } from "./identity.ts";
 import * as requests from "./request-schemas.ts";
 import * as schemas from "./schemas.ts";
-import { seldom } from "./seldom.ts";
-import { timeMsOf } from "./time.ts";
+import { seldom } from "./shared-answer.ts";
 
 const HOUR_MS = 3_600_000;
 /** However many pages are open, the boxes of the site are asked no more often. */

@@ -11,7 +11,7 @@ import {
   Severity,
   ShadowValue,
   TimeMs,
-} from "../gateway/requests/schema-parts.ts";
+} from "../gateway/operations/schema-parts.ts";
 import { DeviceResources } from "./health-schemas.ts";
 
 export const Nothing = Type.Object({}, { ...closed, description: "The request succeeded." });

@@ -2,8 +2,8 @@
 import type { FastifyInstance } from "fastify";
 import { type Static, Type } from "typebox";
 import { TRACE_ID_PATTERN } from "../../protocols/trace.ts";
-import { Count, closed, oneOf, TimeMs } from "../gateway/requests/schema-parts.ts";
-import { HOP_NAMES, KEEP_REASONS, type TraceService } from "../gateway/trace-service.ts";
+import { HOP_NAMES, KEEP_REASONS, type TraceService } from "../gateway/features/traces/types.ts";
+import { Count, closed, oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
 import { NoQuery } from "./request-schemas.ts";
 import { doc } from "./routes.ts";
 

@@ -1,6 +1,6 @@
 /** Applies settings to a group over MQTT, and keeps asking until the outcome is known. */
 import { TardigradeError } from "../../protocols/error.ts";
-import type { ApplyReport, ApplyRequest } from "../gateway/apply-service.ts";
+import type { ApplyReport, ApplyRequest } from "../gateway/features/apply/types.ts";
 import { codeOf } from "../gateway/ports.ts";
 import { systemClock } from "../io/clock.ts";
 import type { BridgeClient } from "./bridge-client.ts";

@@ -1,7 +1,12 @@
 /** Releases and rollouts, asked over MQTT. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
-import { type FirmwareView, isOpen, type KeptRelease, type RolloutView } from "../gateway/rollout-service.ts";
+import {
+  type FirmwareView,
+  isOpen,
+  type KeptRelease,
+  type RolloutView,
+} from "../gateway/features/rollouts/types.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 /** As base64 it fits a request. */

@@ -1,11 +1,11 @@
 /** What a schema cannot say of the configuration: what one key means for another, and addresses. */
 import { isIP } from "node:net";
+import { checkAlerts } from "../gateway/features/alerts/config.ts";
+import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
 import { GROUP_TOKEN_CHARS_MIN } from "../io/tls/group-token.ts";
 import { dotted, type Path, type Places, type Problem, problem, shown } from "../io/yaml/tree.ts";
 import type { Config } from "./schema.ts";
-import { checkAlerts } from "./sections/alerts.ts";
-import { SITE_TOKEN_CHARS_MIN } from "./sections/enrolment.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
 export interface Known {

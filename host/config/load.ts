@@ -13,6 +13,7 @@ import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
+import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
 import { HIDDEN, isSecretKey } from "../io/yaml/secrets.ts";
 import {
   dotted,
@@ -29,7 +30,6 @@ import {
 import { type Known, ruleProblems } from "./cross-checks.ts";
 import { type Overrides, overridden, pathOfKey } from "./overrides.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
-import { SITE_TOKEN_CHARS_MIN } from "./sections/enrolment.ts";
 import { trafficProblems } from "./sections/proxy-checks.ts";
 
 export type { Known } from "./cross-checks.ts";

@@ -5,18 +5,28 @@
 import { type Static, Type } from "typebox";
 import { LIMITS } from "../../protocols/table.ts";
 import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
+import { Alerts } from "../gateway/features/alerts/config.ts";
+import { Enrolment } from "../gateway/features/enrolment/config.ts";
+import { Tuning } from "../gateway/features/insight/config.ts";
+import { GossipSection } from "../gateway/features/sightings/config.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
+import {
+  closed,
+  ENVIRONMENT_NAME,
+  FAR,
+  MQTT_URL,
+  oneOf,
+  section,
+  Tls,
+  text,
+  whole,
+} from "../io/yaml/schema-parts.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
-import { closed, ENVIRONMENT_NAME, FAR, MQTT_URL, oneOf, section, Tls, text, whole } from "./schema-parts.ts";
-import { Alerts } from "./sections/alerts.ts";
 import { Discovery, VirtualAddress } from "./sections/discovery.ts";
-import { Enrolment } from "./sections/enrolment.ts";
-import { GossipSection } from "./sections/gossip.ts";
 import { Backup, Otlp, Prometheus, Sparkplug, Tracing } from "./sections/outputs.ts";
 import { Plain } from "./sections/plain.ts";
 import { ProxySection } from "./sections/proxy.ts";
-import { Tuning } from "./sections/tuning.ts";
 import { WIFI_PORT } from "./sections/wifi-port.ts";
 
 /** Shorter ones can be guessed. */

@@ -11,7 +11,7 @@ import { makeRelease } from "../../boards/toolchain/release/make.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../client/rollout-client.ts";
-import type { RolloutView } from "../gateway/rollout-service.ts";
+import type { RolloutView } from "../gateway/features/rollouts/types.ts";
 import type { DeviceSummary, GatewayInfo } from "../gateway/service.ts";
 import { note } from "../terminal/output.ts";
 import { rolloutProgress, rolloutText } from "../terminal/rollout-text.ts";

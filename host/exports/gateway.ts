@@ -7,9 +7,9 @@
  */
 import type { RunningGateway } from "../gateway/options.ts";
 
+export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/features/health/types.ts";
+export type { RecoveryChange, RecoveryView } from "../gateway/features/recovery/types.ts";
 export { type Gateway, type GatewayOptions, openGateway } from "../gateway/gateway.ts";
-export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/health-service.ts";
-export type { RecoveryChange, RecoveryView } from "../gateway/recovery-service.ts";
 export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/runtime/ownership-gate.ts";
 export type {
   AlertView,
@@ -62,8 +62,8 @@ export async function startGateway(config: GatewayConfig = {}): Promise<RunningG
   ]);
   return await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn));
 }
-export type { AlertMatch, Silence, SilenceRequest } from "../gateway/alert-service.ts";
-export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/apply-service.ts";
 export type { AlertSettings, Notification, Receiver, Rule } from "../gateway/features/alerts/settings.ts";
-export type { FirmwareView, RolloutRequest, RolloutView } from "../gateway/rollout-service.ts";
+export type { AlertMatch, Silence, SilenceRequest } from "../gateway/features/alerts/types.ts";
+export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/features/apply/types.ts";
+export type { FirmwareView, RolloutRequest, RolloutView } from "../gateway/features/rollouts/types.ts";
 export { releaseTools } from "../server/tasks/release-tools.ts";

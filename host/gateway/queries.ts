@@ -7,7 +7,7 @@ import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "./features/health/checks.ts";
-import type { Health } from "./health-service.ts";
+import type { Health } from "./features/health/types.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
 import type { MachineResources } from "./machine.ts";

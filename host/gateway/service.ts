@@ -6,16 +6,16 @@
 import type { Value } from "../../protocols/messages.generated.ts";
 import type { ErrorCode, Recovery, Severity } from "../../protocols/table.ts";
 import type { Dispose } from "../io/seams.ts";
-import type { AlertService, AlertView } from "./alert-service.ts";
-import type { ApplyService } from "./apply-service.ts";
-import type { EnrolmentService } from "./enrolment-service.ts";
-import type { DeviceResources, HealthService, HealthView } from "./health-service.ts";
-import type { InsightService } from "./insight-service.ts";
+import type { AlertService, AlertView } from "./features/alerts/types.ts";
+import type { ApplyService } from "./features/apply/types.ts";
+import type { EnrolmentService } from "./features/enrolment/types.ts";
+import type { DeviceResources, HealthService, HealthView } from "./features/health/types.ts";
+import type { InsightService } from "./features/insight/types.ts";
+import type { RecoveryService } from "./features/recovery/types.ts";
+import type { RolloutService } from "./features/rollouts/types.ts";
+import type { TraceService } from "./features/traces/types.ts";
+import type { DeviceFirmware, UpdateService } from "./features/updates/types.ts";
 import type { LogQuery, LogResults } from "./log-search.ts";
-import type { RecoveryService } from "./recovery-service.ts";
-import type { RolloutService } from "./rollout-service.ts";
-import type { TraceService } from "./trace-service.ts";
-import type { DeviceFirmware, UpdateService } from "./update-service.ts";
 
 export type { AlertView, HealthView };
 

@@ -1,6 +1,7 @@
 /** An alert as plain text: for e-mail, phones, chats and the terminal. */
-import type { AlertView } from "../gateway/alert-service.ts";
+
 import type { Notification } from "../gateway/features/alerts/settings.ts";
+import type { AlertView } from "../gateway/features/alerts/types.ts";
 import { duration, quantity } from "../gateway/features/alerts/wording.ts";
 
 const TITLE_CHARS_MAX = 200;

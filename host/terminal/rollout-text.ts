@@ -1,5 +1,10 @@
 /** Shows the state and the progress of a rollout in a terminal. */
-import { comparisonTitle, DEVICE_PHASES, type RolloutView, waveName } from "../gateway/rollout-service.ts";
+import {
+  comparisonTitle,
+  DEVICE_PHASES,
+  type RolloutView,
+  waveName,
+} from "../gateway/features/rollouts/types.ts";
 import { localTime, oneLine } from "../observe/alert-text.ts";
 import { progress } from "./output.ts";
 

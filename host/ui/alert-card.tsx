@@ -1,6 +1,6 @@
 /** One alert: what, where, since when, why and what to do, with one click to answer it. */
 import { useId, useState } from "preact/hooks";
-import type { AlertView } from "../gateway/alert-service.ts";
+import type { AlertView } from "../gateway/features/alerts/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
 import { Choice, Failure } from "./fields.tsx";

@@ -1,5 +1,5 @@
 /** All alerts of the site, open or resolved, and what keeps them quiet. */
-import type { AlertView } from "../gateway/alert-service.ts";
+import type { AlertView } from "../gateway/features/alerts/types.ts";
 import { AlertCard } from "./alert-card.tsx";
 import { Choice, CsvButton, SearchField } from "./fields.tsx";
 import { Empty } from "./parts.tsx";

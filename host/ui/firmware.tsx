@@ -9,7 +9,7 @@ import {
   type RolloutAction,
   type RolloutView,
   waveName,
-} from "../gateway/rollout-service.ts";
+} from "../gateway/features/rollouts/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
 import { Choice, Failure } from "./fields.tsx";

@@ -1,5 +1,10 @@
 /** Health of the gateway, the cluster and a device: checks, history, and what is left of their resources. */
-import type { DeviceHealth, HealthChange, HealthHistory, HealthView } from "../gateway/health-service.ts";
+import type {
+  DeviceHealth,
+  HealthChange,
+  HealthHistory,
+  HealthView,
+} from "../gateway/features/health/types.ts";
 import type { MachineResources } from "../gateway/machine.ts";
 import type { DeviceSummary } from "../gateway/service.ts";
 import { nowMs } from "./clock.ts";

@@ -1,7 +1,7 @@
 /** What the site knows of itself, a question after the other. */
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import type { AlertView } from "../gateway/alert-service.ts";
+import type { AlertView } from "../gateway/features/alerts/types.ts";
 import {
   type Cause,
   changeText,
@@ -9,7 +9,7 @@ import {
   type Topology,
   type TuningView,
   tuningText,
-} from "../gateway/insight-service.ts";
+} from "../gateway/features/insight/types.ts";
 import { nowMs } from "./clock.ts";
 import { counted, timeText } from "./format.ts";
 import { Inspections } from "./inspection.tsx";

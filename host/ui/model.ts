@@ -1,6 +1,6 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
-import type { Silence } from "../gateway/alert-service.ts";
+import type { Silence } from "../gateway/features/alerts/types.ts";
 import type {
   AlertView,
   CommandView,

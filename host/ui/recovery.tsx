@@ -1,5 +1,5 @@
 /** What the gateway repaired by itself, and the switches that allow it. */
-import type { RecoverySwitch, RecoveryView } from "../gateway/recovery-service.ts";
+import type { RecoverySwitch, RecoveryView } from "../gateway/features/recovery/types.ts";
 import { useAction } from "./action.ts";
 import { nowMs } from "./clock.ts";
 import { Failure } from "./fields.tsx";

@@ -1,6 +1,12 @@
 /** Where the time is lost: latency by hop, and one message's way as a waterfall. */
 import { useEffect, useState } from "preact/hooks";
-import { durationText, HOPS, type HopTimes, type Trace, type TracesView } from "../gateway/trace-service.ts";
+import {
+  durationText,
+  HOPS,
+  type HopTimes,
+  type Trace,
+  type TracesView,
+} from "../gateway/features/traces/types.ts";
 import { messageOf } from "./action.ts";
 import { nowMs } from "./clock.ts";
 import { Failure } from "./fields.tsx";

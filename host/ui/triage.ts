@@ -1,5 +1,5 @@
 /** What is wrong, the worst first, and the site's state in one line. */
-import type { AlertState, AlertView } from "../gateway/alert-service.ts";
+import type { AlertState, AlertView } from "../gateway/features/alerts/types.ts";
 import { LEVELS } from "../gateway/log-search.ts";
 import type { DeviceSummary } from "../gateway/service.ts";
 import { counted } from "./format.ts";

@@ -1,6 +1,6 @@
 /** The view Insight, through the HTTP API. */
 import { expect, test } from "vitest";
-import type { InsightService } from "../../host/gateway/insight-service.ts";
+import type { InsightService } from "../../host/gateway/features/insight/types.ts";
 import { apiRig } from "../support/api-rig.ts";
 import { axe, launchBrowser } from "../support/browser.ts";
 import { largeTopology } from "../support/large-topology.ts";

@@ -2,7 +2,7 @@
 import { type EmbeddedBroker, openEmbeddedBroker } from "../../host/broker/embedded-broker.ts";
 import { topicRules } from "../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
-import { Bridge } from "../../host/gateway/features/bridge.ts";
+import { Bridge } from "../../host/gateway/bridge/bridge.ts";
 import { ErrorMonitor } from "../../host/gateway/runtime/error-monitor.ts";
 import { OwnershipGate } from "../../host/gateway/runtime/ownership-gate.ts";
 import type { GatewayService } from "../../host/gateway/service.ts";

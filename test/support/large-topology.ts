@@ -1,5 +1,5 @@
 /** A site of many devices at forty places and three boxes, of which one place has failed. */
-import type { Part, Topology } from "../../host/gateway/insight-service.ts";
+import type { Part, Topology } from "../../host/gateway/features/insight/types.ts";
 
 export function largeTopology(devices: number): Topology {
   const parts = (count: number, make: (at: number) => Part): Part[] =>

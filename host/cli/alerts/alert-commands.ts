@@ -1,6 +1,6 @@
 /** `tardi alerts`: what is wrong at a site, and answers to it. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertMatch, AlertView, ReceiverTest, Silence } from "../../gateway/alert-service.ts";
+import type { AlertMatch, AlertView, ReceiverTest, Silence } from "../../gateway/features/alerts/types.ts";
 import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
 import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";

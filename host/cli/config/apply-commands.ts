@@ -2,7 +2,7 @@
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { askUntilDecided } from "../../client/apply-client.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import { type ApplyRequest, type DevicePast, PAST_PARTS } from "../../gateway/apply-service.ts";
+import { type ApplyRequest, type DevicePast, PAST_PARTS } from "../../gateway/features/apply/types.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";

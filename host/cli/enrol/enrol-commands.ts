@@ -6,7 +6,7 @@ import {
   type EnrolmentDecision,
   type EnrolmentService,
   STANDINGS,
-} from "../../gateway/enrolment-service.ts";
+} from "../../gateway/features/enrolment/types.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";

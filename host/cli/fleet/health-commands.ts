@@ -6,8 +6,8 @@ import type {
   HealthCheck,
   HealthHistory,
   HealthView,
-} from "../../gateway/health-service.ts";
-import type { RecoveryChange, RecoveryView } from "../../gateway/recovery-service.ts";
+} from "../../gateway/features/health/types.ts";
+import type { RecoveryChange, RecoveryView } from "../../gateway/features/recovery/types.ts";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, green, print, printJson, red, table } from "../../terminal/output.ts";

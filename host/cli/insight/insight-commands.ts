@@ -1,6 +1,6 @@
 /** `tardi why`, `topology`, `forecast`, `odd` and `tuning`. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertView } from "../../gateway/alert-service.ts";
+import type { AlertView } from "../../gateway/features/alerts/types.ts";
 import {
   type Cause,
   changeText,
@@ -12,7 +12,7 @@ import {
   type Topology,
   type TuningView,
   tuningText,
-} from "../../gateway/insight-service.ts";
+} from "../../gateway/features/insight/types.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";

@@ -10,7 +10,7 @@ import type {
   RolloutAction,
   RolloutRequest,
   RolloutView,
-} from "../../gateway/rollout-service.ts";
+} from "../../gateway/features/rollouts/types.ts";
 import { oneLine } from "../../observe/alert-text.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";
 import { rolloutProgress, rolloutText } from "../../terminal/rollout-text.ts";

@@ -1,6 +1,6 @@
 /** What `tardi update` and `tardi rollout` take. */
 import { type Command, InvalidArgumentError } from "commander";
-import type { RolloutAction, RolloutPolicy } from "../../gateway/rollout-service.ts";
+import type { RolloutAction, RolloutPolicy } from "../../gateway/features/rollouts/types.ts";
 import { duration, integer, withPassword } from "../arguments.ts";
 import { fleet } from "../fleet/fleet-options.ts";
 

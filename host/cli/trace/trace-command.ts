@@ -1,7 +1,7 @@
 /** `tardi trace`: where the time of messages is lost, and one message's way. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { TRACE_ID_PATTERN } from "../../../protocols/trace.ts";
-import { durationText, HOPS, type Trace, type TracesView } from "../../gateway/trace-service.ts";
+import { durationText, HOPS, type Trace, type TracesView } from "../../gateway/features/traces/types.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, dim, print, printJson, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";

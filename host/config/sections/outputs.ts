@@ -1,6 +1,14 @@
 /** Sections of the configuration for what leaves the gateway: metrics, traces, readings, backups. */
 import { Type } from "typebox";
-import { closed, ENVIRONMENT_NAME, MQTT_URL, oneOf, section, text, whole } from "../schema-parts.ts";
+import {
+  closed,
+  ENVIRONMENT_NAME,
+  MQTT_URL,
+  oneOf,
+  section,
+  text,
+  whole,
+} from "../../io/yaml/schema-parts.ts";
 
 const TOPIC_LEVEL = { pattern: "^[^/#+\\u0000]{1,64}$" };
 

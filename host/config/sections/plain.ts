@@ -1,7 +1,7 @@
 /** The section `plain` of tardigrade.yaml, which describes third-party devices. */
 import { Type } from "typebox";
 import { FAMILIES } from "../../gateway/links/plain/families.ts";
-import { closed, oneOf, section, text, whole } from "../schema-parts.ts";
+import { closed, oneOf, section, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const shortText = (description: string) => text(description, { pattern: "^[^\\u0000-\\u001f]{1,128}$" });
 const PLAIN_TOPIC = "^(?!tardi/)(?!\\$)[^#+\\s]{1,128}$";

@@ -1,6 +1,6 @@
 /** The key `proxy` of tardigrade.yaml. */
 import { type Static, Type } from "typebox";
-import { closed, oneOf, Tls, text, whole } from "../schema-parts.ts";
+import { closed, oneOf, Tls, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const name = (description: string) => text(description, { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" });
 const flag = (description: string) => Type.Boolean({ default: false, description });

@@ -12,7 +12,7 @@ import { TardigradeError } from "../../../protocols/error.ts";
 import { below, entriesOf, type Store } from "../../cluster/records/store.ts";
 import type { Proof } from "../../io/devices/noise.ts";
 import type { Clock, Random } from "../../io/seams.ts";
-import type { Enrolled, EnrolmentDecision } from "../enrolment-service.ts";
+import type { Enrolled, EnrolmentDecision } from "../features/enrolment/types.ts";
 
 export const ROOT = "enrolment/";
 const [BOARDS, CODES, CHANGED] = [`${ROOT}board/`, `${ROOT}code/`, `${ROOT}changed`];

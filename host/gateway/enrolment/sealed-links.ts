@@ -17,7 +17,7 @@ import type { Hello, Message, Sealed } from "../../../protocols/messages.generat
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import type { Cipher, Handshake } from "../../io/devices/noise.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { Enrolled } from "../enrolment-service.ts";
+import type { Enrolled } from "../features/enrolment/types.ts";
 import { welcomeTo } from "../ingest/device-requests.ts";
 import { newSession } from "../ingest/session.ts";
 import type { ErrorReports } from "../ports.ts";

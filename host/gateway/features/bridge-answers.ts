@@ -2,11 +2,11 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { CheckedRequest, FieldsOf } from "../bridge/requests.ts";
 import type { LogQuery } from "../log-search.ts";
-import type { CheckedRequest, FieldsOf } from "../requests/verb-schemas.ts";
 import type { GatewayService, HistoryPage } from "../service.ts";
 import { reported } from "./groups/group-report.ts";
-import { RolloutBridge } from "./rollouts/bridge-requests.ts";
+import { RolloutBridge } from "./rollouts/uploads.ts";
 
 const HISTORY_POINTS_MAX = 10_000;
 const LOG_ENTRIES_MAX = 100;

@@ -5,10 +5,10 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
+import type { Supervisor } from "../features/recovery/types.ts";
 import { nextAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { Ingest } from "../ingest/ingest.ts";
 import type { ErrorReports, Ownership, PresenceSink } from "../ports.ts";
-import type { Supervisor } from "../recovery-service.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";

@@ -7,8 +7,8 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { HistoryQuery, RawPoint } from "../../store/history/history.ts";
+import type { Supervisor } from "../features/recovery/types.ts";
 import type { ErrorReports } from "../ports.ts";
-import type { Supervisor } from "../recovery-service.ts";
 import type { Discards } from "../storing/discards.ts";
 import type { Storing } from "../storing/storing.ts";
 

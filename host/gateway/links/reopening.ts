@@ -1,6 +1,6 @@
 /** Whether a port that failed is opened again, and what is logged of that: each thing once an outage. */
 import type { ErrorCode } from "../../../protocols/table.ts";
-import type { RecoveryOutcome, Supervised, Supervisor } from "../recovery-service.ts";
+import type { RecoveryOutcome, Supervised, Supervisor } from "../features/recovery/types.ts";
 
 export class Reopening {
   readonly #supervised: Supervised;

@@ -16,8 +16,8 @@ import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import type { Backoff, BackoffOptions } from "../../core/policy/backoff.ts";
 import type { ByteStream, Clock, Dispose, Meter, SerialPorts } from "../../io/seams.ts";
+import type { Supervisor } from "../features/recovery/types.ts";
 import type { ErrorReports } from "../ports.ts";
-import type { Supervisor } from "../recovery-service.ts";
 import type { DeviceLink, SerialBinding } from "./device-links.ts";
 import { Reopening } from "./reopening.ts";
 

@@ -2,10 +2,10 @@
 import { type Static, Type } from "typebox";
 import { LIMITS } from "../../../protocols/table.ts";
 import { COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "../features/alerts/silences.ts";
-import { RECOVERY_KINDS } from "../recovery-service.ts";
-import { ROLLOUT_ACTIONS } from "../rollout-service.ts";
+import { RECOVERY_KINDS } from "../features/recovery/types.ts";
+import { ROLLOUT_ACTIONS } from "../features/rollouts/types.ts";
+import { closed, oneOf, TimeMs } from "../operations/schema-parts.ts";
 import { TAGS_MAX } from "../tags.ts";
-import { closed, oneOf, TimeMs } from "./schema-parts.ts";
 
 /** A tag as it is typed, with blanks around it. */
 export const TAG_CHARS_MAX = 64;

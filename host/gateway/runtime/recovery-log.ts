@@ -9,7 +9,7 @@ import type {
   RecoverySwitch,
   Supervised,
   Supervisor,
-} from "../recovery-service.ts";
+} from "../features/recovery/types.ts";
 import { SavedLists } from "../state/saved-lists.ts";
 
 /** Beyond it the oldest goes; the process's log has them all. */

@@ -3,7 +3,7 @@ import { errorCodeOf } from "../../../protocols/error.ts";
 import { hexOf } from "../../../protocols/manifest.ts";
 import type { UpdateStatus } from "../../../protocols/messages.generated.ts";
 import { UPDATE_STATES } from "../../../protocols/table.ts";
-import type { DeviceFirmware } from "../update-service.ts";
+import type { DeviceFirmware } from "../features/updates/types.ts";
 import type { DeviceRow } from "./device-row.ts";
 
 export function firmwareOf(row: DeviceRow): DeviceFirmware | undefined {

@@ -6,7 +6,7 @@
  *   gateway/past/DEVICE/PART/TIME STAMP   JSON
  */
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import { type DevicePast, PAST_PARTS } from "../apply-service.ts";
+import { type DevicePast, PAST_PARTS } from "../features/apply/types.ts";
 import type { LogRecord } from "../ingest/record.ts";
 import { entriesOf, stampText } from "./device-row.ts";
 

@@ -1,6 +1,6 @@
 /** A board's report of its resources, from the wire's whole numbers to the units that people use. */
 import type { Resources } from "../../../protocols/messages.generated.ts";
-import type { DeviceResources } from "../health-service.ts";
+import type { DeviceResources } from "../features/health/types.ts";
 
 const ZERO_CELSIUS_DECIKELVIN = 2732;
 

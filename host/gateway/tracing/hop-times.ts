@@ -1,5 +1,5 @@
 /** Latency by hop, how busy each is, and what that says. */
-import { durationText, HOP_NAMES, HOPS, type Hop, type HopTimes } from "../trace-service.ts";
+import { durationText, HOP_NAMES, HOPS, type Hop, type HopTimes } from "../features/traces/types.ts";
 
 /** The newest of each hop count, as far as they ended within WINDOW_MS. */
 const SAMPLES_MAX = 2048;

@@ -12,10 +12,10 @@ import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
 import { TRACE_SHARES, traceIdOf, traceparent, traceSeed } from "../../../protocols/trace.ts";
 import type { Sampler } from "../../core/samplers.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
+import type { Hop, KeepReason, Span, Trace, TraceSummary, TracesView } from "../features/traces/types.ts";
 import type { Entry } from "../ingest/log-appender.ts";
 import { isTaken, type MessageOf, type NumberedKind } from "../ingest/message-kinds.ts";
 import type { LogRecord } from "../ingest/record.ts";
-import type { Hop, KeepReason, Span, Trace, TraceSummary, TracesView } from "../trace-service.ts";
 import { HopSamples, verdictOf } from "./hop-times.ts";
 import { DEVICE_HOPS, MessageTrace } from "./message-trace.ts";
 

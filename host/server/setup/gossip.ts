@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import type { Config } from "../../config/load.ts";
 import { openGossip } from "../../exports/gossip.ts";
 import type { Feature } from "../../gateway/features/feature.ts";
-import { sightings } from "../../gateway/features/sightings.ts";
+import { sightings } from "../../gateway/features/sightings/sightings.ts";
 import type { Logger } from "../../io/seams.ts";
 
 export interface GossipParts {

@@ -14,7 +14,9 @@ export async function optionalParts(
 ): Promise<Pick<GatewayOptions, "features" | "enrolment" | "tracing" | "insight">> {
   const { site, sparkplug, enrolment, gossip, tracing, otlp, tuning = [] } = config;
   const exporter = otlp && (await import("./otlp.ts")).otlpOf(otlp, parts);
-  const node = sparkplug && (await import("./sparkplug.ts")).sparkplugOf(sparkplug, site, parts.shared);
+  const node =
+    sparkplug &&
+    (await import("../../gateway/features/sparkplug/start.ts")).sparkplugOf(sparkplug, site, parts.shared);
   const group = gossip && (await (await import("./gossip.ts")).joinGroup(gossip, site, parts));
   return {
     features: [ownLog(parts.logger.onLine, parts.box), node, group, exporter?.feature].filter(

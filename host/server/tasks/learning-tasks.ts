@@ -1,5 +1,5 @@
 /** What the thread of learning.ts runs. */
-import type { Learning } from "../../gateway/insight-service.ts";
+import type { Learning } from "../../gateway/features/insight/types.ts";
 import { forecastBy } from "../../insight/forecast/forecast.ts";
 import { modelsOf } from "../../insight/forecast/models.ts";
 import { oddOnes as oddOnesBy } from "../../insight/outliers/odd-ones.ts";

@@ -1,6 +1,6 @@
 /** A gateway fits models on a thread of the task pool, whose memory goes when nobody asks. */
 import type { TaskPool } from "../../concurrency/tasks/types.ts";
-import type { Learning } from "../../gateway/insight-service.ts";
+import type { Learning } from "../../gateway/features/insight/types.ts";
 import { codeFile } from "../../io/code-file.ts";
 import type * as tasks from "./learning-tasks.ts";
 

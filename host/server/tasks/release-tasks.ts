@@ -10,7 +10,7 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { prepareUpdate } from "../../../boards/toolchain/release/prepare.ts";
 import { detailedTrapText, virtualTrapPlaces } from "../../../boards/toolchain/trap-text.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
-import type { KeptRelease, ReleaseInspection } from "../../gateway/rollout-service.ts";
+import type { KeptRelease, ReleaseInspection } from "../../gateway/features/rollouts/types.ts";
 
 /** All rollouts share one value of the store. */
 const CHANGES_MAX = 10;

@@ -2,10 +2,11 @@
  * Injects each fault into a simulated site, and judges by what a receiver gets and each box shows: one alert
  * that names the cause, in time, and its end after the repair. Then nothing is broken, and nothing may come.
  */
-import type { AlertView } from "../../gateway/alert-service.ts";
+
 import { every } from "../../gateway/every.ts";
 import { isOpen, keyOf } from "../../gateway/features/alerts/records.ts";
 import type { Notification } from "../../gateway/features/alerts/settings.ts";
+import type { AlertView } from "../../gateway/features/alerts/types.ts";
 import type { SeededRandom } from "../random.ts";
 import { lull } from "./drawn-faults.ts";
 import { BOARDS, DrillSite, type DrillSiteOptions } from "./drill-site.ts";

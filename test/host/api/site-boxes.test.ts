@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { seldom } from "../../../host/api/seldom.ts";
+import { seldom } from "../../../host/api/shared-answer.ts";
 import type { SiteBoxes } from "../../../host/cluster/members/site-boxes.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { apiRig } from "../../support/api-rig.ts";

@@ -1,7 +1,7 @@
 /** Requests over MQTT are checked before anything is done, for every verb. */
 import { expect, test } from "vitest";
+import { checkedRequest, VERB_SCHEMAS } from "../../../host/gateway/bridge/requests.ts";
 import { READING_VERBS, VERBS, type Verb } from "../../../host/gateway/bridge-verbs.ts";
-import { checkedRequest, VERB_SCHEMAS } from "../../../host/gateway/requests/verb-schemas.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 
 const device = "pot";

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { openEmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import { aclFile, topicRules } from "../../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../../host/gateway/access/principal.ts";
-import { bridgeStateTopic } from "../../../host/gateway/features/bridge.ts";
+import { bridgeStateTopic } from "../../../host/gateway/bridge/bridge.ts";
 import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import { openExternalBroker } from "../../../host/io/mqtt/external-broker.ts";

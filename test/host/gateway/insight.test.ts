@@ -1,7 +1,7 @@
 /** What a gateway knows of itself, in virtual time, with the models that ship. */
 import { expect, test } from "vitest";
 import { every } from "../../../host/gateway/every.ts";
-import { changeText } from "../../../host/gateway/insight-service.ts";
+import { changeText } from "../../../host/gateway/features/insight/types.ts";
 import { forecast, oddOnes } from "../../../host/server/tasks/learning-tasks.ts";
 import { alertRig, HOUR, MINUTE } from "../../support/alert-rig.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";

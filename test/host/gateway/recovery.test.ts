@@ -1,8 +1,8 @@
 /** What a gateway repairs by itself: within its limits, as the operator says, and written down. */
 import { describe, expect, test } from "vitest";
+import type { RecoveryChange } from "../../../host/gateway/features/recovery/types.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { OPEN_MS, pluginDecoder } from "../../../host/gateway/links/plain/plugin-decoder.ts";
-import type { RecoveryChange } from "../../../host/gateway/recovery-service.ts";
 import { ShareTable } from "../../../host/world/site/share-table.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { brokerBoard } from "../../support/broker-board.ts";

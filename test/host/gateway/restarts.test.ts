@@ -1,6 +1,6 @@
 /** A site makes progress while its nodes are killed one after the other. */
 import { expect, test } from "vitest";
-import { Neighbours, WAY_MS } from "../../../host/gateway/features/groups/neighbours.ts";
+import { Neighbours, WAY_MS } from "../../../host/gateway/operations/neighbours.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 import { SiteRig } from "../../support/site-rig.ts";

@@ -5,7 +5,11 @@ import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
 import { changes, inspect, prepare, read, trapText } from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/features/rollouts/open-rollouts.ts";
-import type { RolloutAction, RolloutRequest, RolloutView } from "../../../host/gateway/rollout-service.ts";
+import type {
+  RolloutAction,
+  RolloutRequest,
+  RolloutView,
+} from "../../../host/gateway/features/rollouts/types.ts";
 import type { Logger } from "../../../host/io/seams.ts";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";
 import { builtApp, systemModule } from "../board-rig.ts";

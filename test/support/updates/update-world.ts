@@ -5,7 +5,7 @@ import { VirtualBoard, type VirtualBoardOptions } from "../../../boards/simulato
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { buildNative, type NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
-import type { UpdateProgress, UpdateService } from "../../../host/gateway/update-service.ts";
+import type { UpdateProgress, UpdateService } from "../../../host/gateway/features/updates/types.ts";
 import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { builtApp, systemModule } from "../board-rig.ts";
 import { PICO } from "../boards/pico-target.ts";

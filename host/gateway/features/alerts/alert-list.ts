@@ -1,7 +1,8 @@
 /** The alerts as this gateway shows them, and what is news in them. */
-import type { AlertView } from "../../alert-service.ts";
+
 import { RESOLVED_MAX } from "./alert-manager.ts";
 import { isOpen, keyOf } from "./records.ts";
+import type { AlertView } from "./types.ts";
 
 export class AlertList {
   #byKey: ReadonlyMap<string, AlertView>;

@@ -1,9 +1,10 @@
 /** Runs the life of alerts (lifecycle.ts) on one set of records, and has the notifier send what is stored. */
-import type { AlertView, Remark } from "../../alert-service.ts";
+
 import { changedAlerts, type Facts } from "./lifecycle.ts";
 import { Notifier, type NotifierParts } from "./notifier.ts";
 import { isOpen, type KeptAlert, keyOf, type Records, viewOf } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
+import type { AlertView, Remark } from "./types.ts";
 import { WriteBehind } from "./write-behind.ts";
 
 /** Resolved alerts that are kept; five times as many while a receiver has not got them. */

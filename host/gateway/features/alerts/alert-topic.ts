@@ -1,8 +1,8 @@
 /** `bridge/alerts`: the open alerts, retained, for programs and displays that speak MQTT alone. */
 import { bridgeTopic } from "../../../../protocols/topic.ts";
-import type { AlertView } from "../../alert-service.ts";
 import type { GatewayHost } from "../feature.ts";
 import { isOpen } from "./records.ts";
+import type { AlertView } from "./types.ts";
 
 export function alertTopic(
   { site, broker, ownership }: GatewayHost,

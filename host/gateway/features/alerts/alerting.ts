@@ -4,7 +4,6 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Dispose } from "../../../io/seams.ts";
-import type { AlertView, Remark } from "../../alert-service.ts";
 import { reportError } from "../../ports.ts";
 import type { GatewayHost } from "../feature.ts";
 import { AlertList } from "./alert-list.ts";
@@ -15,6 +14,7 @@ import { isOpen, keyOf } from "./records.ts";
 import type { AlertSettings, SiteAlerts } from "./settings.ts";
 import { checkedRemark } from "./silences.ts";
 import { SiteRecords } from "./site-records.ts";
+import type { AlertView, Remark } from "./types.ts";
 
 /** Changes are gathered for so long: a fleet that dies is judged once, not once a device. */
 const GATHER_MS = 100;

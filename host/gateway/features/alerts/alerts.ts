@@ -5,7 +5,7 @@
  *   each box     one a device   one alert    who answered,   the leader alone
  *                or box         a cause      who is called
  */
-import type { ReceiverTest } from "../../alert-service.ts";
+
 import type { MachineResources } from "../../machine.ts";
 import { codeOf, reportError } from "../../ports.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
@@ -17,6 +17,7 @@ import { FileRecords } from "./file-records.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
+import type { ReceiverTest } from "./types.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { Findings } from "./watches/findings.ts";

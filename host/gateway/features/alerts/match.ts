@@ -1,7 +1,7 @@
 /** Whether a silence, a rule or a receiver means a device or a condition. */
 import { SEVERITIES, type Severity } from "../../../../protocols/table.ts";
-import type { AlertMatch } from "../../alert-service.ts";
 import type { Condition } from "./records.ts";
+import type { AlertMatch } from "./types.ts";
 
 type Subject = Partial<Pick<Condition, "code" | "device" | "tags" | "place" | "gateway">>;
 

@@ -1,6 +1,6 @@
 /** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
 import type { Severity } from "../../../../protocols/table.ts";
-import type { AlertStep, AlertView, LastValue, Remark, Silence } from "../../alert-service.ts";
+import type { AlertStep, AlertView, LastValue, Remark, Silence } from "./types.ts";
 
 /** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
 export interface Condition {

@@ -1,7 +1,7 @@
 /** What people set of alerts, and what the feature needs from outside the gateway. */
 import type { Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
-import type { AlertMatch, AlertView } from "../../alert-service.ts";
+import type { AlertMatch, AlertView } from "./types.ts";
 
 export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
 

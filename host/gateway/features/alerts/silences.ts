@@ -2,11 +2,11 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
 import { nearest } from "../../../core/nearest.ts";
-import type { AlertMatch, Remark, Silence, SilenceRequest } from "../../alert-service.ts";
 import { tagOf } from "../../tags.ts";
 import type { GatewayHost } from "../feature.ts";
 import { KINDS } from "./kinds.ts";
 import type { Records } from "./records.ts";
+import type { AlertMatch, Remark, Silence, SilenceRequest } from "./types.ts";
 
 export const SILENCES_MAX = 200;
 export const SILENCE_MS_MAX = 366 * 86_400_000;

@@ -1,9 +1,10 @@
 /** An incident in words: what, where, the last values, a likely cause, the next step. */
-import type { AlertView } from "../../alert-service.ts";
+
 import type { Incident } from "./grouping.ts";
 import { KINDS, type Kind } from "./kinds.ts";
 import { rankOf } from "./match.ts";
 import type { Condition } from "./records.ts";
+import type { AlertView } from "./types.ts";
 
 const DEVICES_MAX = 100;
 const NAMED_MAX = 3;

@@ -15,14 +15,14 @@ import { nearest } from "../../../core/nearest.ts";
 import { Coordinator } from "../../../transactions/coordinator.ts";
 import { ID, type Reply, type Request, reasonOf } from "../../../transactions/messages.ts";
 import type { Transaction } from "../../../transactions/transaction.ts";
-import type { ApplyReport, ApplyRequest } from "../../apply-service.ts";
+import { Neighbours } from "../../operations/neighbours.ts";
 import { problemOf } from "../../outside-values.ts";
 import { codeOf } from "../../ports.ts";
 import { tagOf } from "../../tags.ts";
 import { numberHint } from "../commands/command-arguments.ts";
 import type { GatewayHost } from "../feature.ts";
 import { devicesWith } from "../groups/groups.ts";
-import { Neighbours } from "../groups/neighbours.ts";
+import type { ApplyReport, ApplyRequest } from "./types.ts";
 
 /** Their names fit one value of the store. */
 export const DEVICES_MAX = 1_000;

@@ -7,12 +7,12 @@ import { isTardigradeError, TardigradeError } from "../../../../protocols/error.
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { Clock, Random } from "../../../io/seams.ts";
+import { Neighbours, newId, type Question } from "../../operations/neighbours.ts";
 import { reportError } from "../../ports.ts";
 import type { CommandRequest, GatewayService, GroupOutcome, GroupRun } from "../../service.ts";
 import { tagOf } from "../../tags.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../commands/commands.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
-import { Neighbours, newId, type Question } from "./neighbours.ts";
 
 /** Devices of a group that are asked at once, here and elsewhere; the others wait for one's outcome. */
 export const PARALLEL_MAX = 256;

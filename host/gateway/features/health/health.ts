@@ -1,9 +1,9 @@
 /** The health of each device, and the history of all health. Changes are saved at each tick. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { DeviceHealth, HealthChange, HealthCheck } from "../../health-service.ts";
 import { SavedLists } from "../../state/saved-lists.ts";
 import type { GatewayHost, OpenFeature } from "../feature.ts";
 import { deviceHealthOf } from "./checks.ts";
+import type { DeviceHealth, HealthChange, HealthCheck } from "./types.ts";
 
 /** Changes kept of the gateway, the cluster and each device; the oldest goes. */
 export const CHANGES_MAX = 50;

@@ -4,13 +4,13 @@
  */
 import { evenSteps } from "../../../insight/even-steps.ts";
 import { leadOf } from "../../../insight/lagged.ts";
-import type { AlertView } from "../../alert-service.ts";
-import { type Cause, type Change, changeText, nameOfPart } from "../../insight-service.ts";
-import { HOPS } from "../../trace-service.ts";
+import type { AlertView } from "../alerts/types.ts";
 import { duration } from "../alerts/wording.ts";
 import type { GatewayHost } from "../feature.ts";
+import { HOPS } from "../traces/types.ts";
 import { allParts, ownBox, partsOf } from "./parts.ts";
 import { ONSET_MS, type Precedents, precedentsOf } from "./precedents.ts";
+import { type Cause, type Change, changeText, nameOfPart } from "./types.ts";
 
 export type Symptom = Pick<AlertView, "code" | "devices" | "gateways" | "values" | "cause" | "summary"> & {
   readonly sinceMs: number;

@@ -1,9 +1,10 @@
 /** What changed in the site, as this box saw it. */
-import { CHANGES_MAX, type Change } from "../../insight-service.ts";
+
 import type { Applied } from "../../state/apply-message.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { SavedLists } from "../../state/saved-lists.ts";
 import type { GatewayHost } from "../feature.ts";
+import { CHANGES_MAX, type Change } from "./types.ts";
 
 const TOGETHER_MS = 30_000;
 const PARTS_MAX = 50;

@@ -1,13 +1,13 @@
 /** The series that are forecast: the disk, batteries, flash, and any metric that somebody asks for. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Timed } from "../../../insight/even-steps.ts";
-import type { ForecastQuery, Learning, Outlook } from "../../insight-service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { SavedLists } from "../../state/saved-lists.ts";
 import { duration } from "../alerts/wording.ts";
 import type { GatewayHost } from "../feature.ts";
 import { outlookOf, type Question } from "./outlook.ts";
 import { ownBox } from "./parts.ts";
+import type { ForecastQuery, Learning, Outlook } from "./types.ts";
 
 const DAY_MS = 86_400_000;
 /** Samples of the disk; when they are too many every second goes, so they reach ever further back. */

@@ -3,7 +3,6 @@
  * when somebody asks, and kept for a while.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Cause, Learning, TuningRule } from "../../insight-service.ts";
 import { SavedLists } from "../../state/saved-lists.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import { causesOf } from "./causes.ts";
@@ -12,6 +11,7 @@ import { Forecasts } from "./forecasts.ts";
 import { odditiesOf } from "./oddities.ts";
 import { allParts, backbone } from "./parts.ts";
 import { Tuning } from "./tuning.ts";
+import type { Cause, Learning, TuningRule } from "./types.ts";
 
 /**
  * An answer is kept for so many times what it took, and at least KEPT_MS: a page costs 5 % of a core at most.

@@ -1,9 +1,9 @@
 /** Devices whose readings, taken together, are unlike what their group has had. */
 import { FEATURES_MAX, type Point } from "../../../insight/outliers/points.ts";
-import type { Learning, OddGroup } from "../../insight-service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import { quantity } from "../alerts/wording.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { Learning, OddGroup } from "./types.ts";
 
 const MINUTE_MS = 60_000;
 const GROUPS_MAX = 12;

@@ -1,8 +1,8 @@
 /** When something runs out: a series at even steps, its forecast, and that in words. */
 import { evenSteps, type Timed } from "../../../insight/even-steps.ts";
 import { crossing, type Forecast, VALUES_MIN } from "../../../insight/forecast/forecast.ts";
-import type { Learning, Outlook } from "../../insight-service.ts";
 import { duration, quantity, size } from "../alerts/wording.ts";
+import type { Learning, Outlook } from "./types.ts";
 
 const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000];
 /** The finest that has the series in VALUES_MAX values is taken. */

@@ -1,7 +1,7 @@
 /** What depends on what, from what this box sees now. */
-import type { AlertView } from "../../alert-service.ts";
-import type { Part } from "../../insight-service.ts";
+import type { AlertView } from "../alerts/types.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { Part } from "./types.ts";
 
 const [BROKER, UPLINK, STORE] = ["service:broker", "service:uplink", "service:store"];
 const OF_CODE: Readonly<Record<string, string>> = {

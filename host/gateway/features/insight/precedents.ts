@@ -2,9 +2,10 @@
  * What came of changes like this one. Something that people do all day stands before most alerts by chance,
  * so it is a suspect only as far as such an alert has followed it before.
  */
-import type { AlertView } from "../../alert-service.ts";
-import type { Change } from "../../insight-service.ts";
+
 import { RESOLVED_MAX } from "../alerts/alert-manager.ts";
+import type { AlertView } from "../alerts/types.ts";
+import type { Change } from "./types.ts";
 
 /** An alert that begins later did not follow. */
 const FOLLOWS_MS = 10 * 60_000;

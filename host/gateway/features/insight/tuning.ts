@@ -3,11 +3,11 @@
  * counts when the device reports the value, and an alert about it takes the trial back.
  */
 import { type Knob, type KnobValue, type Tuner, tuner } from "../../../insight/tuner.ts";
-import type { TuningRule, TuningView } from "../../insight-service.ts";
 import { reportError } from "../../ports.ts";
 import type { Applied } from "../../state/apply-message.ts";
 import type { SavedLists } from "../../state/saved-lists.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { TuningRule, TuningView } from "./types.ts";
 
 const TRIALS_KEPT = 20;
 

@@ -5,11 +5,11 @@
  * holds at whichever box serves the device.
  */
 import { codeOf } from "../../ports.ts";
-import type { RecoveryOutcome } from "../../recovery-service.ts";
 import type { RecoveryLog } from "../../runtime/recovery-log.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import { SavedLists } from "../../state/saved-lists.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { RecoveryOutcome } from "./types.ts";
 
 export const RESTART_TAG = "auto-restart";
 /** Before the first, second and third try within PERIOD_MS; there is no fourth. */

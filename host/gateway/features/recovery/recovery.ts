@@ -8,10 +8,10 @@
  *   takeover  host/cluster/ownership          not before the box's lease has ended  always
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { RecoveryChange, RecoveryView } from "../../recovery-service.ts";
 import type { RecoveryLog } from "../../runtime/recovery-log.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import { AppRestarts, RESTART_TAG } from "./app-restarts.ts";
+import type { RecoveryChange, RecoveryView } from "./types.ts";
 
 export function recovery(log: RecoveryLog): Feature {
   return (host) => {

@@ -1,10 +1,10 @@
 /** How a device did while it was watched, beside as long a time before its wave. */
 import type { Span } from "../../../store/history/streams.ts";
-import type { RolloutPolicy } from "../../rollout-service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
 import { spansOfFirmware } from "./firmware-spans.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
+import type { RolloutPolicy } from "./types.ts";
 
 const ENTRIES_MAX = 1000;
 const POINTS_MAX = 10_000;

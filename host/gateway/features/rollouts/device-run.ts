@@ -5,8 +5,8 @@ import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { Span } from "../../../store/history/streams.ts";
 import { codeOf } from "../../ports.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
-import type { UpdateOutcome } from "../../update-service.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { UpdateOutcome } from "../updates/types.ts";
 import { baseline, watched } from "./device-figures.ts";
 import type { Report, Rollout } from "./records.ts";
 

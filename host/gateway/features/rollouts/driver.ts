@@ -5,13 +5,13 @@
 import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
 import type { Dispose } from "../../../io/seams.ts";
 import type { Span } from "../../../store/history/streams.ts";
-import { isOpen, type ReleaseTools } from "../../rollout-service.ts";
 import type { GatewayHost } from "../feature.ts";
 import { DeviceRun } from "./device-run.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { advanced } from "./saga.ts";
+import { isOpen, type ReleaseTools } from "./types.ts";
 
 const ROUND_MS = 1000;
 /** Reports that a box writes in a round, and so the most devices that it begins with. */

@@ -1,11 +1,11 @@
 /** Store, requests and driver put together: what rollouts.ts loads when it has use for it. */
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
-import type { ReleaseTools, RolloutService } from "../../rollout-service.ts";
 import type { GatewayHost } from "../feature.ts";
 import { RolloutDriver } from "./driver.ts";
 import { RolloutRequests } from "./rollout-requests.ts";
 import { RolloutStore } from "./rollout-store.ts";
+import type { ReleaseTools, RolloutService } from "./types.ts";
 
 export interface OpenRollouts {
   readonly store: Store;

@@ -1,6 +1,6 @@
 /** A rollout's policy as it comes from outside, checked; and its hours. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { DEFAULT_POLICY, type RolloutPolicy } from "../../rollout-service.ts";
+import { DEFAULT_POLICY, type RolloutPolicy } from "./types.ts";
 
 const WAVES_MAX = 10;
 const WEEK_MS = 604_800_000;

@@ -6,7 +6,7 @@
  *   rollouts/report/<id>/<device>  written by the box that serves the device
  *   rollouts/release/<id>          written after rollouts/file/<id>/<part>
  */
-import type { DevicePhase, RolloutPolicy, RolloutView } from "../../rollout-service.ts";
+import type { DevicePhase, RolloutPolicy, RolloutView } from "./types.ts";
 
 export const LIST_KEY = "rollouts/list";
 

@@ -1,6 +1,16 @@
 /** What people ask of releases and rollouts. It changes the store only; the drivers see that. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { keyIdOf } from "../../../../protocols/manifest.ts";
+import { newId } from "../../operations/neighbours.ts";
+import type { DeviceSummary } from "../../service.ts";
+import { isGroup, tagOf } from "../../tags.ts";
+import type { GatewayHost } from "../feature.ts";
+import { devicesWith } from "../groups/groups.ts";
+import { planOf, runs, whyAsk, whyNot } from "./plan.ts";
+import { must, policyOf } from "./policy.ts";
+import type { Rollout } from "./records.ts";
+import type { RolloutStore } from "./rollout-store.ts";
+import { steered } from "./saga.ts";
 import {
   type FirmwareView,
   isOpen,
@@ -11,17 +21,7 @@ import {
   type RolloutRequest,
   type RolloutService,
   type RolloutView,
-} from "../../rollout-service.ts";
-import type { DeviceSummary } from "../../service.ts";
-import { isGroup, tagOf } from "../../tags.ts";
-import type { GatewayHost } from "../feature.ts";
-import { devicesWith } from "../groups/groups.ts";
-import { newId } from "../groups/neighbours.ts";
-import { planOf, runs, whyAsk, whyNot } from "./plan.ts";
-import { must, policyOf } from "./policy.ts";
-import type { Rollout } from "./records.ts";
-import type { RolloutStore } from "./rollout-store.ts";
-import { steered } from "./saga.ts";
+} from "./types.ts";
 import { viewOf } from "./view.ts";
 
 /** Beyond it the oldest goes that no device runs and no rollout names. */

@@ -1,7 +1,7 @@
 /** Reads and writes what records.ts draws. */
 import { below, entriesOf, type Store } from "../../../cluster/records/store.ts";
-import type { KeptRelease } from "../../rollout-service.ts";
 import { LIST_KEY, parseList, type Report, type Rollout } from "./records.ts";
+import type { KeptRelease } from "./types.ts";
 
 const PART_CHARS = 48_000;
 

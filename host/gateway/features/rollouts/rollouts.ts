@@ -1,11 +1,11 @@
 /** Releases and their rollouts, loaded by the gateways that have some; and the alert of one that stopped. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Store } from "../../../cluster/records/store.ts";
-import { isOpen, type ReleaseTools, type RolloutService } from "../../rollout-service.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import type { OpenRollouts } from "./open-rollouts.ts";
 import { LIST_KEY, parseList, type Rollout } from "./records.ts";
 import { TrapLines } from "./trap-lines.ts";
+import { isOpen, type ReleaseTools, type RolloutService } from "./types.ts";
 
 const FOLDER = "rollouts";
 const ALERT_MS = 86_400_000;

@@ -10,8 +10,8 @@
  *                           └──► reverted
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import { type RolloutAction, waveName } from "../../rollout-service.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
+import { type RolloutAction, waveName } from "./types.ts";
 
 /** Standard deviations by which a count must have risen: from none, five are too many and four are chance. */
 const SIGMAS = 2;

@@ -5,10 +5,10 @@
  */
 import type { UpdateStatus } from "../../../../protocols/messages.generated.ts";
 import { UPDATE_STATES } from "../../../../protocols/table.ts";
-import type { ReleaseTools } from "../../rollout-service.ts";
 import type { Applied } from "../../state/apply-message.ts";
 import type { GatewayHost } from "../feature.ts";
 import type { RolloutStore } from "./rollout-store.ts";
+import type { ReleaseTools } from "./types.ts";
 
 interface Trap {
   readonly device: string;

@@ -1,8 +1,8 @@
 /** A rollout as it is shown. */
 import { ERRORS } from "../../../../protocols/table.ts";
-import type { DevicePhase, RolloutView } from "../../rollout-service.ts";
 import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
+import type { DevicePhase, RolloutView } from "./types.ts";
 
 const PROBLEMS_MAX = 20;
 /** Of devices for which their wave has stopped waiting. */

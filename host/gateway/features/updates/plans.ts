@@ -10,7 +10,7 @@ import {
   type UPDATE_ACTIONS,
   UPDATE_STATES,
 } from "../../../../protocols/table.ts";
-import type { UpdateOutcome, UpdateProgress } from "../../update-service.ts";
+import type { UpdateOutcome, UpdateProgress } from "./types.ts";
 
 export interface Request {
   readonly action: (typeof UPDATE_ACTIONS)[number];

@@ -5,8 +5,8 @@
 import type { Update, UpdateStatus } from "../../../../protocols/messages.generated.ts";
 import { UPDATE_ACTIONS } from "../../../../protocols/table.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
-import type { UpdateOptions, UpdateOutcome, UpdateProgress } from "../../update-service.ts";
 import type { Plan, Request } from "./plans.ts";
+import type { UpdateOptions, UpdateOutcome, UpdateProgress } from "./types.ts";
 
 /** Doubled with each silence, so that the slowest line gets its answer through. */
 const ASK_MS = 2000;

@@ -1,10 +1,10 @@
 /** Updates of the devices that this gateway serves: one sender a device at most. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
-import type { UpdateOptions, UpdateOutcome } from "../../update-service.ts";
 import type { GatewayHost, OpenFeature } from "../feature.ts";
 import { ended, InstallPlan, type Plan, revertPlan } from "./plans.ts";
 import { UpdateSender } from "./sender.ts";
+import type { UpdateOptions, UpdateOutcome } from "./types.ts";
 
 export function updates(host: GatewayHost): OpenFeature {
   const senders = new Map<string, UpdateSender>();

@@ -3,7 +3,7 @@
  * back.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import type { Supervisor } from "../../recovery-service.ts";
+import type { Supervisor } from "../../features/recovery/types.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
 export interface DecodedReading {

@@ -24,7 +24,7 @@ import type { Policy } from "../../../core/policy/policy.ts";
 import { wrap } from "../../../core/policy/wrap.ts";
 import { RecoveryLadder, recover } from "../../../core/recovery.ts";
 import type { Clock, Meter, PluginCall, PluginRunner } from "../../../io/seams.ts";
-import type { Supervised, Supervisor } from "../../recovery-service.ts";
+import type { Supervised, Supervisor } from "../../features/recovery/types.ts";
 import type { Decoder } from "./decoder.ts";
 import { decodedOf, publishOf } from "./plugin-output.ts";
 

@@ -3,8 +3,8 @@ import { spansOfFirmware } from "../../../../host/gateway/features/rollouts/firm
 import { planOf, whyAsk } from "../../../../host/gateway/features/rollouts/plan.ts";
 import { isInHours } from "../../../../host/gateway/features/rollouts/policy.ts";
 import { advanced } from "../../../../host/gateway/features/rollouts/saga.ts";
+import { DEFAULT_POLICY } from "../../../../host/gateway/features/rollouts/types.ts";
 import { isLower } from "../../../../host/gateway/features/rollouts/version-order.ts";
-import { DEFAULT_POLICY } from "../../../../host/gateway/rollout-service.ts";
 
 test("the canary has each board and tag, and who is away comes last", () => {
   const devices = Array.from({ length: 200 }, (_, n) => ({

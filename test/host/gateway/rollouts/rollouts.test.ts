@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
-import { RolloutBridge } from "../../../../host/gateway/features/rollouts/bridge-requests.ts";
+import { RolloutBridge } from "../../../../host/gateway/features/rollouts/uploads.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../host/terminal/rollout-text.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";

@@ -1,11 +1,11 @@
 /** How watches say what they see. Saying the same again changes nothing. */
 import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
-import type { LastValue } from "../../../alert-service.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { suspectOf } from "../../insight/causes.ts";
 import { KINDS } from "../kinds.ts";
 import type { Condition } from "../records.ts";
+import type { LastValue } from "../types.ts";
 import type { WriteBehind } from "../write-behind.ts";
 
 const VALUES_MAX = 6;

@@ -2,9 +2,9 @@
  * What the gateway's own parts raise and report: the error monitor's conditions, plugins, stamps, receivers.
  */
 import { ERRORS, type ErrorCode } from "../../../../../protocols/table.ts";
-import type { AlertView } from "../../../alert-service.ts";
 import type { Report } from "../../../ports.ts";
 import { KINDS } from "../kinds.ts";
+import type { AlertView } from "../types.ts";
 import { type Finding, nameOf } from "./findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 

@@ -1,6 +1,6 @@
 /** Bringing one device to a release, and back. */
-import type { PreparedUpdate } from "../../protocols/manifest.ts";
-import type { ErrorCode } from "../../protocols/table.ts";
+import type { PreparedUpdate } from "../../../../protocols/manifest.ts";
+import type { ErrorCode } from "../../../../protocols/table.ts";
 
 /** What a board that takes updates last said of itself. */
 export interface DeviceFirmware {

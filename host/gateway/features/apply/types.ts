@@ -1,5 +1,5 @@
 /** Settings of a group as one transaction, and what any device's were at a time. */
-import type { Value } from "../../protocols/messages.generated.ts";
+import type { Value } from "../../../../protocols/messages.generated.ts";
 
 export interface ApplyRequest {
   readonly desired: Readonly<Record<string, Value>>;

@@ -1,7 +1,7 @@
 /** Tells a gossiping group when this gateway last heard each of its devices, as the fact SITE/DEVICE. */
-import { isTardigradeError } from "../../../protocols/error.ts";
-import type { Gossip } from "../../cluster/gossip/gossip.ts";
-import type { Feature } from "./feature.ts";
+import { isTardigradeError } from "../../../../protocols/error.ts";
+import type { Gossip } from "../../../cluster/gossip/gossip.ts";
+import type { Feature } from "../feature.ts";
 
 /** A device that stays where it is makes a rumour so often, and one when it falls silent. */
 const REFRESH_MS = 300_000;

@@ -1,8 +1,8 @@
 /** The section `tuning` of the configuration. */
 import { Type } from "typebox";
-import { LIMITS } from "../../../protocols/table.ts";
-import type { KnobValue } from "../../insight/tuner.ts";
-import { closed, oneOf, text, whole } from "../schema-parts.ts";
+import { LIMITS } from "../../../../protocols/table.ts";
+import type { KnobValue } from "../../../insight/tuner.ts";
+import { closed, oneOf, text, whole } from "../../../io/yaml/schema-parts.ts";
 
 export const Tuning = Type.Array(
   Type.Object(

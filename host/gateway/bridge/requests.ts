@@ -10,6 +10,8 @@ import { Value } from "typebox/value";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { VERBS, type Verb } from "../bridge-verbs.ts";
 import { LEVELS, type Level } from "../log-search.ts";
+import { problemsOf } from "../operations/problems.ts";
+import { Count, closed, oneOf } from "../operations/schema-parts.ts";
 import { parseObject } from "../outside-values.ts";
 import {
   Acknowledgement,
@@ -19,9 +21,7 @@ import {
   NewSilence,
   RecoveryPatch,
   Steer,
-} from "./bodies.ts";
-import { problemsOf } from "./problems.ts";
-import { Count, closed, oneOf } from "./schema-parts.ts";
+} from "../requests/bodies.ts";
 
 export const REQUEST_BYTES_MAX = 16_384;
 

@@ -1,8 +1,8 @@
 /** What a gateway makes of what it sees. Each box answers by itself, of the whole site as it sees it. */
-import type { Forecast, ForecastOptions } from "../insight/forecast/forecast.ts";
-import type { OddOne } from "../insight/outliers/odd-ones.ts";
-import type { Point } from "../insight/outliers/points.ts";
-import type { KnobValue, Trial } from "../insight/tuner.ts";
+import type { Forecast, ForecastOptions } from "../../../insight/forecast/forecast.ts";
+import type { OddOne } from "../../../insight/outliers/odd-ones.ts";
+import type { Point } from "../../../insight/outliers/points.ts";
+import type { KnobValue, Trial } from "../../../insight/tuner.ts";
 
 /** From what depends on others to what others depend on. */
 export const PART_KINDS = ["device", "place", "link", "box", "service"] as const;

@@ -1,5 +1,5 @@
 /** What a gateway answers about the alerts of its site. Every box of a site answers the same. */
-import type { Severity } from "../../protocols/table.ts";
+import type { Severity } from "../../../../protocols/table.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
 export type AlertState = (typeof ALERT_STATES)[number];

@@ -1,6 +1,6 @@
 /** The section `enrolment` of the configuration. */
 import { Type } from "typebox";
-import { closed, ENVIRONMENT_NAME, text } from "../schema-parts.ts";
+import { closed, ENVIRONMENT_NAME, text } from "../../../io/yaml/schema-parts.ts";
 
 /** It is not stretched, so it has to be random: `openssl rand -hex 16`. */
 export const SITE_TOKEN_CHARS_MIN = 32;

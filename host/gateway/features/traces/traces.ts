@@ -1,6 +1,6 @@
 /** What the tracer knows, for those who ask; and how to switch it on, where there is none. */
-import { TardigradeError } from "../../../protocols/error.ts";
-import type { GatewayHost, OpenFeature } from "./feature.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { GatewayHost, OpenFeature } from "../feature.ts";
 
 const OFF = "Tracing is off. Turn it on with `tardi config set tracing.ratio 0.1`.";
 

@@ -1,7 +1,7 @@
 /** People's decisions on boards, brought to this box's links; and the alert that some wait. */
-import { TardigradeError } from "../../../protocols/error.ts";
-import type { SealedLinks } from "../enrolment/sealed-links.ts";
-import type { Feature } from "./feature.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { SealedLinks } from "../../enrolment/sealed-links.ts";
+import type { Feature } from "../feature.ts";
 
 export function enrolment(links: SealedLinks | undefined): Feature {
   return ({ monitor, ownership }) => {

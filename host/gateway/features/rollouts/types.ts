@@ -1,5 +1,5 @@
 /** Firmware that a site keeps, and its way onto the devices in waves. */
-import type { PreparedUpdate, ReleaseInfo } from "../../protocols/manifest.ts";
+import type { PreparedUpdate, ReleaseInfo } from "../../../../protocols/manifest.ts";
 
 export interface KeptRelease extends ReleaseInfo {
   /** The beginning of the file's SHA-256. */

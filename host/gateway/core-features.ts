@@ -1,12 +1,12 @@
 /** The features that every gateway has. */
 
+import { bridge } from "./bridge/bridge.ts";
 import { alerts } from "./features/alerts/alerts.ts";
 import { apply } from "./features/apply/apply.ts";
-import { bridge } from "./features/bridge.ts";
 import { commands } from "./features/commands/open-commands.ts";
-import { deviceEvents } from "./features/device-events.ts";
-import { deviceTopics } from "./features/device-topics.ts";
-import { enrolment } from "./features/enrolment.ts";
+import { deviceEvents } from "./features/devices/device-events.ts";
+import { deviceTopics } from "./features/devices/device-topics.ts";
+import { enrolment } from "./features/enrolment/enrolment.ts";
 import type { Feature } from "./features/feature.ts";
 import { forwarding } from "./features/forwarding/forwarding.ts";
 import { groups } from "./features/groups/groups.ts";
@@ -15,8 +15,8 @@ import { insight } from "./features/insight/insight.ts";
 import { maintenance } from "./features/maintenance.ts";
 import { recovery } from "./features/recovery/recovery.ts";
 import { rollouts } from "./features/rollouts/rollouts.ts";
-import { shadows } from "./features/shadows.ts";
-import { traces } from "./features/traces.ts";
+import { shadows } from "./features/shadows/shadows.ts";
+import { traces } from "./features/traces/traces.ts";
 import { updates } from "./features/updates/updates.ts";
 import type { Layers } from "./layers.ts";
 import type { GatewayOptions } from "./options.ts";

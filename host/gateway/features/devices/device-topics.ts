@@ -2,13 +2,13 @@
  * The retained topics of each device: its state as JSON on `tardi/<site>/<device>`, and `availability` below
  * it.
  */
-import { deviceTopic, stateTopic } from "../../../protocols/topic.ts";
-import type { Broker, Clock } from "../../io/seams.ts";
-import type { DeviceState } from "../service.ts";
-import type { DeviceRow } from "../state/device-row.ts";
-import { stateJson } from "../state/summary.ts";
-import type { Feature } from "./feature.ts";
-import { StateTopics } from "./state-topics.ts";
+import { deviceTopic, stateTopic } from "../../../../protocols/topic.ts";
+import type { Broker, Clock } from "../../../io/seams.ts";
+import type { DeviceState } from "../../service.ts";
+import type { DeviceRow } from "../../state/device-row.ts";
+import { stateJson } from "../../state/summary.ts";
+import type { Feature } from "../feature.ts";
+import { StateTopics } from "../state-topics.ts";
 
 export function deviceTopics({ intervalMs }: { readonly intervalMs: number }): Feature {
   return (host) => {

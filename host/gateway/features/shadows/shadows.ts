@@ -3,16 +3,16 @@
  * desired is in the log before it is sent; it is sent whole, after each hello and each change, and again
  * until the device reports its version. In a site with copies changes merge by key (desired-replica.ts).
  */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { encodeMessage } from "../../../protocols/message.ts";
-import type { Message, Shadow, Value } from "../../../protocols/messages.generated.ts";
-import { LIMITS } from "../../../protocols/table.ts";
-import type { Clock, Dispose } from "../../io/seams.ts";
-import { FIRST_VERSION } from "../copies/versions.ts";
-import type { LogAppender } from "../ingest/log-appender.ts";
-import { type Patch, problemOf } from "../outside-values.ts";
-import type { ShadowView } from "../service.ts";
-import type { Applied } from "../state/apply-message.ts";
+import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
+import { encodeMessage } from "../../../../protocols/message.ts";
+import type { Message, Shadow, Value } from "../../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../../protocols/table.ts";
+import type { Clock, Dispose } from "../../../io/seams.ts";
+import { FIRST_VERSION } from "../../copies/versions.ts";
+import type { LogAppender } from "../../ingest/log-appender.ts";
+import { type Patch, problemOf } from "../../outside-values.ts";
+import type { ShadowView } from "../../service.ts";
+import type { Applied } from "../../state/apply-message.ts";
 import {
   contentOf,
   type DesiredKeys,
@@ -21,12 +21,18 @@ import {
   NO_KEYS,
   newcomerNode,
   writeKeys,
-} from "../state/desired-keys.ts";
-import { conflictsOf, isMergeDue, isVersionAmbiguous, keysOf, writeWhole } from "../state/desired-replica.ts";
-import type { DeviceRow, Reported } from "../state/device-row.ts";
-import { entriesOf } from "../state/device-row.ts";
-import { numberHint, textHint } from "./commands/command-arguments.ts";
-import type { GatewayHost, OpenFeature } from "./feature.ts";
+} from "../../state/desired-keys.ts";
+import {
+  conflictsOf,
+  isMergeDue,
+  isVersionAmbiguous,
+  keysOf,
+  writeWhole,
+} from "../../state/desired-replica.ts";
+import type { DeviceRow, Reported } from "../../state/device-row.ts";
+import { entriesOf } from "../../state/device-row.ts";
+import { numberHint, textHint } from "../commands/command-arguments.ts";
+import type { GatewayHost, OpenFeature } from "../feature.ts";
 
 /** Desired is sent again after this long without the device reporting it. */
 export const REPEAT_MS = 5000;

@@ -2,11 +2,11 @@
  * The site's other gateways, asked as people ask them: `bridge/request/<verb>` on the broker that all share,
  * which is answered by the gateway that serves the device.
  */
-import { TardigradeError } from "../../../../protocols/error.ts";
-import { errorFromJSON } from "../../../../protocols/error-from-json.ts";
-import { bridgeTopic } from "../../../../protocols/topic.ts";
-import type { Broker, Clock, Dispose, Random } from "../../../io/seams.ts";
-import { parseObject } from "../../outside-values.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { errorFromJSON } from "../../../protocols/error-from-json.ts";
+import { bridgeTopic } from "../../../protocols/topic.ts";
+import type { Broker, Clock, Dispose, Random } from "../../io/seams.ts";
+import { parseObject } from "../outside-values.ts";
 
 /** Questions that wait for their answers, of all groups; a gateway takes 64 requests at a time. */
 export const ASKED_MAX = 32;

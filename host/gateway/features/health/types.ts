@@ -1,5 +1,5 @@
 /** How a gateway, its cluster and its devices are, and have been. */
-import type { MachineResources } from "./machine.ts";
+import type { MachineResources } from "../../machine.ts";
 
 /** Something that it depends on. */
 export interface HealthCheck {

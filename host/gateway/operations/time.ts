@@ -1,5 +1,5 @@
 /** Times in a query. */
-import { TardigradeError } from "../../protocols/error.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 
 /** ISO 8601 or milliseconds since 1970; a time without zone is UTC. */
 export const TIME_PATTERN =

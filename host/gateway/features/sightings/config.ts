@@ -1,6 +1,6 @@
 /** The section `gossip` of the configuration. */
 import { Type } from "typebox";
-import { closed, ENVIRONMENT_NAME, text, whole } from "../schema-parts.ts";
+import { closed, ENVIRONMENT_NAME, text, whole } from "../../../io/yaml/schema-parts.ts";
 
 const ADDRESS = "^(?:[\\w.-]{1,120}|\\[[0-9A-Fa-f:]+\\]):[0-9]{1,5}$";
 

@@ -2,9 +2,9 @@
  * Releases on `bridge/request/<verb>`. A file is larger than a request, so it comes in parts.
  */
 import { RELEASE_BYTES_MAX } from "../../../../protocols/manifest.ts";
-import type { FieldsOf } from "../../requests/verb-schemas.ts";
-import type { RolloutService } from "../../rollout-service.ts";
+import type { FieldsOf } from "../../bridge/requests.ts";
 import { must } from "./policy.ts";
+import type { RolloutService } from "./types.ts";
 
 /** Unfinished ones; one more takes the place of the oldest. */
 const UPLOADS_MAX = 4;

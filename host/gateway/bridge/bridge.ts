@@ -10,15 +10,15 @@ import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
 import { PART_VERBS, READING_VERBS, VERBS } from "../bridge-verbs.ts";
+import { BridgeAnswers } from "../features/bridge-answers.ts";
+import type { Feature } from "../features/feature.ts";
+import { endOf } from "../features/groups/group-report.ts";
+import { StateTopics } from "../features/state-topics.ts";
 import { codeOf } from "../ports.ts";
-import { checkedRequest, parse, type Request } from "../requests/verb-schemas.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
-import { BridgeAnswers } from "./bridge-answers.ts";
-import type { Feature } from "./feature.ts";
-import { endOf } from "./groups/group-report.ts";
-import { StateTopics } from "./state-topics.ts";
+import { checkedRequest, parse, type Request } from "./requests.ts";
 
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;

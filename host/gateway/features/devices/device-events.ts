@@ -1,8 +1,8 @@
 /** What devices do, as whoever listens to the gateway hears it. */
-import type { GatewayEvent } from "../service.ts";
-import type { Applied } from "../state/apply-message.ts";
-import { shownEvent } from "../state/events.ts";
-import type { GatewayHost, OpenFeature } from "./feature.ts";
+import type { GatewayEvent } from "../../service.ts";
+import type { Applied } from "../../state/apply-message.ts";
+import { shownEvent } from "../../state/events.ts";
+import type { GatewayHost, OpenFeature } from "../feature.ts";
 
 export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
   const emit = (id: string, offset: number): void => {

@@ -1,10 +1,10 @@
 /** The Sparkplug edge node on a real connection; loaded where it is configured. */
 
-import type { Store } from "../../cluster/records/store.ts";
-import type { Config } from "../../config/load.ts";
-import type { Feature } from "../../gateway/features/feature.ts";
-import { sparkplug } from "../../gateway/features/sparkplug/sparkplug.ts";
-import { connectingOnce } from "../../io/mqtt/single-connection.ts";
+import type { Store } from "../../../cluster/records/store.ts";
+import type { Config } from "../../../config/load.ts";
+import { connectingOnce } from "../../../io/mqtt/single-connection.ts";
+import type { Feature } from "../feature.ts";
+import { sparkplug } from "./sparkplug.ts";
 
 export function sparkplugOf(
   config: NonNullable<Config["sparkplug"]>,
