@@ -36,6 +36,7 @@ const NEEDS_DEBIAN = [
   "test/page/night.test.ts",
   "test/page/page.test.ts",
   "test/page/settings.test.ts",
+  "test/page/site.test.ts",
   "test/host/gateway/forwarder-exactly-once.test.ts",
   "test/host/observe/promtool.test.ts",
   "test/released/data-folders.test.ts",

@@ -6,7 +6,7 @@ import { AUDIT_KEPT } from "../gateway/access/audit.ts";
 import { TIME_PATTERN, timeMsOf } from "../gateway/operations/time.ts";
 import type { AuditArchive, AuditEntry, AuditQuery } from "../io/audit/entry.ts";
 import { auditCsv } from "../observe/audit-csv.ts";
-import { doc, failures } from "./routes.ts";
+import { doc, failures } from "./route-docs.ts";
 
 const LIMIT_MAX = 10_000;
 const part = (description: string) => Type.Optional(Type.String({ maxLength: 120, description }));

@@ -3,10 +3,10 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nameOf } from "../gateway/access/principal.ts";
+import { NoFields } from "../gateway/operations/schema-parts.ts";
 import { Back, type ConfigService, closed, Edit, Edited, Key, Settings, Versions } from "./config-service.ts";
 import type { Identity } from "./identity.ts";
-import { NoQuery } from "./request-schemas.ts";
-import { doc } from "./routes.ts";
+import { doc } from "./route-docs.ts";
 
 export function addConfigRoutes(
   app: FastifyInstance,
@@ -42,7 +42,7 @@ export function addConfigRoutes(
       config,
       schema: {
         ...doc("setConfig", "Changes settings and records them as a new version", Edited),
-        querystring: NoQuery,
+        querystring: NoFields,
         body: Edit,
       },
     },
@@ -54,7 +54,7 @@ export function addConfigRoutes(
       config,
       schema: {
         ...doc("listConfigVersions", "Lists the versions of the settings, with who changed what", Versions),
-        querystring: NoQuery,
+        querystring: NoFields,
       },
     },
     () => options.config?.versions() ?? { version: 0, versions: [] },
@@ -69,7 +69,7 @@ export function addConfigRoutes(
           "Rolls the settings back to an earlier version, recorded as a new version",
           Edited,
         ),
-        querystring: NoQuery,
+        querystring: NoFields,
         body: Back,
       },
     },

@@ -14,34 +14,28 @@ import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import type { Audit } from "../gateway/access/audit.ts";
 import type { KeyedLimiter } from "../gateway/access/keyed-limiter.ts";
+import { Dispatcher } from "../gateway/operations/dispatcher.ts";
+import { NoFields } from "../gateway/operations/schema-parts.ts";
 import type { GatewayService } from "../gateway/service.ts";
 import type { AuditArchive } from "../io/audit/entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls/server-options.ts";
 import { checkHost, isLoopback, requireSafeListen } from "./access.ts";
-import { addAlertRoutes } from "./alert-routes.ts";
-import { addApplyRoutes } from "./apply-routes.ts";
 import { addAudit } from "./audit-hook.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
 import { addConfigRoutes } from "./config-routes.ts";
 import type { ConfigService } from "./config-service.ts";
-import { addEnrolmentRoutes } from "./enrolment-routes.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { type EventStreams, eventStreams } from "./event-stream.ts";
-import { addGroupRoutes } from "./group-routes.ts";
-import { addHealthRoutes } from "./health-routes.ts";
 import { Identity } from "./identity.ts";
-import { addInsightRoutes } from "./insight-routes.ts";
-import { addLogRoutes } from "./log-routes.ts";
 import { openApiOptions } from "./openapi.ts";
+import { addOperationRoutes } from "./operation-routes.ts";
 import { baseOf, hostOf, pathWithin } from "./origin.ts";
 import { addPage, readPage } from "./page.ts";
 import { takeRenewalsOf } from "./renewals.ts";
-import { NoQuery } from "./request-schemas.ts";
-import { addRolloutRoutes } from "./rollout-routes.ts";
-import { addRoutes, describedAs, doc, failures } from "./routes.ts";
+import { describedAs, doc, failures } from "./route-docs.ts";
+import { addRoutes } from "./routes.ts";
 import { addSessionRoutes } from "./session-routes.ts";
-import { addTraceRoutes } from "./trace-routes.ts";
 import { type HttpPart, validatorOf } from "./validation.ts";
 
 export const BODY_BYTES_MAX = 16 * 1024;
@@ -93,6 +87,8 @@ export interface ApiOptions {
   /** Origins whose pages may ask with a token; none by default. */
   readonly corsOrigins?: readonly string[];
   readonly service: GatewayService;
+  /** The gateway's own dispatcher. Without it, every operation is carried out on `service`. */
+  readonly operations?: Dispatcher;
   /** Asks the boxes of the site how they are; absent where the gateway is none. */
   readonly siteBoxes?: () => Promise<SiteBoxes>;
   /** Absent where a program configures the gateway. */
@@ -181,20 +177,16 @@ export async function buildApp(
   addAudit(app, { ...options, identity });
   await app.register(swagger, openApiOptions({ ...options, identity }));
   await app.register(async (scope) => {
+    addOperationRoutes(scope, {
+      ...options,
+      identity,
+      operations: options.operations ?? new Dispatcher(options),
+    });
     addRoutes(scope, { ...options, streams, identity });
-    addAlertRoutes(scope, { ...options, identity });
-    addApplyRoutes(scope, options);
-    addRolloutRoutes(scope, { ...options, identity });
-    addEnrolmentRoutes(scope, { ...options, identity });
-    addGroupRoutes(scope, options);
     addPage(scope, readPage(), baseOf(options.publicUrl));
-    addLogRoutes(scope, options);
-    addTraceRoutes(scope, options);
-    addInsightRoutes(scope, options);
     addSessionRoutes(scope, { ...options, identity });
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
-    addHealthRoutes(scope, { ...options, identity });
     addServerRoutes(scope, options);
   });
   await app.ready();
@@ -318,7 +310,7 @@ function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions)
     {
       schema: {
         ...doc("openapi", "Returns this OpenAPI description", Type.Object({})),
-        querystring: NoQuery,
+        querystring: NoFields,
       },
     },
     () => app.swagger(),

@@ -4,10 +4,10 @@ import { type Static, Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import { nameOf, type Principal, roleOf } from "../gateway/access/principal.ts";
+import { NoFields } from "../gateway/operations/schema-parts.ts";
 import type { Identity } from "./identity.ts";
 import { cookieScope } from "./origin.ts";
-import { NoQuery } from "./request-schemas.ts";
-import { doc } from "./routes.ts";
+import { doc } from "./route-docs.ts";
 import { Session } from "./schemas.ts";
 import { cookiesOf, SESSION_MS, setCookie } from "./sessions.ts";
 
@@ -44,7 +44,7 @@ export function addSessionRoutes(app: FastifyInstance, options: SessionRouteOpti
   };
   app.get(
     "/api/session",
-    { schema: { ...doc("getSession", "Returns who is logged in", Session), querystring: NoQuery } },
+    { schema: { ...doc("getSession", "Returns who is logged in", Session), querystring: NoFields } },
     (request) => viewOf(identity.of(request) as Principal),
   );
   app.post<{ Body: LoginBody }>(

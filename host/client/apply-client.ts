@@ -21,11 +21,11 @@ export async function askUntilDecided(
   const clock = systemClock();
   for (const endMs = clock.monotonicMs() + PATIENCE_MS; clock.monotonicMs() < endMs; )
     try {
-      return (await bridge.request(
+      return await bridge.request(
         "config/apply",
         { tag, ...request },
         { timeoutMs: ASK_MS, isRepeatable: true },
-      )) as ApplyReport;
+      );
     } catch (error) {
       if (!PASSING.test(codeOf(error))) throw error;
       await new Promise<void>((resolve) => clock.alarm(500, resolve));

@@ -6,7 +6,7 @@ import type { MqttClient } from "mqtt";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
-import { READING_VERBS } from "../gateway/bridge-verbs.ts";
+import { type InputOf, type OutputOf, READING_VERBS, type Verb } from "../gateway/operations/table.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
@@ -96,10 +96,19 @@ export class BridgeClient {
   }
 
   /** Rejects with the gateway's own error, or GATEWAY_UNREACHABLE when no gateway answers for this site. */
-  request(
-    verb: string,
-    body: Readonly<Record<string, unknown>> = {},
-    { timeoutMs = ANSWER_MS, onProgress, isRepeatable = false }: RequestOptions = {},
+  request<V extends Verb, Input extends InputOf<V>>(
+    verb: V,
+    input?: Input,
+    options: RequestOptions = {},
+  ): Promise<OutputOf<V, Input>> {
+    // The gateway's handler for this verb has the same type, because both come from the operation's row.
+    return this.#send(verb, input ?? {}, options) as Promise<OutputOf<V, Input>>;
+  }
+
+  #send(
+    verb: Verb,
+    body: object,
+    { timeoutMs = ANSWER_MS, onProgress, isRepeatable = false }: RequestOptions,
   ): Promise<unknown> {
     if (isRepeatable && !this.#followsState) {
       this.#followsState = true;

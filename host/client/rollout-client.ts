@@ -1,12 +1,7 @@
 /** Releases and rollouts, asked over MQTT. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
-import {
-  type FirmwareView,
-  isOpen,
-  type KeptRelease,
-  type RolloutView,
-} from "../gateway/features/rollouts/types.ts";
+import { isOpen, type KeptRelease, type RolloutView } from "../gateway/features/rollouts/types.ts";
 import type { BridgeClient } from "./bridge-client.ts";
 
 /** As base64 it fits a request. */
@@ -22,13 +17,13 @@ export async function uploadRelease(bridge: BridgeClient, file: Uint8Array): Pro
     const base64 = Buffer.from(file.subarray(offset, offset + PART_BYTES)).toString("base64");
     await bridge.request("release/part", { upload, offset, base64 });
   }
-  return (await bridge.request("release/add", { upload }, { timeoutMs: COMPILE_MS })) as KeptRelease;
+  return await bridge.request("release/add", { upload }, { timeoutMs: COMPILE_MS });
 }
 
 /** To its end, through the death of boxes. */
 export async function* followRollout(bridge: BridgeClient, id: number): AsyncGenerator<RolloutView> {
   for (let heardMs = performance.now(); performance.now() < heardMs + SILENCE_MS; await sleep(ASK_AGAIN_MS)) {
-    const view = (await bridge.request("firmware").catch(() => undefined)) as FirmwareView | undefined;
+    const view = await bridge.request("firmware").catch(() => undefined);
     const rollout = view?.rollouts.find((one) => one.id === id);
     if (rollout === undefined) continue;
     yield rollout;

@@ -1,10 +1,10 @@
 /** What a schema cannot say of the configuration: what one key means for another, and addresses. */
 import { isIP } from "node:net";
-import { checkAlerts } from "../gateway/features/alerts/config.ts";
-import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
-import { GROUP_TOKEN_CHARS_MIN } from "../io/tls/group-token.ts";
-import { dotted, type Path, type Places, type Problem, problem, shown } from "../io/yaml/tree.ts";
+import { dotted, type Path, shown } from "../io/yaml/path.ts";
+import { type Places, type Problem, problem } from "../io/yaml/tree.ts";
+import { FEATURE_SECTIONS } from "./feature-sections.ts";
+import { valueAt } from "./overrides.ts";
 import type { Config } from "./schema.ts";
 
 /** Whether HTTP and MQTT ask who comes, by what the data folder says. */
@@ -14,29 +14,12 @@ export interface Known {
 }
 
 /** What one key means for another. */
-export function ruleProblems(
-  { mqtt, http, store, serial, wifi, firmata, forward, enrolment, gossip, cluster, alerts, tuning }: Config,
-  known: Known,
-  places: Places,
-): Problem[] {
+export function ruleProblems(config: Config, known: Known, places: Places): Problem[] {
+  const { mqtt, http, store, serial, wifi, firmata, cluster } = config;
   const problems: Problem[] = [];
   const add = (path: Path, message: string, code: Problem["code"] = "CONFIG_INVALID"): void => {
     problems.push({ code, position: places.value(path), message });
   };
-  for (const [at, { device, setting, min, max, choices }] of (tuning ?? []).entries()) {
-    if ([min, max].some((bound) => (bound === undefined) === (choices === undefined)))
-      add(["tuning", at], `tuning of ${setting} needs either min and max, or choices`);
-    else if ((min ?? 0) >= (max ?? 1)) add(["tuning", at], `tuning of ${setting}: min must be below max`);
-    if (new Set(choices?.map((choice) => typeof choice)).size > 1)
-      add(
-        ["tuning", at],
-        `tuning of ${setting}: choices must be all numbers, all quoted strings, or true and false`,
-      );
-    else if (new Set(choices).size < (choices?.length ?? 0))
-      add(["tuning", at], `tuning of ${setting} has a choice twice; put strings such as "1.10" in quotes`);
-    if (tuning?.slice(0, at).some((other) => other.device === device && other.setting === setting))
-      add(["tuning", at], `tuning has ${setting} of ${device} twice; keep one`);
-  }
   if (mqtt.mode === "external" && mqtt.url === undefined) {
     add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
   }
@@ -122,25 +105,6 @@ export function ruleProblems(
   if (store.retentionMb < 2 * store.segmentMb) {
     add(["store", "retentionMb"], "store.retentionMb must be at least twice store.segmentMb");
   }
-  if (enrolment !== undefined && (enrolment.token ?? "").length < SITE_TOKEN_CHARS_MIN)
-    add(
-      ["enrolment"],
-      `enrolment needs a token of ${SITE_TOKEN_CHARS_MIN} random characters or more: openssl rand -hex 16`,
-    );
-  if (gossip !== undefined && (gossip.token ?? "").length < GROUP_TOKEN_CHARS_MIN)
-    add(
-      ["gossip"],
-      `gossip needs a token of ${GROUP_TOKEN_CHARS_MIN} random characters or more: openssl rand -hex 16`,
-    );
-  if (gossip !== undefined && gossip.advertise === undefined && ["0.0.0.0", "::"].includes(gossip.host))
-    add(
-      ["gossip", "host"],
-      `other nodes cannot send to ${gossip.host}: set gossip.host to this node's address, or set gossip.advertise`,
-    );
-  const forwardPassword = forward?.password ?? forward?.passwordEnv;
-  if (forward !== undefined && (forward.username === undefined) !== (forwardPassword === undefined)) {
-    add(["forward"], "forward needs username and password, or neither");
-  }
   const links = [
     ...serial.map((link, index) => ({ link, path: ["serial", index] as const })),
     ...firmata.map((link, index) => ({ link, path: ["firmata", index] as const })),
@@ -167,7 +131,10 @@ export function ruleProblems(
       add(path, `${dotted(path)}: ${message}`);
     }
   }
-  checkAlerts(alerts, add);
+  for (const [key, section] of Object.entries(FEATURE_SECTIONS)) {
+    const value = valueAt(config, [key]);
+    if (value !== undefined) section.check?.(value, add);
+  }
   return problems;
 }
 

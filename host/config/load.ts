@@ -14,21 +14,20 @@ import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../core/nearest.ts";
 import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
+import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { HIDDEN, isSecretKey } from "../io/yaml/secrets.ts";
 import {
-  dotted,
   NOWHERE,
-  type Path,
   type Places,
   type Problem,
   parseTree,
   placesIn,
   plainValue,
   problem,
-  shown,
 } from "../io/yaml/tree.ts";
 import { type Known, ruleProblems } from "./cross-checks.ts";
-import { type Overrides, overridden, pathOfKey } from "./overrides.ts";
+import { FEATURE_SECTIONS } from "./feature-sections.ts";
+import { type Overrides, overridden, pathOfKey, valueAt } from "./overrides.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
 import { trafficProblems } from "./sections/proxy-checks.ts";
 
@@ -266,10 +265,13 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
   };
   const mqttPassword = take(["mqtt"], "password");
   const token = take(["http"], "token");
-  const forwardPassword = take(["forward"], "password");
-  const sparkplugPassword = take(["sparkplug"], "password");
-  const siteToken = take(["enrolment"], "token");
-  const groupToken = take(["gossip"], "token");
+  const ofFeatures = Object.keys(FEATURE_SECTIONS).flatMap((key) => {
+    const [password, secret] = [take([key], "password"), take([key], "token")];
+    const secrets = { ...(password && { password }), ...(secret && { token: secret }) };
+    return (password ?? secret) === undefined
+      ? []
+      : [[key, { ...Object(valueAt(config, [key])), ...secrets }]];
+  });
   const tlsOf = (section: "mqtt" | "http") => {
     const { tls } = config[section];
     const passphrase = take([section, "tls"], "passphrase");
@@ -293,13 +295,9 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
     const [password, bearer] = [take(path, "password"), take(path, "token")];
     return { ...receiver, ...(password && { password }), ...(bearer && { token: bearer }) };
   });
-  const { forward, ...rest } = config;
   return {
-    ...rest,
-    ...(config.sparkplug &&
-      sparkplugPassword && { sparkplug: { ...config.sparkplug, password: sparkplugPassword } }),
-    ...(config.enrolment && siteToken && { enrolment: { ...config.enrolment, token: siteToken } }),
-    ...(config.gossip && groupToken && { gossip: { ...config.gossip, token: groupToken } }),
+    ...config,
+    ...Object.fromEntries(ofFeatures),
     alerts: { ...config.alerts, receivers },
     mqtt: {
       ...config.mqtt,
@@ -307,9 +305,6 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
       ...tlsOf("mqtt"),
     },
     http: { ...config.http, ...(token === undefined ? {} : { token }), ...tlsOf("http") },
-    ...(forward === undefined
-      ? {}
-      : { forward: forwardPassword === undefined ? forward : { ...forward, password: forwardPassword } }),
   };
 }
 
@@ -358,12 +353,6 @@ function schemaAt(path: Path): SchemaNode {
   let schema: SchemaNode = ConfigSchema as SchemaNode;
   for (const part of path) schema = (schema.properties?.[part] ?? schema.items ?? {}) as SchemaNode;
   return schema;
-}
-
-function valueAt(value: unknown, path: Path): unknown {
-  let found = value;
-  for (const part of path) found = (found as Record<string | number, unknown> | undefined)?.[part];
-  return found;
 }
 
 /** A JSON pointer's parts. */

@@ -3,7 +3,7 @@
  * null takes out what the file has, so that the default counts.
  */
 import { TardigradeError } from "../../protocols/error.ts";
-import { dotted, type Path } from "../io/yaml/tree.ts";
+import { dotted, type Path } from "../io/yaml/path.ts";
 import { isSecret, maskSecrets, REDACTED } from "../observe/logger.ts";
 
 export type Overrides = Readonly<Record<string, unknown>>;

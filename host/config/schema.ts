@@ -5,10 +5,6 @@
 import { type Static, Type } from "typebox";
 import { LIMITS } from "../../protocols/table.ts";
 import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
-import { Alerts } from "../gateway/features/alerts/config.ts";
-import { Enrolment } from "../gateway/features/enrolment/config.ts";
-import { Tuning } from "../gateway/features/insight/config.ts";
-import { GossipSection } from "../gateway/features/sightings/config.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
 import {
@@ -23,8 +19,9 @@ import {
   whole,
 } from "../io/yaml/schema-parts.ts";
 import { LOGGER_LEVELS, type LoggerLevel } from "../observe/logger.ts";
+import { FEATURE_SCHEMAS } from "./feature-sections.ts";
 import { Discovery, VirtualAddress } from "./sections/discovery.ts";
-import { Backup, Otlp, Prometheus, Sparkplug, Tracing } from "./sections/outputs.ts";
+import { Backup, Otlp, Prometheus } from "./sections/outputs.ts";
 import { Plain } from "./sections/plain.ts";
 import { ProxySection } from "./sections/proxy.ts";
 import { WIFI_PORT } from "./sections/wifi-port.ts";
@@ -154,26 +151,6 @@ const Store = section(
     ),
   },
   "Storage and retention",
-);
-
-const Forward = Type.Object(
-  {
-    url: text("URL of the upstream broker that receives all stored data, such as mqtt://cloud:1883", {
-      pattern: MQTT_URL,
-    }),
-    clientId: Type.Optional(
-      text("MQTT client id on the upstream broker (default: generated)", { pattern: "^[ -~]{1,64}$" }),
-    ),
-    topicPrefix: Type.Optional(
-      text("Prefix for each forwarded topic, such as plant-7/", { pattern: "^[^#+\\u0000]+$" }),
-    ),
-    username: Type.Optional(text("User name for logging in to the upstream broker")),
-    password: Type.Optional(text("Password for the upstream broker; prefer passwordEnv")),
-    passwordEnv: Type.Optional(
-      text("Name of an environment variable that holds the password", { pattern: ENVIRONMENT_NAME }),
-    ),
-  },
-  { ...closed, description: "Forward stored data to an upstream broker" },
 );
 
 const Cluster = Type.Object(
@@ -405,21 +382,15 @@ export const ConfigSchema = Type.Object(
     }),
     plain: Plain,
     homeAssistant: Type.Optional(HomeAssistant),
-    forward: Type.Optional(Forward),
-    sparkplug: Type.Optional(Sparkplug),
-    enrolment: Type.Optional(Enrolment),
-    gossip: Type.Optional(GossipSection),
+    ...FEATURE_SCHEMAS,
     proxy: Type.Optional(ProxySection),
     prometheus: Prometheus,
-    tracing: Type.Optional(Tracing),
     otlp: Type.Optional(Otlp),
     backup: Type.Optional(Backup),
     cluster: Type.Optional(Cluster),
     discovery: Type.Optional(Discovery),
     virtualAddress: Type.Optional(VirtualAddress),
     limits: Limits,
-    alerts: Alerts,
-    tuning: Type.Optional(Tuning),
     audit: AuditKept,
     log: Log,
   },

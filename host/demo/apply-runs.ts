@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
 import { askUntilDecided } from "../client/apply-client.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
+import type { Verb } from "../gateway/operations/table.ts";
 import type { ShadowView } from "../gateway/service.ts";
 import { askEach } from "./ask-each.ts";
 
@@ -61,7 +62,7 @@ export class ApplyRuns {
     this.isOver = true;
   }
 
-  #all(verb: string, body: object, holds: (answer: ShadowView) => boolean): Promise<boolean> {
+  #all(verb: Verb, body: object, holds: (answer: ShadowView) => boolean): Promise<boolean> {
     return askEach(this.#bridge, this.#devices, { verb, body, holds });
   }
 }

@@ -1,12 +1,13 @@
 /** Questions about many devices, while gateways die. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { BridgeClient } from "../client/bridge-client.ts";
+import type { Verb } from "../gateway/operations/table.ts";
 
 const SETTLE_MS = 90_000;
 const AT_ONCE = 50;
 
 interface Question<Answer> {
-  readonly verb: string;
+  readonly verb: Verb;
   readonly body?: object;
   readonly holds?: (answer: Answer) => boolean;
 }

@@ -12,7 +12,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../client/rollout-client.ts";
 import type { RolloutView } from "../gateway/features/rollouts/types.ts";
-import type { DeviceSummary, GatewayInfo } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/service.ts";
 import { note } from "../terminal/output.ts";
 import { rolloutProgress, rolloutText } from "../terminal/rollout-text.ts";
 import { askEach } from "./ask-each.ts";
@@ -102,7 +102,7 @@ export class RolloutRuns {
   async #rollOut(release: string): Promise<void> {
     const { bridge, kill } = this.#site;
     const request = { release, target: `tag:${TAG}`, watchMs: WATCH_MS };
-    let rollout = (await bridge.request("rollout/start", request, { timeoutMs: 30_000 })) as RolloutView;
+    let rollout = await bridge.request("rollout/start", request, { timeoutMs: 30_000 });
     const show = rolloutProgress();
     let killedIn = -1;
     for await (rollout of followRollout(bridge, rollout.id)) {
@@ -110,7 +110,7 @@ export class RolloutRuns {
       if (this.isOver || rollout.state === "paused") break;
       const { untouched, waiting, ...begun } = rollout.waves[rollout.wave] ?? {};
       if (killedIn === rollout.wave || Object.keys(begun).length === 0) continue;
-      const leader = (await bridge.request("info").catch(() => undefined)) as GatewayInfo | undefined;
+      const leader = await bridge.request("info").catch(() => undefined);
       if (leader === undefined) continue;
       killedIn = rollout.wave;
       await kill(leader.shared?.gateway);

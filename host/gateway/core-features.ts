@@ -1,4 +1,7 @@
-/** The features that every gateway has. */
+/**
+ * The features that every gateway has, also one that `openGateway()` opens without a configuration file. What
+ * they declare is in feature-list.ts.
+ */
 
 import { bridge } from "./bridge/bridge.ts";
 import { alerts } from "./features/alerts/alerts.ts";
@@ -7,7 +10,6 @@ import { commands } from "./features/commands/open-commands.ts";
 import { deviceEvents } from "./features/devices/device-events.ts";
 import { deviceTopics } from "./features/devices/device-topics.ts";
 import { enrolment } from "./features/enrolment/enrolment.ts";
-import type { Feature } from "./features/feature.ts";
 import { forwarding } from "./features/forwarding/forwarding.ts";
 import { groups } from "./features/groups/groups.ts";
 import { health } from "./features/health/health.ts";
@@ -21,11 +23,11 @@ import { updates } from "./features/updates/updates.ts";
 import type { Layers } from "./layers.ts";
 import type { GatewayOptions } from "./options.ts";
 
-/** In the order in which they hear of what happens; they close in reverse. */
-export function featuresOf(
-  options: GatewayOptions,
-  { limits, supervisor, sealedLinks }: Layers,
-): readonly Feature[] {
+/**
+ * Returns them in the order in which they hear of what happens; they close in reverse. The return type is
+ * inferred, so that the compiler can check that together they implement the gateway's whole service.
+ */
+export function featuresOf(options: GatewayOptions, { limits, supervisor, sealedLinks }: Layers) {
   const { forwarder, share, audit } = options;
   return [
     traces,
@@ -46,5 +48,5 @@ export function featuresOf(
     bridge({ audit }),
     ...(options.features ?? []),
     maintenance({ logBytesMax: limits.logBytesMax }),
-  ];
+  ] as const;
 }

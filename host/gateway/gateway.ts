@@ -13,9 +13,13 @@ import type { Feature, GatewayHost } from "./features/feature.ts";
 import { type Layers, layersOf } from "./layers.ts";
 import { checkBindings } from "./links/device-links.ts";
 import { openStorage } from "./open-storage.ts";
+import { Dispatcher } from "./operations/dispatcher.ts";
+import { Neighbours } from "./operations/neighbours.ts";
 import type { Gateway, GatewayOptions } from "./options.ts";
 import { reportError } from "./ports.ts";
 import { Queries } from "./queries.ts";
+import { SitePresence } from "./runtime/site-presence.ts";
+import type { GatewayService } from "./service.ts";
 import { sessionOf } from "./state/device-row.ts";
 import { subscribe } from "./subscribe.ts";
 
@@ -53,11 +57,12 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
   layers = layersOf(options, storage, siteClock);
   const disposers: Dispose[] = [];
   try {
-    const queries = await start(options, layers, disposers, more);
+    const { service, operations } = await start(options, layers, disposers, more);
     const { monitor, projection } = layers;
     const all = layers;
     return {
-      ...queries.answers,
+      ...service,
+      operations,
       errorMonitor: monitor,
       settled: () => projection.idle(),
       isShedding: () => all.storing.isShedding,
@@ -75,7 +80,7 @@ async function start(
   layers: Layers,
   disposers: Dispose[],
   more: readonly Feature[],
-): Promise<Queries> {
+): Promise<{ readonly service: GatewayService; readonly operations: Dispatcher }> {
   const { site, clock, logger, share } = options;
   const { log, monitor, appender, ingest, projection, presence, storageAlerts } = layers;
   const { ownership, storing, links, proxies, features, copies } = layers;
@@ -106,7 +111,16 @@ async function start(
     takeSessions();
   };
   const { state, version, machine } = options;
-  const queries = new Queries({ ...layers, site, clock, state, version, machine });
+  const sitePresence = new SitePresence(clock, (device) => features.presenceElsewhere(device));
+  const queries = new Queries({ ...layers, site, clock, state, version, machine, sitePresence });
+  const neighbours = new Neighbours(options);
+  disposers.push(() => neighbours.close());
+  const operations = new Dispatcher({
+    service: queries.answers,
+    clock,
+    serviceOf: (name) => features.all.find(({ declaredAs }) => declaredAs === name)?.service,
+    site: { ownership, neighbours, random: options.random },
+  });
   for (const { device } of options.serial?.links ?? []) ownership.keepLocal(device);
   ownership.open(share, {
     ...{ clock, ingest, presence, proxies },
@@ -125,13 +139,19 @@ async function start(
     ...options,
     ...layers,
     queries: queries.answers,
+    operations,
     presence: (device) => presence.state(device),
     heard: (device) => presence.lastHeard(device),
     isGone: (device) => presence.isGone(device),
     isCabled: (device) => links.isCabled(device),
     commanded: (device, name) => features.commanded(device, name),
   };
-  await features.open([...featuresOf(options, layers), ...more], host);
+  // This assignment fails to compile if a method of the service has no implementation.
+  const service: GatewayService = {
+    ...queries.own,
+    ...(await features.open(featuresOf(options, layers), host)),
+  };
+  await features.open(share === undefined ? more : [sitePresence.feature, ...more], host);
   disposers.push(
     log.onState((state) => storageAlerts.full("log", state === "full")),
     log.onFatal(layers.ended),
@@ -158,7 +178,7 @@ async function start(
     disposers.push(clock.alarm(SOURCES_MS, () => openSources().catch(failed), { background: true }));
   }
   logger.info("gateway is up", { site, devices: projection.rows.size, logEnd: log.end });
-  return queries;
+  return { service, operations };
 }
 
 function once(call: () => Promise<void>): () => Promise<void> {

@@ -16,6 +16,7 @@ import type { ReleaseTools } from "./features/rollouts/types.ts";
 import type { ProxySource } from "./links/proxy-port.ts";
 import type { SerialOptions } from "./links/serial-links.ts";
 import type { MachineResources } from "./machine.ts";
+import type { Dispatcher } from "./operations/dispatcher.ts";
 import type { StampClock } from "./ports.ts";
 import type { ErrorMonitor, Threshold } from "./runtime/error-monitor.ts";
 import type { OpenShare } from "./runtime/ownership-gate.ts";
@@ -97,6 +98,8 @@ export interface GatewayOptions {
 
 export interface Gateway extends GatewayService {
   readonly errorMonitor: ErrorMonitor;
+  /** Carries out the operations of the HTTP API. It is not meant for other programs, and may change. */
+  readonly operations: Dispatcher;
   /** Resolves when everything synced so far is applied to the state. For tests and orderly shutdowns. */
   settled(): Promise<void>;
   /** Returns whether this node sends devices to the other nodes, because its disk is full or it retires. */

@@ -11,6 +11,7 @@ import type { Health } from "./features/health/types.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
 import type { MachineResources } from "./machine.ts";
+import type { SitePresence } from "./runtime/site-presence.ts";
 import type {
   DeviceNotes,
   DeviceSummary,
@@ -30,21 +31,39 @@ export interface QueriesParts extends Layers {
   readonly version: string | undefined;
   readonly clock: Clock;
   readonly state: StateStore;
+  readonly sitePresence: SitePresence;
   readonly machine: (() => MachineResources) | undefined;
 }
+
+type OwnMethod =
+  | "info"
+  | "health"
+  | "devices"
+  | "device"
+  | "history"
+  | "historyPage"
+  | "deviceHistograms"
+  | "histograms"
+  | "logs"
+  | "note"
+  | "rename"
+  | "remove"
+  | "events";
 
 export class Queries {
   readonly #parts: QueriesParts;
   readonly #startedMs: number;
   /** Tags that are not in the state yet; a further change builds on them. */
   readonly #newTags = new Map<string, readonly string[]>();
-  /** Features add their answers when they open. */
+  /** The part of the service that no feature implements. */
+  readonly own: Pick<GatewayService, OwnMethod>;
+  /** The whole service. Features add their answers when they open, and gateway.ts checks that none lacks. */
   readonly answers: GatewayService;
 
   constructor(parts: QueriesParts) {
     this.#parts = parts;
     this.#startedMs = parts.clock.wallMs();
-    const own = {
+    this.own = {
       info: () => this.#info(),
       health: () => this.#health(),
       devices: () => this.#devices(),
@@ -58,8 +77,8 @@ export class Queries {
       rename: (id, label) => this.#note(id, { label }),
       remove: (id) => this.#edit(id, { isRemoved: true }),
       events: (listener, options = {}) => parts.events.listen(listener, options.from),
-    } satisfies Partial<GatewayService>;
-    this.answers = own as unknown as GatewayService;
+    };
+    this.answers = { ...this.own } as GatewayService;
   }
 
   #info(): GatewayInfo {
@@ -171,10 +190,12 @@ export class Queries {
     const { projection, presence } = this.#parts;
     const row = projection.rows.get(id);
     if (row === undefined || row.isRemoved) return undefined;
-    const { ownership } = this.#parts;
+    const { ownership, sitePresence } = this.#parts;
     const [servedBy, hangsAt] = [ownership.servedBy(id), ownership.hangsAt(id)];
+    const state =
+      (servedBy === undefined ? undefined : sitePresence.state(id, servedBy)) ?? presence.state(id);
     return {
-      ...summaryOf(row, { state: presence.state(id), duplicates: projection.duplicates(row) }),
+      ...summaryOf(row, { state, duplicates: projection.duplicates(row) }),
       ...(servedBy === undefined ? {} : { servedBy }),
       ...(hangsAt === undefined ? {} : { hangsAt }),
     };

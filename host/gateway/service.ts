@@ -42,7 +42,7 @@ export interface DeclaredArgument {
 export interface DeviceSummary {
   readonly id: string;
   readonly state: DeviceState;
-  /** The gateway that owns the device, if it is not this one. The other fields may then be out of date. */
+  /** The gateway that owns the device, if it is not this one. `state` is then what that gateway reports. */
   readonly servedBy?: string;
   /**
    * The gateway to whose port the device is connected, in a site with several. No other gateway can serve it.

@@ -8,37 +8,12 @@
  * Names that begin with `process_` are those that every Prometheus client library has, for dashboards of
  * others; they have no short form.
  *
- * To add one: add a row. Names follow https://prometheus.io/docs/practices/naming/: base units, counters end
- * in `_total`.
+ * A feature declares its metrics in its own index.ts. To add any other, add a row here. Use base units, and
+ * end a counter's name in `_total`.
  */
-export type MetricKind = "counter" | "gauge" | "duration" | "summary";
 
-export interface MetricRow {
-  readonly name: string;
-  readonly kind: MetricKind;
-  readonly help: string;
-  /** Label names. Their values must come from small fixed sets. */
-  readonly labels: readonly string[];
-}
-
-const counter = (name: string, help: string, labels: readonly string[] = []): MetricRow => ({
-  name,
-  kind: "counter",
-  help,
-  labels,
-});
-const gauge = (name: string, help: string, labels: readonly string[] = []): MetricRow => ({
-  name,
-  kind: "gauge",
-  help,
-  labels,
-});
-const duration = (name: string, help: string, labels: readonly string[] = []): MetricRow => ({
-  name,
-  kind: "duration",
-  help,
-  labels,
-});
+import * as FEATURES from "../gateway/feature-list.ts";
+import { counter, duration, gauge, type MetricKind, type MetricRow } from "../io/metric-rows.ts";
 
 export const METRICS: readonly MetricRow[] = [
   // Ingest and gateway.
@@ -56,54 +31,24 @@ export const METRICS: readonly MetricRow[] = [
   counter("tardigrade_dropped_readings_total", "Readings that devices reported as dropped."),
   counter("tardigrade_refused_total", "Messages refused with an error code.", ["code"]),
   counter("tardigrade_errors_total", "Errors of devices and of the gateway, by code.", ["code"]),
-  counter("tardigrade_commands_total", "Commands sent to devices, by outcome.", ["state"]),
-  counter(
-    "tardigrade_command_results_unexpected_total",
-    "Command results that matched no pending command, because they were late, repeated or unknown.",
-  ),
-  duration("tardigrade_hop_seconds", "Time that messages spend in each hop, if tracing is on.", ["hop"]),
-  counter("tardigrade_traces_total", "Traces that were kept because they were sampled, slow or failed.", [
-    "reason",
-  ]),
   counter("tardigrade_otlp_failures_total", "Requests that the OTLP receiver did not accept.", ["signal"]),
-  counter("tardigrade_forwarded_total", "Records that the upstream broker has acknowledged."),
-  counter(
-    "tardigrade_forward_refused_total",
-    "Packets that the upstream broker rejected, which are saved separately.",
-  ),
-  counter(
-    "tardigrade_forward_missed_bytes_total",
-    "Bytes that retention deleted from the log before they could be forwarded.",
-  ),
-  counter(
-    "tardigrade_forward_given_up_total",
-    "Saved rejected packets that were deleted to make space for newer ones.",
-  ),
   {
     name: "tardigrade_device_values",
     kind: "summary",
     help: "Histograms that devices reported, in the metric's unit, merged over all devices with the same firmware.",
     labels: ["app", "version", "metric", "unit"],
   },
-  gauge("tardigrade_alerts_active", "Alerts that are currently open."),
-  counter(
-    "tardigrade_notifications_total",
-    "Attempts to notify an alert receiver, by result: sent, failed or dropped.",
-    ["receiver", "outcome"],
-  ),
   gauge("tardigrade_devices", "Devices known to the gateway."),
   gauge("tardigrade_devices_online", "Devices with an open session."),
-  gauge("tardigrade_apps_stopped", "Devices whose app is stopped because it failed repeatedly."),
   gauge("tardigrade_ready", "1 while the gateway accepts traffic, otherwise 0."),
-  gauge("tardigrade_forwarder_connected", "1 while the upstream broker is connected."),
-  gauge("tardigrade_forwarder_backlog_bytes", "Bytes of the log that are not forwarded yet."),
 
-  duration("tardigrade_command_seconds", "Time from sending a command until the device responds."),
   gauge(
     "tardigrade_copy_backlog_bytes",
     "Bytes of this node's log that are not yet replicated to another node.",
     ["gateway"],
   ),
+
+  ...Object.values(FEATURES).flatMap(({ metrics }) => metrics),
 
   // Devices that this gateway serves, by tag.
   gauge(
@@ -228,11 +173,6 @@ export const METRICS: readonly MetricRow[] = [
     "tardigrade_plugin_failures_total",
     "Messages and state changes that a plugin failed to process, by code.",
     ["plugin", "code"],
-  ),
-  counter(
-    "tardigrade_recovery_actions_total",
-    "Automatic restarts and takeovers, which `tardi recovery` lists.",
-    ["kind", "outcome"],
   ),
   counter(
     "tardigrade_policy_results_total",

@@ -12,9 +12,10 @@
 import { Counter, Gauge, Histogram, Registry, type Summary } from "prom-client";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Core } from "../core/core.ts";
+import type { MetricKind, MetricRow } from "../io/metric-rows.ts";
 import type { Clock, Dispose, Meter } from "../io/seams.ts";
 import { LatencyWindow } from "./latency-window.ts";
-import { METRICS, type MetricKind, type MetricRow, problemOfRow, shortName } from "./metric-table.ts";
+import { METRICS, problemOfRow, shortName } from "./metric-table.ts";
 
 export const SERIES_MAX = 512;
 const OTHER = "other";

@@ -2,12 +2,12 @@
 import { crc32 } from "../../protocols/crc.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
+import type { RECEIVER_TYPES } from "../gateway/features/alerts/types.ts";
 import type { postJson } from "../io/http/post.ts";
 import type { sendMail } from "../io/mail.ts";
 import type { Clock } from "../io/seams.ts";
 import { factsOf, titleOf } from "./alert-text.ts";
 
-export const RECEIVER_TYPES = ["webhook", "email", "alertmanager", "ntfy", "mqtt"] as const;
 /** Alertmanager ends what is not said again; this outlasts a restart and a takeover. */
 const FIRING_MS = 15 * 60_000;
 const NTFY_PRIORITIES = { info: 2, warning: 3, error: 4, critical: 5, fatal: 5 } as const;

@@ -1,5 +1,5 @@
 /** The metrics of a proxy, which is a process of its own. */
-import type { MetricRow } from "../observe/metric-table.ts";
+import type { MetricRow } from "../io/metric-rows.ts";
 
 export const REQUESTS = "tardigrade_proxy_requests_total";
 export const REFUSED = "tardigrade_proxy_refused_total";

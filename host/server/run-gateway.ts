@@ -59,6 +59,8 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
   const { meter } = metrics;
   const closers: (() => unknown)[] = [() => probe.close()];
   const failed = Promise.withResolvers<Error>();
+  /** The configuration with its live changes. */
+  let current = config;
   try {
     await mkdir(config.data, { recursive: true });
     keepPrivate(config.data);
@@ -107,7 +109,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       ...(await serialOptions(config, { core, clock, logger, closers, access: parts.access })),
       sources,
       ...site,
-      ...(await optionalParts(config, {
+      ...(await optionalParts(() => current, {
         ...options,
         core,
         logger,
@@ -162,6 +164,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       ...parts,
       ...(certificates.http === undefined ? {} : { tls: certificates.http }),
       service: gateway,
+      operations: gateway.operations,
       ...(shared?.boxes === undefined ? {} : { siteBoxes: shared.boxes }),
       ...(service === undefined ? {} : { config: service }),
       meter,
@@ -186,6 +189,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     return {
       gateway,
       apply: (changed) => {
+        current = changed;
         logger.setLevel(changed.log.level);
         alerts.apply(changed);
         gateway.errorMonitor.setThresholds([...changed.alerts.thresholds, ...DEFAULT_THRESHOLDS]);

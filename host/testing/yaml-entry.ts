@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
-import { parseTree, shown } from "../io/yaml/tree.ts";
+import { shown } from "../io/yaml/path.ts";
+import { parseTree } from "../io/yaml/tree.ts";
 
 interface Source {
   readonly file: string;

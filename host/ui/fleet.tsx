@@ -22,7 +22,7 @@ import { setParams, useRoute, withQuery } from "./route.ts";
 import { seriesKeysOf } from "./series.ts";
 import { SiteLine } from "./site.tsx";
 import { store, useStore } from "./store.ts";
-import { keyOf, mostUrgent, openAlerts } from "./triage.ts";
+import { isUnreported, keyOf, mostUrgent, openAlerts } from "./triage.ts";
 
 const ALERTS_SHOWN = 3;
 const TILES_MAX = 12;
@@ -124,11 +124,11 @@ function Trouble() {
 
 function totalsText(): string {
   const { devices, rates, info, silences } = store.model;
-  const here = [...devices.values()].filter(({ servedBy }) => servedBy === undefined);
+  const known = [...devices.values()].filter((device) => !isUnreported(device));
   const { dropped = 0, refused = 0 } = info?.totals ?? {};
   return [
-    `${countText(here.filter(({ state }) => state === "online").length)} of ${countText(here.length)} online`,
-    devices.size > here.length && `${countText(devices.size - here.length)} on other nodes`,
+    `${countText(known.filter(({ state }) => state === "online").length)} of ${countText(known.length)} online`,
+    devices.size > known.length && `${countText(devices.size - known.length)} not reported by their nodes`,
     `${numberText(Math.round([...rates.values()].reduce((sum, rate) => sum + rate, 0) * 10) / 10)} readings/s`,
     dropped > 0 && `${countText(dropped)} dropped by devices`,
     refused > 0 && `${countText(refused)} refused`,

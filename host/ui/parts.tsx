@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { moodOf } from "./triage.ts";
 
-/** State in words and a shape; the colour only repeats them. `servedBy`: another gateway knows it. */
+/** Shows a state as a word and a shape. It names the owner, `servedBy`, if that has not reported a state. */
 export function StateMark({
   state,
   servedBy,
@@ -14,7 +14,7 @@ export function StateMark({
   return (
     <span class={`state ${state}`}>
       <span aria-hidden="true">{shape}</span>{" "}
-      <span class="word">{servedBy === undefined ? state : `at ${servedBy}`}</span>
+      <span class="word">{servedBy !== undefined && state === "unknown" ? `at ${servedBy}` : state}</span>
     </span>
   );
 }

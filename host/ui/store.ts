@@ -3,7 +3,8 @@
  * left out is read anew as a whole.
  */
 import { useLayoutEffect, useReducer } from "preact/hooks";
-import type { Devices, Session } from "../api/schemas.ts";
+import type { Session } from "../api/schemas.ts";
+import type { Devices } from "../gateway/features/devices/schemas.ts";
 import type { GatewayEvent } from "../gateway/service.ts";
 import { after, every, monotonicMs, syncClock } from "./clock.ts";
 import { apply, newModel, tick } from "./model.ts";
@@ -96,6 +97,9 @@ class Store {
   /** Requests for alerts by number, so that a slow answer does not undo a newer one. */
   readonly #alertRequests = { sent: 0, taken: 0 };
   readonly #readings = new Set<(event: ReadingsEvent) => void>();
+  /** How many events have replaced a device, and the number of each device's last one. */
+  #deviceEvents = 0;
+  readonly #lastEvents = new Map<string, number>();
   #tickedMs = monotonicMs();
 
   start(): void {
@@ -165,19 +169,27 @@ class Store {
 
   /** Everything, once: from then on devices come by the stream. */
   async #refresh(): Promise<void> {
-    const { model } = this;
     await this.#state();
+    await this.#devices();
+  }
+
+  async #devices(): Promise<void> {
+    const { model } = this;
     const here = new Set<string>();
+    const heardAtStart = this.#deviceEvents;
     let after = "";
     do {
+      const heardBefore = this.#deviceEvents;
       const page = await ask<Devices>(`api/devices${after === "" ? "" : `?after=${after}`}`);
       for (const device of page.devices) {
         here.add(device.id);
-        model.devices.set(device.id, device);
+        // An event that came while the page was under way may be newer than the page.
+        if ((this.#lastEvents.get(device.id) ?? 0) <= heardBefore) model.devices.set(device.id, device);
       }
       after = page.next ?? "";
     } while (after !== "");
-    for (const id of model.devices.keys()) if (!here.has(id)) model.devices.delete(id);
+    for (const id of model.devices.keys())
+      if (!here.has(id) && (this.#lastEvents.get(id) ?? 0) <= heardAtStart) model.devices.delete(id);
     this.isLoaded = true;
     this.changed();
   }
@@ -224,7 +236,8 @@ class Store {
       open: () => {
         const back = this.connection === "lost";
         this.#set("live");
-        if (back) this.#refresh().catch(() => undefined);
+        // The stream does not replay that a device came or went, so what happened before it opened is read.
+        (back ? this.#refresh() : this.#devices()).catch(() => undefined);
       },
       message: (data) => this.#take(JSON.parse(data)),
       lost: () => this.#set("lost"),
@@ -237,6 +250,10 @@ class Store {
 
   #take(event: GatewayEvent): void {
     apply(this.model, event);
+    if (event.type === "device") {
+      this.#deviceEvents += 1;
+      this.#lastEvents.set(event.device.id, this.#deviceEvents);
+    }
     if (event.type === "readings") for (const listener of this.#readings) listener(event);
     if (event.type === "alert") this.#hasAlertNews = true;
     if (this.#isGathering) return;

@@ -38,9 +38,13 @@ export function alertsByDevice(alerts: readonly AlertView[]): ReadonlyMap<string
   return new Map(worstLast.flatMap((alert) => (alert.devices ?? []).map((id) => [id, alert] as const)));
 }
 
-/** Whether a device at another gateway is there, only that one knows. */
-export function isAway({ state, servedBy }: DeviceSummary): boolean {
-  return state !== "online" && servedBy === undefined;
+/** Another node owns the device, and has not said whether it is online. */
+export function isUnreported({ state, servedBy }: DeviceSummary): boolean {
+  return state === "unknown" && servedBy !== undefined;
+}
+
+export function isAway(device: DeviceSummary): boolean {
+  return device.state !== "online" && !isUnreported(device);
 }
 
 /** Never "all is well" beside a device that is away or a failed check, even before an alert says so. */

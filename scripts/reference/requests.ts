@@ -1,110 +1,36 @@
-/** docs/reference/requests.md: what may be asked over MQTT. The compiler misses a verb that has no row. */
-import { READING_VERBS, VERBS } from "../../host/gateway/bridge-verbs.ts";
+/** docs/reference/requests.md: what may be asked over MQTT, from the table of operations. */
+import { type TSchema, Type } from "typebox";
+import type { ListedOperation } from "../../host/gateway/operations/operation.ts";
+import { OPERATIONS } from "../../host/gateway/operations/table.ts";
 import { code, page, table } from "./markdown.ts";
 
-const FIELDS: Readonly<Record<(typeof VERBS)[number], readonly [needed?: string, optional?: string]>> = {
-  health: [],
-  "health/history": [],
-  "device/health": ["`device`"],
-  recovery: [],
-  "recovery/set": ["`kind`, `enabled`", "`target`, `device` (its owner responds)"],
-  info: [],
-  devices: [],
-  errors: [],
-  traces: [],
-  trace: ["`id`"],
-  topology: [],
-  causes: ["`alert` (its id)"],
-  outlook: [],
-  forecast: ["`device`, `metric`", "`above` or `below`"],
-  oddities: [],
-  tunings: [],
-  alerts: [],
-  "alert/acknowledge": ["`id`", "`comment`"],
-  silences: [],
-  "silence/add": ["`match`, `forMs`", "`kind`, `fromMs`, `comment`"],
-  "silence/end": ["`id`"],
-  "receivers/test": [],
-  enrolment: [],
-  "enrolment/decide": ["`device`, `standing` (accepted, revoked)", "`key`"],
-  "enrolment/code": ["`digest` (SHA-256 of 16 random bytes)"],
-  firmware: [],
-  "release/part": ["`upload` (any name), `offset`, `base64`"],
-  "release/add": ["`upload`"],
-  "rollout/start": ["`release`, `target`", "what `POST /api/rollouts` takes"],
-  "rollout/steer": ["`id`, `action` (pause, resume, revert)"],
-  device: ["`device`"],
-  "device/note": ["`device`", "`label`, `place`, `tags` (replaces all tags), `addTags`, `removeTags`"],
-  "device/rename": ["`device`, `label`"],
-  "device/at": ["`device`, `timeMs`"],
-  "config/apply": ["`tag`, `desired`", "`id`"],
-  "config/step": ["`device`, `id`; only nodes send this to each other"],
-  "device/remove": ["`device`"],
-  history: ["`device`, `metric`", "`fromMs`, `toMs`, `resolution`, `limit`"],
-  logs: [
-    "",
-    "`device`, `text`, `level`, `fromMs`, `toMs`, `limit`, `before` (the `next` of the previous page)",
-  ],
-  "shadow/get": ["`device`"],
-  "shadow/set": ["`device` or `tag`, `desired`", "`ifVersion`"],
-  command: ["`device` or `tag`, `name`", "`args`, `timeoutMs`, `idempotencyKey`"],
-};
-
-const PURPOSES: Readonly<Record<(typeof VERBS)[number], string>> = {
-  health: "Returns the result of each health check.",
-  "health/history": "Lists changes in health status.",
-  "device/health": "Returns a device's health checks and their history.",
-  recovery: "Lists automatic recovery actions, and which kinds are enabled.",
-  "recovery/set": "Turns automatic restarts on or off.",
-  info: "Returns information about the gateway, its log and its totals.",
-  devices: "Lists the devices.",
-  errors: "Lists error counts by code and component.",
-  traces: "Returns the latency per hop, and the stored traces.",
-  trace: "Returns one message's spans and its critical path.",
-  topology: "Returns the dependencies between parts of the site, and recent changes.",
-  causes: "Lists the likely causes of an alert.",
-  outlook: "Predicts when disk space, batteries and flash will run out.",
-  forecast: "Forecasts a metric, and predicts when it will reach a limit.",
-  oddities: "Lists devices whose readings are outliers within their group.",
-  tunings: "Lists automatically tuned device settings and their trials.",
-  alerts: "Lists the site's alerts.",
-  "alert/acknowledge": "Acknowledges an alert, so that it is not escalated.",
-  silences: "Lists silences and maintenance windows.",
-  "silence/add": "Suppresses alert notifications for a time.",
-  "silence/end": "Ends a silence.",
-  "receivers/test": "Sends a test notification to every alert receiver.",
-  enrolment: "Lists waiting, accepted and revoked boards.",
-  "enrolment/decide": "Accepts or revokes a board.",
-  "enrolment/code": "Registers a one-time code that enrols one board.",
-  firmware: "Lists releases and rollouts.",
-  "release/part": "Uploads one part of a release file.",
-  "release/add": "Verifies and stores the uploaded release file.",
-  "rollout/start": "Installs a release on a device, or in waves on a group.",
-  "rollout/steer": "Pauses, resumes or rolls back a rollout.",
-  device: "Returns one device.",
-  "device/note": "Changes a device's label, place or tags.",
-  "device/rename": "Changes a device's label.",
-  "device/at": "Returns the firmware and settings that a device had at a given time.",
-  "config/apply": "Changes settings on all devices with a tag, or on none if one fails.",
-  "config/step": "Carries out one device's part of a `config/apply`.",
-  "device/remove": "Removes a device from all lists until it sends another message.",
-  history: "Returns readings or aggregates of a metric.",
-  logs: "Searches events, log lines and errors.",
-  "shadow/get": "Returns a device's desired and reported settings.",
-  "shadow/set": "Changes the desired settings of a device, or of all devices with a tag.",
-  command: "Sends a command to a device, or to all devices with a tag.",
-};
-
 export function requestsPage(): string {
-  return page("scripts/reference/requests.ts", "Requests over MQTT", [
-    "Publish a request as JSON on `tardi/<site>/bridge/request/<verb>`. The [protocol](protocol.md#mqtt-topics) has an example, and describes the response.",
+  return page("the features' operations.ts", "Requests over MQTT", [
+    "Publish a request as JSON on `tardi/<site>/bridge/request/<verb>`. The [protocol](protocol.md#mqtt-topics) has an example, and describes the response. The [HTTP API](http.md) describes the fields of the answers.",
     "A field of the wrong type, or one that the verb does not have, is refused with `REQUEST_INVALID`. Every request may have `transaction`, which the response repeats. Every request that a viewer may make may also have `device`: in a site, the node that owns that device answers.",
-    table(VERBS, [
-      { title: "verb", of: code },
-      { title: "purpose", of: (verb) => PURPOSES[verb] },
-      { title: "required fields", of: (verb) => FIELDS[verb][0] ?? "" },
-      { title: "optional fields", of: (verb) => FIELDS[verb][1] ?? "" },
-      { title: "role", of: (verb) => (READING_VERBS.some((one) => one === verb) ? "viewer" : "operator") },
+    table(OPERATIONS, [
+      { title: "verb", of: ({ mqtt }) => code(mqtt.verb) },
+      { title: "purpose", of: ({ summary }) => `${summary}.` },
+      { title: "required fields", of: (row) => fieldsText(row, false) },
+      { title: "optional fields", of: (row) => fieldsText(row, true) },
+      { title: "role", of: ({ role }) => role },
+      {
+        title: "HTTP route",
+        of: ({ http }) => (http ? code(`${http.method} ${http.path.replace(/:(\w+)/, "{$1}")}`) : ""),
+      },
     ]),
   ]);
+}
+
+function fieldsText({ input }: ListedOperation, isOptional: boolean): string {
+  return Object.entries(input.properties)
+    .filter(([, schema]) => Type.IsOptional(schema) === isOptional)
+    .map(([name, schema]) => `${code(name)}${noteOn(schema)}`)
+    .join("<br>");
+}
+
+function noteOn(schema: TSchema): string {
+  const { description, enum: values } = schema as { description?: string; enum?: readonly unknown[] };
+  const choices = values?.filter((value) => value !== null).join(", ");
+  return `${choices === undefined ? "" : ` (${choices})`}${description === undefined ? "" : `: ${description}`}`;
 }

@@ -5,7 +5,7 @@
 import type { Command } from "commander";
 import { buildProgram } from "../../host/cli/main.ts";
 import { configSchemaJson } from "../../host/config/schema.ts";
-import { READING_VERBS, VERBS } from "../../host/gateway/bridge-verbs.ts";
+import { READING_VERBS, VERBS } from "../../host/gateway/operations/table.ts";
 import { METRICS } from "../../host/observe/metric-table.ts";
 import { describedApi } from "../../scripts/reference/http.ts";
 

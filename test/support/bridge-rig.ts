@@ -3,6 +3,7 @@ import { type EmbeddedBroker, openEmbeddedBroker } from "../../host/broker/embed
 import { topicRules } from "../../host/gateway/access/acl.ts";
 import { ANONYMOUS } from "../../host/gateway/access/principal.ts";
 import { Bridge } from "../../host/gateway/bridge/bridge.ts";
+import { Dispatcher } from "../../host/gateway/operations/dispatcher.ts";
 import { ErrorMonitor } from "../../host/gateway/runtime/error-monitor.ts";
 import { OwnershipGate } from "../../host/gateway/runtime/ownership-gate.ts";
 import type { GatewayService } from "../../host/gateway/service.ts";
@@ -28,7 +29,15 @@ export async function bridgeRig(queries: GatewayService): Promise<BridgeRig> {
   });
   const clock = systemClock();
   const monitor = new ErrorMonitor({ ...options, clock });
-  const bridge = new Bridge({ site: SITE, clock, broker, queries, monitor, ownership: new OwnershipGate() });
+  const bridge = new Bridge({
+    site: SITE,
+    clock,
+    broker,
+    queries,
+    operations: new Dispatcher({ service: queries, clock }),
+    monitor,
+    ownership: new OwnershipGate(),
+  });
   await broker.subscribe(`tardi/${SITE}/bridge/request/#`, (delivery) => bridge.request(delivery));
   return {
     broker,

@@ -1,6 +1,6 @@
 /** `tardi alerts`: what is wrong at a site, and answers to it. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertMatch, AlertView, ReceiverTest, Silence } from "../../gateway/features/alerts/types.ts";
+import type { AlertMatch, Silence } from "../../gateway/features/alerts/types.ts";
 import { factsOf, localTime, oneLine } from "../../observe/alert-text.ts";
 import { bold, dim, green, print, printJson, red, yellow } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
@@ -13,9 +13,9 @@ interface Options extends FleetOptions {
 }
 
 export async function listCommand(options: Options & { readonly all?: boolean }): Promise<void> {
-  const [every, silences] = (await withBridge(options, (bridge) =>
+  const [every, silences] = await withBridge(options, (bridge) =>
     Promise.all([bridge.request("alerts"), bridge.request("silences")]),
-  )) as [AlertView[], Silence[]];
+  );
   const alerts = every.filter(({ clearedMs }) => options.all || clearedMs === undefined);
   if (options.json) return printJson({ alerts, silences });
   if (alerts.length === 0) print(`No alert is open at site ${options.site}.`);
@@ -31,9 +31,9 @@ export async function listCommand(options: Options & { readonly all?: boolean })
 }
 
 export async function acknowledgeCommand(id: string, options: Options): Promise<void> {
-  const alert = (await withBridge(options, (bridge) =>
+  const alert = await withBridge(options, (bridge) =>
     bridge.request("alert/acknowledge", { id, comment: options.comment }),
-  )) as AlertView;
+  );
   if (options.json) return printJson(alert);
   print(
     `Acknowledged: ${oneLine(alert.summary ?? alert.message)}. The alert will not be escalated, and ` +
@@ -55,7 +55,7 @@ export async function silenceCommand(
         "the whole site, use `tardi alerts maintenance`.",
     );
   const request = { kind, match, comment, fromMs: options.from, forMs: options.for * 1000 };
-  const silence = (await withBridge(options, (bridge) => bridge.request("silence/add", request))) as Silence;
+  const silence = await withBridge(options, (bridge) => bridge.request("silence/add", request));
   if (options.json) return printJson(silence);
   print(`${lineOf(silence)}\nTo end it early: tardi alerts unsilence ${silence.id}`);
 }
@@ -67,9 +67,9 @@ export async function unsilenceCommand(id: string, options: Options): Promise<vo
 }
 
 export async function testCommand(options: Options): Promise<number> {
-  const tests = (await withBridge(options, (bridge) =>
+  const tests = await withBridge(options, (bridge) =>
     bridge.request("receivers/test", {}, { timeoutMs: TEST_MS }),
-  )) as ReceiverTest[];
+  );
   if (options.json) printJson(tests);
   else if (tests.length === 0)
     print("No alert receiver is configured. Add one under alerts.receivers in the settings.");

@@ -2,7 +2,7 @@
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { askUntilDecided } from "../../client/apply-client.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import { type ApplyRequest, type DevicePast, PAST_PARTS } from "../../gateway/features/apply/types.ts";
+import { type ApplyRequest, PAST_PARTS } from "../../gateway/features/apply/types.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
@@ -34,9 +34,7 @@ export async function applyCommand(
 
 export async function deviceAtCommand(device: string, timeMs: number, options: FleetOptions): Promise<void> {
   checkDeviceId(device);
-  const past = (await withBridge(options, (bridge) =>
-    bridge.request("device/at", { device, timeMs }),
-  )) as DevicePast;
+  const past = await withBridge(options, (bridge) => bridge.request("device/at", { device, timeMs }));
   if (options.json) return printJson(past);
   const rows = PAST_PARTS.flatMap((name) =>
     past[name] ? [[name, localTime(past[name].sinceMs), oneLine(textOf(past[name].value))]] : [],

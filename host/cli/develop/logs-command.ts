@@ -8,7 +8,7 @@ import { recordedTrapText, type TrapPlaces, virtualTrapPlaces } from "../../../b
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import type { Level, LogEntry, LogQuery, LogResults } from "../../gateway/log-search.ts";
+import type { Level, LogEntry, LogQuery } from "../../gateway/log-search.ts";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { filterOf } from "../../gateway/state/log-index.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -38,7 +38,7 @@ export async function logsCommand(device: string | undefined, options: LogsOptio
   const isFollowing = options.follow && options.to === undefined;
   const bridge = await BridgeClient.open(options, isFollowing);
   try {
-    const summary = device && ((await bridge.request("device", { device })) as DeviceSummary);
+    const summary = device && (await bridge.request("device", { device }));
     const image = summary && options.app ? await imageOf(options.app, summary) : undefined;
     const show = (entry: LogEntry): void => {
       const text = (image && recordedTrapText(image, entry)) ?? entry.text;
@@ -112,11 +112,11 @@ class LogTail {
     const isSeen = ({ id }: LogEntry) => this.#seen.has(id);
     let before: string | undefined;
     do {
-      const page = (await this.#bridge.request("logs", {
+      const page = await this.#bridge.request("logs", {
         ...this.#search,
         limit: PAGE_ENTRIES,
         before,
-      })) as LogResults;
+      });
       found.push(...page.entries);
       before = page.entries.some(isSeen) ? undefined : page.next;
     } while (before !== undefined && found.length < count);

@@ -1,20 +1,13 @@
 /** `tardi enrol`. */
 import { hash, randomBytes } from "node:crypto";
 import { CODE_BYTES } from "../../../boards/definitions/boot-record.ts";
-import {
-  type Enrolled,
-  type EnrolmentDecision,
-  type EnrolmentService,
-  STANDINGS,
-} from "../../gateway/features/enrolment/types.ts";
+import { type EnrolmentDecision, STANDINGS } from "../../gateway/features/enrolment/types.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
 
 export async function listCommand(options: FleetOptions): Promise<void> {
-  const view = (await withBridge(options, (bridge) => bridge.request("enrolment"))) as Awaited<
-    ReturnType<EnrolmentService["enrolment"]>
-  >;
+  const view = await withBridge(options, (bridge) => bridge.request("enrolment"));
   if (options.json) return printJson(view);
   if (!view.isDemanded)
     return print("Enrolment is off, so this site accepts every board. Set enrolment.token to turn it on.");
@@ -36,9 +29,7 @@ export async function listCommand(options: FleetOptions): Promise<void> {
 }
 
 export async function decideCommand(decision: EnrolmentDecision, options: FleetOptions): Promise<void> {
-  const board = (await withBridge(options, (bridge) =>
-    bridge.request("enrolment/decide", { ...decision }),
-  )) as Enrolled;
+  const board = await withBridge(options, (bridge) => bridge.request("enrolment/decide", { ...decision }));
   if (options.json) printJson(board);
   else print(`${board.device} with the key ${board.key.slice(0, 16)} is ${board.standing}.`);
 }

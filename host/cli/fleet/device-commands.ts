@@ -12,9 +12,7 @@ export async function deviceRenameCommand(
   options: FleetOptions,
 ): Promise<void> {
   checkDeviceId(device);
-  const renamed = (await withBridge(options, (bridge) =>
-    bridge.request("device/rename", { device, label }),
-  )) as DeviceSummary;
+  const renamed = await withBridge(options, (bridge) => bridge.request("device/rename", { device, label }));
   if (options.json) return printJson(renamed);
   print(`${device} is called ${renamed.label ?? device}.`);
 }
@@ -37,12 +35,11 @@ export async function deviceTagCommand(
   const group = tagOf(tag);
   const wanted = [...new Set(ids)].map(checkDeviceId);
   const noted = await withBridge(options, async (bridge) => {
-    const known = (await bridge.request("devices")) as readonly DeviceSummary[];
+    const known = await bridge.request("devices");
     for (const id of wanted) if (!known.some((device) => device.id === id)) unknown(id, group);
     const change = options.isRemoved ? { removeTags: [group] } : { addTags: [group] };
     const done: DeviceSummary[] = [];
-    for (const device of wanted)
-      done.push((await bridge.request("device/note", { device, ...change })) as DeviceSummary);
+    for (const device of wanted) done.push(await bridge.request("device/note", { device, ...change }));
     return done;
   });
   if (options.json) return printJson(noted);
@@ -61,9 +58,7 @@ export async function devicePlaceCommand(
   options: FleetOptions,
 ): Promise<void> {
   checkDeviceId(device);
-  const noted = (await withBridge(options, (bridge) =>
-    bridge.request("device/note", { device, place }),
-  )) as DeviceSummary;
+  const noted = await withBridge(options, (bridge) => bridge.request("device/note", { device, place }));
   if (options.json) return printJson(noted);
   print(noted.place === undefined ? `${device} has no place.` : `${device} is at: ${noted.place}`);
 }

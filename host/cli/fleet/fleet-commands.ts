@@ -4,7 +4,7 @@ import type { Value } from "../../../protocols/messages.generated.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { argumentValue } from "../../../protocols/typed-value.ts";
 import { BridgeClient, type BridgeOptions } from "../../client/bridge-client.ts";
-import type { CommandView, DeviceSummary, ShadowView } from "../../gateway/service.ts";
+import type { DeviceSummary, ShadowView } from "../../gateway/service.ts";
 import { systemClock } from "../../io/clock.ts";
 import { LiveTable } from "../../terminal/fleet-table.ts";
 import { age, dim, green, print, printJson, red, table } from "../../terminal/output.ts";
@@ -26,9 +26,7 @@ export async function withBridge<T>(
 }
 
 export async function devicesCommand(options: FleetOptions): Promise<void> {
-  const devices = (await withBridge(options, (bridge) =>
-    bridge.request("devices"),
-  )) as readonly DeviceSummary[];
+  const devices = await withBridge(options, (bridge) => bridge.request("devices"));
   if (options.json) return printJson(devices);
   if (devices.length === 0) {
     return print(
@@ -85,6 +83,8 @@ export async function monitorCommand(options: FleetOptions & { readonly for?: nu
  * `name=value` pairs: true and false are booleans, what looks like a number is one, null (shadow only)
  * removes. What stands in double quotes is a text.
  */
+export function parsePairs(pairs: readonly string[], allowsNull: false): Record<string, Value>;
+export function parsePairs(pairs: readonly string[], allowsNull: true): Record<string, Value | null>;
 export function parsePairs(pairs: readonly string[], nullable: boolean): Record<string, Value | null> {
   const values: Record<string, Value | null> = {};
   for (const pair of pairs) {
@@ -120,9 +120,9 @@ export async function commandCommand(
   // A broker may deliver a request twice.
   const idempotencyKey = options.key ?? crypto.randomUUID();
   const request = { device, name, args: parsePairs(pairs, false), timeoutMs, idempotencyKey };
-  const view = (await withBridge(options, (bridge) =>
+  const view = await withBridge(options, (bridge) =>
     bridge.request("command", request, { timeoutMs: timeoutMs + 5_000 }),
-  )) as CommandView;
+  );
   if (options.json) return printJson(view);
   const took = view.endedMs === undefined ? "" : dim(` after ${Math.round(view.endedMs - view.sentMs)} ms`);
   print(`${device} answered ${name}${view.result === undefined ? "" : `: ${view.result}`}${took}`);
@@ -130,10 +130,7 @@ export async function commandCommand(
 
 export async function shadowGetCommand(device: string, options: FleetOptions): Promise<void> {
   checkDeviceId(device);
-  printShadow(
-    (await withBridge(options, (bridge) => bridge.request("shadow/get", { device }))) as ShadowView,
-    options,
-  );
+  printShadow(await withBridge(options, (bridge) => bridge.request("shadow/get", { device })), options);
 }
 
 export async function shadowSetCommand(
@@ -144,7 +141,7 @@ export async function shadowSetCommand(
   checkDeviceId(device);
   const desired = parsePairs(pairs, true);
   printShadow(
-    (await withBridge(options, (bridge) => bridge.request("shadow/set", { device, desired }))) as ShadowView,
+    await withBridge(options, (bridge) => bridge.request("shadow/set", { device, desired })),
     options,
   );
 }

@@ -1,6 +1,6 @@
 /** `tardi command` and `tardi shadow set` for all devices that have a tag. */
 import type { GroupProgress } from "../../gateway/features/groups/group-report.ts";
-import type { GroupReport } from "../../gateway/service.ts";
+import type { InputOf } from "../../gateway/operations/table.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { print, printJson, progress, red, table } from "../../terminal/output.ts";
 import { type CommandOptions, type FleetOptions, parsePairs, withBridge } from "./fleet-commands.ts";
@@ -32,8 +32,8 @@ export async function shadowSetGroupCommand(
 
 interface Asked {
   readonly group: string;
-  readonly verb: string;
-  readonly request: Readonly<Record<string, unknown>>;
+  readonly verb: "command" | "shadow/set";
+  readonly request: Omit<InputOf<"command">, "device"> | Omit<InputOf<"shadow/set">, "device">;
   /** For each device. */
   readonly timeoutMs: number;
   /** What those did that did not fail. */
@@ -49,9 +49,9 @@ async function ask({ group, verb, request, timeoutMs, deed }: Asked, options: Fl
     line?.update(`${done} of ${devices}${failed === 0 ? "" : `, ${failed} failed`}`);
   };
   try {
-    const { devices, outcomes } = (await withBridge(options, (bridge) =>
+    const { devices, outcomes } = await withBridge(options, (bridge) =>
       bridge.request(verb, { tag, ...request }, { timeoutMs: timeoutMs + 5_000, onProgress }),
-    )) as GroupReport;
+    );
     line?.clear();
     const failed = outcomes.filter(({ outcome }) => outcome !== "ok");
     if (failed.length > 0) process.exitCode = 1;

@@ -1,14 +1,7 @@
 /** `tardi health` and `tardi recovery`. */
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type {
-  DeviceHealth,
-  HealthChange,
-  HealthCheck,
-  HealthHistory,
-  HealthView,
-} from "../../gateway/features/health/types.ts";
-import type { RecoveryChange, RecoveryView } from "../../gateway/features/recovery/types.ts";
-import type { DeviceSummary } from "../../gateway/service.ts";
+import type { HealthChange, HealthCheck } from "../../gateway/features/health/types.ts";
+import type { RecoveryChange } from "../../gateway/features/recovery/types.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, green, print, printJson, red, table } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
@@ -17,9 +10,9 @@ import { type FleetOptions, withBridge } from "./fleet-commands.ts";
 const CHANGES_SHOWN = 10;
 
 export async function healthCommand(options: FleetOptions): Promise<void> {
-  const [health, history] = (await withBridge(options, (bridge) =>
+  const [health, history] = await withBridge(options, (bridge) =>
     Promise.all([bridge.request("health"), bridge.request("health/history")]),
-  )) as [HealthView, HealthHistory];
+  );
   if (options.json) return printJson({ ...health, history });
   printHealth(`Gateway: ${health.summary}`, health.checks, history.gateway);
   printResources(health.resources);
@@ -29,9 +22,9 @@ export async function healthCommand(options: FleetOptions): Promise<void> {
 
 export async function deviceHealthCommand(device: string, options: FleetOptions): Promise<void> {
   checkDeviceId(device);
-  const [health, { resources }] = (await withBridge(options, (bridge) =>
+  const [health, { resources }] = await withBridge(options, (bridge) =>
     Promise.all([bridge.request("device/health", { device }), bridge.request("device", { device })]),
-  )) as [DeviceHealth, DeviceSummary];
+  );
   if (options.json) return printJson({ ...health, resources });
   const alerts = health.openAlerts > 0 ? `; open alerts: ${health.openAlerts}` : "";
   printHealth(`${device}: ${health.state}${alerts}`, health.checks, health.history);
@@ -44,9 +37,9 @@ export async function recoveryCommand(
 ): Promise<void> {
   // A request that names a device is answered by the box that serves it.
   const device = change?.kind === "link" || change?.kind === "app" ? change.target : undefined;
-  const view = (await withBridge(options, (bridge) =>
+  const view = await withBridge(options, (bridge) =>
     change === undefined ? bridge.request("recovery") : bridge.request("recovery/set", { ...change, device }),
-  )) as RecoveryView;
+  );
   if (options.json) return printJson(view);
   const switches = view.switches.map(({ kind, target = "all", enabled }) => [
     kind,

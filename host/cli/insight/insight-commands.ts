@@ -1,16 +1,12 @@
 /** `tardi why`, `topology`, `forecast`, `odd` and `tuning`. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { AlertView } from "../../gateway/features/alerts/types.ts";
 import {
   type Cause,
   changeText,
   type ForecastQuery,
   nameOfPart,
-  type OddGroup,
   type Outlook,
   type Part,
-  type Topology,
-  type TuningView,
   tuningText,
 } from "../../gateway/features/insight/types.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -26,12 +22,11 @@ const ago = (timeMs: number): string => `${age(systemClock().wallMs() - timeMs)}
 
 export async function whyCommand(id: string, options: FleetOptions): Promise<void> {
   const answers = await withBridge(options, async (bridge) => {
-    const alerts = (await bridge.request("alerts", {})) as readonly AlertView[];
+    const alerts = await bridge.request("alerts", {});
     const ids =
       id === "" ? alerts.filter(({ clearedMs }) => clearedMs === undefined).map((one) => one.id) : [id];
     const told: { alert: string; causes: readonly Cause[] }[] = [];
-    for (const alert of ids)
-      told.push({ alert, causes: (await bridge.request("causes", { alert })) as readonly Cause[] });
+    for (const alert of ids) told.push({ alert, causes: await bridge.request("causes", { alert }) });
     return told;
   });
   if (options.json) return printJson(answers);
@@ -46,7 +41,7 @@ export async function whyCommand(id: string, options: FleetOptions): Promise<voi
 }
 
 export async function topologyCommand(options: FleetOptions): Promise<void> {
-  const topology = (await withBridge(options, (bridge) => bridge.request("topology", {}))) as Topology;
+  const topology = await withBridge(options, (bridge) => bridge.request("topology", {}));
   if (options.json) return printJson(topology);
   const keyOf = ({ id, state, needs }: Part): string => (id.startsWith("device:") ? `${state} ${needs}` : id);
   const rows = [...Map.groupBy(topology.parts, keyOf).values()].map((alike) => {
@@ -72,22 +67,20 @@ export async function forecastCommand(
       "ARGUMENT",
       "Name a device and its metric: tardi forecast tank-1 level --below 10.",
     );
-  const answer = await withBridge(options, (bridge) =>
-    device === undefined
+  const answer = await withBridge<Outlook | readonly Outlook[]>(options, (bridge) =>
+    device === undefined || metric === undefined
       ? bridge.request("outlook", {}, LEARNING)
       : bridge.request("forecast", { device, metric, above, below }, LEARNING),
   );
   if (options.json) return printJson(answer);
-  for (const one of [answer].flat() as readonly Outlook[])
+  for (const one of [answer].flat())
     print(
       `${nameOfPart(one.part)}, ${one.metric}: ${one.verdict}${one.method ? `\n  ${dim(one.method)}` : ""}`,
     );
 }
 
 export async function oddCommand(options: FleetOptions): Promise<void> {
-  const groups = (await withBridge(options, (bridge) =>
-    bridge.request("oddities", {}, LEARNING),
-  )) as readonly OddGroup[];
+  const groups = await withBridge(options, (bridge) => bridge.request("oddities", {}, LEARNING));
   if (options.json) return printJson(groups);
   if (groups.length === 0) print("No device has readings.");
   for (const { group, devices, metrics, learnt, odd } of groups) {
@@ -100,9 +93,7 @@ export async function oddCommand(options: FleetOptions): Promise<void> {
 }
 
 export async function tuningCommand(options: FleetOptions): Promise<void> {
-  const tunings = (await withBridge(options, (bridge) =>
-    bridge.request("tunings", {}),
-  )) as readonly TuningView[];
+  const tunings = await withBridge(options, (bridge) => bridge.request("tunings", {}));
   if (options.json) return printJson(tunings);
   if (tunings.length === 0)
     print(

@@ -5,12 +5,7 @@ import { readRelease } from "../../../boards/toolchain/release/file.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
-import type {
-  FirmwareView,
-  RolloutAction,
-  RolloutRequest,
-  RolloutView,
-} from "../../gateway/features/rollouts/types.ts";
+import type { RolloutAction, RolloutRequest, RolloutView } from "../../gateway/features/rollouts/types.ts";
 import { oneLine } from "../../observe/alert-text.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";
 import { rolloutProgress, rolloutText } from "../../terminal/rollout-text.ts";
@@ -42,7 +37,7 @@ export async function updateCommand(
   if (file !== undefined) readRelease(file);
   const bridge = await BridgeClient.open(options, true);
   try {
-    let rollout = (await bridge.request(
+    let rollout = await bridge.request(
       "rollout/start",
       {
         release: file === undefined ? release : (await uploadRelease(bridge, file)).id,
@@ -50,7 +45,7 @@ export async function updateCommand(
         ...{ watchMs: watch && watch * 1000, patienceMs: patience && patience * 1000 },
       },
       { timeoutMs: START_MS },
-    )) as RolloutView;
+    );
     if (!options.detach) {
       if (!json)
         note(
@@ -69,13 +64,13 @@ export async function updateCommand(
 
 export async function steerCommand(id: number, action: RolloutAction, options: FleetOptions): Promise<void> {
   printRollout(
-    (await withBridge(options, (bridge) => bridge.request("rollout/steer", { id, action }))) as RolloutView,
+    await withBridge(options, (bridge) => bridge.request("rollout/steer", { id, action })),
     options,
   );
 }
 
 export async function listCommand(options: FleetOptions): Promise<void> {
-  const view = (await withBridge(options, (bridge) => bridge.request("firmware"))) as FirmwareView;
+  const view = await withBridge(options, (bridge) => bridge.request("firmware"));
   if (options.json) return printJson(view);
   if (view.releases.length === 0)
     return print(

@@ -17,12 +17,12 @@ export async function traceCommand(
   // A request that names a device is answered by the box that serves it.
   const { device } = options;
   const id = typed === undefined ? undefined : idOf(typed);
-  const answer = await withBridge(options, (bridge) =>
+  const answer = await withBridge<Trace | TracesView>(options, (bridge) =>
     id === undefined ? bridge.request("traces", { device }) : bridge.request("trace", { id, device }),
   );
   if (options.json) printJson(answer);
-  else if (id === undefined) printHops(answer as TracesView, device);
-  else printTrace(answer as Trace);
+  else if ("hops" in answer) printHops(answer, device);
+  else printTrace(answer);
 }
 
 /** As a backend shows it, or a whole traceparent. */

@@ -1,6 +1,7 @@
 /** What the schema cannot say of the key `proxy`. */
 import { isIP } from "node:net";
-import { dotted, type Path, type Places, type Problem, problem } from "../../io/yaml/tree.ts";
+import { dotted, type Path } from "../../io/yaml/path.ts";
+import { type Places, type Problem, problem } from "../../io/yaml/tree.ts";
 import type { ProxyConfig } from "./proxy.ts";
 
 export function trafficProblems(proxy: ProxyConfig | undefined, places: Places): Problem[] {

@@ -22,7 +22,7 @@ import type { ErrorCode } from "../../../protocols/table.ts";
 import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
 import { topicMatcher } from "../../io/mqtt/match.ts";
 import type { BrokerRules } from "../../io/seams.ts";
-import { READING_VERBS } from "../bridge-verbs.ts";
+import { READING_VERBS } from "../operations/table.ts";
 import type { AccessFile } from "./access-file.ts";
 import { commandTopics } from "./command-topics.ts";
 import { mayAs, nameOf, type Principal } from "./principal.ts";

@@ -9,20 +9,20 @@ import { ERRORS } from "../../../protocols/table.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
-import { PART_VERBS, READING_VERBS, VERBS } from "../bridge-verbs.ts";
-import { BridgeAnswers } from "../features/bridge-answers.ts";
 import type { Feature } from "../features/feature.ts";
-import { endOf } from "../features/groups/group-report.ts";
+import { groupOutcome, reported } from "../features/groups/group-report.ts";
 import { StateTopics } from "../features/state-topics.ts";
+import type { Dispatcher, Forwarded } from "../operations/dispatcher.ts";
+import type { ListedOperation } from "../operations/operation.ts";
+import { VERBS } from "../operations/table.ts";
 import { codeOf } from "../ports.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
-import type { GatewayService } from "../service.ts";
-import { checkedRequest, parse, type Request } from "./requests.ts";
+import type { GatewayService, GroupReport, GroupRun } from "../service.ts";
+import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
 
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
-const UNAUDITED: readonly string[] = [...READING_VERBS, ...PART_VERBS];
 
 /**
  * Least time between two publishes of the list of devices: a fleet that greets at once must not publish it
@@ -31,8 +31,8 @@ const UNAUDITED: readonly string[] = [...READING_VERBS, ...PART_VERBS];
 const DEVICE_LIST_MS = 1000;
 
 export function bridge({ audit }: { readonly audit: Pick<Audit, "add"> | undefined }): Feature {
-  return async ({ site, clock, broker, monitor, ownership, queries }) => {
-    const open = new Bridge({ site, clock, broker, monitor, ownership, audit, queries });
+  return async ({ site, clock, broker, monitor, ownership, queries, operations }) => {
+    const open = new Bridge({ site, clock, broker, monitor, ownership, audit, queries, operations });
     const list = new StateTopics({ clock, intervalMs: DEVICE_LIST_MS, publish: () => open.devices() });
     const stopWatching = ownership.isShared ? await open.watchState() : () => undefined;
     return {
@@ -42,6 +42,7 @@ export function bridge({ audit }: { readonly audit: Pick<Audit, "add"> | undefin
         if (applied.some(({ type }) => type === "hello" || type === "edited")) list.changed("");
       },
       presence: () => list.changed(""),
+      presenceElsewhere: () => list.changed(""),
       brokerUp: () => open.announce(),
       ownershipGained: () => open.announce(),
       tick: () => open.health(),
@@ -62,7 +63,7 @@ export class Bridge {
   readonly #monitor: ErrorMonitor;
   readonly #audit: Pick<Audit, "add"> | undefined;
   readonly #ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
-  readonly #answers: BridgeAnswers;
+  readonly #operations: Dispatcher;
   #running = 0;
 
   constructor(options: {
@@ -70,6 +71,7 @@ export class Bridge {
     readonly clock: Clock;
     readonly broker: Broker;
     readonly queries: GatewayService;
+    readonly operations: Dispatcher;
     readonly monitor: ErrorMonitor;
     readonly audit?: Pick<Audit, "add"> | undefined;
     readonly ownership: Pick<OwnershipGate, "isShared" | "isSpokesman" | "isLast" | "serves">;
@@ -80,7 +82,7 @@ export class Bridge {
     this.#clock = options.clock;
     this.#broker = options.broker;
     this.#queries = options.queries;
-    this.#answers = new BridgeAnswers(options.queries, options.clock);
+    this.#operations = options.operations;
     this.#monitor = options.monitor;
   }
 
@@ -96,6 +98,10 @@ export class Bridge {
     }
     let transaction: unknown;
     let ended: (outcome: string) => void = () => undefined;
+    const failed = (error: unknown): void => {
+      ended(codeOf(error));
+      this.#fail(verb, transaction, error);
+    };
     try {
       const request = parse(payload);
       transaction = request.transaction;
@@ -105,36 +111,56 @@ export class Bridge {
           `The gateway is already handling ${REQUESTS_MAX} requests; try again soon.`,
         );
       }
-      if (!UNAUDITED.includes(verb)) ended = this.#audited(verb, request, delivery);
-      const checked = checkedRequest(verb, request);
-      if (checked.verb === "history") {
-        const { points, ...more } = this.#answers.history(checked.fields);
-        return this.#respond(verb, transaction, points, more);
+      // The audit must also have a client's attempt to pose as a node, so it begins before that can throw.
+      let forwarded: Forwarded | undefined;
+      try {
+        forwarded = forwardedBy(request, delivery);
+      } finally {
+        ended = this.#audited(verb, request, delivery, forwarded);
       }
-      const answer = this.#answers.answer(checked, {
-        by: delivery.sender ?? "anonymous",
-        progressed: (data) => this.#send(verb, { status: "progress", ...withTransaction(transaction), data }),
-      });
-      if (!(answer instanceof Promise)) return this.#respond(verb, transaction, answer);
+      const { operation, input } = checkedRequest(verb, request);
+      if (forwarded !== undefined && operation.role === "operator") this.#mustBeInTime(forwarded);
+      const succeeded = (output: unknown): void => {
+        ended(
+          operation.isForGroup ? groupOutcome(output as GroupReport) : (operation.outcome?.(output) ?? "ok"),
+        );
+        this.#respond(operation, transaction, output);
+      };
+      const output = this.#run(
+        operation,
+        input,
+        forwarded?.by ?? delivery.sender ?? "anonymous",
+        transaction,
+      );
+      if (!(output instanceof Promise)) return succeeded(output);
       this.#running += 1;
-      answer
-        .then(
-          (data) => {
-            ended(endOf(data));
-            this.#respond(verb, transaction, data);
-          },
-          (error: unknown) => {
-            ended(codeOf(error));
-            this.#fail(verb, transaction, error);
-          },
-        )
-        .finally(() => {
-          this.#running -= 1;
-        });
+      output.then(succeeded, failed).finally(() => {
+        this.#running -= 1;
+      });
     } catch (error) {
-      ended(codeOf(error));
-      this.#fail(verb, transaction, error);
+      failed(error);
     }
+  }
+
+  #run(operation: ListedOperation, input: Request, by: string, transaction: unknown): unknown {
+    if (!operation.isForGroup) return this.#operations.runHere(operation, input, { by });
+    return reported(
+      this.#clock,
+      (tell) => this.#operations.runHere(operation, input, { by, tell }) as GroupRun,
+      (data) =>
+        this.#send(operation.mqtt.verb, { status: "progress", ...withTransaction(transaction), data }),
+    );
+  }
+
+  /** A broker can hold a request through a partition. By then its caller has been told that it failed. */
+  #mustBeInTime({ node, untilMs }: Forwarded): void {
+    const lateMs = this.#clock.wallMs() - untilMs;
+    if (lateMs <= 0) return;
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `The request from the node "${node}" arrived ${Math.ceil(lateMs / 1000)} s after its deadline, and was not ` +
+        "carried out. If that happens every time, set the clocks of both nodes.",
+    );
   }
 
   /** Requests for a device go to the gateway that serves it, others to the one that speaks for the site. */
@@ -191,20 +217,35 @@ export class Bridge {
   }
 
   /** Writes it down as soon as it is known how it ended. */
-  #audited(verb: string, request: Request, delivery: Delivery): (outcome: string) => void {
+  #audited(
+    verb: string,
+    request: Request,
+    delivery: Delivery,
+    forwarded: Forwarded | undefined,
+  ): (outcome: string) => void {
+    const { role, isStep } = findOperation(verb, request) ?? {};
+    if (role === "viewer" || isStep) return () => undefined;
     const {
       transaction: _transaction,
+      forwarded: _forwarded,
       tag,
       device = tag === undefined ? "" : `tag:${tag}`,
       ...args
     } = request;
     const what = typeof args.name === "string" ? `${verb} ${args.name}` : verb;
-    const end = audited(this.#audit, this.#clock, { ...auditOf(delivery, what, String(device)), args });
+    const caller =
+      forwarded === undefined
+        ? delivery
+        : { sender: forwarded.by, address: `${forwarded.from ?? "unknown"} through ${forwarded.node}` };
+    const end = audited(this.#audit, this.#clock, { ...auditOf(caller, what, String(device)), args });
     return (outcome) => end({ outcome });
   }
 
-  #respond(verb: string, transaction: unknown, data: unknown, more: object = {}): void {
-    this.#send(verb, { status: "ok", ...withTransaction(transaction), data, ...more });
+  #respond({ mqtt }: ListedOperation, transaction: unknown, output: unknown): void {
+    const status = { status: "ok", ...withTransaction(transaction) };
+    if (mqtt.data === undefined) return this.#send(mqtt.verb, { ...status, data: output });
+    const { [mqtt.data]: data, ...beside } = output as Request;
+    this.#send(mqtt.verb, { ...status, data, ...beside });
   }
 
   #fail(verb: string, transaction: unknown, error: unknown): void {

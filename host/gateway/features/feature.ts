@@ -12,6 +12,7 @@ import type { StateStore } from "../../store/state-store.ts";
 import type { Copies } from "../copies/copies.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import type { Session } from "../ingest/session.ts";
+import type { Dispatcher } from "../operations/dispatcher.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { Heard } from "../runtime/presence.ts";
@@ -47,6 +48,8 @@ export interface GatewayHost {
   readonly storing: Pick<Storing, "isShedding">;
   /** What every feature answers, this one included. */
   readonly queries: GatewayService;
+  /** Carries out operations. */
+  readonly operations: Dispatcher;
   row(device: string): DeviceRow | undefined;
   /** Undefined while the device is offline or this node does not own it. */
   session(device: string): Session | undefined;
@@ -67,7 +70,21 @@ export interface GatewayHost {
   send(device: string, message: Message): void;
 }
 
-export type Feature = (host: GatewayHost) => OpenFeature | Promise<OpenFeature>;
+/** `Methods` are those of the gateway's service that the feature implements. */
+export type Feature<Methods extends keyof GatewayService = never> = (
+  host: GatewayHost,
+) => Answering<Methods> | Promise<Answering<Methods>>;
+
+export type Answering<Methods extends keyof GatewayService> = [Methods] extends [never]
+  ? OpenFeature
+  : OpenFeature & { readonly answers: Pick<GatewayService, Methods> };
+
+/** Turns `A | B` into `A & B`. */
+export type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never;
 
 export interface OpenFeature {
   /** For messages about its faults. */
@@ -81,6 +98,8 @@ export interface OpenFeature {
   copied?(applied: readonly Applied[]): void;
   /** A device came or went. */
   presence?(device: string, state: DeviceState): void;
+  /** The owner of a device, which is another node, has reported that it came or went. */
+  presenceElsewhere?(device: string): void;
   /** A device has greeted, and is served. */
   greeted?(device: string): void;
   commanded?(device: string, name: string): void;
@@ -101,6 +120,10 @@ export interface OpenFeature {
   tick?(): void;
   /** What it adds to the gateway's answers. */
   readonly answers?: Partial<GatewayService>;
+  /** What the handlers of its operations get, if the configuration has started it. */
+  readonly service?: unknown;
+  /** Its name in feature-list.ts. The server sets this. */
+  readonly declaredAs?: string;
   info?(): FeatureInfo;
   health?(): HealthView["checks"][number];
   /** Nothing new comes. The log still takes records. */

@@ -1,6 +1,6 @@
 /**
- * The site's other gateways, asked as people ask them: `bridge/request/<verb>` on the broker that all share,
- * which is answered by the gateway that serves the device.
+ * Asks the site's other nodes in the way that users do: by `bridge/request/<verb>` on the broker that all
+ * share. The node that owns the device answers.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { errorFromJSON } from "../../../protocols/error-from-json.ts";
@@ -23,7 +23,7 @@ export interface NeighboursOptions {
 }
 
 export interface Question {
-  readonly verb: "command" | "shadow/set" | "config/step";
+  readonly verb: string;
   readonly device: string;
   /** That serves it. */
   readonly gateway: string;
@@ -35,8 +35,12 @@ export interface Question {
   readonly isRepeatable?: boolean;
 }
 
+interface Response {
+  readonly data: unknown;
+}
+
 interface Pending {
-  resolve(data: unknown): void;
+  resolve(response: Response | undefined): void;
   reject(error: TardigradeError): void;
   readonly stopTimeout: Dispose;
   readonly repeat: (() => void) | undefined;
@@ -58,6 +62,17 @@ export class Neighbours {
 
   /** Rejects with the other gateway's error, with DEVICE_ELSEWHERE when it does not answer. */
   async ask(question: Question): Promise<unknown> {
+    const response = await this.exchange(question);
+    if (response !== undefined) return response.data;
+    const { device, gateway } = question;
+    const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
+    throw new TardigradeError("DEVICE_ELSEWHERE", message, {
+      context: { component: "groups", device, gateway },
+    });
+  }
+
+  /** Resolves with undefined if nobody answers in time. Rejects with the other gateway's error. */
+  async exchange(question: Omit<Question, "gateway">): Promise<Response | undefined> {
     if (this.#asked >= ASKED_MAX) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#asked += 1;
     try {
@@ -71,15 +86,19 @@ export class Neighbours {
     }
   }
 
-  #answerTo({ verb, device, gateway, request, timeoutMs, isRepeatable }: Question): Promise<unknown> {
+  #answerTo({
+    verb,
+    device,
+    request,
+    timeoutMs,
+    isRepeatable,
+  }: Omit<Question, "gateway">): Promise<Response | undefined> {
     const { site, clock, random, broker } = this.#options;
     const transaction = newId(random);
     return new Promise((resolve, reject) => {
       const stopTimeout = clock.alarm(timeoutMs + WAY_MS, () => {
         this.#pending.delete(transaction);
-        const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
-        const context = { component: "groups", device, gateway };
-        reject(new TardigradeError("DEVICE_ELSEWHERE", message, { context }));
+        resolve(undefined);
       });
       const asked = JSON.stringify({ ...request, device, transaction });
       const send = (): void => broker.publish(bridgeTopic(site, `request/${verb}`), asked, { qos: 1 });
@@ -138,7 +157,7 @@ export class Neighbours {
     if (pending === undefined || answer.status === "progress") return;
     this.#pending.delete(String(answer.transaction));
     pending.stopTimeout();
-    if (answer.status === "ok") pending.resolve(answer.data);
+    if (answer.status === "ok") pending.resolve({ data: answer.data });
     else pending.reject(errorFromJSON(answer.error));
   }
 }

@@ -2,9 +2,14 @@
 import type { TardigradeError } from "../../../protocols/error.ts";
 import type { CommandResult, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Delivery } from "../../io/seams.ts";
-import type { Feature, GatewayHost, OpenFeature } from "../features/feature.ts";
+import type { Feature, GatewayHost, Intersection, OpenFeature } from "../features/feature.ts";
 import type { DeviceState } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
+
+type Answers<Open> = Open extends { readonly answers: infer Given } ? Given : never;
+type AnswersOf<Features extends readonly Feature[]> = Intersection<
+  Answers<Awaited<ReturnType<Features[number]>>>
+>;
 
 export class OpenFeatures {
   readonly #onError: (feature: string, error: unknown) => void;
@@ -14,12 +19,19 @@ export class OpenFeatures {
     this.#onError = onError;
   }
 
-  async open(features: readonly Feature[], host: GatewayHost): Promise<void> {
+  /**
+   * Adds the features' answers to `host.queries`. The result's type has exactly the answers that they give.
+   */
+  async open<const Features extends readonly Feature[]>(
+    features: Features,
+    host: GatewayHost,
+  ): Promise<AnswersOf<Features>> {
     for (const feature of features) {
       const open = await feature(host);
       Object.assign(host.queries, open.answers);
       this.all.push(open);
     }
+    return host.queries as AnswersOf<Features>;
   }
 
   applied(applied: readonly Applied[]): void {
@@ -30,6 +42,9 @@ export class OpenFeatures {
   }
   presence(device: string, state: DeviceState): void {
     this.#each((feature) => feature.presence?.(device, state));
+  }
+  presenceElsewhere(device: string): void {
+    this.#each((feature) => feature.presenceElsewhere?.(device));
   }
   greeted(device: string): void {
     this.#each((feature) => feature.greeted?.(device));

@@ -1,9 +1,7 @@
 /** The secret that all members of a group have, and the keys that are made of it. */
 import { createHmac } from "node:crypto";
 import { TardigradeError } from "../../../protocols/error.ts";
-
-/** It is not stretched, so it has to be random. */
-export const GROUP_TOKEN_CHARS_MIN = 32;
+import { GROUP_TOKEN_CHARS_MIN } from "./token-length.ts";
 
 /** 32 bytes, others for each purpose. Throws ARGUMENT. */
 export function groupKey(token: unknown, purpose: string): Buffer {

@@ -14,7 +14,8 @@ import {
   parseDocument,
   visit,
 } from "yaml";
-import { isOnSecretLine, withoutSecrets } from "./secrets.ts";
+import type { Path } from "./path.ts";
+import { isOnSecretLine } from "./secrets.ts";
 
 const DEPTH_MAX = 32;
 /** Nodes that aliases may stand for. */
@@ -26,8 +27,6 @@ export interface Problem {
   readonly position: number;
   readonly message: string;
 }
-
-export type Path = readonly (string | number)[];
 
 export function parseTree(
   text: string,
@@ -183,19 +182,4 @@ function nodeAt(document: Document, path: Path): Node | undefined {
 
 export function problem(position: number, message: string): Problem {
   return { code: "CONFIG_INVALID", position, message };
-}
-
-export function dotted(path: Path): string {
-  let text = "";
-  for (const part of path) {
-    if (typeof part === "number") text += `[${part}]`;
-    else text += text === "" ? shown(part) : `.${shown(part)}`;
-  }
-  return text;
-}
-
-/** Prepares a key or value of the file for a message: without secrets, and not too long. */
-export function shown(given: string): string {
-  const text = withoutSecrets(given);
-  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
 }

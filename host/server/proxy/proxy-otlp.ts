@@ -2,7 +2,7 @@
 import { hostname } from "node:os";
 import { SpanKind } from "@opentelemetry/api";
 import type { Config } from "../../config/load.ts";
-import { TRACING_DEFAULTS } from "../../config/sections/outputs.ts";
+import { TRACING_DEFAULTS } from "../../gateway/features/traces/config.ts";
 import { serviceResource } from "../../observe/otlp/resources.ts";
 import { endedSpan } from "../../observe/otlp/spans.ts";
 import type { ProxyParts } from "../../proxy/settings.ts";

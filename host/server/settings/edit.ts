@@ -29,7 +29,7 @@ import {
   withVersion,
 } from "../../config/versions.ts";
 import { changeVersions, readVersions } from "../../config/versions-file.ts";
-import type { Path } from "../../io/yaml/tree.ts";
+import type { Path } from "../../io/yaml/path.ts";
 import { isLive } from "./live.ts";
 
 export interface Edit {

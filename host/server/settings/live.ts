@@ -1,9 +1,11 @@
-/** What a gateway takes up while it runs; for everything else it ends its work in order and starts again. */
+/** Tells which changes of the settings apply while a gateway runs. For any other, the gateway restarts. */
+import { FEATURE_SECTIONS } from "../../config/feature-sections.ts";
 import type { Change } from "../../config/versions.ts";
 
-/** `proxy` is for a process of its own, which follows the settings itself. */
-const LIVE_KEYS = /^(log\.level$|alerts\.|proxy\b)/;
-
 export function isLive(changes: readonly Change[]): boolean {
-  return changes.every(({ key }) => LIVE_KEYS.test(key));
+  return changes.every(({ key }) => {
+    const [section = ""] = key.split(/[.[]/);
+    // The proxy is a process of its own, which follows the settings itself.
+    return key === "log.level" || section === "proxy" || FEATURE_SECTIONS[section]?.isLive === true;
+  });
 }

@@ -5,21 +5,21 @@ import type { Core } from "../../core/core.ts";
 import { ownLog } from "../../gateway/features/own-log.ts";
 import type { GatewayOptions } from "../../gateway/options.ts";
 import { pooledLearning } from "../tasks/learning.ts";
+import { startFeatures } from "./declared-features.ts";
 import type { StorageParts } from "./enrolment.ts";
 import type { OtlpParts } from "./otlp.ts";
 
 export async function optionalParts(
-  config: Config,
+  settings: () => Config,
   parts: StorageParts & OtlpParts & { readonly core: Core },
 ): Promise<Pick<GatewayOptions, "features" | "enrolment" | "tracing" | "insight">> {
-  const { site, sparkplug, enrolment, gossip, tracing, otlp, tuning = [] } = config;
+  const config = settings();
+  const { site, enrolment, gossip, tracing, otlp, tuning = [] } = config;
   const exporter = otlp && (await import("./otlp.ts")).otlpOf(otlp, parts);
-  const node =
-    sparkplug &&
-    (await import("../../gateway/features/sparkplug/start.ts")).sparkplugOf(sparkplug, site, parts.shared);
+  const declared = await startFeatures(settings, parts.shared);
   const group = gossip && (await (await import("./gossip.ts")).joinGroup(gossip, site, parts));
   return {
-    features: [ownLog(parts.logger.onLine, parts.box), node, group, exporter?.feature].filter(
+    features: [ownLog(parts.logger.onLine, parts.box), ...declared, group, exporter?.feature].filter(
       (feature) => feature !== undefined,
     ),
     insight: { learning: pooledLearning(), tuning },

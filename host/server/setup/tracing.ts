@@ -1,9 +1,9 @@
 /** The core's samplers for a gateway's tracer. */
 
 import type { Config } from "../../config/load.ts";
-import { TRACING_DEFAULTS } from "../../config/sections/outputs.ts";
 import type { Core } from "../../core/core.ts";
 import { createRateSampler, createRatioSampler } from "../../core/samplers.ts";
+import { TRACING_DEFAULTS } from "../../gateway/features/traces/config.ts";
 import type { TracingOptions } from "../../gateway/tracing/tracer.ts";
 import type { Clock } from "../../io/seams.ts";
 

@@ -57,6 +57,8 @@ const ROUTES = [
   "POST /api/devices/{id}/commands sendCommand",
   "POST /api/session logIn",
   "POST /api/silences addSilence",
+  "POST /api/receivers/test testReceivers",
+  "POST /api/enrolment/codes addEnrolmentCode",
   "GET /api/enrolment getEnrolment",
   "PATCH /api/enrolment decideEnrolment",
   "GET /api/firmware getFirmware",

@@ -1,7 +1,8 @@
 /** Requests over MQTT are checked before anything is done, for every verb. */
 import { expect, test } from "vitest";
-import { checkedRequest, VERB_SCHEMAS } from "../../../host/gateway/bridge/requests.ts";
-import { READING_VERBS, VERBS, type Verb } from "../../../host/gateway/bridge-verbs.ts";
+import { checkedRequest, findOperation, requestSchema } from "../../../host/gateway/bridge/requests.ts";
+import type { ListedOperation } from "../../../host/gateway/operations/operation.ts";
+import { READING_VERBS, VERBS, type Verb } from "../../../host/gateway/operations/table.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 
 const device = "pot";
@@ -15,6 +16,7 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
   history: { device, metric: "m", fromMs: 0, toMs: 1e15, resolution: "hour", limit: 50_000 },
   logs: { device, text: "a", level: "error", fromMs: 0, toMs: 5, limit: 500, before: "x" },
   trace: { id: "a" },
+  "release/inspect": { id: "a" },
   causes: { alert: "a" },
   forecast: { device, metric: "m", above: -1.5, below: 3 },
   "shadow/set": { device, desired: { a: 1, b: null }, ifVersion: 0 },
@@ -64,13 +66,19 @@ async function started() {
 }
 
 test.each(VERBS)("%s takes the fields that version 0.2.0 sends", (verb) => {
-  expect(checkedRequest(verb, { ...exampleOf(verb), transaction: "t" }).fields).toEqual(exampleOf(verb));
+  const { operation, input } = checkedRequest(verb, { ...exampleOf(verb), transaction: "t" });
+  // A device that only chooses the node is no input, and MQTT returns at most 100 log entries.
+  const chosen = "device" in operation.input.properties ? {} : { device: undefined };
+  expect(input).toEqual({ ...exampleOf(verb), ...chosen, ...(verb === "logs" && { limit: 100 }) });
 });
 
 test("every verb refuses an unknown field, and each of its fields with a wrong type", async () => {
   const { ask } = await started();
   for (const verb of VERBS)
-    for (const field of ["misspelt", ...Object.keys(VERB_SCHEMAS[verb].properties)]) {
+    for (const field of [
+      "misspelt",
+      ...Object.keys(requestSchema(findOperation(verb, exampleOf(verb)) as ListedOperation).properties),
+    ]) {
       const right = exampleOf(verb)[field] ?? "";
       expect(await ask(verb, { ...exampleOf(verb), [field]: typeof right === "string" ? 99 : "99" })).toEqual(
         {

@@ -79,7 +79,7 @@ describe("a device", () => {
     expect(one.held).toBe(0);
     expect(one.hellos - greeted).toBeGreaterThan(owners.length);
     expect(messagesOf(attic, "one") + messagesOf(barn, "one")).toBe(said);
-    expect(attic.device("one")).toMatchObject({ servedBy: "barn", state: "unknown" });
+    expect(attic.device("one")).toMatchObject({ servedBy: "barn", state: "online" });
   });
 
   test("what is on its way to the disk is acknowledged before it goes", async () => {

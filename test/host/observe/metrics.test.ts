@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { systemProbe } from "../../../host/io/machine/process-probe.ts";
-import { METRICS, type MetricRow, problemOfRow } from "../../../host/observe/metric-table.ts";
+import type { MetricRow } from "../../../host/io/metric-rows.ts";
+import { METRICS, problemOfRow } from "../../../host/observe/metric-table.ts";
 import { createMetrics, type Metrics, SERIES_MAX } from "../../../host/observe/metrics.ts";
 import { observeService } from "../../../host/observe/service-metrics.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";

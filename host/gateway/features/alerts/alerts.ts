@@ -17,7 +17,7 @@ import { FileRecords } from "./file-records.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
-import type { ReceiverTest } from "./types.ts";
+import type { AlertService, ReceiverTest } from "./types.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { Findings } from "./watches/findings.ts";
@@ -39,7 +39,10 @@ const WATCHES = [
   resourcesWatch,
 ];
 
-export function alerts(options: AlertsOptions = {}, machine: () => MachineResources = () => ({})): Feature {
+export function alerts(
+  options: AlertsOptions = {},
+  machine: () => MachineResources = () => ({}),
+): Feature<keyof AlertService | "errors"> {
   const settings = (): AlertSettings => ({ ...DEFAULT_SETTINGS, ...options.settings?.() });
   return async (host) => {
     const { monitor, appender, events, projection, ownership, logger } = host;

@@ -1,11 +1,11 @@
 /** The section `alerts` of tardigrade.yaml, and what one of its keys means for another. */
 import { type Static, Type } from "typebox";
 import { ERRORS, type ErrorCode, SEVERITIES, type Severity } from "../../../../protocols/table.ts";
+import { dotted, type Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, FAR, oneOf, section, text, whole } from "../../../io/yaml/schema-parts.ts";
-import { dotted, type Path } from "../../../io/yaml/tree.ts";
-import { RECEIVER_TYPES } from "../../../observe/receivers.ts";
 import { KINDS } from "./kinds.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
+import { RECEIVER_TYPES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
 const ADDRESS = { pattern: "^[^\\s@<>,;]+@[^\\s@<>,;]+$" };

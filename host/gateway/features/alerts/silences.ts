@@ -7,10 +7,9 @@ import type { GatewayHost } from "../feature.ts";
 import { KINDS } from "./kinds.ts";
 import type { Records } from "./records.ts";
 import type { AlertMatch, Remark, Silence, SilenceRequest } from "./types.ts";
+import { COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "./types.ts";
 
 export const SILENCES_MAX = 200;
-export const SILENCE_MS_MAX = 366 * 86_400_000;
-export const COMMENT_CHARS_MAX = 200;
 /** An ended one is kept until the alerts have noted who ended it. */
 const ENDED_KEPT_MS = 600_000;
 

@@ -115,3 +115,9 @@ export interface AlertService {
   /** Sends each receiver a test from this box, once. */
   testReceivers(): Promise<readonly ReceiverTest[]>;
 }
+
+export const SILENCE_MS_MAX = 366 * 86_400_000;
+
+export const COMMENT_CHARS_MAX = 200;
+
+export const RECEIVER_TYPES = ["webhook", "email", "alertmanager", "ntfy", "mqtt"] as const;

@@ -4,11 +4,12 @@ import type { Store } from "../../../cluster/records/store.ts";
 import { pastOf } from "../../state/device-past.ts";
 import type { Feature } from "../feature.ts";
 import type { GroupTransactions } from "./group-transactions.ts";
+import type { ApplyService } from "./types.ts";
 
 const FOLDER = "transactions";
 
 /** `shared`: the site's store; without it the transactions are in the data folder. */
-export function apply(shared: Store | undefined): Feature {
+export function apply(shared: Store | undefined): Feature<keyof ApplyService> {
   return async (host) => {
     let opened: Promise<GroupTransactions> | undefined;
     const open = (): Promise<GroupTransactions> => {

@@ -24,11 +24,10 @@ import type { KeptCommand, SentTo } from "../../state/kept-commands.ts";
 import { checkedArguments } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
 import { answered, argsText, problem, rejection } from "./command-outcome.ts";
+import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
 
 export const OUTSTANDING_MAX = 8;
 export const RESEND_MS = 2000;
-export const TIMEOUT_MS = 10_000;
-export const TIMEOUT_MS_MAX = 600_000;
 const U32 = 0x1_0000_0000;
 
 /** The boot that a device is in. */

@@ -6,7 +6,7 @@ import { keptCommands } from "../../state/kept-commands.ts";
 import type { Feature } from "../feature.ts";
 import { Commands } from "./commands.ts";
 
-export function commands({ isShared }: { readonly isShared: boolean }): Feature {
+export function commands({ isShared }: { readonly isShared: boolean }): Feature<"command"> {
   return (host) => {
     const { appender, clock, monitor, meter, random, projection, events, ownership } = host;
     const { rows } = projection;

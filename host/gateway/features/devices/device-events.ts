@@ -44,6 +44,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
   return {
     name: "events",
     presence: (device) => emit(device, -1),
+    presenceElsewhere: (device) => emit(device, -1),
     handedOver: (device) => emit(device, -1),
     applied: tell,
     copied: tell,

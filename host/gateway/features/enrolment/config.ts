@@ -1,5 +1,8 @@
 /** The section `enrolment` of the configuration. */
+
+import type { Static } from "typebox";
 import { Type } from "typebox";
+import type { Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, text } from "../../../io/yaml/schema-parts.ts";
 
 /** It is not stretched, so it has to be random: `openssl rand -hex 16`. */
@@ -28,3 +31,14 @@ export const Enrolment = Type.Object(
       "Accept only enrolled boards, over encrypted links. Third-party and Firmata devices are not affected",
   },
 );
+
+export function checkEnrolment(
+  enrolment: Static<typeof Enrolment>,
+  add: (path: Path, message: string) => void,
+): void {
+  if ((enrolment.token ?? "").length < SITE_TOKEN_CHARS_MIN)
+    add(
+      ["enrolment"],
+      `enrolment needs a token of ${SITE_TOKEN_CHARS_MIN} random characters or more: openssl rand -hex 16`,
+    );
+}

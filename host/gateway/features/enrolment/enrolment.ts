@@ -2,8 +2,9 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { SealedLinks } from "../../enrolment/sealed-links.ts";
 import type { Feature } from "../feature.ts";
+import type { EnrolmentService } from "./types.ts";
 
-export function enrolment(links: SealedLinks | undefined): Feature {
+export function enrolment(links: SealedLinks | undefined): Feature<keyof EnrolmentService> {
   return ({ monitor, ownership }) => {
     const registry = (): SealedLinks["registry"] => {
       if (links !== undefined) return links.registry;

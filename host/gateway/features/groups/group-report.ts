@@ -33,10 +33,8 @@ export async function reported(
   return { tag, devices: devices.length, outcomes: all };
 }
 
-/** How it ended, for the audit: also of what is no group's report. */
-export function endOf(answer: unknown): string {
-  const { outcomes, state } = Object(answer) as Partial<GroupReport> & { readonly state?: string };
-  if (state === "aborted") return state;
-  const failed = outcomes?.filter(({ outcome }) => outcome !== "ok").length ?? 0;
-  return failed === 0 ? "ok" : `${failed} of ${outcomes?.length} failed`;
+/** Returns how a group's request ended, for the audit log. */
+export function groupOutcome({ outcomes }: Pick<GroupReport, "outcomes">): string {
+  const failed = outcomes.filter(({ outcome }) => outcome !== "ok").length;
+  return failed === 0 ? "ok" : `${failed} of ${outcomes.length} failed`;
 }

@@ -11,7 +11,7 @@ import { Neighbours, newId, type Question } from "../../operations/neighbours.ts
 import { reportError } from "../../ports.ts";
 import type { CommandRequest, GatewayService, GroupOutcome, GroupRun } from "../../service.ts";
 import { tagOf } from "../../tags.ts";
-import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../commands/commands.ts";
+import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../commands/timeouts.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 
 /** Devices of a group that are asked at once, here and elsewhere; the others wait for one's outcome. */
@@ -27,7 +27,7 @@ interface Deed extends Pick<Question, "verb" | "request" | "timeoutMs"> {
   readonly here: (device: string) => Promise<Value | undefined>;
 }
 
-export const groups: Feature = (host) => {
+export const groups: Feature<"commandGroup" | "setDesiredGroup"> = (host) => {
   const open = new Groups(host);
   return {
     name: "groups",

@@ -17,7 +17,7 @@ export function deviceHealthOf(device: Device): Omit<DeviceHealth, "device" | "h
   const unknown =
     servedBy === undefined
       ? "no message since the gateway started"
-      : `owned by ${servedBy}; check its health there`;
+      : `its owner, the node ${servedBy}, has not reported it`;
   const checks = [
     { name: "link", ok: live, detail: state === "unknown" ? unknown : state },
     { name: "app", ok: started, detail: started ? "started" : `stopped with ${stopped}` },

@@ -1,14 +1,18 @@
 /** The health of each device, and the history of all health. Changes are saved at each tick. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { SavedLists } from "../../state/saved-lists.ts";
-import type { GatewayHost, OpenFeature } from "../feature.ts";
+import type { Answering, GatewayHost } from "../feature.ts";
 import { deviceHealthOf } from "./checks.ts";
 import type { DeviceHealth, HealthChange, HealthCheck } from "./types.ts";
 
 /** Changes kept of the gateway, the cluster and each device; the oldest goes. */
 export const CHANGES_MAX = 50;
 
-export function health({ state: store, clock, queries }: GatewayHost): OpenFeature {
+export function health({
+  state: store,
+  clock,
+  queries,
+}: GatewayHost): Answering<"deviceHealth" | "healthHistory"> {
   const lists = new SavedLists<HealthChange>(store, "health/");
   const note = (name: string, state: HealthChange["state"], checks: readonly HealthCheck[]): void => {
     const reasons = checks.filter(({ ok }) => !ok).map((check) => `${check.name}: ${check.detail}`);
@@ -21,7 +25,7 @@ export function health({ state: store, clock, queries }: GatewayHost): OpenFeatu
     const device = queries.device(id);
     if (device === undefined) return lists.set(`device/${id}`, []);
     const { state, checks } = deviceHealthOf(device);
-    if (state !== "unknown") note(`device/${id}`, state, checks);
+    if (state !== "unknown" && device.servedBy === undefined) note(`device/${id}`, state, checks);
   };
   const lookAtGateway = (): void => {
     const { state, checks, cluster } = queries.health();

@@ -1,7 +1,10 @@
 /** The section `tuning` of the configuration. */
+
+import type { Static } from "typebox";
 import { Type } from "typebox";
 import { LIMITS } from "../../../../protocols/table.ts";
 import type { KnobValue } from "../../../insight/tuner.ts";
+import type { Path } from "../../../io/yaml/path.ts";
 import { closed, oneOf, text, whole } from "../../../io/yaml/schema-parts.ts";
 
 export const Tuning = Type.Array(
@@ -43,3 +46,20 @@ export const Tuning = Type.Array(
       "Device settings that the gateway optimises by trying values, one at a time. An alert about the device rolls the trial back",
   },
 );
+
+export function checkTuning(tuning: Static<typeof Tuning>, add: (path: Path, message: string) => void): void {
+  for (const [at, { device, setting, min, max, choices }] of tuning.entries()) {
+    if ([min, max].some((bound) => (bound === undefined) === (choices === undefined)))
+      add(["tuning", at], `tuning of ${setting} needs either min and max, or choices`);
+    else if ((min ?? 0) >= (max ?? 1)) add(["tuning", at], `tuning of ${setting}: min must be below max`);
+    if (new Set(choices?.map((choice) => typeof choice)).size > 1)
+      add(
+        ["tuning", at],
+        `tuning of ${setting}: choices must be all numbers, all quoted strings, or true and false`,
+      );
+    else if (new Set(choices).size < (choices?.length ?? 0))
+      add(["tuning", at], `tuning of ${setting} has a choice twice; put strings such as "1.10" in quotes`);
+    if (tuning.slice(0, at).some((other) => other.device === device && other.setting === setting))
+      add(["tuning", at], `tuning has ${setting} of ${device} twice; keep one`);
+  }
+}

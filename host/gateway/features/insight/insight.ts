@@ -11,7 +11,7 @@ import { Forecasts } from "./forecasts.ts";
 import { odditiesOf } from "./oddities.ts";
 import { allParts, backbone } from "./parts.ts";
 import { Tuning } from "./tuning.ts";
-import type { Cause, Learning, TuningRule } from "./types.ts";
+import type { Cause, InsightService, Learning, TuningRule } from "./types.ts";
 
 /**
  * An answer is kept for so many times what it took, and at least KEPT_MS: a page costs 5 % of a core at most.
@@ -31,7 +31,7 @@ const unable = (): Promise<never> =>
 export function insight({
   learning = { forecast: unable, oddOnes: unable },
   tuning: rules = [],
-}: InsightOptions = {}): Feature {
+}: InsightOptions = {}): Feature<keyof InsightService> {
   return (host) => {
     const saved: SavedLists<never>[] = [];
     const lists = <Item>(name: string): SavedLists<Item> => {

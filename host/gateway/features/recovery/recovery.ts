@@ -11,9 +11,9 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import type { RecoveryLog } from "../../runtime/recovery-log.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
 import { AppRestarts, RESTART_TAG } from "./app-restarts.ts";
-import type { RecoveryChange, RecoveryView } from "./types.ts";
+import type { RecoveryChange, RecoveryService, RecoveryView } from "./types.ts";
 
-export function recovery(log: RecoveryLog): Feature {
+export function recovery(log: RecoveryLog): Feature<keyof RecoveryService> {
   return (host) => {
     const apps = new AppRestarts(host, log);
     const view = (): RecoveryView => {

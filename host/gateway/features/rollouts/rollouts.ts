@@ -11,7 +11,10 @@ const FOLDER = "rollouts";
 const ALERT_MS = 86_400_000;
 
 /** `shared`: the site's store; without it they are in the data folder. */
-export function rollouts(shared: Store | undefined, tools: ReleaseTools | undefined): Feature {
+export function rollouts(
+  shared: Store | undefined,
+  tools: ReleaseTools | undefined,
+): Feature<keyof RolloutService> {
   return async (host) => {
     let opened: Promise<OpenRollouts> | undefined;
     let isClosed = false;

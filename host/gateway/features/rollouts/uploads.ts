@@ -1,24 +1,24 @@
-/**
- * Releases on `bridge/request/<verb>`. A file is larger than a request, so it comes in parts.
- */
+/** Release files that arrive over MQTT. A file is larger than a request, so it comes in parts. */
 import { RELEASE_BYTES_MAX } from "../../../../protocols/manifest.ts";
-import type { FieldsOf } from "../../bridge/requests.ts";
 import { must } from "./policy.ts";
 import type { RolloutService } from "./types.ts";
 
 /** Unfinished ones; one more takes the place of the oldest. */
 const UPLOADS_MAX = 4;
 
-export class RolloutBridge {
-  readonly #service: RolloutService;
+const UPLOADS = new WeakMap<RolloutService, Uploads>();
+
+/** Returns the unfinished uploads of one gateway. */
+export function uploadsOf(service: RolloutService): Uploads {
+  const uploads = UPLOADS.get(service) ?? new Uploads();
+  UPLOADS.set(service, uploads);
+  return uploads;
+}
+
+class Uploads {
   readonly #uploads = new Map<string, string>();
 
-  constructor(service: RolloutService) {
-    this.#service = service;
-  }
-
-  part({ upload, offset: given, base64 }: FieldsOf<"release/part">): object {
-    const offset = given ?? 0;
+  add(upload: string, offset: number, base64: string): void {
     const before = this.#uploads.get(upload) ?? "";
     must(
       offset <= before.length,
@@ -33,13 +33,12 @@ export class RolloutBridge {
     this.#uploads.set(upload, before.slice(0, offset) + part + before.slice(offset + part.length));
     for (const oldest of this.#uploads.keys())
       if (this.#uploads.size > UPLOADS_MAX) this.#uploads.delete(oldest);
-    return {};
   }
 
-  add({ upload }: FieldsOf<"release/add">): Promise<unknown> {
+  take(upload: string): Uint8Array {
     const bytes = this.#uploads.get(upload);
     must(bytes !== undefined, "The gateway has no part of that file; upload it again from the beginning.");
     this.#uploads.delete(upload);
-    return this.#service.addRelease(Uint8Array.from(bytes, (char) => char.charCodeAt(0)));
+    return Uint8Array.from(bytes, (char) => char.charCodeAt(0));
   }
 }

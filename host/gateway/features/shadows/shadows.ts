@@ -32,7 +32,7 @@ import {
 import type { DeviceRow, Reported } from "../../state/device-row.ts";
 import { entriesOf } from "../../state/device-row.ts";
 import { numberHint, textHint } from "../commands/command-arguments.ts";
-import type { GatewayHost, OpenFeature } from "../feature.ts";
+import type { Answering, GatewayHost } from "../feature.ts";
 
 /** Desired is sent again after this long without the device reporting it. */
 export const REPEAT_MS = 5000;
@@ -40,7 +40,7 @@ export const REPEAT_MS = 5000;
 const STAMP_BYTES = 10;
 
 /** Shadows of a gateway's devices. */
-export function shadows(host: GatewayHost): OpenFeature {
+export function shadows(host: GatewayHost): Answering<"shadow" | "setDesired"> {
   const { appender, clock, ownership, events, copies, projection } = host;
   const startedMs = clock.wallMs();
   const open = new Shadows({

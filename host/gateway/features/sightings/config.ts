@@ -1,5 +1,9 @@
 /** The section `gossip` of the configuration. */
+
+import type { Static } from "typebox";
 import { Type } from "typebox";
+import { GROUP_TOKEN_CHARS_MIN } from "../../../io/tls/token-length.ts";
+import type { Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, text, whole } from "../../../io/yaml/schema-parts.ts";
 
 const ADDRESS = "^(?:[\\w.-]{1,120}|\\[[0-9A-Fa-f:]+\\]):[0-9]{1,5}$";
@@ -40,3 +44,19 @@ export const GossipSection = Type.Object(
       "`tardi gossip` shows the result",
   },
 );
+
+export function checkGossip(
+  gossip: Static<typeof GossipSection>,
+  add: (path: Path, message: string) => void,
+): void {
+  if ((gossip.token ?? "").length < GROUP_TOKEN_CHARS_MIN)
+    add(
+      ["gossip"],
+      `gossip needs a token of ${GROUP_TOKEN_CHARS_MIN} random characters or more: openssl rand -hex 16`,
+    );
+  if (gossip.advertise === undefined && ["0.0.0.0", "::"].includes(gossip.host))
+    add(
+      ["gossip", "host"],
+      `other nodes cannot send to ${gossip.host}: set gossip.host to this node's address, or set gossip.advertise`,
+    );
+}

@@ -1,13 +1,14 @@
 /** The Sparkplug edge node on a real connection; loaded where it is configured. */
 
+import type { Static } from "typebox";
 import type { Store } from "../../../cluster/records/store.ts";
-import type { Config } from "../../../config/load.ts";
 import { connectingOnce } from "../../../io/mqtt/single-connection.ts";
 import type { Feature } from "../feature.ts";
+import type { Sparkplug } from "./config.ts";
 import { sparkplug } from "./sparkplug.ts";
 
-export function sparkplugOf(
-  config: NonNullable<Config["sparkplug"]>,
+export function startSparkplug(
+  config: Static<typeof Sparkplug>,
   site: string,
   store: Store | undefined,
 ): Feature {

@@ -1,10 +1,11 @@
 /** What the tracer knows, for those who ask; and how to switch it on, where there is none. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { GatewayHost, OpenFeature } from "../feature.ts";
+import type { Answering, GatewayHost } from "../feature.ts";
+import type { TraceService } from "./types.ts";
 
 const OFF = "Tracing is off. Turn it on with `tardi config set tracing.ratio 0.1`.";
 
-export function traces({ tracer, projection }: GatewayHost): OpenFeature {
+export function traces({ tracer, projection }: GatewayHost): Answering<keyof TraceService> {
   const applied = (): void => tracer?.applied(projection.applied);
   return {
     name: "traces",

@@ -1,12 +1,12 @@
 /** Updates of the devices that this gateway serves: one sender a device at most. */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS, UPDATE_ACTIONS } from "../../../../protocols/table.ts";
-import type { GatewayHost, OpenFeature } from "../feature.ts";
+import type { Answering, GatewayHost } from "../feature.ts";
 import { ended, InstallPlan, type Plan, revertPlan } from "./plans.ts";
 import { UpdateSender } from "./sender.ts";
-import type { UpdateOptions, UpdateOutcome } from "./types.ts";
+import type { UpdateOptions, UpdateOutcome, UpdateService } from "./types.ts";
 
-export function updates(host: GatewayHost): OpenFeature {
+export function updates(host: GatewayHost): Answering<keyof UpdateService> {
   const senders = new Map<string, UpdateSender>();
   const closing = () =>
     new TardigradeError(

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
-import { RolloutBridge } from "../../../../host/gateway/features/rollouts/uploads.ts";
+import { uploadsOf } from "../../../../host/gateway/features/rollouts/uploads.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../host/terminal/rollout-text.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";
@@ -199,12 +199,12 @@ test("what cannot work is refused before a board is touched", async () => {
 });
 
 test("over MQTT a part may come twice, and none may be missing", async () => {
-  const bridge = new RolloutBridge((await RolloutFleet.of(1)).gateway);
+  const { gateway } = await RolloutFleet.of(1);
   const part = (offset: number, end?: number) =>
-    bridge.part({ upload: "u", offset, base64: Buffer.from(FILE.subarray(offset, end)).toString("base64") });
+    uploadsOf(gateway).add("u", offset, Buffer.from(FILE.subarray(offset, end)).toString("base64"));
   expect(() => part(100)).toThrow("A part of the release file is missing");
   for (const offset of [0, 100, 0]) part(offset, offset === 0 ? 100 : undefined);
-  expect(await bridge.add({ upload: "u" })).toMatchObject({ version: NEW });
+  expect(await gateway.addRelease(uploadsOf(gateway).take("u"))).toMatchObject({ version: NEW });
 });
 
 test("the pool compiles a release, and its refusals keep their codes", async () => {

@@ -1,10 +1,9 @@
-/** Shapes of health, resources and recovery. */
+/** The schemas of health and resources. */
 import { Type } from "typebox";
-import { RECOVERY_OUTCOMES } from "../gateway/features/recovery/types.ts";
-import { Count, oneOf, TimeMs } from "../gateway/operations/schema-parts.ts";
-import { RecoveryPatch } from "../gateway/requests/bodies.ts";
+import { Count, oneOf, TimeMs } from "../../operations/schema-parts.ts";
 
 const STATES = ["ok", "degraded", "failed"] as const;
+
 const figure = (description: string) => Type.Optional(Type.Number({ description }));
 
 const probes = {
@@ -73,32 +72,72 @@ export const DeviceHealth = Type.Object(
   { title: "DeviceHealth" },
 );
 
-const { kind, target } = RecoveryPatch.properties;
-const by = Type.Optional(Type.String());
+export const Copies = Type.Array(
+  Type.Object({
+    gateway: Type.String(),
+    isHeard: Type.Boolean(),
+    behindBytes: Type.Integer({
+      minimum: 0,
+      description: "Bytes of this node's log that the other node does not have yet",
+    }),
+    lacksHistory: Type.Optional(
+      Type.Boolean({ description: "The node is still fetching history that is older than the logs" }),
+    ),
+    differs: Type.Optional(
+      Type.Boolean({
+        description: "Its history differs from another node's, and that could not be repaired",
+      }),
+    ),
+    comparedMs: Type.Optional(
+      Type.Number({
+        description: "When this node last finished comparing the two histories, in ms since 1970",
+      }),
+    ),
+  }),
+  { description: "The other nodes that replicate this node's log, if replication is on" },
+);
 
-export const Recovery = Type.Object(
+export const Info = Type.Object(
   {
-    actions: Type.Array(
+    site: Type.String(),
+    version: Type.String(),
+    startedMs: TimeMs("When the gateway started"),
+    log: Type.Object({ startOffset: Count, syncedOffset: Count, segments: Count, tornBytes: Count }),
+    forwarder: Type.Optional(
       Type.Object({
-        timeMs: TimeMs("When the action was first taken"),
-        kind,
         target: Type.String(),
-        outcome: oneOf(RECOVERY_OUTCOMES),
-        message: Type.String(),
-        count: Count,
-        lastMs: TimeMs("When the action was last taken"),
-        by,
+        connected: Type.Boolean(),
+        cursor: Count,
+        backlogBytes: Count,
+        forwarded: Count,
       }),
     ),
-    switches: Type.Array(
-      Type.Object({
-        kind,
-        target,
-        enabled: Type.Boolean(),
-        by,
-        timeMs: Type.Optional(TimeMs("When it was set")),
-      }),
+    shared: Type.Optional(
+      Type.Object(
+        {
+          gateway: Type.String({ description: "Name of this gateway" }),
+          gateways: Type.Array(Type.String()),
+          isSettled: Type.Boolean({ description: "False while devices are moving between gateways" }),
+          serves: Type.Integer({
+            minimum: 0,
+            description: "Number of devices that the gateway currently owns",
+          }),
+          copies: Type.Optional(Copies),
+        },
+        { description: "Present if several gateways share the site's devices" },
+      ),
     ),
+    totals: Type.Object({
+      devices: Count,
+      online: Count,
+      messages: Count,
+      readings: Count,
+      duplicates: Count,
+      dropped: Count,
+      refused: Count,
+      commandsSent: Count,
+      commandsAcked: Count,
+    }),
   },
-  { title: "Recovery" },
+  { title: "Info" },
 );

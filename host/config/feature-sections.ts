@@ -1,0 +1,14 @@
+/** The sections of tardigrade.yaml that the gateway's features declare. */
+import * as FEATURES from "../gateway/feature-list.ts";
+import type { DeclaredFeature, Section } from "../gateway/features/declaration.ts";
+import type { Intersection } from "../gateway/features/feature.ts";
+
+type Schemas = Intersection<NonNullable<(typeof FEATURES)[keyof typeof FEATURES]["types"]>["schemas"]>;
+
+export const FEATURE_SECTIONS: Readonly<Record<string, Section>> = Object.fromEntries(
+  Object.values<DeclaredFeature>(FEATURES).flatMap(({ sections }) => Object.entries(sections)),
+);
+
+export const FEATURE_SCHEMAS = Object.fromEntries(
+  Object.entries(FEATURE_SECTIONS).map(([key, { schema }]) => [key, schema]),
+) as { [Key in keyof Schemas]: Schemas[Key] };

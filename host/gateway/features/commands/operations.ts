@@ -1,0 +1,31 @@
+/** The operation that sends a command to one device. */
+import { AT_OWNER, operation } from "../../operations/operation.ts";
+import { fields, Word } from "../../operations/schema-parts.ts";
+import { COMMAND_FIELDS, COMMAND_ROUTE, Command, toCommand, withIdempotencyKey } from "./schemas.ts";
+import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
+
+export const OPERATIONS = [
+  operation({
+    summary: "Sends a command to a device and waits for its response",
+    role: "operator",
+    input: fields({ device: Word, ...COMMAND_FIELDS }),
+    output: Command,
+    mqtt: { verb: "command" },
+    http: {
+      ...COMMAND_ROUTE,
+      path: "/api/devices/:id/commands",
+      id: "sendCommand",
+      toInput: (given) => withIdempotencyKey(given),
+    },
+    atOwner: {
+      ...AT_OWNER,
+      unanswered: "COMMAND_OUTCOME_UNKNOWN",
+      // A broker may deliver the request twice, and the key makes the owner run the command once.
+      prepare: (input, newId) => ({
+        input: { idempotencyKey: newId(), ...input },
+        timeoutMs: Math.min(input.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS_MAX),
+      }),
+    },
+    handle: ({ device, ...command }, { service }) => service.command(device, toCommand(command)),
+  }),
+] as const;

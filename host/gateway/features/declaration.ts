@@ -1,0 +1,79 @@
+/**
+ * What a feature declares in its index.ts: its operations, its sections of tardigrade.yaml and its metrics.
+ * The command line and the proxy load these declarations without running a gateway, so a declaration imports
+ * no implementation, except dynamically in `start`. docs/internals/add-a-feature.md has an example.
+ */
+import type { Static, TObject, TSchema } from "typebox";
+import type { Store } from "../../cluster/records/store.ts";
+import type { MetricRow } from "../../io/metric-rows.ts";
+import type { Path } from "../../io/yaml/path.ts";
+import type { DeclaredOperation } from "../operations/operation.ts";
+import type { GatewayService } from "../service.ts";
+import type { Feature, GatewayHost, OpenFeature } from "./feature.ts";
+
+/** A top-level section of tardigrade.yaml. */
+export interface Section<Schema extends TSchema = TSchema> {
+  /** Has the defaults and the descriptions. Wrap it in Type.Optional() if the section may be absent. */
+  readonly schema: Schema;
+  /** A change applies while the gateway runs. Otherwise the gateway restarts for it. */
+  readonly isLive?: boolean;
+  /** Reports what the schema cannot express. It is not called for an absent section. */
+  check?(value: Static<Schema>, problem: (path: Path, message: string) => void): void;
+}
+
+/** Declares a section. It exists so that `check` knows the type of its value. */
+export function configSection<Schema extends TSchema>(section: Section<Schema>): Section<Schema> {
+  return section;
+}
+
+type Sections = Readonly<Record<string, Section>>;
+export type SchemasOf<S extends Sections> = { -readonly [Key in keyof S]: S[Key]["schema"] };
+
+export interface StartParts<Settings> {
+  readonly site: string;
+  /** Returns the feature's sections as they are now. A live section changes between two calls. */
+  readonly settings: () => Settings;
+  /** The durable records that the site's nodes share, or undefined for a gateway that runs alone. */
+  readonly store: Store | undefined;
+}
+
+/** A feature whose operations' handlers get `service`. */
+export type Serving<Service> = (host: GatewayHost) => Served<Service> | Promise<Served<Service>>;
+type Served<Service> = OpenFeature & { readonly service: Service };
+
+export interface DeclaredFeature {
+  readonly operations: readonly DeclaredOperation[];
+  readonly sections: Sections;
+  readonly metrics: readonly MetricRow[];
+  start?(parts: StartParts<object>): Promise<Feature | undefined>;
+}
+
+type TypesOf<Rows extends readonly DeclaredOperation[]> = NonNullable<Rows[number]["types"]>;
+
+/** Operations on the gateway's own service need no `start`. Those on another need one that provides it. */
+type Start<Service, Settings> = [Service] extends [never]
+  ? { start?(parts: StartParts<Settings>): Promise<Feature | undefined> }
+  : GatewayService extends Service
+    ? { readonly start?: undefined }
+    : { start(parts: StartParts<Settings>): Promise<Serving<Service> | undefined> };
+
+/**
+ * Declares a feature. `start` runs when a gateway starts from its configuration. It loads and returns the
+ * feature, or returns undefined if the feature is turned off. A feature that `openGateway()` needs even
+ * without a configuration has no `start`, and is listed in core-features.ts.
+ */
+export function declareFeature<
+  Rows extends readonly DeclaredOperation[] = readonly [],
+  S extends Sections = Record<never, never>,
+>(
+  feature: {
+    readonly operations?: Rows;
+    readonly sections?: S;
+    readonly metrics?: readonly MetricRow[];
+  } & NoInfer<Start<TypesOf<Rows>["service"], Static<TObject<SchemasOf<S>>>>>,
+): DeclaredFeature & {
+  readonly types?: { readonly operation: TypesOf<Rows>; readonly schemas: SchemasOf<S> };
+} {
+  // The server calls each `start` with a configuration that has been checked against its sections.
+  return { operations: [], sections: {}, metrics: [], ...(feature as Partial<DeclaredFeature>) };
+}

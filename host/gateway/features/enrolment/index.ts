@@ -1,0 +1,11 @@
+/** Enrolment: the gateway accepts only boards that an operator has admitted. */
+
+import { Type } from "typebox";
+import { configSection, declareFeature } from "../declaration.ts";
+import { checkEnrolment, Enrolment } from "./config.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const enrolment = declareFeature({
+  operations: OPERATIONS,
+  sections: { enrolment: configSection({ schema: Type.Optional(Enrolment), check: checkEnrolment }) },
+});

@@ -1,0 +1,27 @@
+/** Forwarding: the gateway sends what it has stored to an upstream broker. */
+
+import { Type } from "typebox";
+import { counter, gauge } from "../../../io/metric-rows.ts";
+import { configSection, declareFeature } from "../declaration.ts";
+import { checkForward, Forward } from "./config.ts";
+
+export const forwarding = declareFeature({
+  sections: { forward: configSection({ schema: Type.Optional(Forward), check: checkForward }) },
+  metrics: [
+    counter("tardigrade_forwarded_total", "Records that the upstream broker has acknowledged."),
+    counter(
+      "tardigrade_forward_refused_total",
+      "Packets that the upstream broker rejected, which are saved separately.",
+    ),
+    counter(
+      "tardigrade_forward_missed_bytes_total",
+      "Bytes that retention deleted from the log before they could be forwarded.",
+    ),
+    counter(
+      "tardigrade_forward_given_up_total",
+      "Saved rejected packets that were deleted to make space for newer ones.",
+    ),
+    gauge("tardigrade_forwarder_connected", "1 while the upstream broker is connected."),
+    gauge("tardigrade_forwarder_backlog_bytes", "Bytes of the log that are not forwarded yet."),
+  ],
+});

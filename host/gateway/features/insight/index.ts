@@ -1,0 +1,11 @@
+/** Insight: causes of alerts, forecasts, outliers and automatic tuning. */
+
+import { Type } from "typebox";
+import { configSection, declareFeature } from "../declaration.ts";
+import { checkTuning, Tuning } from "./config.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const insight = declareFeature({
+  operations: OPERATIONS,
+  sections: { tuning: configSection({ schema: Type.Optional(Tuning), check: checkTuning }) },
+});

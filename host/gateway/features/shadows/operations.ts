@@ -1,0 +1,57 @@
+/** The operations on one device's shadow. */
+import { Type } from "typebox";
+import { AT_OWNER, operation } from "../../operations/operation.ts";
+import { Count, fields, OfDevice, Word } from "../../operations/schema-parts.ts";
+import type { ShadowView } from "../../service.ts";
+import { knownDevice } from "../devices/known-device.ts";
+import { DESIRED_ROUTE, Desired, Shadow } from "./schemas.ts";
+
+export const OPERATIONS = [
+  operation({
+    summary: "Returns a device's desired and reported settings",
+    role: "viewer",
+    input: OfDevice,
+    output: Shadow,
+    mqtt: { verb: "shadow/get" },
+    http: {
+      method: "GET",
+      path: "/api/devices/:id/shadow",
+      id: "getShadow",
+      summary: "Returns a device's desired and reported settings; the ETag is their version",
+      check: ({ device }, service) => knownDevice(service, device),
+      etag: ({ version }: ShadowView) => version,
+    },
+    atOwner: AT_OWNER,
+    handle: ({ device }, { service }) => service.shadow(device),
+  }),
+  operation({
+    summary: "Changes a device's desired settings, and responds once the change is on disk",
+    role: "operator",
+    input: fields({ device: Word, desired: Desired, ifVersion: Type.Optional(Count) }),
+    output: Shadow,
+    mqtt: { verb: "shadow/set" },
+    http: {
+      method: "PATCH",
+      path: "/api/devices/:id/shadow",
+      id: "patchShadow",
+      body: DESIRED_ROUTE.body,
+      without: ["ifVersion"],
+      fields: {
+        ...DESIRED_ROUTE.fields,
+        "if-match": Type.Optional(
+          Type.String({
+            pattern: '^(\\*|[0-9]{1,10}|"[0-9]{1,10}")$',
+            description: "Apply the change only if the desired settings still have this version",
+          }),
+        ),
+      },
+      headers: ["if-match"],
+      toInput: ({ "if-match": match = "*", ...rest }) =>
+        match === "*" ? rest : { ...rest, ifVersion: Number(match.replaceAll('"', "")) },
+      etag: ({ version }: ShadowView) => version,
+    },
+    atOwner: AT_OWNER,
+    handle: ({ device, desired, ...condition }, { service }) =>
+      service.setDesired(device, desired, condition),
+  }),
+] as const;

@@ -1,0 +1,30 @@
+/** The section `sparkplug` of tardigrade.yaml. */
+import { Type } from "typebox";
+import { closed, ENVIRONMENT_NAME, MQTT_URL, text } from "../../../io/yaml/schema-parts.ts";
+
+const TOPIC_LEVEL = { pattern: "^[^/#+\\u0000]{1,64}$" };
+
+export const Sparkplug = Type.Object(
+  {
+    url: text("URL of the SCADA system's MQTT broker", { pattern: MQTT_URL }),
+    group: text("Sparkplug group id", { ...TOPIC_LEVEL, default: "tardigrade" }),
+    node: Type.Optional(text("Sparkplug edge node id (default: the site name)", TOPIC_LEVEL)),
+    primaryHost: Type.Optional(
+      text(
+        "Id of the primary host; readings are held back until its STATE message says that it is online",
+        TOPIC_LEVEL,
+      ),
+    ),
+    username: Type.Optional(text("User name for logging in to the broker")),
+    password: Type.Optional(text("Password for the broker; prefer passwordEnv")),
+    passwordEnv: Type.Optional(
+      text("Name of an environment variable that holds the password", { pattern: ENVIRONMENT_NAME }),
+    ),
+  },
+  {
+    ...closed,
+    description:
+      "Publish readings as a read-only Sparkplug B 3.0 edge node. After an outage, the missed readings " +
+      "are sent as historical data, and those of the last minutes before the outage are repeated",
+  },
+);

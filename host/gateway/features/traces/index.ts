@@ -1,0 +1,18 @@
+/** Traces: where messages spend their time between a board and the state. */
+
+import { Type } from "typebox";
+import { counter, duration } from "../../../io/metric-rows.ts";
+import { configSection, declareFeature } from "../declaration.ts";
+import { Tracing } from "./config.ts";
+import { OPERATIONS } from "./operations.ts";
+
+export const traces = declareFeature({
+  operations: OPERATIONS,
+  sections: { tracing: configSection({ schema: Type.Optional(Tracing) }) },
+  metrics: [
+    duration("tardigrade_hop_seconds", "Time that messages spend in each hop, if tracing is on.", ["hop"]),
+    counter("tardigrade_traces_total", "Traces that were kept because they were sampled, slow or failed.", [
+      "reason",
+    ]),
+  ],
+});

@@ -1,0 +1,122 @@
+/** One node's dashboard shows and commands the devices of all three nodes. The nodes are real processes. */
+import type { ChildProcess } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { DeviceSummary } from "../../host/gateway/service.ts";
+import { freePort } from "../../host/io/free-ports.ts";
+import { ask } from "../support/api-rig.ts";
+import { launchBrowser } from "../support/browser.ts";
+import { connectDevice } from "../support/mqtt-device.ts";
+import { ended, MAIN, run, running } from "../support/processes.ts";
+
+const WAIT = { timeout: 90_000 };
+const NAMES = ["attic", "barn", "cellar"] as const;
+const IDS = Array.from({ length: 12 }, (_, at) => `lamp-${String(at).padStart(2, "0")}`);
+
+async function startSite() {
+  const root = mkdtempSync(join(tmpdir(), "tardigrade-site-page-"));
+  const children: ChildProcess[] = [];
+  onTestFinished(async () => {
+    for (const child of children) child.kill("SIGKILL");
+    await Promise.all(children.map(ended));
+    rmSync(root, { recursive: true, force: true });
+  });
+  const nodes = [];
+  for (const name of NAMES) {
+    const [cwd, mqtt, http] = [join(root, name), await freePort(), await freePort()];
+    const place = ["--name", name, "--host", "127.0.0.1", "--port", String(await freePort())];
+    mkdirSync(cwd);
+    writeFileSync(
+      join(cwd, "tardigrade.yaml"),
+      `site: farm\nmqtt: { port: ${mqtt} }\nhttp: { port: ${http} }\nlog: { level: error }\n`,
+    );
+    nodes.push({ name, cwd, mqtt, http, place });
+  }
+  const [first, ...others] = nodes as [(typeof nodes)[number], ...typeof nodes];
+  const cluster = async (cwd: string, ...args: string[]) => {
+    const { code, stdout, stderr } = await run(process.execPath, [MAIN, "cluster", ...args], { cwd });
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  const start = async (cwd: string) =>
+    children.push(await running(["gateway", "run", "--announce"], /"ready"/, cwd));
+  await start(first.cwd);
+  for (const node of others) {
+    const { invitation } = JSON.parse(await cluster(first.cwd, "invite", "--json", ...first.place));
+    await cluster(node.cwd, "join", invitation, "--no-run", ...node.place);
+    await start(node.cwd);
+  }
+  const shared = async ({ http }: typeof first) => (await ask(http, "/api/info")).json.shared;
+  for (const node of nodes)
+    await expect.poll(() => shared(node), WAIT).toMatchObject({ gateways: NAMES, isSettled: true });
+  return nodes;
+}
+
+test("a dashboard shows every device's state, and commands a device of each node", {
+  timeout: 400_000,
+}, async () => {
+  const nodes = await startSite();
+  const portOf = (name: string) => nodes.find((node) => node.name === name)?.http as number;
+  const devices = new Map<string, Awaited<ReturnType<typeof connectDevice>>>();
+  onTestFinished(async () => void (await Promise.all([...devices.values()].map((device) => device.close()))));
+  for (const [at, id] of IDS.entries()) {
+    const commands = { blink: () => ({ code: 0, result: at + 100 }) };
+    devices.set(id, await connectDevice({ port: nodes[at % 3]?.mqtt as number, site: "farm", id, commands }));
+  }
+  const speaking = setInterval(() => {
+    for (const { model } of devices.values()) model.open ? model.telemetry([21]) : model.hello();
+  }, 1000);
+  onTestFinished(() => clearInterval(speaking));
+
+  await using browser = await launchBrowser();
+  const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
+  const url = `http://127.0.0.1:${portOf("attic")}/`;
+  await page.goto(url);
+  await page.getByText("12 of 12 online").waitFor(WAIT);
+  expect(await page.locator("tbody .state .word").allTextContents()).toEqual(IDS.map(() => "online"));
+
+  const listed: DeviceSummary[] = (await ask(portOf("attic"), "/api/devices")).json.devices;
+  const ownedBy = (name: string) => listed.find(({ servedBy = "attic" }) => servedBy === name)?.id as string;
+  for (const name of NAMES) {
+    const id = ownedBy(name);
+    await page.goto(`${url}#/device/${id}`);
+    await page.getByRole("heading", { name: `${id} online` }).waitFor(WAIT);
+    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.getByText(`blink was acknowledged with ${IDS.indexOf(id) + 100} `).waitFor(WAIT);
+    expect(devices.get(id)?.model.received.filter(({ kind }) => kind === "command")).toHaveLength(1);
+  }
+
+  // The same holds for shadows, health and logs, and the owner's audit log names the caller.
+  const remote = ownedBy("barn");
+  const atAttic = async (path: string, options = {}) => (await ask(portOf("attic"), path, options)).json;
+  await atAttic(`/api/devices/${remote}/shadow`, { method: "PATCH", body: { desired: { level: 3 } } });
+  expect((await atAttic(`/api/devices/${remote}/shadow`)).desired).toEqual({ level: 3 });
+  expect(await atAttic(`/api/devices/${remote}/health`)).toMatchObject({
+    state: "ok",
+    history: [{ state: "ok" }],
+  });
+  devices.get(remote)?.model.log("the bulb is warm");
+  await expect
+    .poll(async () => (await atAttic(`/api/logs?device=${remote}&text=bulb`)).entries, WAIT)
+    .toHaveLength(1);
+  expect((await ask(portOf("barn"), "/api/audit")).json.entries).toContainEqual(
+    expect.objectContaining({
+      who: "anonymous",
+      from: "127.0.0.1 through attic",
+      action: "command blink",
+      outcome: "ok",
+    }),
+  );
+
+  await page.goto(url);
+  const gone = devices.get(remote);
+  devices.delete(remote);
+  await gone?.close();
+  await page.getByText("11 of 12 online").waitFor(WAIT);
+  expect(await page.locator("tbody tr", { hasText: remote }).locator(".state .word").textContent()).toBe(
+    "offline",
+  );
+  await page.screenshot({ path: "build/screenshots/site-1280.png" });
+});
