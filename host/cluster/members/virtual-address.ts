@@ -9,6 +9,7 @@
  */
 import type { Clock, Logger } from "../../io/seams.ts";
 import type { Lease } from "../coordination/coordination.ts";
+import { pause, runSingleton } from "../coordination/singleton.ts";
 
 export const RENEW_MS = 2000;
 /** After a failure: the other boxes come first. */
@@ -28,42 +29,26 @@ export interface VirtualAddressOptions {
 
 /** Returns what gives the address up. */
 export function holdVirtualAddress(options: VirtualAddressOptions): () => Promise<void> {
-  const closing = new AbortController();
-  const ended = campaign(options, closing.signal);
-  return () => {
-    closing.abort();
-    return ended;
-  };
-}
-
-async function campaign(options: VirtualAddressOptions, closing: AbortSignal): Promise<void> {
+  const { clock, elect, isAble = () => true } = options;
   let isClear = false;
-  while (!closing.aborted) {
-    isClear ||= await succeeds(options, "lose");
-    // It rejects while the site has no majority.
-    const stands = isClear && options.isAble?.() !== false;
-    const lease = stands ? await options.elect(closing).catch(() => undefined) : undefined;
-    if (lease !== undefined) {
-      await hold(options, lease, closing);
-      // In this order, so that the next box gains it only when this one has let go.
+  return runSingleton({
+    clock,
+    elect,
+    retryMs: RETRY_MS,
+    restMs: RETRY_MS,
+    mayStand: async () => {
+      isClear ||= await succeeds(options, "lose");
+      return isClear && isAble();
+    },
+    run: async (lease, over) => {
+      let event: AddressEvent = "gain";
+      while (lease.isHeld && !over.aborted && isAble() && (await succeeds(options, event, over))) {
+        event = "renew";
+        await pause(clock, RENEW_MS, over);
+      }
       isClear = await succeeds(options, "lose");
-      await lease.close();
-    }
-    await pause(options.clock, RETRY_MS, closing);
-  }
-}
-
-async function hold(options: VirtualAddressOptions, lease: Lease, closing: AbortSignal): Promise<void> {
-  const lost = new AbortController();
-  const stop = lease.onLost(() => lost.abort());
-  const over = AbortSignal.any([closing, lost.signal]);
-  let event: AddressEvent = "gain";
-  const mayHold = (): boolean => lease.isHeld && !over.aborted && options.isAble?.() !== false;
-  while (mayHold() && (await succeeds(options, event, over))) {
-    event = "renew";
-    await pause(options.clock, RENEW_MS, over);
-  }
-  stop();
+    },
+  }).close;
 }
 
 async function succeeds(
@@ -86,17 +71,4 @@ async function succeeds(
       );
     return false;
   }
-}
-
-function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const end = (): void => {
-      stop();
-      signal.removeEventListener("abort", end);
-      resolve();
-    };
-    const stop = clock.alarm(ms, end);
-    signal.addEventListener("abort", end);
-  });
 }

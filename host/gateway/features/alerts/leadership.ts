@@ -1,10 +1,12 @@
 /** Whether this box is the one that stores and sends the site's alerts. */
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
 import { untilDone } from "../../../cluster/coordination/followed.ts";
+import { runSingleton, type Singleton, untilAborted } from "../../../cluster/coordination/singleton.ts";
 import type { Clock, Dispose } from "../../../io/seams.ts";
 import type { SiteAlerts } from "./settings.ts";
 
 const RELOAD_MS = 500;
+const RETRY_MS = 1000;
 
 export interface LeadershipParts extends Pick<SiteAlerts, "elect"> {
   readonly clock: Clock;
@@ -15,15 +17,25 @@ export interface LeadershipParts extends Pick<SiteAlerts, "elect"> {
 
 export class Leadership {
   readonly #parts: LeadershipParts;
-  readonly #closing = new AbortController();
   #lock: Lock | undefined;
   #isLevel = false;
-  #stopCampaign: Dispose;
+  readonly #singleton: Singleton;
   #stopLoading: Dispose = () => undefined;
 
   constructor(parts: LeadershipParts) {
     this.#parts = parts;
-    this.#stopCampaign = this.#campaign();
+    this.#singleton = runSingleton({
+      clock: parts.clock,
+      elect: parts.elect,
+      retryMs: RETRY_MS,
+      run: async (lock, over) => {
+        this.#lock = lock;
+        this.reload();
+        await untilAborted(over);
+        this.#lock = undefined;
+        this.#stopLoading();
+      },
+    });
   }
 
   get leads(): boolean {
@@ -36,7 +48,7 @@ export class Leadership {
     const lock = this.#lock;
     this.#isLevel = false;
     this.#stopLoading();
-    if (this.#closing.signal.aborted) return;
+    if (lock === undefined) return;
     // Not at once: a store that reads and takes no writes would be asked without a pause.
     this.#stopLoading = clock.alarm(
       RELOAD_MS,
@@ -52,22 +64,7 @@ export class Leadership {
     );
   }
 
-  async close(): Promise<void> {
-    this.#stopCampaign();
-    this.#stopLoading();
-    this.#closing.abort();
-    await this.#lock?.close();
-  }
-
-  #campaign(): Dispose {
-    const { signal } = this.#closing;
-    return untilDone(this.#parts.clock, async () => {
-      this.#lock = await this.#parts.elect(signal);
-      if (signal.aborted) return this.#lock.close();
-      this.reload();
-      this.#lock.onLost(() => {
-        this.#stopCampaign = this.#campaign();
-      });
-    });
+  close(): Promise<void> {
+    return this.#singleton.close();
   }
 }

@@ -2,6 +2,7 @@
 
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
+import { runSingleton, type Singleton, untilAborted } from "../../../cluster/coordination/singleton.ts";
 import { ALONE_MS } from "../../copies/copies.ts";
 import { every } from "../../every.ts";
 import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
@@ -117,20 +118,32 @@ class SharedForwarding {
   readonly #closing = new AbortController();
   /** While this gateway has the office. */
   forwarder: Forwarder | undefined;
-  readonly #running: Promise<void>;
-  /** Ends the wait for the office; undefined while this gateway is not in line. */
-  #candidacy: AbortController | undefined;
+  readonly #singleton: Singleton;
   #gateways: readonly string[] = [];
 
   constructor(options: ElectingOptions, host: GatewayHost) {
     this.#options = options;
     this.#host = host;
-    this.#running = this.#run();
+    const { clock, logger, storing } = host;
+    const pastFinished = this.#finishPast().catch((error: unknown) =>
+      logger.error("could not forward the data that this gateway stored before it joined the site", {
+        error: String(error),
+      }),
+    );
+    this.#singleton = runSingleton({
+      clock,
+      elect: options.elect,
+      retryMs: AGAIN_MS,
+      // A node with a full disk cannot write the forwarder's journal.
+      mayStand: () => pastFinished.then(() => !storing.isShedding),
+      run: (office, over) => this.#serve(office, over),
+      onError: (error) => logger.debug("the site's forwarder is not elected yet", { error: String(error) }),
+    });
   }
 
   async close(): Promise<void> {
     this.#closing.abort(new Error("The gateway is shutting down."));
-    await this.#running;
+    await this.#singleton.close();
   }
 
   /**
@@ -140,45 +153,7 @@ class SharedForwarding {
   makeWay(): void {
     const before = this.#gateways;
     this.#gateways = this.#host.ownership.state()?.gateways ?? [];
-    if (before.length > 0 && this.#gateways.some((name) => !before.includes(name))) this.#candidacy?.abort();
-  }
-
-  /** Resolves with undefined if this gateway has left the line to make way. */
-  async #elected(): Promise<Lock | undefined> {
-    const candidacy = new AbortController();
-    this.#candidacy = candidacy;
-    const onClosing = (): void => candidacy.abort();
-    this.#closing.signal.addEventListener("abort", onClosing);
-    try {
-      return await this.#options.elect(candidacy.signal);
-    } catch (error) {
-      if (candidacy.signal.aborted) return undefined;
-      throw error;
-    } finally {
-      this.#candidacy = undefined;
-      this.#closing.signal.removeEventListener("abort", onClosing);
-    }
-  }
-
-  async #run(): Promise<void> {
-    const { signal } = this.#closing;
-    const { clock, logger } = this.#host;
-    await this.#finishPast().catch((error: unknown) =>
-      logger.error("could not forward the data that this gateway stored before it joined the site", {
-        error: String(error),
-      }),
-    );
-    while (!signal.aborted) {
-      try {
-        if (this.#host.storing.isShedding) throw new Error("This node cannot write the forwarder's journal.");
-        const office = await this.#elected();
-        if (office !== undefined) await this.#serve(office);
-      } catch (error) {
-        if (signal.aborted) return;
-        logger.debug("the site's forwarder is not elected yet", { error: String(error) });
-        await new Promise<void>((resolve) => clock.alarm(AGAIN_MS, resolve, { background: true }));
-      }
-    }
+    if (before.length > 0 && this.#gateways.some((name) => !before.includes(name))) this.#singleton.makeWay();
   }
 
   /**
@@ -247,13 +222,10 @@ class SharedForwarding {
   }
 
   /** Until the office is lost or the gateway closes. */
-  async #serve(office: Lock): Promise<void> {
+  async #serve(office: Lock, signal: AbortSignal): Promise<void> {
     const { copies, projection, appender, clock } = this.#host;
-    const { signal } = this.#closing;
     const { promise: over, resolve: end } = Promise.withResolvers<void>();
-    const stop = office.onLost(end);
-    const onAbort = (): void => end();
-    signal.addEventListener("abort", onAbort);
+    void untilAborted(signal).then(end);
     // With a full disk this node would hold up the forwarding of the whole site.
     const stopWatching = every(LOOK_MS, clock, () => {
       if (this.#host.storing.isShedding) end();
@@ -277,13 +249,10 @@ class SharedForwarding {
       await over;
       stopLooking();
     } finally {
-      stop();
       stopWatching();
-      signal.removeEventListener("abort", onAbort);
       const { forwarder } = this;
       this.forwarder = undefined;
       await forwarder?.close();
-      await office.close();
     }
   }
 }
