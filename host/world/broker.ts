@@ -9,9 +9,9 @@
  * session.
  */
 import { TardigradeError } from "../../protocols/error.ts";
+import { topicMatches } from "../../protocols/topic-filter.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../io/seams.ts";
 import type { SeededRandom } from "./random.ts";
-import { topicMatches } from "./topic-filter.ts";
 
 const QUEUE_MESSAGES_MAX_DEFAULT = 10_000;
 

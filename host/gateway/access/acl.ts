@@ -20,7 +20,7 @@
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
 import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
-import { topicMatcher } from "../../io/mqtt/match.ts";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { READING_VERBS } from "../operations/table.ts";
 import type { AccessFile } from "./access-file.ts";
@@ -129,7 +129,7 @@ function elsewhere({ principal }: BrokerClient, topic: string): PublishDecision 
 /** A filter asked for with wildcards is allowed only as it stands in the list. */
 function matchesOne(filters: readonly string[], topic: string): boolean {
   if (/[#+]/.test(topic)) return false;
-  return filters.some((filter) => topicMatcher(filter)(topic));
+  return filters.some((filter) => topicMatches(filter, topic));
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Recognises the topics on which third-party MQTT devices take commands. */
-import { topicMatcher } from "../../io/mqtt/match.ts";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 
 /**
  * Matches `cmnd/plug/POWER`, `shellies/plug/relay/0/command`, `zigbee2mqtt/lamp/set`, `shelly/rpc` and
@@ -10,6 +10,6 @@ const COMMAND = /(?:^|\/)(?:cmnd|command|set|(?<!\/events\/|^tardigrade-set\/)rp
 
 /** `configured` are the filters of further command topics, from `plain.controls`. */
 export function commandTopics(configured: readonly string[] = []): (topic: string) => boolean {
-  const matchers = configured.map((filter) => topicMatcher(filter));
+  const matchers = configured.map((filter) => (topic: string) => topicMatches(filter, topic));
   return (topic) => COMMAND.test(topic) || matchers.some((matches) => matches(topic));
 }

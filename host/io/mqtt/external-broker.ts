@@ -8,10 +8,10 @@
  * repeats.
  */
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Broker, Delivery, Dispose, Logger, Meter } from "../seams.ts";
 import { type LoginProblem, loginProblem } from "./connect-errors.ts";
-import { topicMatcher } from "./match.ts";
 import { sendAtOnce, sendTogether } from "./no-delay.ts";
 import { reconnectWithBackoff } from "./reconnect.ts";
 
@@ -167,7 +167,7 @@ class ExternalBroker implements ExternalBrokerLink {
     handler: (delivery: Delivery) => void,
     { isRepeated = false }: { readonly isRepeated?: boolean } = {},
   ): Promise<Dispose> {
-    const subscription = { matches: topicMatcher(filter), handler };
+    const subscription = { matches: (topic: string) => topicMatches(filter, topic), handler };
     this.#subscriptions.add(subscription);
     // The answer comes when the broker is reached, which may be much later than the gateway's start.
     this.#client.subscribe(filter, { qos: isRepeated ? 0 : 1 }, (error) => {

@@ -18,7 +18,7 @@ import {
 } from "../../../host/broker/packets.ts";
 import { ProtocolError } from "../../../host/broker/protocol-error.ts";
 import { RetainedTree } from "../../../host/broker/retained-tree.ts";
-import { topicMatcher } from "../../../host/io/mqtt/match.ts";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 
 const reader = new ByteReader();
 const versions = [4, 5] as const;
@@ -150,8 +150,7 @@ describe("filters and topics", () => {
   const filter = fc
     .tuple(fc.array(fc.oneof(level, fc.constant("+")), { minLength: 1, maxLength: 4 }), fc.boolean())
     .map(([levels, isOpen]) => [...levels, ...(isOpen ? ["#"] : [])].join("/"));
-  const matches = (one: string, other: string): boolean =>
-    topicMatcher(one)(other) && !(other.startsWith("$") && /^[+#]/.test(one));
+  const matches = (one: string, other: string): boolean => topicMatches(one, other);
 
   test("an index finds what each filter alone finds, after some were taken out again", () => {
     fc.assert(

@@ -15,8 +15,8 @@ import type { Effects } from "../../../host/gateway/state/apply-message.ts";
 import { applyRecord } from "../../../host/gateway/state/apply-record.ts";
 import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";
 import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
-import { topicMatcher } from "../../../host/io/mqtt/match.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 import { quietLogger, RecordingMeter } from "../../support/quiet.ts";
 
 const hello = {
@@ -143,7 +143,7 @@ describe("topics", () => {
     ["a/b", "a/bc", false],
     ["a/#", "ab/c", false],
   ])("%s and %s: %s", (filter, topic, matches) => {
-    expect(topicMatcher(filter)(topic)).toBe(matches);
+    expect(topicMatches(filter, topic)).toBe(matches);
   });
 });
 

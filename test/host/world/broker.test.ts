@@ -3,7 +3,7 @@ import type { Delivery } from "../../../host/io/seams.ts";
 import { SimulatedBroker } from "../../../host/world/broker.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { seededRandom } from "../../../host/world/random.ts";
-import { topicMatches } from "../../../host/world/topic-filter.ts";
+import { topicMatches } from "../../../protocols/topic-filter.ts";
 
 const clock = new SimulatedClock();
 const text = (payload: Uint8Array) => new TextDecoder().decode(payload);

@@ -6,7 +6,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
-import { topicMatcher } from "../../../io/mqtt/match.ts";
+import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import { problemOf } from "../../outside-values.ts";
 import { type Decoded, type DecodedReading, deviceIdOf, type Publish } from "./decoder.ts";
 
@@ -54,7 +54,7 @@ export function publishOf(answer: unknown, allowed: readonly string[]): Publish 
     throw wrong("it tried to publish without a valid topic", topic);
   if (/^(?:tardi$|tardi\/|\$)/.test(topic))
     throw wrong("it tried to publish on a topic that is reserved for the gateway", topic);
-  if (!allowed.some((filter) => topicMatcher(filter)(topic)))
+  if (!allowed.some((filter) => topicMatches(filter, topic)))
     throw wrong("it tried to publish on a topic that its `publish` setting does not allow", topic);
   if (!(payload instanceof Uint8Array)) throw wrong("it returned a payload that is not bytes", payload);
   if (payload.length > PUBLISH_BYTES_MAX)

@@ -1,9 +1,10 @@
 /**
- * MQTT topic filters (MQTT 3.1.1, section 4.7): + is one level, # the rest, and neither matches a leading $.
+ * Matches MQTT topic filters (MQTT 3.1.1, section 4.7): + is one level, # is the rest, and neither matches a
+ * leading $. The embedded broker has an index for its many filters, which is tested against this.
  */
 export function topicMatches(filter: string, topic: string): boolean {
   if (topic.startsWith("$") && (filter.startsWith("+") || filter.startsWith("#"))) return false;
-  // Without split(): a world asks this for each message and subscription.
+  // This runs for each message and subscription, so it avoids split().
   let at = 0;
   for (let index = 0; index < filter.length; index += 1) {
     const wanted = filter[index];
