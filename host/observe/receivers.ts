@@ -3,7 +3,7 @@ import { crc32 } from "../../protocols/crc.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
 import type { RECEIVER_TYPES } from "../gateway/features/alerts/types.ts";
-import type { postJson } from "../io/http/post.ts";
+import type { postJson } from "../io/http/webhook.ts";
 import type { sendMail } from "../io/mail.ts";
 import type { Clock } from "../io/seams.ts";
 import { factsOf, titleOf } from "./alert-text.ts";

@@ -6,11 +6,12 @@
  * A request that may be repeated goes from member to member until its time is over. Another one is repeated
  * only where the member was not reached or says that it did nothing.
  */
-import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
-import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
+import { Agent as HttpAgent, type IncomingMessage } from "node:http";
+import { Agent as HttpsAgent } from "node:https";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Clock } from "../seams.ts";
+import { post, readText } from "./request.ts";
 
 export interface EtcdTls {
   /** Of the authority that signed the members' certificates, PEM. */
@@ -35,7 +36,7 @@ export type Json = Readonly<Record<string, unknown>>;
 /** A member that is silent for so long is left for the next; one that looks for a leader takes a second. */
 const SILENCE_MS = 2_000;
 const TIMEOUT_MS = 10_000;
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+const ANSWER_CHARS_MAX = 64 * 1024 * 1024;
 /** gRPC's codes of a member that is alive and cannot help now: DEADLINE_EXCEEDED, UNAVAILABLE. */
 const AGAIN = new Set([4, 14]);
 /** Such a member has done nothing. */
@@ -94,16 +95,13 @@ export class EtcdHttp {
     const at = this.#at;
     try {
       const answer = await this.#post(path, body, { at, limitMs: SILENCE_MS });
-      if (answer.statusCode !== 200) throw refusalIn(await textOf(answer), answer.statusCode);
+      if (answer.statusCode !== 200)
+        throw refusalIn(await readText(answer, ANSWER_CHARS_MAX), answer.statusCode);
       this.#streams.set(answer, at);
       try {
-        let rest = "";
-        answer.setEncoding("utf8");
-        for await (const text of answer) {
-          const lines = `${rest}${text}`.split("\n");
-          rest = lines.pop() ?? "";
-          for (const line of lines) if (line !== "") onLine(JSON.parse(line) as Json);
-        }
+        await readText(answer, ANSWER_CHARS_MAX, (line) => {
+          if (line !== "") onLine(JSON.parse(line) as Json);
+        });
       } finally {
         this.#streams.delete(answer);
       }
@@ -136,7 +134,7 @@ export class EtcdHttp {
     const stop = this.#options.clock.alarm(Math.max(1, how.limitMs), () =>
       answer.destroy(new Error("the response is incomplete")),
     );
-    const text = await textOf(answer).finally(stop);
+    const text = await readText(answer, ANSWER_CHARS_MAX).finally(stop);
     if (answer.statusCode !== 200) throw refusalIn(text, answer.statusCode);
     return JSON.parse(text) as Json;
   }
@@ -148,38 +146,16 @@ export class EtcdHttp {
     { at, limitMs }: { readonly at: number; readonly limitMs: number },
   ): Promise<IncomingMessage> {
     const url = new URL(path, this.#options.endpoints[at]);
-    const send = url.protocol === "https:" ? httpsRequest : httpRequest;
-    return new Promise((resolve, reject) => {
-      const request = send(url, {
-        method: "POST",
-        agent: this.#agent,
-        headers: { "content-type": "application/json" },
-      });
-      const stop = this.#options.clock.alarm(Math.max(1, limitMs), () =>
-        request.destroy(new Error(`${url.host} did not answer in ${Math.round(limitMs)} ms`)),
-      );
-      request.once("response", (answer) => {
-        stop();
-        resolve(answer);
-      });
-      request.on("error", (error) => {
-        stop();
-        reject(error);
-      });
-      request.end(JSON.stringify(body));
-    });
+    const late = new AbortController();
+    const stop = this.#options.clock.alarm(Math.max(1, limitMs), () => late.abort());
+    return post(url, JSON.stringify(body), { agent: this.#agent, signal: late.signal })
+      .catch((error: unknown) => {
+        throw late.signal.aborted
+          ? new Error(`${url.host} did not answer in ${Math.round(limitMs)} ms`)
+          : error;
+      })
+      .finally(stop);
   }
-}
-
-async function textOf(answer: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error("The response is too large.");
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString("utf8");
 }
 
 function refusalIn(text: string, status: number | undefined): EtcdRefusal {

@@ -6,9 +6,9 @@
  * ready, and a slow one holds up no other.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { request as http, type IncomingMessage, type RequestListener } from "node:http";
-import { request as https } from "node:https";
+import type { IncomingMessage, RequestListener } from "node:http";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { post, readText } from "./request.ts";
 
 const LINES = "application/x-ndjson";
 const LINES_MAX = 64;
@@ -29,21 +29,14 @@ type Answer = readonly [status: number, body: unknown];
 export function jsonClient({ token }: HttpOptions): (url: string, body: unknown) => Promise<unknown> {
   const takesLines = new Set<string>();
   const gathering = new Map<string, Asked[]>();
-  const post = async (url: string, all: readonly Asked[]): Promise<void> => {
+  const exchange = async (url: string, all: readonly Asked[]): Promise<void> => {
     const headers = {
       "content-type": all.length > 1 ? LINES : "application/json",
       ...(token && { authorization: `Bearer ${token}` }),
     };
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = (url.startsWith("https") ? https : http)(
-        url,
-        { method: "POST", headers, timeout: IDLE_MS },
-        resolve,
-      );
-      request
-        .on("timeout", () => request.destroy())
-        .on("error", reject)
-        .end(all.map(({ json }) => json).join("\n"));
+    const response = await post(new URL(url), all.map(({ json }) => json).join("\n"), {
+      headers,
+      idleMs: IDLE_MS,
     });
     if (response.headers["accept-post"]?.includes(LINES)) takesLines.add(url);
     else takesLines.delete(url);
@@ -57,7 +50,7 @@ export function jsonClient({ token }: HttpOptions): (url: string, body: unknown)
   };
   const send = (url: string, all: readonly Asked[]): void => {
     if (gathering.get(url) === all) gathering.delete(url);
-    post(url, all).catch((error: unknown) => all.map(({ reject }) => reject(error)));
+    exchange(url, all).catch((error: unknown) => all.map(({ reject }) => reject(error)));
   };
   return async (url, body) => {
     if (!/^https?:\/\//.test(url))
@@ -126,17 +119,6 @@ function refusal([status, body]: Answer): Error {
   return new Error(`${status} ${String(body).slice(0, 500)}`);
 }
 
-/** The whole text, or each line as it comes. */
-async function read(message: IncomingMessage, onLine?: (line: string) => void): Promise<string> {
-  let text = "";
-  for await (const more of message.setEncoding("utf8")) {
-    text += more;
-    if (text.length > BODY_CHARS_MAX)
-      throw new Error(`A request body can have at most ${BODY_CHARS_MAX} characters.`);
-    if (onLine === undefined) continue;
-    const lines = text.split("\n");
-    text = lines.pop() ?? "";
-    for (const line of lines) onLine(line);
-  }
-  return text;
+function read(message: IncomingMessage, onLine?: (line: string) => void): Promise<string> {
+  return readText(message, BODY_CHARS_MAX, onLine);
 }

@@ -2,7 +2,7 @@
 
 import type { Config } from "../../config/load.ts";
 import type { AlertSettings, AlertsOptions } from "../../gateway/features/alerts/settings.ts";
-import { postJson } from "../../io/http/post.ts";
+import { postJson } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
 import type { Broker } from "../../io/seams.ts";
 import { receiverOf } from "../../observe/receivers.ts";
