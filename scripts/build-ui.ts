@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "esbuild";
+import { DASHBOARD } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const SOURCE = "host/ui";
@@ -21,12 +22,7 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
   mkdirSync(folder, { recursive: true });
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: [
-      `${SOURCE}/main.tsx`,
-      `${SOURCE}/stream-worker.ts`,
-      `${SOURCE}/style.css`,
-      `${SOURCE}/chart.css`,
-    ],
+    entryPoints: [DASHBOARD, `${SOURCE}/stream-worker.ts`, `${SOURCE}/style.css`, `${SOURCE}/chart.css`],
     outdir: folder,
     entryNames: "[name]-[hash]",
     chunkNames: "[name]-[hash]",

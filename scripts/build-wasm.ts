@@ -1,19 +1,16 @@
 /**
- * Builds the core from assembly/: `build/core.wasm`, loaded by host/core; `build/replica.wasm`, the CRDTs;
- * `build/paxos.wasm`; `build/pbft.wasm`; `build/gossip.wasm`; and `build/shared.wasm` and
- * `build/models.wasm`, over shared memory, loaded by host/concurrency. Nothing is done while the sources have
- * the hash of the last build.
+ * Builds the WebAssembly modules of entry-points.ts from assembly/ into build/. Nothing is done while the
+ * sources have the hash of the last build.
  */
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { WASM_MODULES } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const BUILD = join(ROOT, "build");
 const STAMP = join(BUILD, "core.hash");
-const OUTPUTS = ["core", "shared", "models", "replica", "gossip", "paxos", "pbft"].map((name) =>
-  join(BUILD, `${name}.wasm`),
-);
+const OUTPUTS = Object.keys(WASM_MODULES).map((name) => join(BUILD, `${name}.wasm`));
 
 export const HOST_FLAGS: readonly string[] = [
   // -O3 makes a third more code, and none of it quicker.
@@ -94,13 +91,8 @@ export async function buildWasm(): Promise<boolean> {
   const fresh = OUTPUTS.every((path) => existsSync(path));
   if (fresh && existsSync(STAMP) && readFileSync(STAMP, "utf8") === hash) return false;
   mkdirSync(BUILD, { recursive: true });
-  write(join(BUILD, "core.wasm"), await compileAssembly(["assembly/index.ts"], HOST_FLAGS));
-  write(join(BUILD, "shared.wasm"), await compileAssembly(["assembly/shared.ts"], SHARED_FLAGS));
-  write(join(BUILD, "replica.wasm"), await compileAssembly(["assembly/replica/index.ts"], HOST_FLAGS));
-  write(join(BUILD, "paxos.wasm"), await compileAssembly(["assembly/consensus/paxos/index.ts"], HOST_FLAGS));
-  write(join(BUILD, "gossip.wasm"), await compileAssembly(["assembly/gossip/index.ts"], HOST_FLAGS));
-  write(join(BUILD, "pbft.wasm"), await compileAssembly(["assembly/consensus/pbft/index.ts"], HOST_FLAGS));
-  write(join(BUILD, "models.wasm"), await compileAssembly(["assembly/lockfree/models.ts"], SHARED_FLAGS));
+  for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
+    write(join(BUILD, `${name}.wasm`), await compileAssembly([source], isShared ? SHARED_FLAGS : HOST_FLAGS));
   write(STAMP, hash);
   return true;
 }
@@ -115,7 +107,7 @@ function write(path: string, contents: Uint8Array | string): void {
 function sourcesHash(): string {
   const hash = createHash("sha256");
   const sources = globSync("assembly/**/*.ts", { cwd: ROOT }).sort();
-  for (const path of [...sources, "scripts/build-wasm.ts", "package-lock.json"]) {
+  for (const path of [...sources, "scripts/build-wasm.ts", "scripts/entry-points.ts", "package-lock.json"]) {
     hash
       .update(path)
       .update("\0")

@@ -7,9 +7,10 @@ import { chmodSync, copyFileSync, globSync, rmSync, statSync, writeFileSync } fr
 import { join } from "node:path";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
-import { bundle, PROGRAMS } from "./bundle.ts";
+import { bundle } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
 import { finishDeclarations } from "./declarations.ts";
+import { LIBRARY, PROGRAMS } from "./entry-points.ts";
 import { COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 
@@ -18,30 +19,7 @@ rmSync(DIST, { recursive: true, force: true });
 await buildWasm();
 const pageInputs = await buildUi(join(DIST, "ui"));
 rmSync(join(DIST, "ui/.hash"), { force: true });
-const { inputs } = await bundle(
-  {
-    ...PROGRAMS,
-    "actor-thread": "host/library/actors/actor-thread.ts",
-    actors: "host/exports/actors.ts",
-    channels: "host/exports/channels.ts",
-    stm: "host/exports/stm.ts",
-    tasks: "host/exports/tasks.ts",
-    cluster: "host/exports/cluster.ts",
-    insight: "host/exports/insight.ts",
-    locks: "host/exports/locks.ts",
-    transactions: "host/exports/transactions.ts",
-    protocol: "host/exports/protocol.ts",
-    virtual: "host/exports/virtual.ts",
-    gateway: "host/exports/gateway.ts",
-    replica: "host/exports/replica.ts",
-    gossip: "host/exports/gossip.ts",
-    replication: "host/exports/replication.ts",
-    services: "host/exports/services.ts",
-    sim: "host/exports/sim.ts",
-    testing: "host/exports/testing.ts",
-  },
-  DIST,
-);
+const { inputs } = await bundle({ ...PROGRAMS, ...LIBRARY }, DIST);
 const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(inputs), COMPILED_IN]);
 writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), notices);
 await buildCorePackage(join(DIST, CORE_PACKAGE));

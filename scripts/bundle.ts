@@ -14,6 +14,7 @@ import { join, relative } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
 import { toolchainDigest } from "../boards/toolchain/native/own-digest.ts";
 import { embedCore } from "./embed-core.ts";
+import { PROGRAMS, WASM_MODULES } from "./entry-points.ts";
 import { ROOT } from "./run-steps.ts";
 
 const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
@@ -30,21 +31,6 @@ const fixedDigest: Plugin = {
 
 /** No test run takes as long. */
 const OLD_MS = 3_600_000;
-
-/** What `tardi` is made of; threads and processes start from files of their own. */
-export const PROGRAMS: Readonly<Record<string, string>> = {
-  cli: "host/cli/entry.ts",
-  "uno-worker": "host/demo/boards/uno-worker.ts",
-  "world-thread": "host/testing/worlds/world-thread.ts",
-  "task-thread": "host/concurrency/tasks/task-thread.ts",
-  "export-tasks": "host/cli/export/export-tasks.ts",
-  "learning-tasks": "host/server/tasks/learning-tasks.ts",
-  "release-tasks": "host/server/tasks/release-tasks.ts",
-  "backup-process": "host/server/data/backup-process.ts",
-  "state-check": "host/server/data/state-check.ts",
-  "plugin-thread": "host/io/plugins/plugin-thread.ts",
-  "plugin-transpile-process": "host/io/plugins/plugin-transpile-process.ts",
-};
 
 /**
  * TypeBox is the one package that is bundled: of its 3 MB of modules we use a tenth, and loading them all
@@ -95,13 +81,8 @@ function sourcesHash(): string {
   const hash = createHash("sha256");
   const sources = globSync("{boards,host,protocols}/**/*.ts", { cwd: ROOT }).sort();
   const built = [
-    "build/core.wasm",
-    "build/shared.wasm",
-    "build/models.wasm",
-    "build/replica.wasm",
-    "build/gossip.wasm",
-    "build/paxos.wasm",
-    "build/pbft.wasm",
+    ...Object.keys(WASM_MODULES).map((name) => `build/${name}.wasm`),
+    "scripts/entry-points.ts",
     "scripts/bundle.ts",
     "package-lock.json",
   ];

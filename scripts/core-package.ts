@@ -23,13 +23,14 @@ import { join, relative } from "node:path";
 import { ERRORS } from "../protocols/table.ts";
 import { packageCode } from "./core-package-code.ts";
 import { finishDeclarations } from "./declarations.ts";
+import { CORE_LIBRARY } from "./entry-points.ts";
 import { joinDeclarations } from "./joined-declarations.ts";
 import { COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
 import { shakeDeclarations } from "./shaken-declarations.ts";
 
 export const CORE_PACKAGE = "tardigrade-core";
-export const CORE_ENTRIES = ["policy", "breaker", "hash", "stats", "clock", "trace", "lockfree"] as const;
+export const CORE_ENTRIES = Object.keys(CORE_LIBRARY);
 
 /** What the package is made of. */
 const INPUTS = [
@@ -64,7 +65,7 @@ export async function buildCorePackage(folder: string): Promise<void> {
 }
 
 async function build(folder: string): Promise<void> {
-  const sources = Object.fromEntries(CORE_ENTRIES.map((name) => [name, `host/exports/${name}.ts`]));
+  const sources = CORE_LIBRARY;
   const { files, inputs } = await packageCode(sources);
   mkdirSync(join(folder, "types"), { recursive: true });
   for (const [path, code] of files) writeFileSync(join(folder, path), code);

@@ -5,23 +5,16 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Plugin } from "esbuild";
+import { WASM_MODULES } from "./entry-points.ts";
 import { ROOT } from "./run-steps.ts";
 
-const READERS = {
-  core: "readCoreBytes",
-  shared: "readSharedBytes",
-  models: "readModelsBytes",
-  replica: "readReplicaBytes",
-  gossip: "readGossipBytes",
-  paxos: "readPaxosBytes",
-  pbft: "readPbftBytes",
-} as const;
-type ModuleName = keyof typeof READERS;
+type ModuleName = keyof typeof WASM_MODULES;
 /** Those that tardigrade-core carries. */
 export type CoreName = "core" | "shared";
 /** host/core/core-bytes.ts and its like. */
-export const BYTES_MODULE =
-  /[\\/]host[\\/]core[\\/](core|shared|models|replica|gossip|paxos|pbft)-bytes\.ts$/;
+export const BYTES_MODULE = new RegExp(
+  String.raw`[\\/]host[\\/]core[\\/](${Object.keys(WASM_MODULES).join("|")})-bytes\.ts$`,
+);
 
 export function embedCore(): Plugin {
   return {
@@ -40,5 +33,5 @@ export function embedCore(): Plugin {
 export function bytesModule(path: string, textOf: (name: ModuleName) => string): string {
   const name = (BYTES_MODULE.exec(path)?.[1] ?? "core") as ModuleName;
   return `import { embeddedBytes } from "./embedded-bytes.ts";
-export const ${READERS[name]} = () => embeddedBytes(${JSON.stringify(textOf(name))});`;
+export const read${name.charAt(0).toUpperCase()}${name.slice(1)}Bytes = () => embeddedBytes(${JSON.stringify(textOf(name))});`;
 }
