@@ -51,7 +51,10 @@ export function openChart(box: HTMLElement, { units, onZoom, onPoint }: ChartOpt
     ms: 1,
     cursor: { y: false, points: { show: false }, drag: { setScale: false } },
     legend: { show: false },
-    scales: { x: { range: () => [picture.span.fromMs, picture.span.toMs] } },
+    scales: {
+      x: { range: () => [picture.span.fromMs, picture.span.toMs] },
+      ...Object.fromEntries(units.map((unit) => [`y ${unit}`, { range: valueRange }])),
+    },
     axes: axesOf(box, units),
     series: [{}, ...units.flatMap((unit, at) => seriesOf(unit, () => colorOf(box, `--series-${at}`)))],
     bands: units.map((_, at) => ({
@@ -170,4 +173,10 @@ function drawMarks(plot: uPlot, box: HTMLElement, marks: readonly Mark[]): void 
     ctx.fill(heads);
   }
   ctx.restore();
+}
+
+/** By itself, uPlot gives a series that is always 0 an axis up to 100, on whose edge the line is hidden. */
+function valueRange(_self: uPlot, min: number | null, max: number | null): uPlot.Range.MinMax {
+  if (min === null || max === null) return [null, null];
+  return min === 0 && max === 0 ? [-1, 1] : uPlot.rangeNum(min, max, 0.1, true);
 }

@@ -17,6 +17,7 @@ import { FleetTable } from "./fleet-table.tsx";
 import { counted, countText, numberText } from "./format.ts";
 import { Group } from "./group.tsx";
 import { Icon } from "./icons.tsx";
+import { RATE_MS } from "./model.ts";
 import { Empty } from "./parts.tsx";
 import { setParams, useRoute, withQuery } from "./route.ts";
 import { seriesKeysOf } from "./series.ts";
@@ -123,13 +124,15 @@ function Trouble() {
 }
 
 function totalsText(): string {
-  const { devices, rates, info, silences } = store.model;
+  const { devices, rates, averagedMs, info, silences } = store.model;
   const known = [...devices.values()].filter((device) => !isUnreported(device));
+  const rate = [...rates.values()].reduce((sum, one) => sum + one, 0);
   const { dropped = 0, refused = 0 } = info?.totals ?? {};
   return [
     `${countText(known.filter(({ state }) => state === "online").length)} of ${countText(known.length)} online`,
     devices.size > known.length && `${countText(devices.size - known.length)} not reported by their nodes`,
-    `${numberText(Math.round([...rates.values()].reduce((sum, rate) => sum + rate, 0) * 10) / 10)} readings/s`,
+    // A page that has just opened does not know the rate of devices that send seldom.
+    (rate > 0 || averagedMs >= RATE_MS) && `${numberText(Number(rate.toPrecision(2)))} readings/s`,
     dropped > 0 && `${countText(dropped)} dropped by devices`,
     refused > 0 && `${countText(refused)} refused`,
     silences.length > 0 && `${counted(silences.length, "silence")} set`,

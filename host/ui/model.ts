@@ -12,6 +12,8 @@ import type {
   ShadowView,
 } from "../gateway/service.ts";
 
+export const RATE_MS = 60_000;
+
 export type ErrorRow = ErrorView & { readonly help: string };
 
 export interface Model {
@@ -19,6 +21,8 @@ export interface Model {
   /** Readings counted since the last tick, and a second before it. */
   readonly counting: Map<string, number>;
   readonly rates: Map<string, number>;
+  /** The time that the rates cover so far. */
+  averagedMs: number;
   readonly shadows: Map<string, ShadowView>;
   readonly commands: Map<string, CommandView[]>;
   /** Events, log lines and errors heard of: when it rises, a search may find more. */
@@ -41,6 +45,7 @@ export function newModel(): Model {
     devices: new Map(),
     counting: new Map(),
     rates: new Map(),
+    averagedMs: 0,
     shadows: new Map(),
     commands: new Map(),
     logCount: 0,
@@ -104,13 +109,15 @@ function applyReadings(model: Model, event: Extract<GatewayEvent, { type: "readi
   });
 }
 
-/** Rates over the time since the last call, smoothed a little. */
+/** Updates the rates. They average over about a minute, because most devices send only now and then. */
 export function tick(model: Model, elapsedMs: number): void {
   if (!(elapsedMs > 0)) return;
+  model.averagedMs = Math.min(model.averagedMs + elapsedMs, RATE_MS);
+  const weight = Math.min(elapsedMs / model.averagedMs, 1);
   for (const id of model.devices.keys()) {
     const rate = ((model.counting.get(id) ?? 0) * 1000) / elapsedMs;
-    const before = model.rates.get(id);
-    model.rates.set(id, before === undefined ? rate : before + (rate - before) / 4);
+    const before = model.rates.get(id) ?? 0;
+    model.rates.set(id, before + (rate - before) * weight);
   }
   model.counting.clear();
 }

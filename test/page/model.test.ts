@@ -80,12 +80,12 @@ describe("the model", () => {
     tick(model, 1000);
     expect(model.rates.get("gh-1")).toBe(2);
     tick(model, 1000);
-    expect(model.rates.get("gh-1")).toBe(1.5);
+    expect(model.rates.get("gh-1")).toBe(1);
     // Replayed from the log.
     model.countFrom = 2;
     apply(model, readings(20, 1_900_000_000_001));
     tick(model, 1000);
-    expect(model.rates.get("gh-1")).toBe(1.125);
+    expect(model.rates.get("gh-1")).toBeCloseTo(2 / 3);
   });
 
   test("keeps commands by id", () => {

@@ -179,9 +179,18 @@ export class DeviceModel {
     );
   }
 
-  error(code: number): void {
+  error(code: number, more: { readonly severity?: number; readonly component?: string } = {}): void {
     this.#push(
-      { kind: "error", ...this.#head(), code, severity: 2, component: "sensor", operation: "read", count: 1 },
+      {
+        kind: "error",
+        ...this.#head(),
+        code,
+        severity: 2,
+        component: "sensor",
+        operation: "read",
+        count: 1,
+        ...more,
+      },
       0,
     );
   }

@@ -1,6 +1,6 @@
 /** `tardi cluster status|add|remove|transfer|snapshot|get|put`: what people do with a cluster that runs. */
 import { open, rm } from "node:fs/promises";
-import { TardigradeError } from "../../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
 import { openClient, openNodes } from "../../cluster/client/open-client.ts";
 import type { KvNodeStatus, NodeRole } from "../../cluster/kv-node.ts";
@@ -16,6 +16,7 @@ import {
   bold,
   dim,
   green,
+  note,
   print,
   printJson,
   printValue,
@@ -62,6 +63,12 @@ async function withClient<T>(options: ClusterOptions, work: (client: KvClient) =
   const client = await openStore(options);
   try {
     return await work(client);
+  } catch (error) {
+    const mayNeedKey =
+      options.key === undefined && (options.endpoint !== undefined || boxHere() === undefined);
+    if (mayNeedKey && isTardigradeError(error) && error.code === "TIMED_OUT")
+      note("If this cluster runs PBFT, give its client key with --key. It answers no other requests.");
+    throw error;
   } finally {
     client.close();
   }

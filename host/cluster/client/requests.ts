@@ -336,7 +336,7 @@ export function refusedBy(code: ErrorCode): TardigradeError {
 function timedOut(): TardigradeError {
   return new TardigradeError(
     "TIMED_OUT",
-    "The cluster did not answer in time, so the command may or may not have been applied. Check that a majority of its nodes is running. A PBFT cluster answers only requests with its client key (--key).",
+    "The cluster did not answer in time, so the command may or may not have been applied. Check that a majority of its nodes is running.",
     { context: { component: "kv-client" } },
   );
 }

@@ -21,7 +21,7 @@ import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock } from "../../io/seams.ts";
 import { LIFELINE } from "../../server/process/lifeline.ts";
-import { counted, note } from "../../terminal/output.ts";
+import { counted, note, rewriteLine } from "../../terminal/output.ts";
 import { assemble, type Parts, type Wiring } from "../../testing/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
 import { playKeys } from "./keyboard.ts";
@@ -96,7 +96,9 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
   let cancel = () => {};
   const report = () => {
     if (station !== undefined) setWeather(station.parts, station.board.uptimeUs / 1000);
-    if (!hasKeys) say("figures", figuresOf(opened));
+    // A program that reads the output gets JSON, and a person gets one line that rewrites itself.
+    if (!process.stdout.isTTY) say("figures", figuresOf(opened));
+    else if (!hasKeys) rewriteLine(statusOf(figuresOf(opened)));
     cancel = clock.alarm(REPORT_MS, report);
   };
   report();
@@ -105,7 +107,8 @@ export async function runBoards(options: BoardsRunOptions): Promise<void> {
     await playKeys({ wiring, clock, boards: own, status: () => statusOf(figuresOf(opened)) });
   } else await obeyLines(opened, clock);
   cancel();
-  say("final", figuresOf(opened));
+  if (!process.stdout.isTTY) say("final", figuresOf(opened));
+  else rewriteLine(`${statusOf(figuresOf(opened))}. Stopped.\n`);
   await picos?.close();
   await uno?.close();
   await Promise.all(boards.map(({ link }) => link.close()));

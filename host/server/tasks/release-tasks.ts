@@ -39,7 +39,11 @@ export async function changes(files: Readonly<Record<"before" | "after", Uint8Ar
   const more = all.length - CHANGES_MAX;
   return [
     ...all.slice(0, CHANGES_MAX).map((change) => Buffer.from(change).toString("utf8", 0, CHANGE_BYTES_MAX)),
-    ...(more > 0 ? [`has ${more} more differences; run \`tardi inspect\` on both files to see all`] : []),
+    ...(more > 0
+      ? [
+          `has ${more} more ${more === 1 ? "difference" : "differences"}; run \`tardi inspect\` on both files to see all`,
+        ]
+      : []),
   ];
 }
 

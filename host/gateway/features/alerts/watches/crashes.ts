@@ -9,7 +9,17 @@ import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 const POWER_CUTS = 3;
 const RESETS_MS = 15 * MINUTE_MS;
 const TRAPS_MS = 5 * MINUTE_MS;
-const OF_APP = { group: "app", explains: ["rate APP_TRAP", "rate APP_ISOLATED"] };
+const OF_APP = {
+  group: "app",
+  explains: ["rate APP_TRAP", "rate APP_ISOLATED", "rate APP_EXCEPTION", "rate APP_OUT_OF_MEMORY"],
+};
+/** An app in TypeScript reports these with its file and line as their component, and then it traps. */
+const BEFORE_TRAP: Readonly<Record<string, (line: string) => string>> = {
+  APP_EXCEPTION: (line) =>
+    `The app threw an exception at ${line}, and did not catch it. The device's log has the message.`,
+  APP_OUT_OF_MEMORY: (line) =>
+    `The app's heap was full at ${line}. Keep less data, or raise heapBytes in app.json.`,
+};
 const OF_BOARD = {
   code: "RESTARTED",
   group: "resets",
@@ -21,6 +31,8 @@ interface Past {
   boot?: number;
   resetMs: number;
   trapMs: number;
+  /** What the app has said about the trap that comes next. */
+  trapCause?: string | undefined;
   readonly powerCutsMs: number[];
 }
 
@@ -76,7 +88,7 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
     });
   };
 
-  const failed = (row: DeviceRow, { code, severity, message: cause }: DeviceError): void => {
+  const failed = (row: DeviceRow, { code, severity, component, message: cause }: DeviceError): void => {
     if (code === "RESTARTED" && severity === "critical") {
       pasts.of(row.id).resetMs = clock.monotonicMs();
       const advice = "Read the device's errors. Its crash log shows what went wrong before the restart.";
@@ -87,14 +99,18 @@ export function crashesWatch({ host, findings }: WatchParts): Watch {
         cause,
         advice,
       });
-    } else if (code === "APP_TRAP" && !row.stopped) {
-      pasts.of(row.id).trapMs = clock.monotonicMs();
+    } else if ((code === "APP_TRAP" || code in BEFORE_TRAP) && !row.stopped) {
+      const past = pasts.of(row.id);
+      const announced = BEFORE_TRAP[code]?.(component);
+      const trapCause = announced ?? past.trapCause ?? cause;
+      past.trapCause = announced;
+      past.trapMs = clock.monotonicMs();
       findings.ofDevice(`app ${row.id}`, row, {
         ...OF_APP,
-        code,
+        code: "APP_TRAP",
         summary: `The app of ${nameOf(row)} has runtime errors (traps)`,
         ofMany: "have apps with runtime errors (traps)",
-        cause,
+        cause: trapCause,
       });
     }
   };
