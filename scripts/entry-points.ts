@@ -41,7 +41,7 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   "world-thread": "host/testing/worlds/world-thread.ts",
   "actor-thread": "host/library/actors/actor-thread.ts",
   "task-thread": "host/concurrency/tasks/task-thread.ts",
-  "export-tasks": "host/cli/export/export-tasks.ts",
+  "export-tasks": "host/server/data/export-tasks.ts",
   "learning-tasks": "host/server/tasks/learning-tasks.ts",
   "release-tasks": "host/server/tasks/release-tasks.ts",
   "backup-process": "host/server/data/backup-process.ts",

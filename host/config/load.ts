@@ -3,7 +3,7 @@
  * the key's path and what would be right: the keys allowed there and the nearest spelling. A file that is
  * wrong anywhere configures nothing.
  *
- * The text is parsed into a tree that knows positions, the plain value is checked against config-schema.ts,
+ * The text is parsed into a tree that knows positions, the plain value is checked against schema.ts,
  * and each problem of the value is looked up in the tree. Hostile input is bounded: the size, the depth, and
  * how far aliases may multiply.
  */

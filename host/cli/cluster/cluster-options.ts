@@ -120,7 +120,7 @@ export function addCluster(program: Command): void {
     .option("--announce", 'print {"type":"ready"} on standard output once the witness can vote')
     .action(async (invitation, options) => {
       becomeSmall();
-      const { witnessCommand } = await import("./witness-command.ts");
+      const { witnessCommand } = await import("../../server/process/witness-process.ts");
       process.exitCode = await witnessCommand(invitation, options);
     });
   cluster
@@ -130,7 +130,7 @@ export function addCluster(program: Command): void {
     )
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
-    .action(async (options) => (await import("./alone-command.ts")).aloneCommand(options));
+    .action(async (options) => (await import("../../server/site/going-alone.ts")).aloneCommand(options));
   cluster
     .command("find")
     .description(

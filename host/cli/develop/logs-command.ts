@@ -8,7 +8,8 @@ import { recordedTrapText, type TrapPlaces, virtualTrapPlaces } from "../../../b
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
-import type { Level, LogEntry, LogQuery } from "../../gateway/log-search.ts";
+import { LogTail, type Search } from "../../client/log-tail.ts";
+import type { Level, LogEntry } from "../../gateway/log-search.ts";
 import type { DeviceSummary } from "../../gateway/service.ts";
 import { filterOf } from "../../gateway/state/log-index.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -26,10 +27,7 @@ export interface LogsOptions extends FleetOptions, TypedRange {
   readonly app?: string;
 }
 
-type Search = Omit<LogQuery, "limit" | "before">;
-
 const POLL_MS = 500;
-const PAGE_ENTRIES = 50;
 /** Entries of one look; when more have come, it says so. */
 const ENTRIES_MAX = 5000;
 
@@ -92,37 +90,6 @@ async function follow(tail: LogTail, show: (entry: LogEntry) => void): Promise<v
       isAway = true;
     }
     await new Promise<void>((resolve) => systemClock().alarm(POLL_MS, resolve));
-  }
-}
-
-/** Pages back from the newest entry to a page with one that the look before had. */
-class LogTail {
-  readonly #bridge: BridgeClient;
-  readonly #search: Search;
-  #seen = new Set<string>();
-
-  constructor(bridge: BridgeClient, search: Search) {
-    this.#bridge = bridge;
-    this.#search = search;
-  }
-
-  /** The newest `count` at most, oldest first. */
-  async unseen(count: number): Promise<LogEntry[]> {
-    const found: LogEntry[] = [];
-    const isSeen = ({ id }: LogEntry) => this.#seen.has(id);
-    let before: string | undefined;
-    do {
-      const page = await this.#bridge.request("logs", {
-        ...this.#search,
-        limit: PAGE_ENTRIES,
-        before,
-      });
-      found.push(...page.entries);
-      before = page.entries.some(isSeen) ? undefined : page.next;
-    } while (before !== undefined && found.length < count);
-    const unseen = found.filter((entry) => !isSeen(entry));
-    this.#seen = new Set(found.map(({ id }) => id));
-    return unseen.slice(0, count).reverse();
   }
 }
 

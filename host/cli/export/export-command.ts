@@ -3,16 +3,15 @@ import { existsSync, statSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { taskPool } from "../../concurrency/tasks/pool.ts";
-import { codeFile } from "../../io/code-file.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
+import type * as tasks from "../../server/data/export-tasks.ts";
+import { chooseSeries, pagesOf } from "../../server/data/history-pages.ts";
 import { DATABASE, guardReading } from "../../server/data/state-database.ts";
-import { type HistoryQuery, TIME_MS_MAX } from "../../store/history/history.ts";
-import { allSeries, type Series } from "../../store/history/series.ts";
+import { TIME_MS_MAX } from "../../store/history/history.ts";
+import { allSeries } from "../../store/history/series.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { counted, print, printJson, progress } from "../../terminal/output.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
-import type * as tasks from "./export-tasks.ts";
 
 export interface ExportOptions extends TypedRange, Omit<tasks.ExportJob, "path"> {
   readonly data: string;
@@ -35,7 +34,7 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
   const state = await openLmdbState({ path, readOnly: true });
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
-  const queries = chosen(allSeries(state), options).map((series) => ({ ...series, ...range }));
+  const queries = chooseSeries(allSeries(state), options).map((series) => ({ ...series, ...range }));
   const line = options.json ? undefined : progress(`Exporting ${queries.length} series`);
   let rows = 0;
   async function* text(): AsyncGenerator<string | Uint8Array> {
@@ -55,48 +54,4 @@ export async function exportCommand(file: string, options: ExportOptions): Promi
   line?.clear();
   if (options.json) printJson({ file, series: queries.length, rows });
   else print(`Wrote ${counted(rows, "row")} of ${queries.length} series to ${file}.`);
-}
-
-function chosen(all: readonly Series[], options: ExportOptions): readonly Series[] {
-  let series = all;
-  for (const part of ["device", "metric"] as const) {
-    const wanted = options[part];
-    if (wanted === undefined) continue;
-    const known = new Set(series.map((one) => one[part]));
-    const unknown = wanted.find((name) => !known.has(name));
-    if (unknown !== undefined)
-      throw new TardigradeError(
-        "REQUEST_INVALID",
-        `There is no history for the ${part} "${unknown}". Some that have history: ${[...known].slice(0, 8).join(", ")}.`,
-      );
-    series = series.filter((one) => wanted.includes(one[part]));
-  }
-  return series;
-}
-
-/** The series take turns page by page, so that memory holds two pages a thread however long they are. */
-async function* pagesOf(
-  queries: readonly HistoryQuery[],
-  job: tasks.ExportJob,
-  threads: number,
-): AsyncGenerator<tasks.TextPage> {
-  await using pool = taskPool<typeof tasks>(codeFile("export-tasks", import.meta.url), {
-    threads,
-    shared: job,
-  });
-  const waiting = queries.toReversed();
-  const running: { readonly query: HistoryQuery; readonly page: Promise<tasks.TextPage> }[] = [];
-  for (;;) {
-    for (const query of waiting.splice(running.length - 2 * threads).reverse()) {
-      const page = pool.run("page", query, { idempotent: true });
-      // Its failure is heard when its turn comes.
-      page.catch(() => undefined);
-      running.push({ query, page });
-    }
-    const oldest = running.shift();
-    if (oldest === undefined) return;
-    const page = await oldest.page;
-    if (page.nextMs !== undefined) waiting.push({ ...oldest.query, fromMs: page.nextMs });
-    yield page;
-  }
 }

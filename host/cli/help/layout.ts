@@ -82,7 +82,7 @@ export function layOutHelp(program: Command): void {
   const ungrouped = program.commands.find((command) => !listed.includes(command));
   if (ungrouped !== undefined)
     throw new Error(
-      `The command ${ungrouped.name()} is missing from the groups of commands in help-layout.ts.`,
+      `The command ${ungrouped.name()} is missing from the groups of commands in help/layout.ts.`,
     );
   // Commander lists commands in the order of this array, and has no other way to order groups.
   (program.commands as Command[]).sort((a, b) => listed.indexOf(a) - listed.indexOf(b));

@@ -1,4 +1,6 @@
-/** The hops of one message, as one box sees them; ../trace-service.ts draws how they follow each other. */
+/**
+ * The hops of one message, as one box sees them; features/traces/types.ts draws how they follow each other.
+ */
 import { type MessageId, spanIdOf, traceIdOf } from "../../../protocols/trace.ts";
 import type { Hop, KeepReason, Span, Trace, TraceSummary } from "../features/traces/types.ts";
 

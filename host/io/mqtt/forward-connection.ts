@@ -1,8 +1,8 @@
 /**
  * The forwarder's connection to the other broker. mqtt.js connects, greets and pings; the flows of QoS 2 are
- * ours (mqtt-flows.ts), since they must outlive the process and keep within what the broker says of itself,
+ * ours (qos2-sender.ts), since they must outlive the process and keep within what the broker says of itself,
  * which mqtt.js 5.16 does not look at. Their packets are written beside its own, and their answers are read
- * beside it (mqtt-acks.ts).
+ * beside it (acknowledgements.ts).
  *
  * The broker keeps its half of the flows under a client id. So what was sent under one id is brought to its
  * end under it before another is used: an id that was configured anew, or the one that all gateways had when
@@ -292,7 +292,7 @@ interface Ending {
 
 const UNREACHED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH/;
 
-/** mqtt.js needs one for its subscription; ours are below it (mqtt-flows.ts). */
+/** mqtt.js needs one for its subscription; ours are below it (qos2-sender.ts). */
 const SUBSCRIBE_ID: NonNullable<IClientOptions["messageIdProvider"]> = {
   allocate: () => 65_535,
   getLastAllocated: () => 65_535,

@@ -7,7 +7,7 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 
 const PAGE_KEYS = 1000;
-/** state-setup.ts knows it too: who imports this file runs it. */
+/** state-database.ts knows it too: who imports this file runs it. */
 const NOT_READ = 2;
 
 async function check(path: string): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * How a gateway reaches the store that its site shares, and the other gateways: as tardigrade.yaml says, on
- * this machine, or as a box of the site (site-box.ts).
+ * this machine, or as a box of the site (site-node.ts).
  */
 import { readFileSync } from "node:fs";
 import { TardigradeError } from "../../../protocols/error.ts";

@@ -4,9 +4,9 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { configOf } from "../../config/config-file.ts";
-import { askMembers } from "../../server/site/ask-nodes.ts";
-import { readMembership, setMembershipAside } from "../../server/site/membership-file.ts";
 import { note } from "../../terminal/output.ts";
+import { askMembers } from "./ask-nodes.ts";
+import { readMembership, setMembershipAside } from "./membership-file.ts";
 
 /** Throws REQUEST_INVALID where it is alone, or the others still decide. */
 export async function aloneCommand(options: {

@@ -10,12 +10,12 @@ import { readCoreBytes } from "../../core/core-bytes.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { createLogger } from "../../observe/logger.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "../../server/process/end-within.ts";
-import { readMembership } from "../../server/site/membership-file.ts";
-import { openSiteBox } from "../../server/site/site-node.ts";
 import { note } from "../../terminal/output.ts";
-import type { BoxOptions } from "./invite-command.ts";
-import { takeUp } from "./join-command.ts";
+import type { BoxOptions } from "../site/inviting.ts";
+import { takeUp } from "../site/joining.ts";
+import { readMembership } from "../site/membership-file.ts";
+import { openSiteBox } from "../site/site-node.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
 
 /** Exit code. Runs until it is told to stop. */
 export async function witnessCommand(

@@ -1,0 +1,140 @@
+/** Joins a site with an invitation, and writes the settings that its nodes share into tardigrade.yaml. */
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { isLoopback } from "../../api/access.ts";
+import { type Admission, ask } from "../../cluster/members/greeting.ts";
+import { readInvitation } from "../../cluster/members/invitations.ts";
+import { configOf } from "../../config/config-file.ts";
+import { systemClock } from "../../io/clock.ts";
+import { dial, JOIN_PROTOCOL } from "../../io/tls/member-port.ts";
+import { note, progress } from "../../terminal/output.ts";
+import { setMark } from "../data/folder-marks.ts";
+import type { BoxOptions } from "./inviting.ts";
+import {
+  isMember,
+  MEMBER_PORT,
+  openIdentity,
+  readRemoval,
+  setMembershipAside,
+  writeMembership,
+} from "./membership-file.ts";
+import { ownName } from "./own-address.ts";
+import { examineFolder, setCredentialsAside, unmergeable } from "./used-folder.ts";
+
+const CONFIG = "tardigrade.yaml";
+
+/** The request to join is one line, of which the inviting node reads 256 KB. */
+const DEVICES_CHARS_MAX = 250_000;
+
+/**
+ * Makes this folder that of a box. Throws INVITATION_INVALID, REQUEST_INVALID, and what the other box says.
+ */
+export async function takeUp(line: string, options: BoxOptions, isWitness = false): Promise<Admission> {
+  const invitation = readInvitation(line);
+  if (invitation === undefined)
+    throw new TardigradeError(
+      "INVITATION_INVALID",
+      "That is not an invitation: copy the whole line that `tardi cluster invite` prints, HOST:PORT/…/….",
+    );
+  const { config } = configOf(options.config, options.data);
+  const { data } = config;
+  if (isMember(data) && readRemoval(data) === undefined)
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `This folder belongs to a node of a site already: run \`tardi gateway run\`. To move the node, run \`tardi cluster remove\` on its site while it is running, then join.`,
+    );
+  const { name: gateway = ownName(), port = MEMBER_PORT, host } = options;
+  const { devices, hasOldCredentials } = await examineFolder(data);
+  if (JSON.stringify(devices).length > DEVICES_CHARS_MAX)
+    throw unmergeable(
+      data,
+      `The folder has data of ${devices.length} third-party devices, which is too many to compare with the site's data.`,
+    );
+  if (isMember(data)) {
+    // From here on the folder is like a restored backup of the node, also if the join fails.
+    setMark(data, "restored");
+    setMembershipAside(data);
+  }
+  const shown = progress(`Joining through ${invitation.address.host}`);
+  const identity = await openIdentity(data, gateway);
+  const stream = await dial(invitation.address, {
+    ...{ identity, protocol: JOIN_PROTOCOL },
+    isMember: (fingerprint) => fingerprint.startsWith(invitation.fingerprint),
+  });
+  const kind = { ...(host === undefined ? {} : { host }), ...(isWitness ? { isWitness } : {}) };
+  const request = {
+    secret: invitation.secret,
+    gateway,
+    port,
+    ...kind,
+    ...(devices.length > 0 && { devices }),
+  };
+  const admission = await ask(stream, request, systemClock()).catch((error: unknown) => {
+    if (!isTardigradeError(error) || devices.length === 0) throw error;
+    if (error.code === "BOOT_STALE") throw unmergeable(data, error.message);
+    if (error.code !== "LINK_DOWN") throw error;
+    throw unmergeable(
+      data,
+      "The inviting node closed the connection. If it runs 0.2.0, it cannot check a used folder: upgrade " +
+        "it first, or join with an empty folder.",
+    );
+  });
+  shown.done(`${gateway} is ${isWitness ? "a witness" : `node ${admission.node}`} of ${admission.site}`);
+  const { site, node, members } = admission;
+  if (hasOldCredentials) await setCredentialsAside(data);
+  await writeMembership(data, {
+    ...{ version: 1, site, gateway, node, port, isFirst: false, members },
+    ...kind,
+  });
+  return admission;
+}
+
+/** Throws CONFIG_INVALID where this box would not hear the devices that it is given. */
+export function checkBroker({ settings }: Admission, options: BoxOptions): void {
+  const { mqtt } = configOf(options.config, options.data).config;
+  const { mode } = settings.mqtt as { readonly mode: string };
+  if (mqtt.mode !== mode)
+    throw new TardigradeError(
+      "CONFIG_INVALID",
+      `This node has joined, but the site's nodes use mqtt.mode ${mode}: set that here too, then run \`tardi gateway run\`.`,
+    );
+  if (mode === "embedded" && isLoopback(mqtt.host))
+    note(
+      "This node's broker is reachable only from this machine. To let devices connect, set mqtt.host, " +
+        "and mqtt.tls if they use TLS.",
+    );
+}
+
+/** Any node may come to send the site's alerts, and each judges its own devices by its own rules. */
+export function checkAlerts({ settings }: Admission, options: BoxOptions): void {
+  const { alerts } = configOf(options.config, options.data).config;
+  const site = settings.alerts as Partial<typeof alerts> | undefined;
+  for (const list of ["receivers", "rules"] as const) {
+    const missing = (site?.[list] ?? []).filter(({ name }) => !alerts[list].some((own) => own.name === name));
+    if (missing.length > 0)
+      note(
+        `Warning: this node lacks the site's alerts.${list} ${missing.map(({ name }) => name).join(", ")}, so some alerts would never be sent. Copy the section alerts from above into its configuration.`,
+      );
+  }
+}
+
+/** The alerts are under YAML's merge key, so that a script may still append a section `alerts` of its own. */
+function textOf({ alerts, ...rest }: Admission["settings"]): string {
+  if (alerts === undefined) return stringify(rest);
+  const comment = "# The site's alerts. A section `alerts` elsewhere in this file replaces them.";
+  return `${stringify(rest)}${comment}\n<<:\n${stringify({ alerts }).replaceAll(/^(?=.)/gm, "  ")}`;
+}
+
+/** A configuration that is there stays as it is. */
+export function configure({ settings }: Admission, path: string = CONFIG): void {
+  if (existsSync(path)) {
+    note(
+      `${path} was not changed, and this node uses it. For comparison, these are the settings of the other nodes (ports may differ):\n${stringify(settings)}`,
+    );
+    return;
+  }
+  writeFileSync(path, textOf(settings), { mode: 0o600, flag: "wx" });
+  note(`Wrote ${join(process.cwd(), path)}`);
+}
