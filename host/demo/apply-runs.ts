@@ -6,8 +6,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { TardigradeError } from "../../protocols/error.ts";
 import { askUntilDecided } from "../client/apply-client.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
+import type { ShadowView } from "../gateway/features/shadows/types.ts";
 import type { Verb } from "../gateway/operations/table.ts";
-import type { ShadowView } from "../gateway/service.ts";
 import { askEach } from "./ask-each.ts";
 
 const TAG = "greenhouses";

@@ -1,7 +1,7 @@
 /** What each gateway of a site has of its devices, asked over HTTP, and whether it is the same everywhere. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
-import type { DeviceSummary, HistoryPoint } from "../gateway/service.ts";
+import type { DeviceSummary, HistoryPoint } from "../gateway/features/devices/types.ts";
 import type { LogCount } from "./count-log.ts";
 
 /** Points of one metric that are compared. */

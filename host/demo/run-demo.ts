@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { uploadRelease } from "../client/rollout-client.ts";
-import type { DeviceSummary } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { systemClock } from "../io/clock.ts";
 import { LiveTable } from "../terminal/fleet-table.ts";
 import { note, printJson, progress } from "../terminal/output.ts";

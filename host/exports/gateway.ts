@@ -7,25 +7,15 @@
  */
 import type { RunningGateway } from "../gateway/options.ts";
 
+export type { CommandView } from "../gateway/features/commands/types.ts";
+export type { DeviceNotes, DeviceSummary, HistoryPoint } from "../gateway/features/devices/types.ts";
+export type { GroupOutcome, GroupRun } from "../gateway/features/groups/types.ts";
 export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/features/health/types.ts";
 export type { RecoveryChange, RecoveryView } from "../gateway/features/recovery/types.ts";
+export type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
 export { type Gateway, type GatewayOptions, openGateway } from "../gateway/gateway.ts";
 export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/runtime/ownership-gate.ts";
-export type {
-  AlertView,
-  CommandView,
-  DeviceNotes,
-  DeviceSummary,
-  ErrorView,
-  GatewayEvent,
-  GatewayService,
-  GroupOutcome,
-  GroupRun,
-  HealthView,
-  HistoryPoint,
-  ShadowConflict,
-  ShadowView,
-} from "../gateway/service.ts";
+export type { AlertView, ErrorView, GatewayEvent, GatewayService, HealthView } from "../gateway/service.ts";
 export type {
   Broker,
   Clock,

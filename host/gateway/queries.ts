@@ -6,20 +6,14 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
 import type { StateStore } from "../store/state-store.ts";
+import type { DeviceNotes, DeviceService, DeviceSummary, HistoryPage } from "./features/devices/types.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "./features/health/checks.ts";
 import type { Health } from "./features/health/types.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
 import type { Layers } from "./layers.ts";
 import type { MachineResources } from "./machine.ts";
 import type { SitePresence } from "./runtime/site-presence.ts";
-import type {
-  DeviceNotes,
-  DeviceSummary,
-  GatewayInfo,
-  GatewayService,
-  HealthView,
-  HistoryPage,
-} from "./service.ts";
+import type { GatewayInfo, GatewayService, HealthView } from "./service.ts";
 import { searchLogs } from "./state/log-index.ts";
 import { summaryOf } from "./state/summary.ts";
 import { changedTags } from "./tags.ts";
@@ -35,20 +29,7 @@ export interface QueriesParts extends Layers {
   readonly machine: (() => MachineResources) | undefined;
 }
 
-type OwnMethod =
-  | "info"
-  | "health"
-  | "devices"
-  | "device"
-  | "history"
-  | "historyPage"
-  | "deviceHistograms"
-  | "histograms"
-  | "logs"
-  | "note"
-  | "rename"
-  | "remove"
-  | "events";
+type OwnMethod = keyof DeviceService | "info" | "health" | "events";
 
 export class Queries {
   readonly #parts: QueriesParts;

@@ -1,6 +1,6 @@
 /** Tags: words that people give to devices, by which many are commanded at once. */
 import { TardigradeError } from "../../protocols/error.ts";
-import type { DeviceNotes } from "./service.ts";
+import type { DeviceNotes } from "./features/devices/types.ts";
 
 /** Of one device. */
 export const TAGS_MAX = 16;

@@ -2,7 +2,9 @@
  * Devices by their tags, and the readings that the configuration asks for. A gateway counts the devices that
  * it serves, so that a site's add up.
  */
-import type { DeviceSummary, GatewayService } from "../gateway/service.ts";
+
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { GatewayService } from "../gateway/service.ts";
 import type { Dispose } from "../io/seams.ts";
 import type { Metrics } from "./metrics.ts";
 

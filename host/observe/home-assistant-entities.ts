@@ -4,7 +4,7 @@
  * takes for "unknown".
  */
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { MetricSummary } from "../gateway/service.ts";
+import type { MetricSummary } from "../gateway/features/devices/types.ts";
 
 export type Component = { readonly platform: string } & Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,9 @@
 /** What a firmware test asks of its gateway, which is the one that ships. */
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { DeviceSummary, GatewayService, HistoryPoint, ShadowView } from "../gateway/service.ts";
+import type { DeviceSummary, HistoryPoint } from "../gateway/features/devices/types.ts";
+import type { ShadowView } from "../gateway/features/shadows/types.ts";
+import type { GatewayService } from "../gateway/service.ts";
 import { DEVICE } from "./target.ts";
 import { SETTLE_MS } from "./test-board.ts";
 import type { VirtualTime } from "./test-clock.ts";

@@ -1,6 +1,7 @@
 /** One device: what it measures, over time; what it should be and is; what it can be asked; what it said. */
 import { useState } from "preact/hooks";
-import type { CommandView, DeviceSummary } from "../gateway/service.ts";
+import type { CommandView } from "../gateway/features/commands/types.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { AlertCard } from "./alert-card.tsx";
 import { nowMs } from "./clock.ts";
 import { agoText, countText, numberText, parseArguments } from "./format.ts";

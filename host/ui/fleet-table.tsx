@@ -4,7 +4,8 @@
  */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { AlertView, DeviceSummary } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { AlertView } from "../gateway/service.ts";
 import { nowMs } from "./clock.ts";
 import type { FleetQuery, SortKey } from "./fleet-query.ts";
 import { agoText, numberText, valueText } from "./format.ts";

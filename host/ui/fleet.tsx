@@ -1,5 +1,5 @@
 /** The first view: what is wrong, then the fleet. */
-import type { DeviceSummary } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { AlertCard } from "./alert-card.tsx";
 import { Choice, CsvButton, SearchField } from "./fields.tsx";
 import {

@@ -1,7 +1,7 @@
 /** Loads what a chart shows, and keeps it current while its range reaches up to now. */
 import { useEffect, useState } from "preact/hooks";
+import type { HistoryPage } from "../gateway/features/devices/types.ts";
 import type { LogEntry } from "../gateway/log-search.ts";
-import type { HistoryPage } from "../gateway/service.ts";
 import { messageOf } from "./action.ts";
 import { every, nowMs } from "./clock.ts";
 import { findLogs } from "./log-data.ts";

@@ -1,6 +1,7 @@
 /** One command for all devices of a tag: how many have answered, and which failed and why. */
 import { useState } from "preact/hooks";
-import type { DeviceSummary, GroupOutcome, GroupReport } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { GroupOutcome, GroupReport } from "../gateway/features/groups/types.ts";
 import { parseArguments } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask } from "./store.ts";

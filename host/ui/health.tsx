@@ -1,4 +1,6 @@
 /** Health of the gateway, the cluster and a device: checks, history, and what is left of their resources. */
+
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import type {
   DeviceHealth,
   HealthChange,
@@ -6,7 +8,6 @@ import type {
   HealthView,
 } from "../gateway/features/health/types.ts";
 import type { MachineResources } from "../gateway/machine.ts";
-import type { DeviceSummary } from "../gateway/service.ts";
 import { nowMs } from "./clock.ts";
 import { agoText, bytesText, countText, timeText, valueText } from "./format.ts";
 import { Figure, Prose, Recent } from "./parts.tsx";

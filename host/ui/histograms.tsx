@@ -1,5 +1,5 @@
 /** Histograms that a device reported, as quantiles. A device without any has no such part. */
-import type { HistogramView } from "../gateway/service.ts";
+import type { HistogramView } from "../gateway/features/devices/types.ts";
 import { countText, numberText, valueText } from "./format.ts";
 import { Figure } from "./parts.tsx";
 import { usePolled } from "./polled.ts";

@@ -1,16 +1,10 @@
 /** State of the page, and how an event changes it. No side effects: store.ts brings events and paints. */
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { Silence } from "../gateway/features/alerts/types.ts";
-import type {
-  AlertView,
-  CommandView,
-  DeviceSummary,
-  ErrorView,
-  GatewayEvent,
-  GatewayInfo,
-  HealthView,
-  ShadowView,
-} from "../gateway/service.ts";
+import type { CommandView } from "../gateway/features/commands/types.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+import type { ShadowView } from "../gateway/features/shadows/types.ts";
+import type { AlertView, ErrorView, GatewayEvent, GatewayInfo, HealthView } from "../gateway/service.ts";
 
 export const RATE_MS = 60_000;
 

@@ -1,6 +1,6 @@
 /** What people say of a device: what they call it, where it is, and its tags. */
 import { useState } from "preact/hooks";
-import type { DeviceSummary } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store } from "./store.ts";
 

@@ -1,5 +1,5 @@
 /** What a device measures: a card a metric, and the chosen ones over time. */
-import type { DeviceSummary } from "../gateway/service.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { nowMs } from "./clock.ts";
 import { agoText, valueText } from "./format.ts";
 import { Graph } from "./graph.tsx";

@@ -1,5 +1,5 @@
 /** A metric of a device over any span: read as finely as is useful and still kept, and thinned to draw. */
-import type { DeviceSummary, HistoryPage, HistoryPoint } from "../gateway/service.ts";
+import type { DeviceSummary, HistoryPage, HistoryPoint } from "../gateway/features/devices/types.ts";
 import type { Span } from "./time-range.ts";
 
 /** As many colours as people tell apart. */

@@ -1,7 +1,7 @@
 /** What a device should be and what it says it is, side by side; who may sets the one. */
 import { useEffect, useState } from "preact/hooks";
 import type { Value } from "../../protocols/messages.generated.ts";
-import type { ShadowConflict, ShadowView } from "../gateway/service.ts";
+import type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
 import { parseDesired } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store, useStore } from "./store.ts";

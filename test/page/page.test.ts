@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { DeviceSummary } from "../../host/gateway/service.ts";
+import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { apiRig } from "../support/api-rig.ts";
 import { axe, cutOff, launchBrowser } from "../support/browser.ts";

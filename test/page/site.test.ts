@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { DeviceSummary } from "../../host/gateway/service.ts";
+import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { ask } from "../support/api-rig.ts";
 import { launchBrowser } from "../support/browser.ts";

@@ -3,18 +3,11 @@
  * replay.
  */
 
-import type {
-  AlertView,
-  CommandView,
-  DeviceSummary,
-  GatewayEvent,
-  GatewayService,
-  GroupOutcome,
-  GroupRun,
-  HealthView,
-  HistogramView,
-  ShadowView,
-} from "../../host/gateway/service.ts";
+import type { CommandView } from "../../host/gateway/features/commands/types.ts";
+import type { DeviceSummary, HistogramView } from "../../host/gateway/features/devices/types.ts";
+import type { GroupOutcome, GroupRun } from "../../host/gateway/features/groups/types.ts";
+import type { ShadowView } from "../../host/gateway/features/shadows/types.ts";
+import type { AlertView, GatewayEvent, GatewayService, HealthView } from "../../host/gateway/service.ts";
 import { changedTags } from "../../host/gateway/tags.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";

@@ -9,8 +9,8 @@ import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts"
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
 import { LogTail, type Search } from "../../client/log-tail.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import type { Level, LogEntry } from "../../gateway/log-search.ts";
-import type { DeviceSummary } from "../../gateway/service.ts";
 import { filterOf } from "../../gateway/state/log-index.ts";
 import { systemClock } from "../../io/clock.ts";
 import { note, print } from "../../terminal/output.ts";

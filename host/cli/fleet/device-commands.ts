@@ -1,7 +1,7 @@
 /** `tardi device`: what people say of a device. */
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type { DeviceSummary } from "../../gateway/service.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { print, printJson } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";

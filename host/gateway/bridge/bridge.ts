@@ -11,6 +11,7 @@ import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
 import { type Audit, audited, auditOf } from "../access/audit.ts";
 import type { Feature } from "../features/feature.ts";
 import { groupOutcome, reported } from "../features/groups/group-report.ts";
+import type { GroupReport, GroupRun } from "../features/groups/types.ts";
 import { StateTopics } from "../features/state-topics.ts";
 import type { Dispatcher, Forwarded } from "../operations/dispatcher.ts";
 import type { ListedOperation } from "../operations/operation.ts";
@@ -18,7 +19,7 @@ import { VERBS } from "../operations/table.ts";
 import { codeOf } from "../ports.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
-import type { GatewayService, GroupReport, GroupRun } from "../service.ts";
+import type { GatewayService } from "../service.ts";
 import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
 
 /** Requests being answered; commands may take long. */

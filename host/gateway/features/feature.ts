@@ -16,13 +16,14 @@ import type { Dispatcher } from "../operations/dispatcher.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { Heard } from "../runtime/presence.ts";
-import type { DeviceState, GatewayInfo, GatewayService, HealthView } from "../service.ts";
+import type { GatewayInfo, GatewayService, HealthView } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
 import type { DeviceRow } from "../state/device-row.ts";
 import type { EventHub } from "../state/events.ts";
 import type { Projection } from "../state/projection.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { Tracer } from "../tracing/tracer.ts";
+import type { DeviceState } from "./devices/types.ts";
 
 export interface GatewayHost {
   readonly site: string;

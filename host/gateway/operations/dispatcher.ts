@@ -4,8 +4,9 @@
  */
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Random } from "../../io/seams.ts";
+import type { GroupOutcome } from "../features/groups/types.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
-import type { GatewayService, GroupOutcome } from "../service.ts";
+import type { GatewayService } from "../service.ts";
 import { type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 import type { ListedOperation } from "./operation.ts";
 

@@ -6,7 +6,8 @@
 import type { Static, TObject, TProperties, TSchema } from "typebox";
 import type { ErrorCode } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { GatewayService, GroupOutcome, GroupRun } from "../service.ts";
+import type { GroupOutcome, GroupRun } from "../features/groups/types.ts";
+import type { GatewayService } from "../service.ts";
 
 /** What a handler gets beside its input. */
 export interface Call<Service> {

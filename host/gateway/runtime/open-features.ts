@@ -2,8 +2,8 @@
 import type { TardigradeError } from "../../../protocols/error.ts";
 import type { CommandResult, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Delivery } from "../../io/seams.ts";
+import type { DeviceState } from "../features/devices/types.ts";
 import type { Feature, GatewayHost, Intersection, OpenFeature } from "../features/feature.ts";
-import type { DeviceState } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
 
 type Answers<Open> = Open extends { readonly answers: infer Given } ? Given : never;

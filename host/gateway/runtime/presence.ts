@@ -4,7 +4,7 @@
  */
 import type { Clock, Dispose } from "../../io/seams.ts";
 import { every } from "../every.ts";
-import type { DeviceState } from "../service.ts";
+import type { DeviceState } from "../features/devices/types.ts";
 import { Rhythm } from "./presence-rhythm.ts";
 
 interface Presence {

@@ -11,9 +11,9 @@
  */
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Clock } from "../../io/seams.ts";
+import type { DeviceState } from "../features/devices/types.ts";
 import type { Feature, GatewayHost } from "../features/feature.ts";
 import { parseObject } from "../outside-values.ts";
-import type { DeviceState } from "../service.ts";
 
 /** Two reports in a row may be lost. */
 export const VALID_MS = 35_000;

@@ -5,8 +5,8 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import { change, EMPTY_TABLE, isConflict, liveCells, merge, type Table } from "../../core/replica/table.ts";
+import type { ShadowConflict } from "../features/shadows/types.ts";
 import type { Patch } from "../outside-values.ts";
-import type { ShadowConflict } from "../service.ts";
 
 export interface DesiredKeys {
   /** Base64. */

@@ -10,7 +10,7 @@
  * with the others, and a device that has either side's version takes the merged one. A `desired` without an
  * `edit`, from a site of version 1 or a gateway alone, is a write of all keys.
  */
-import type { ShadowConflict } from "../service.ts";
+import type { ShadowConflict } from "../features/shadows/types.ts";
 import {
   contentOf,
   type DesiredContent,

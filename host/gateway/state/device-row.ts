@@ -6,11 +6,11 @@
 
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import type { DeclaredArgument } from "../features/devices/types.ts";
 import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
-import type { DeclaredArgument } from "../service.ts";
 import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { StatedLoss } from "./stated-losses.ts";

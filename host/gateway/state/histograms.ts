@@ -15,7 +15,7 @@ import { LIMITS } from "../../../protocols/table.ts";
 import { type HistogramParts, readHistogram } from "../../core/histogram-bytes.ts";
 import { coarsened, KEPT_BITS, meanOf, mergeHistograms, quantileOf } from "../../core/sparse-histogram.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import type { FirmwareHistogramView, HistogramView } from "../service.ts";
+import type { FirmwareHistogramView, HistogramView } from "../features/devices/types.ts";
 import { type DeviceRow, type ReportOrigin, reportOriginOf } from "./device-row.ts";
 
 /** What one device reported. */

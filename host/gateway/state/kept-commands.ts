@@ -3,7 +3,7 @@
  * key, in a ring of KEYS_MAX.
  */
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import type { CommandView } from "../service.ts";
+import type { CommandView } from "../features/commands/types.ts";
 
 export const KEYS_MAX = 4096;
 

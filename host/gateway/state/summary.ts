@@ -1,7 +1,7 @@
 /** What the gateway shows of a device, from its row. */
 
 import { errorCodeOf } from "../../../protocols/error.ts";
-import type { DeviceState, DeviceSummary, MetricSummary } from "../service.ts";
+import type { DeviceState, DeviceSummary, MetricSummary } from "../features/devices/types.ts";
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";

@@ -6,7 +6,7 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import { FIRST_VERSION } from "../../gateway/copies/versions.ts";
 import type { GatewayHost } from "../../gateway/features/feature.ts";
-import type { ShadowView } from "../../gateway/service.ts";
+import type { ShadowView } from "../../gateway/features/shadows/types.ts";
 import { contentOf, NO_KEYS } from "../../gateway/state/desired-keys.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { SeededRandom } from "../random.ts";

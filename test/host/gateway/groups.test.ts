@@ -1,9 +1,9 @@
 /** Tags that people give to devices, and what is done to all of a tag at once. */
 import { describe, expect, test } from "vitest";
 import { Audit, type AuditEntry } from "../../../host/gateway/access/audit.ts";
+import type { GroupOutcome, GroupReport } from "../../../host/gateway/features/groups/types.ts";
 import type { Gateway } from "../../../host/gateway/gateway.ts";
 import { decodeRecord, encodeRecord } from "../../../host/gateway/ingest/record.ts";
-import type { GroupOutcome, GroupReport } from "../../../host/gateway/service.ts";
 import { TAGS_MAX } from "../../../host/gateway/tags.ts";
 import type { Command } from "../../../protocols/messages.generated.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";

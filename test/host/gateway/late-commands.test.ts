@@ -4,8 +4,8 @@
  */
 import { expect, test } from "vitest";
 import { CommandKeys, KEY_AGE_MS } from "../../../host/gateway/features/commands/command-keys.ts";
+import type { CommandRequest, CommandView } from "../../../host/gateway/features/commands/types.ts";
 import { DeviceUptime } from "../../../host/gateway/ingest/device-uptime.ts";
-import type { CommandRequest, CommandView } from "../../../host/gateway/service.ts";
 import { KEYS_MAX, type KeptCommand } from "../../../host/gateway/state/kept-commands.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import type { DeviceModel, DeviceModelOptions } from "../../support/device-model.ts";

@@ -1,9 +1,9 @@
 /** Desired shadows that are changed on both sides of a cut. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { decodeFrame } from "../../../host/gateway/copies/frames.ts";
+import type { ShadowView } from "../../../host/gateway/features/shadows/types.ts";
 import type { Gateway } from "../../../host/gateway/gateway.ts";
 import type { Patch } from "../../../host/gateway/outside-values.ts";
-import type { ShadowView } from "../../../host/gateway/service.ts";
 import {
   contentOf,
   mergeKeys,

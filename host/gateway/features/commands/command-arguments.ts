@@ -5,8 +5,9 @@
 import type { Command } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { problemOf } from "../../outside-values.ts";
-import type { CommandRequest, DeclaredArgument } from "../../service.ts";
+import type { DeclaredArgument } from "../devices/types.ts";
 import { problem } from "./command-outcome.ts";
+import type { CommandRequest } from "./types.ts";
 
 /** Arguments as they are sent. Throws REQUEST_INVALID saying what to write instead. */
 export function checkedArguments(

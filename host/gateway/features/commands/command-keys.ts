@@ -9,8 +9,8 @@
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock } from "../../../io/seams.ts";
-import type { CommandView } from "../../service.ts";
 import { KEYS_MAX, type KeptCommand, type KeyedCommand } from "../../state/kept-commands.ts";
+import type { CommandView } from "./types.ts";
 
 export const KEY_AGE_MS = 24 * 3_600_000;
 /** 1 to 128 printable characters of ASCII, which is what an HTTP header takes. */

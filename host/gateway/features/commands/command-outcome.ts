@@ -2,7 +2,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Command } from "../../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
-import type { CommandView } from "../../service.ts";
+import type { CommandView } from "./types.ts";
 
 /** What a key's request is compared by: the same arguments in any order. */
 export function argsText({ args }: Command): string {

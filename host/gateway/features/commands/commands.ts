@@ -19,12 +19,13 @@ import type { Clock, Dispose, Meter } from "../../../io/seams.ts";
 import type { DeviceUptime } from "../../ingest/device-uptime.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
-import type { CommandRequest, CommandView, DeclaredArgument } from "../../service.ts";
 import type { KeptCommand, SentTo } from "../../state/kept-commands.ts";
+import type { DeclaredArgument } from "../devices/types.ts";
 import { checkedArguments } from "./command-arguments.ts";
 import { CommandKeys } from "./command-keys.ts";
 import { answered, argsText, problem, rejection } from "./command-outcome.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";
+import type { CommandRequest, CommandView } from "./types.ts";
 
 export const OUTSTANDING_MAX = 8;
 export const RESEND_MS = 2000;

@@ -15,7 +15,7 @@ import {
   valuesByName,
   Word,
 } from "../../operations/schema-parts.ts";
-import type { CommandRequest } from "../../service.ts";
+import type { CommandRequest } from "./types.ts";
 
 export const Command = Type.Object(
   {

@@ -4,11 +4,11 @@
  */
 import { deviceTopic, stateTopic } from "../../../../protocols/topic.ts";
 import type { Broker, Clock } from "../../../io/seams.ts";
-import type { DeviceState } from "../../service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import { stateJson } from "../../state/summary.ts";
 import type { Feature } from "../feature.ts";
 import { StateTopics } from "../state-topics.ts";
+import type { DeviceState } from "./types.ts";
 
 export function deviceTopics({ intervalMs }: { readonly intervalMs: number }): Feature {
   return (host) => {

@@ -17,9 +17,9 @@ import {
   Word,
 } from "../../operations/schema-parts.ts";
 import { TIME_PATTERN, timeMsOf } from "../../operations/time.ts";
-import type { HistoryPage } from "../../service.ts";
 import { knownDevice } from "./known-device.ts";
 import { DeviceHistograms, FirmwareHistogram, Logs, Telemetry } from "./schemas.ts";
+import type { HistoryPage } from "./types.ts";
 
 const HOUR_MS = 3_600_000;
 const POINTS_MAX = 10_000;

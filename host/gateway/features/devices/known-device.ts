@@ -1,6 +1,7 @@
 /** Looks up the device that a request names. */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { DeviceSummary, GatewayService } from "../../service.ts";
+import type { GatewayService } from "../../service.ts";
+import type { DeviceSummary } from "./types.ts";
 
 /** Throws DEVICE_UNKNOWN. */
 export function knownDevice(service: Pick<GatewayService, "device">, id: string): DeviceSummary {

@@ -2,11 +2,11 @@
 import { Type } from "typebox";
 import { operation } from "../../operations/operation.ts";
 import { fields, NoFields, Nothing, OfDevice, TAG_CHARS_MAX, Word } from "../../operations/schema-parts.ts";
-import type { DeviceSummary } from "../../service.ts";
 import { tagOf } from "../../tags.ts";
 import { HISTORY_OPERATIONS } from "./history-operations.ts";
 import { knownDevice } from "./known-device.ts";
 import { Device, DevicePatch, Devices } from "./schemas.ts";
+import type { DeviceSummary } from "./types.ts";
 
 const PAGE_MAX = 1000;
 

@@ -1,6 +1,6 @@
 /** What is told of a group while its devices answer, and when all have. */
 import type { Clock, Dispose } from "../../../io/seams.ts";
-import type { GroupOutcome, GroupReport, GroupRun } from "../../service.ts";
+import type { GroupOutcome, GroupReport, GroupRun } from "./types.ts";
 
 /** Outcomes that come together are told together. */
 export const PROGRESS_MS = 250;

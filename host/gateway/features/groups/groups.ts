@@ -9,10 +9,12 @@ import { ERRORS, type ErrorCode } from "../../../../protocols/table.ts";
 import type { Clock, Random } from "../../../io/seams.ts";
 import { Neighbours, newId, type Question } from "../../operations/neighbours.ts";
 import { reportError } from "../../ports.ts";
-import type { CommandRequest, GatewayService, GroupOutcome, GroupRun } from "../../service.ts";
+import type { GatewayService } from "../../service.ts";
 import { tagOf } from "../../tags.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "../commands/timeouts.ts";
+import type { CommandRequest } from "../commands/types.ts";
 import type { Feature, GatewayHost } from "../feature.ts";
+import type { GroupOutcome, GroupRun, GroupService } from "./types.ts";
 
 /** Devices of a group that are asked at once, here and elsewhere; the others wait for one's outcome. */
 export const PARALLEL_MAX = 256;
@@ -27,7 +29,7 @@ interface Deed extends Pick<Question, "verb" | "request" | "timeoutMs"> {
   readonly here: (device: string) => Promise<Value | undefined>;
 }
 
-export const groups: Feature<"commandGroup" | "setDesiredGroup"> = (host) => {
+export const groups: Feature<keyof GroupService> = (host) => {
   const open = new Groups(host);
   return {
     name: "groups",

@@ -1,6 +1,7 @@
 /** From what is known of a device or a cluster to its health. */
 
-import type { DeviceSummary, GatewayInfo } from "../../service.ts";
+import type { GatewayInfo } from "../../service.ts";
+import type { DeviceSummary } from "../devices/types.ts";
 import type { DeviceHealth, Health, HealthCheck } from "./types.ts";
 
 /** A board that uses more of its stack, outbox or processor is degraded. */

@@ -1,6 +1,6 @@
 /** Whether devices can take a release, and which of them come in which wave. */
 import { keyIdOf } from "../../../../protocols/manifest.ts";
-import type { DeviceSummary } from "../../service.ts";
+import type { DeviceSummary } from "../devices/types.ts";
 import type { KeptRelease } from "./types.ts";
 import { isLower } from "./version-order.ts";
 

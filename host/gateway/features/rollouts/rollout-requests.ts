@@ -2,8 +2,8 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import { keyIdOf } from "../../../../protocols/manifest.ts";
 import { newId } from "../../operations/neighbours.ts";
-import type { DeviceSummary } from "../../service.ts";
 import { isGroup, tagOf } from "../../tags.ts";
+import type { DeviceSummary } from "../devices/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { devicesWith } from "../groups/groups.ts";
 import { planOf, runs, whyAsk, whyNot } from "./plan.ts";

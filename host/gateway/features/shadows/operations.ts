@@ -2,9 +2,9 @@
 import { Type } from "typebox";
 import { AT_OWNER, operation } from "../../operations/operation.ts";
 import { Count, fields, OfDevice, Word } from "../../operations/schema-parts.ts";
-import type { ShadowView } from "../../service.ts";
 import { knownDevice } from "../devices/known-device.ts";
 import { DESIRED_ROUTE, Desired, Shadow } from "./schemas.ts";
+import type { ShadowView } from "./types.ts";
 
 export const OPERATIONS = [
   operation({

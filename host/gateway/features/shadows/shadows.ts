@@ -11,7 +11,6 @@ import type { Clock, Dispose } from "../../../io/seams.ts";
 import { FIRST_VERSION } from "../../copies/versions.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import { type Patch, problemOf } from "../../outside-values.ts";
-import type { ShadowView } from "../../service.ts";
 import type { Applied } from "../../state/apply-message.ts";
 import {
   contentOf,
@@ -33,6 +32,7 @@ import type { DeviceRow, Reported } from "../../state/device-row.ts";
 import { entriesOf } from "../../state/device-row.ts";
 import { numberHint, textHint } from "../commands/command-arguments.ts";
 import type { Answering, GatewayHost } from "../feature.ts";
+import type { ShadowService, ShadowView } from "./types.ts";
 
 /** Desired is sent again after this long without the device reporting it. */
 export const REPEAT_MS = 5000;
@@ -40,7 +40,7 @@ export const REPEAT_MS = 5000;
 const STAMP_BYTES = 10;
 
 /** Shadows of a gateway's devices. */
-export function shadows(host: GatewayHost): Answering<"shadow" | "setDesired"> {
+export function shadows(host: GatewayHost): Answering<keyof ShadowService> {
   const { appender, clock, ownership, events, copies, projection } = host;
   const startedMs = clock.wallMs();
   const open = new Shadows({

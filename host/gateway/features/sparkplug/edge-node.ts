@@ -2,8 +2,9 @@
  * What an edge node says from one NBIRTH to the next: devices and readings in, numbered messages out.
  * [tck-id-…] are the normative statements of Sparkplug 3.0.
  */
-import type { DeviceSummary, MetricSummary } from "../../service.ts";
+
 import { AHEAD_MS_MAX } from "../../state/device-row.ts";
+import type { DeviceSummary, MetricSummary } from "../devices/types.ts";
 import { DATA_TYPE, type Metric, type Payload } from "./payload.ts";
 
 export const REBIRTH = "Node Control/Rebirth";

@@ -1,8 +1,8 @@
 /** One MQTT connection of the edge node: waits for the primary host, is born, follows the log, and dies. */
 import type { ConnectOnce, MqttSession } from "../../../io/seams.ts";
 import { decodeRecord } from "../../ingest/record.ts";
-import type { DeviceSummary } from "../../service.ts";
 import { readingsOf } from "../../state/device-row.ts";
+import type { DeviceSummary } from "../devices/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { EdgeNode, type NodeMessage, nodeDeath, REBIRTH } from "./edge-node.ts";
 import { decodePayload, encodePayload } from "./payload.ts";

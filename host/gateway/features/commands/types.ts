@@ -1,0 +1,35 @@
+/** What a gateway answers about commands. */
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { ErrorCode } from "../../../../protocols/table.ts";
+
+export interface CommandView {
+  readonly device: string;
+  readonly id: number;
+  readonly name: string;
+  /** The command's state. "timeout" means that no response came, and the error code says why. */
+  readonly state: "sent" | "acked" | "failed" | "timeout";
+  readonly code?: ErrorCode;
+  readonly result?: Value;
+  readonly sentMs: number;
+  readonly endedMs?: number;
+}
+
+export interface CommandRequest {
+  readonly name: string;
+  readonly args?: Readonly<Record<string, Value>>;
+  /** 10 s when absent. The device does not begin the command after it. */
+  readonly timeoutMs?: number;
+  /**
+   * Whoever repeats a request under the same key, of 1 to 128 printable characters, gets one command and its
+   * answer.
+   */
+  readonly idempotencyKey?: string;
+}
+
+export interface CommandService {
+  /**
+   * Resolves when the device answered. Rejects with COMMAND_TIMEOUT, COMMAND_REJECTED,
+   * COMMAND_OUTCOME_UNKNOWN, DEVICE_UNKNOWN, QUEUE_FULL, IDEMPOTENCY_KEY_REUSED.
+   */
+  command(id: string, command: CommandRequest): Promise<CommandView>;
+}

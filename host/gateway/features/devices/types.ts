@@ -1,0 +1,171 @@
+/** What a gateway answers about devices and their history. */
+
+import type { LogQuery, LogResults } from "../../log-search.ts";
+import type { DeviceResources } from "../health/types.ts";
+import type { DeviceFirmware } from "../updates/types.ts";
+
+export type DeviceState = "online" | "offline" | "unknown";
+
+export interface MetricSummary {
+  readonly name: string;
+  readonly unit: string;
+  /** Newest reading, absent until the first. */
+  readonly value?: number;
+  readonly timeMs?: number;
+}
+
+/** A number that a command takes, as the board's app declares it. */
+export interface DeclaredArgument {
+  readonly command: string;
+  readonly name: string;
+  readonly low: number;
+  readonly high: number;
+  /** A text, whose bytes `low` and `high` count. */
+  readonly text?: boolean;
+}
+
+export interface DeviceSummary {
+  readonly id: string;
+  readonly state: DeviceState;
+  /** The gateway that owns the device, if it is not this one. `state` is then what that gateway reports. */
+  readonly servedBy?: string;
+  /**
+   * The gateway to whose port the device is connected, in a site with several. No other gateway can serve it.
+   */
+  readonly hangsAt?: string;
+  readonly board: string;
+  readonly app: string;
+  readonly version: string;
+  readonly boot: number;
+  /** Highest durable sequence number of that boot. */
+  readonly seq: number;
+  readonly lastSeenMs: number;
+  readonly metrics: readonly MetricSummary[];
+  readonly commands: readonly string[];
+  /** The arguments of the device's commands, if the app declares them. */
+  readonly arguments?: readonly DeclaredArgument[];
+  /** The error code that explains why the app is stopped. It is absent while the app runs. */
+  readonly stopped?: string;
+  /** The factory-set id of the board's chip, as 16 hexadecimal digits. It is absent if the chip has none. */
+  readonly chipId?: string;
+  /** The device's display name. */
+  readonly label?: string;
+  /** The tags and the place that users have given the device. */
+  readonly tags?: readonly string[];
+  readonly place?: string;
+  /** The board's resource use. It is absent until the board has reported it. */
+  readonly resources?: DeviceResources;
+  /** The state of the board's firmware. It is absent if the board does not accept updates. */
+  readonly firmware?: DeviceFirmware;
+  /**
+   * The pin states that the device last reported. The modes are 0 off, 1 input, 2 output, 3 PWM and 4 analog.
+   */
+  readonly pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];
+  readonly counts: {
+    readonly readings: number;
+    readonly messages: number;
+    readonly duplicates: number;
+    /** The number of readings that the device has reported as dropped from its outbox. */
+    readonly dropped: number;
+    /** An upper limit for the number of messages that were lost in power cuts. */
+    readonly possibleGaps: number;
+    readonly errors: number;
+  };
+}
+
+/** A change to what users have recorded about a device. Absent fields are not changed. */
+export interface DeviceNotes {
+  /** The display name. An empty string restores the device's own name. */
+  readonly label?: string;
+  /** Replaces all tags of the device. */
+  readonly tags?: readonly string[];
+  /** Tags to add to the existing ones. */
+  readonly addTags?: readonly string[];
+  readonly removeTags?: readonly string[];
+  readonly place?: string;
+}
+
+export interface HistoryPage {
+  readonly points: readonly HistoryPoint[];
+  /** Absent when the range is answered whole; else older points follow with this as `toMs`. */
+  readonly olderMs?: number;
+}
+
+export interface HistoryPoint {
+  readonly timeMs: number;
+  readonly value: number;
+  /** The number of readings. Only summaries by minute or hour have it. */
+  readonly count?: number;
+  readonly min?: number;
+  readonly max?: number;
+}
+
+/**
+ * What a device measured itself and reported as histograms, since `sinceMs`; values in the metric's unit,
+ * quantiles at most 3.1 % too high (or what the device chose).
+ */
+export interface HistogramView {
+  readonly metric: string;
+  readonly unit: string;
+  readonly app: string;
+  readonly version: string;
+  readonly sinceMs: number;
+  readonly lastMs: number;
+  readonly count: number;
+  readonly mean: number;
+  readonly min: number;
+  readonly p50: number;
+  readonly p90: number;
+  readonly p99: number;
+  readonly max: number;
+  /** Values a second, by the last report. */
+  readonly perSecond: number;
+}
+
+/** The same over all devices that ever ran a firmware. */
+export interface FirmwareHistogramView extends HistogramView {
+  readonly sum: number;
+  /** Devices that run it now, as far as they reported; perSecond is the sum over those that still do. */
+  readonly devices: number;
+}
+
+export interface DeviceService {
+  devices(): readonly DeviceSummary[];
+  /** Returns a device, or undefined if it is unknown. */
+  device(id: string): DeviceSummary | undefined;
+  /**
+   * Returns the newest `limit` points (at most 10,000), oldest first. Times are in ms since 1970. Throws
+   * DEVICE_UNKNOWN or REQUEST_INVALID.
+   */
+  history(query: {
+    readonly device: string;
+    readonly metric: string;
+    readonly fromMs: number;
+    readonly toMs: number;
+    readonly resolution: "raw" | "minute" | "hour";
+    readonly limit: number;
+  }): readonly HistoryPoint[];
+  /** Works like history(), and also says whether the limit cut off older points. */
+  historyPage(query: Parameters<DeviceService["history"]>[0]): HistoryPage;
+  /** Returns the histograms that a device has reported. */
+  deviceHistograms(id: string): readonly HistogramView[];
+  /** Returns up to 64 histograms, merged over all devices by firmware and metric. */
+  histograms(): readonly FirmwareHistogramView[];
+  /**
+   * Searches the devices' logs. It covers the last 20,000 entries of level warning or higher, and 50,000
+   * others.
+   */
+  logs(query: LogQuery): LogResults;
+  /**
+   * Changes a device's label, tags or place. Label and place can have LABEL_BYTES_MAX. Resolves when the
+   * change is on disk. Rejects with DEVICE_UNKNOWN or REQUEST_INVALID.
+   */
+  note(id: string, notes: DeviceNotes): Promise<DeviceSummary>;
+  /** Works like note(), but changes only the label. */
+  rename(id: string, label: string): Promise<DeviceSummary>;
+  /**
+   * Removes a device from all lists until it sends another message. Its history is kept until it expires.
+   * Rejects with DEVICE_UNKNOWN.
+   */
+  remove(id: string): Promise<void>;
+}
