@@ -52,3 +52,16 @@ test("a device gets its tags, the fleet shows those of one, and all of them get 
   await page.goto(`${at}/#/device/gh-1`);
   await page.screenshot({ path: "build/screenshots/notes-1440.png" });
 });
+
+test("a device that goes offline before the event stream is open is shown as offline", async () => {
+  await using rig = await apiRig();
+  const { devices } = rig.service;
+  // The stream does not replay that, so only a second look at the list can show it.
+  rig.service.devices = () => {
+    rig.service.devices = () => devices().map((device) => ({ ...device, state: "offline" }));
+    return devices();
+  };
+  await using page = await browser.newPage();
+  await page.goto(`http://127.0.0.1:${rig.api.port}/`);
+  await page.getByText("0 of 2 online").waitFor(WAIT);
+});
