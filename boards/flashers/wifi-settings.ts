@@ -43,12 +43,17 @@ export function checkWifiPlace({ network, host, port, device }: WifiPlace): void
     refuse(`On a board, ${host} means the board itself. Give the gateway's address in your network.`);
 }
 
+/** Throws ARGUMENT. */
+export function checkNetworkPassword(password: string): void {
+  if (!PASSWORD.test(password))
+    refuse("A Wi-Fi password has 8 to 63 ASCII characters, or 64 hex digits; an open network has none.");
+}
+
 /** Throws ARGUMENT, with no secret in its message. */
 export function encodeWifiSettings(settings: WifiSettings): Uint8Array<ArrayBuffer> {
   const { network, password, host, port, device, key, tls } = settings;
   checkWifiPlace(settings);
-  if (!PASSWORD.test(password))
-    refuse("A Wi-Fi password has 8 to 63 ASCII characters, or 64 hex digits; an open network has none.");
+  checkNetworkPassword(password);
   const bytes = Buffer.alloc(AT.end);
   bytes.write("WFI1");
   bytes.write(`${quoted(network)},${quoted(password)}`, AT.network);

@@ -66,7 +66,7 @@ typedef struct {
   uint32_t half_open_ms;
 } tardi_breaker_options_t;
 
-typedef enum { TARDI_CLOSED, TARDI_OPEN, TARDI_HALF_OPEN } tardi_breaker_state_t;
+typedef enum { TARDI_STATE_CLOSED, TARDI_STATE_OPEN, TARDI_STATE_HALF_OPEN } tardi_breaker_state_t;
 /** A cancelled call says nothing about the other side. */
 typedef enum { TARDI_SUCCESS, TARDI_FAILURE, TARDI_CANCELLED } tardi_outcome_t;
 

@@ -179,7 +179,7 @@ function addBuild(program: Command): void {
     .addOption(
       new Option(
         "--sdk <name>",
-        "write C sources for your own firmware instead: cmake, freertos or pico-sdk",
+        "write C sources for your own firmware instead: cmake, esp-idf, freertos, pico-sdk or zephyr",
       ).conflicts(["board", "trust", "raft", "stats"]),
     )
     .option("--mqtt", "with --sdk: connect to an MQTT broker instead of a serial line")

@@ -30,7 +30,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "An app can be exported as C sources for another program's firmware",
-      limits: "A component has no signed updates, enrolment, 1-Wire or timed pulses.",
+      limits:
+        "A component has no signed updates, enrolment, 1-Wire or timed pulses. The port for ESP-IDF has been compiled but never run, and the one for Zephyr has never been built with Zephyr.",
       ran: "emulated",
       tests: [
         "conform/component.test.ts",

@@ -8,8 +8,11 @@ import { matchShown } from "../support/tutorials/shown-output.ts";
 import { readSteps } from "../support/tutorials/steps.ts";
 
 const FOLDER = join(ROOT, "docs/tutorials");
-/** These wait for rollouts and leases for about a minute each, so only `npm run test:deep` runs them. */
-const LONG = ["signed-update.md", "three-nodes.md"];
+/**
+ * Only `npm run test:deep` runs these. Two wait for rollouts and leases for about a minute each, and the
+ * steps of the third that need no ESP32 repeat what other tests cover.
+ */
+const LONG = ["signed-update.md", "three-nodes.md", "esp32-c3.md"];
 const pages = readdirSync(FOLDER).filter((page) => process.env.TARDIGRADE_DEEP || !LONG.includes(page));
 
 test.concurrent.each(pages)("%s works as written", { timeout: timeoutFor(1, 300_000) }, async (page) => {

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ComponentFiles, firmwareFile } from "./files.ts";
 
-export const SDKS = ["cmake", "freertos", "pico-sdk"] as const;
+export const SDKS = ["cmake", "esp-idf", "freertos", "pico-sdk", "zephyr"] as const;
 export type Sdk = (typeof SDKS)[number];
 
 /** What a build file has to say about a component. */
@@ -24,21 +24,51 @@ export function sdkNamed(name: string): Sdk {
 /** The sources of each SDK's port, below firmware/. They use only the public header and the SDK's. */
 const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
   cmake: [],
+  "esp-idf": [
+    ...["esp-idf.c", "esp-idf.h", "esp-idf-drivers.c", "esp-idf-stream.c", "esp-idf-wifi.c"],
+    ...["wifi-console.c", "wifi-console.h"],
+  ].map((name) => `component/ports/${name}`),
   freertos: ["component/ports/freertos.c"],
   "pico-sdk": [
     ...["pico-sdk.c", "pico-sdk.h", "pico-sdk-drivers.c"].map((name) => `component/ports/${name}`),
     "port/common/ring.h",
   ],
+  zephyr: [
+    ...["zephyr.c", "zephyr-port.h", "zephyr-drivers.c"].map((name) => `component/ports/${name}`),
+    "port/common/ring.h",
+  ],
 };
 
 /** Returns the build files, and for an app's component the sources of the SDK's port. */
-export function buildFiles(sdk: Sdk, { name, files }: Library): ComponentFiles {
+export function buildFiles(sdk: Sdk, library: Library): ComponentFiles {
+  const { name, files } = library;
   const port = (name === "tardigrade" ? PORTS[sdk] : []).map(
     (path) => [`port/${path.endsWith(".c") ? "tardi-" : ""}${basename(path)}`, firmwareFile(path)] as const,
   );
   const sourcesOf = (paths: Iterable<string>) => [...paths].filter((path) => path.endsWith(".c")).sort();
   const target = { name, own: sourcesOf(files.keys()), port: sourcesOf(port.map(([path]) => path)) };
-  return new Map([...port, ["CMakeLists.txt", CMAKE_LISTS[sdk](target)]]);
+  return new Map([...port, ["CMakeLists.txt", CMAKE_LISTS[sdk](target)], ...manifests(sdk, library)]);
+}
+
+/** Returns what an SDK expects beside CMakeLists.txt. */
+function manifests(sdk: Sdk, { name, version }: Library): ComponentFiles {
+  const isApp = name === "tardigrade";
+  const files = new Map<string, string>();
+  if (sdk === "esp-idf") {
+    const description = isApp ? "A Tardigrade app" : "Tardigrade's reliability algorithms";
+    files.set(
+      "idf_component.yml",
+      `version: "${version}"\ndescription: "${description}"\ndependencies:\n  idf: ">=5.5"\n`,
+    );
+    if (isApp) files.set("Kconfig", firmwareFile("component/ports/esp-idf.kconfig"));
+    if (isApp) files.set("partitions.csv", firmwareFile("component/ports/esp-idf-partitions.csv"));
+  }
+  if (sdk === "zephyr") {
+    files.set("zephyr/module.yml", `name: ${name}\nbuild:\n  cmake: .\n  kconfig: Kconfig\n`);
+    const ofCore = `config TARDIGRADE_CORE\n\tbool "Tardigrade's reliability algorithms"\n\tselect REQUIRES_FULL_LIBC\n`;
+    files.set("Kconfig", isApp ? firmwareFile("component/ports/zephyr.kconfig") : ofCore);
+  }
+  return files;
 }
 
 interface Target {
@@ -54,8 +84,21 @@ const PICO_LIBRARIES = [
   ...["flash", "rand", "stdlib", "unique_id"].map((name) => `pico_${name}`),
 ];
 
+const IDF_COMPONENTS = [
+  ...["gpio", "i2c", "ledc", "spi", "uart"].map((name) => `esp_driver_${name}`),
+  ...["adc", "event", "netif", "partition", "timer", "wifi"].map((name) => `esp_${name}`),
+  ...["esp-tls", "mbedtls", "nvs_flash"],
+];
+
 const CMAKE_LISTS: Readonly<Record<Sdk, (target: Target) => string>> = {
   cmake: ({ name, own }) => linkedUsage(name) + staticLibrary(name, own),
+  "esp-idf": ({ name, own, port }) => `# Put this folder into your project as components/${name}.
+idf_component_register(
+  SRCS
+  ${[...own, ...port].join("\n  ")}
+  INCLUDE_DIRS include${port.length === 0 ? "" : `\n  PRIV_REQUIRES\n  ${IDF_COMPONENTS.join("\n  ")}`})
+target_compile_options(\${COMPONENT_LIB} PRIVATE ${OPTIONS})
+`,
   freertos: ({ name, own, port }) =>
     linkedUsage(name) +
     staticLibrary(name, own) +
@@ -81,6 +124,18 @@ function(tardigrade_add_to program)
   pico_set_float_implementation(\${program} compiler)
   pico_set_double_implementation(\${program} compiler)
 endfunction()
+`,
+  zephyr: ({ name, own, port }) => `# In your CMakeLists.txt, before find_package(Zephyr):
+#   list(APPEND EXTRA_ZEPHYR_MODULES THIS_FOLDER)
+# In your prj.conf:
+#   CONFIG_${name.toUpperCase()}=y
+if(CONFIG_${name.toUpperCase()})
+  zephyr_include_directories(include)
+  zephyr_library_named(${name})
+  zephyr_library_sources(
+    ${[...own, ...port].join("\n    ")})
+  zephyr_library_compile_options(${OPTIONS})
+endif()
 `,
 };
 

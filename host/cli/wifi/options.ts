@@ -1,13 +1,17 @@
 /** What the commands take that put a board on a Wi-Fi network. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
 
 export function addWifi(program: Command): void {
   const wifi = program
     .command("wifi")
-    .description("set up Wi-Fi on a Pico with an ESP-AT module, over its USB cable");
+    .description("set up Wi-Fi on an ESP32, or on a Pico with an ESP-AT module, over its USB cable");
   const atPort = (name: string) =>
-    wifi.command(name).option("--port <path>", "USB port of the Pico, if several are connected");
+    wifi
+      .command(name)
+      .addOption(new Option("--board <name>", "type of board").choices(["pico", "esp32"]).default("pico"))
+      .option("--port <path>", "serial port of an ESP32, or of a Pico if several are connected");
   const writing = (name: string) =>
     atPort(name).option(
       "--drive <path>",
@@ -21,14 +25,29 @@ export function addWifi(program: Command): void {
     .requiredOption("--network <name>", "name (SSID) of a 2.4 GHz network")
     .requiredOption(
       "--gateway <host[:port]>",
-      `address at which the board reaches the gateway (default port: ${WIFI_PORT})`,
+      `address at which the board reaches the gateway (default port: ${WIFI_PORT}; for an ESP32 8883, or 1883 without TLS)`,
     )
     .option("--no-tls", "connect without TLS, so that anyone on the network can read the traffic")
-    .action(async (device, options) => (await import("./commands.ts")).wifiSet(device, options));
+    .option("--site <name>", "for an ESP32: the gateway's site (default: home)")
+    .option("--ca <file>", "for an ESP32: certificate of the private authority that signed the broker's")
+    .action(async (device, options) => {
+      if (options.board === "esp32") return (await import("./esp32.ts")).esp32Set(device, options);
+      if (options.site !== undefined || options.ca !== undefined)
+        throw new TardigradeError("ARGUMENT", "--site and --ca apply only with --board esp32.");
+      return (await import("./commands.ts")).wifiSet(device, options);
+    });
   atPort("status")
     .description("show whether the board reaches its gateway, and if not, why")
-    .action(async (options) => (await import("./commands.ts")).wifiStatus(options));
+    .action(async (options) =>
+      options.board === "esp32"
+        ? (await import("./esp32.ts")).esp32Status(options)
+        : (await import("./commands.ts")).wifiStatus(options),
+    );
   writing("forget")
     .description("erase the Wi-Fi settings and passwords from the board")
-    .action(async (options) => (await import("./commands.ts")).wifiForget(options));
+    .action(async (options) =>
+      options.board === "esp32"
+        ? (await import("./esp32.ts")).esp32Forget(options)
+        : (await import("./commands.ts")).wifiForget(options),
+    );
 }

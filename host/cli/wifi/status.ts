@@ -2,7 +2,7 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ByteStream, Clock } from "../../io/seams.ts";
 
-const REMEDIES = new Map([
+export const REMEDIES = new Map([
   ["off", "Name a network with `tardi wifi set`."],
   [
     "module silent",

@@ -2,11 +2,16 @@
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
+import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
+import { buildCoreComponent } from "../../../boards/toolchain/component/core-component.ts";
 import { firmwareFile, writeComponent } from "../../../boards/toolchain/component/files.ts";
+import { SDKS } from "../../../boards/toolchain/component/sdks.ts";
+import { run } from "../../../boards/toolchain/native/tools.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { STRICT } from "../../support/component/programs.ts";
 
 function scratch(): string {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-export-"));
@@ -28,6 +33,39 @@ test("the command writes a component, and names what is wrong with its options",
   await expect(build(APP, "--sdk", "cmake")).rejects.toThrow("--sdk needs a folder");
   await expect(build(APP, "--sdk", "arduino", "--out", out)).rejects.toThrow("The SDKs are: cmake");
   await expect(build("core", "--out", out)).rejects.toThrow("The library for C needs an SDK");
+});
+
+test.for(SDKS)(
+  "the build file for %s names every source, and the sources find their own headers",
+  async (sdk) => {
+    for (const files of [(await buildAppComponent(APP, sdk)).files, await buildCoreComponent(sdk)]) {
+      const sources = [...files.keys()].filter((path) => /^(src|port)\/.*\.c$/.test(path));
+      const named = files.get("CMakeLists.txt")?.match(/\b(src|port)\/[\w-]+\.c\b/g) ?? [];
+      expect([...named].sort()).toEqual(sources.sort());
+      for (const path of sources)
+        for (const [, header] of files
+          .get(path)
+          ?.matchAll(/^#include "(.*(?:ring|port|idf|sdk|console)\.h)"/gm) ?? [])
+          expect([...files.keys()], path).toContain(`${dirname(path)}/${header}`);
+    }
+  },
+);
+
+test("one file can include both headers, in C and in C++", async () => {
+  const out = scratch();
+  await writeComponent(
+    join(out, "app"),
+    (await buildAppComponent(APP, "freertos", { usesMqtt: true })).files,
+  );
+  await writeComponent(join(out, "core"), await buildCoreComponent("freertos"));
+  writeFileSync(
+    join(out, "both.c"),
+    '#include "app/include/tardigrade.h"\n#include "core/include/tardigrade-core.h"\n',
+  );
+  for (const language of ["c", "c++"]) {
+    const flags = [...STRICT, "-Wpedantic", "-fsyntax-only", "-x", language, "both.c"];
+    expect((await run("arm-none-eabi-gcc", flags, out)).stderr).toBe("");
+  }
 });
 
 test("a file of the user's is never overwritten, and nothing is written beside it", async () => {

@@ -1,0 +1,70 @@
+/** Reads the lines that wifi-console.h describes. It uses no SDK, so that the tests can run it. */
+#include "wifi-console.h"
+
+#include <string.h>
+
+#define PREFIX "tardi-wifi: "
+#define SET "tardi-wifi set "
+#define CRC_BYTES 4u
+
+static char words[24];
+static uint8_t bytes[CRC_BYTES + TARDI_WIFI_SETTINGS_BYTES_MAX];
+static uint32_t word_bytes, digits;
+static bool is_damaged;
+
+bool tardi_wifi_settings_parse(const uint8_t* from, uint32_t length, tardi_wifi_settings_t* settings) {
+  const char** fields[] = {&settings->network, &settings->password, &settings->brokers,  &settings->site,
+                           &settings->device,  &settings->secret,   &settings->authority};
+  const uint8_t* end = from + length;
+  for (size_t index = 0; index < sizeof fields / sizeof *fields; index += 1) {
+    const uint8_t* zero = memchr(from, 0, (size_t)(end - from));
+    if (!zero) return false;
+    *fields[index] = (const char*)from;
+    from = zero + 1;
+  }
+  return from == end;
+}
+
+static bool are_settings_intact(void) {
+  tardi_wifi_settings_t settings;
+  if (is_damaged || digits % 2 != 0 || digits / 2 <= CRC_BYTES) return false;
+  uint32_t crc = UINT32_MAX, sent = 0;
+  for (uint32_t at = CRC_BYTES; at < digits / 2; at += 1) {
+    crc ^= bytes[at];
+    for (int bit = 0; bit < 8; bit += 1) crc = crc >> 1 ^ (crc & 1 ? 0xedb88320u : 0);
+  }
+  for (uint32_t at = 0; at < CRC_BYTES; at += 1) sent |= (uint32_t)bytes[at] << 8 * at;
+  return sent == ~crc && tardi_wifi_settings_parse(bytes + CRC_BYTES, digits / 2 - CRC_BYTES, &settings);
+}
+
+static void save_and_restart(const tardi_wifi_console_t* console, uint32_t length) {
+  bool is_saved = console->save(bytes + CRC_BYTES, length);
+  console->print_line(PREFIX, !is_saved ? "not saved" : length == 0 ? "forgotten" : "saved");
+  if (is_saved) console->restart();
+}
+
+static void end_line(const tardi_wifi_console_t* console) {
+  if (strcmp(words, "tardi-wifi status") == 0) console->print_line(PREFIX, console->status());
+  if (strcmp(words, "tardi-wifi forget") == 0) save_and_restart(console, 0);
+  if (strcmp(words, SET) == 0) {
+    if (are_settings_intact()) save_and_restart(console, digits / 2 - CRC_BYTES);
+    else console->print_line(PREFIX, "damaged");
+  }
+  memset(words, 0, sizeof words);
+  memset(bytes, 0, sizeof bytes);
+  word_bytes = digits = 0;
+  is_damaged = false;
+}
+
+void tardi_wifi_console_take(const tardi_wifi_console_t* console, uint8_t byte) {
+  if (byte == '\n' || byte == '\r') end_line(console);
+  else if (strcmp(words, SET) != 0) {
+    if (word_bytes < sizeof words - 1) words[word_bytes++] = (char)byte;
+  } else {
+    int value = byte >= '0' && byte <= '9' ? byte - '0' : byte >= 'a' && byte <= 'f' ? byte - 'a' + 10 : -1;
+    if (value < 0 || digits == 2 * sizeof bytes) is_damaged = true;
+    if (is_damaged) return;
+    bytes[digits / 2] = (uint8_t)(bytes[digits / 2] << 4 | value);
+    digits += 1;
+  }
+}

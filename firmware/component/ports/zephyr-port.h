@@ -1,0 +1,24 @@
+/** What the two files of the port for Zephyr share. */
+#pragma once
+#include <zephyr/device.h>
+#include <zephyr/drivers/uart.h>
+#include <zephyr/kernel.h>
+
+#include "tardigrade.h"
+
+/* An interrupt may run on another core than the thread. */
+#define PORT_THREADS
+#include "ring.h"
+
+/** A UART that its interrupt serves through two rings. */
+struct tardi_serial {
+  const struct device* device;
+  struct ring *in, *out;
+  void (*on_received)(tardi_context_t from);
+  volatile bool is_input_lost;
+};
+int tardi_zephyr_serial_open(struct tardi_serial* serial);
+uint32_t tardi_zephyr_serial_read(struct tardi_serial* serial, uint8_t* bytes, uint32_t capacity);
+uint32_t tardi_zephyr_serial_write(struct tardi_serial* serial, const uint8_t* bytes, uint32_t length);
+
+void tardi_zephyr_add_drivers(tardi_port_t* port);

@@ -1,0 +1,210 @@
+/** The port for Zephyr: thread, clock, flash, watchdog, resets and the serial link. */
+#include "zephyr-port.h"
+
+#include <zephyr/drivers/flash.h>
+#include <zephyr/drivers/hwinfo.h>
+#include <zephyr/drivers/watchdog.h>
+#include <zephyr/random/random.h>
+#include <zephyr/storage/flash_map.h>
+#include <zephyr/sys/reboot.h>
+
+#if !DT_NODE_EXISTS(DT_NODELABEL(tardigrade_partition))
+#error "The devicetree needs a flash partition with the label tardigrade_partition."
+#endif
+#if !TARDI_USES_MQTT && !DT_HAS_CHOSEN(tardigrade_link)
+#error "The devicetree's chosen node needs tardigrade,link, which names the UART to the gateway."
+#endif
+/* Zephyr 4.4 has renamed this macro. */
+#ifndef PARTITION_ID
+#define PARTITION_ID(label) FIXED_PARTITION_ID(label)
+#endif
+
+#if CONFIG_SYS_CLOCK_TICKS_PER_SEC < 1000
+#error "The app's clock needs CONFIG_SYS_CLOCK_TICKS_PER_SEC=1000 or more."
+#endif
+
+#define HAS_WATCHDOG (CONFIG_WATCHDOG && DT_NODE_HAS_STATUS(DT_ALIAS(watchdog0), okay))
+#define WATCHDOG_MS 4000u
+
+__noinit tardi_memory_t tardi_memory;
+
+static K_THREAD_STACK_DEFINE(stack, CONFIG_TARDIGRADE_STACK_BYTES);
+static K_SEM_DEFINE(wake_up, 0, 1);
+static struct k_thread thread;
+static struct k_spinlock section;
+static k_spinlock_key_t section_key;
+static void (*thread_body)(void);
+static const struct flash_area* journal;
+static uint32_t sector_bytes;
+static tardi_reset_t last_reset;
+
+static uint64_t now_us(void) {
+  return k_ticks_to_us_floor64((uint64_t)k_uptime_ticks());
+}
+static uint32_t random_bits(void) {
+  return sys_rand32_get();
+}
+static void run_thread(void* first, void* second, void* third) {
+  thread_body();
+}
+static int spawn(void (*run)(void), uint32_t stack_bytes) {
+  if (stack_bytes > K_THREAD_STACK_SIZEOF(stack)) return TARDI_NO_ROOM;
+  thread_body = run;
+  k_thread_create(&thread, stack, K_THREAD_STACK_SIZEOF(stack), run_thread, NULL, NULL, NULL,
+                  CONFIG_TARDIGRADE_THREAD_PRIORITY, 0, K_NO_WAIT);
+  k_thread_name_set(&thread, "tardigrade");
+  return 0;
+}
+static void wait_for_wake_up(uint32_t us) {
+  k_sem_take(&wake_up, K_USEC(us));
+}
+static void wake(tardi_context_t from) {
+  k_sem_give(&wake_up);
+}
+static uint32_t lock(tardi_context_t from) {
+  k_spinlock_key_t key = k_spin_lock(&section);
+  section_key = key;
+  return 0;
+}
+static void unlock(tardi_context_t from, uint32_t key) {
+  k_spin_unlock(&section, section_key);
+}
+
+static int journal_read(uint32_t offset, uint8_t bytes[16]) {
+  return flash_area_read(journal, (off_t)offset, bytes, 16) == 0 ? 0 : TARDI_FLASH_FAILED;
+}
+static int journal_program(uint32_t offset, const uint8_t bytes[16]) {
+  return flash_area_write(journal, (off_t)offset, bytes, 16) == 0 ? 0 : TARDI_FLASH_FAILED;
+}
+static int journal_erase(uint32_t offset) {
+  return flash_area_flatten(journal, (off_t)offset, sector_bytes) == 0 ? 0 : TARDI_FLASH_FAILED;
+}
+
+#if HAS_WATCHDOG
+static const struct device* const watchdog = DEVICE_DT_GET(DT_ALIAS(watchdog0));
+
+static void feed_watchdog(void) {
+  static bool is_set_up;
+  static int channel = -1;
+  if (!is_set_up) {
+    struct wdt_timeout_cfg timeout = {.window = {.max = WATCHDOG_MS}, .flags = WDT_FLAG_RESET_SOC};
+    if (device_is_ready(watchdog)) channel = wdt_install_timeout(watchdog, &timeout);
+    if (channel < 0 || wdt_setup(watchdog, 0) != 0) printk("Tardigrade cannot start the watchdog.\n");
+    is_set_up = true;
+  }
+  if (channel >= 0) wdt_feed(watchdog, channel);
+}
+#endif
+
+static void restart(void) {
+  sys_reboot(SYS_REBOOT_WARM);
+}
+static tardi_reset_t reset_reason(void) {
+  return last_reset;
+}
+/** Returns false if the chip does not tell. */
+static bool read_reset_reason(void) {
+  uint32_t causes;
+  if (hwinfo_get_reset_cause(&causes) != 0) return false;
+  hwinfo_clear_reset_cause();
+  if (causes & (RESET_WATCHDOG | RESET_CPU_LOCKUP)) last_reset = TARDI_RESET_WATCHDOG;
+  else if (causes != 0 && (causes & (RESET_POR | RESET_BROWNOUT)) == 0) last_reset = TARDI_RESET_SOFTWARE;
+  return true;
+}
+/** Hashes the id, because it can be longer than 64 bits. */
+static uint64_t chip_id(void) {
+  uint8_t id[16];
+  ssize_t length = hwinfo_get_device_id(id, sizeof id);
+  uint64_t hash = 0;
+  for (ssize_t at = 0; at < length; at += 1) hash = (hash ^ id[at]) * 0x100000001b3ull;
+  return hash;
+}
+static void console(const char* line) {
+  printk("%s\n", line);
+}
+
+static void serve_serial(const struct device* device, void* argument) {
+  struct tardi_serial* serial = argument;
+  bool has_received = false;
+  uint8_t byte;
+  uart_irq_update(device);
+  if (uart_err_check(device) > 0) serial->is_input_lost = true;
+  while (uart_irq_rx_ready(device) > 0 && uart_fifo_read(device, &byte, 1) == 1) {
+    if (!ring_put(serial->in, byte)) serial->is_input_lost = true;
+    has_received = true;
+  }
+  if (uart_irq_tx_ready(device) > 0) {
+    if (ring_take(serial->out, &byte)) uart_fifo_fill(device, &byte, 1);
+    else uart_irq_tx_disable(device);
+  }
+  if (has_received) serial->on_received(TARDI_FROM_INTERRUPT);
+}
+int tardi_zephyr_serial_open(struct tardi_serial* serial) {
+  if (!device_is_ready(serial->device) ||
+      uart_irq_callback_user_data_set(serial->device, serve_serial, serial) != 0)
+    return TARDI_NOT_SUPPORTED;
+  serial->in->tail = serial->in->head;
+  serial->out->tail = serial->out->head;
+  serial->is_input_lost = false;
+  uart_irq_rx_enable(serial->device);
+  return 0;
+}
+uint32_t tardi_zephyr_serial_read(struct tardi_serial* serial, uint8_t* bytes, uint32_t capacity) {
+  uint32_t count = 0;
+  while (count < capacity && ring_take(serial->in, bytes + count)) count += 1;
+  return count;
+}
+uint32_t tardi_zephyr_serial_write(struct tardi_serial* serial, const uint8_t* bytes, uint32_t length) {
+  uint32_t count = 0;
+  while (count < length && ring_put(serial->out, bytes[count])) count += 1;
+  uart_irq_tx_enable(serial->device);
+  return count;
+}
+
+#if !TARDI_USES_MQTT
+RING(link_in, 513);
+RING(link_out, 257);
+static struct tardi_serial gateway = {.device = DEVICE_DT_GET(DT_CHOSEN(tardigrade_link)),
+                                      .in = &link_in,
+                                      .out = &link_out,
+                                      .on_received = wake};
+
+static uint32_t link_read(uint8_t* bytes, uint32_t capacity) {
+  return tardi_zephyr_serial_read(&gateway, bytes, capacity);
+}
+static uint32_t link_write(const uint8_t* bytes, uint32_t length) {
+  return tardi_zephyr_serial_write(&gateway, bytes, length);
+}
+#endif
+
+int tardi_default_port(tardi_port_t* port) {
+  *port = (tardi_port_t) {
+    .name = CONFIG_BOARD, .stack_bytes = CONFIG_TARDIGRADE_STACK_BYTES, .now_us = now_us,
+    .random_bits = random_bits, .restart = restart, .flash_read = journal_read,
+    .flash_program = journal_program, .flash_erase = journal_erase, .spawn = spawn, .wait = wait_for_wake_up,
+    .wake = wake, .lock = lock, .unlock = unlock,
+#if HAS_WATCHDOG
+    .feed_watchdog = feed_watchdog,
+#endif
+    .chip_id = chip_id, .console = console,
+  };
+  if (read_reset_reason()) port->reset_reason = reset_reason;
+  tardi_zephyr_add_drivers(port);
+  struct flash_pages_info page;
+  if (flash_area_open(PARTITION_ID(tardigrade_partition), &journal) != 0 ||
+      flash_get_page_info_by_offs(journal->fa_dev, journal->fa_off, &page) != 0)
+    return tardi_refuse(TARDI_FLASH_FAILED, "The flash of tardigrade_partition cannot be opened.");
+  if (flash_area_align(journal) > 16 || flash_area_erased_val(journal) != 0xff)
+    return tardi_refuse(TARDI_NOT_SUPPORTED,
+                        "The journal's flash must write 16 bytes at a time, and erase to 0xff.");
+  port->flash_bytes = (uint32_t)journal->fa_size;
+  port->flash_sector_bytes = sector_bytes = (uint32_t)page.size;
+#if !TARDI_USES_MQTT
+  port->link_read = link_read;
+  port->link_write = link_write;
+  if (tardi_zephyr_serial_open(&gateway) != 0)
+    return tardi_refuse(TARDI_NOT_SUPPORTED,
+                        "The UART of tardigrade,link is not ready, or has no interrupts.");
+#endif
+  return 0;
+}

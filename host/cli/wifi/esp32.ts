@@ -1,0 +1,154 @@
+/** `tardi wifi set|status|forget --board esp32`: talks to the firmware over the board's console. */
+import { readFile } from "node:fs/promises";
+import {
+  answersIn,
+  authorityOf,
+  checkBrokerPlace,
+  FORGET_LINE,
+  STATUS_LINE,
+  settingsLine,
+} from "../../../boards/flashers/wifi-console.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { ERRORS } from "../../../protocols/table.ts";
+import { type Computer, openSoon, thisComputer } from "../../develop/usb-boards.ts";
+import { note, print } from "../../terminal/output.ts";
+import { askSecrets } from "./ask-secrets.ts";
+import { REMEDIES } from "./status.ts";
+
+export interface Esp32Options {
+  readonly port?: string | undefined;
+}
+export interface Esp32SetOptions extends Esp32Options {
+  readonly network: string;
+  readonly gateway: string;
+  readonly tls: boolean;
+  readonly site?: string | undefined;
+  readonly ca?: string | undefined;
+}
+
+/** The board empties its UART's FIFO of 128 bytes every 20 ms or so. */
+const PIECE = { bytes: 32, ms: 25 };
+const ANSWER_MS = 1000;
+/** Opening the port can reset the board, which then needs some seconds before it answers. */
+const ATTEMPTS = 10;
+const SETTLE_MS = 60_000;
+const PASSING = new Set(["joining", "waiting for an address", "connecting"]);
+const CHANGES = new Set(["saved", "forgotten", "damaged", "not saved"]);
+/** A first attempt to join often fails, and the board repeats it after five seconds. */
+const JOIN_PATIENCE_MS = 12_000;
+
+export async function esp32Set(
+  device: string,
+  options: Esp32SetOptions,
+  computer = thisComputer(),
+  ask = askSecrets,
+): Promise<void> {
+  const { network, tls, site = "home", ca } = options;
+  if (ca !== undefined && !tls) throw new TardigradeError("ARGUMENT", "--ca has no effect with --no-tls.");
+  const [, host = "", port = tls ? 8883 : 1883] = /^([^:]*)(?::(\d+))?$/.exec(options.gateway) ?? [];
+  const authority = ca === undefined ? "" : authorityOf(await readText(ca), ca);
+  const place = { device, network, host, port: Number(port), tls, site, authority };
+  checkBrokerPlace(place);
+  await withConsole(options, computer, async (send) => {
+    const [password = "", secret = ""] = await ask([
+      `Password of the network ${network}`,
+      `Password of the device ${device}`,
+    ]);
+    await change(send, settingsLine(place, password, secret.trim()), "saved");
+  });
+  note(`The board has saved its settings and is joining ${network}.`);
+  await pause(computer, ANSWER_MS);
+  await esp32Status(options, computer);
+}
+
+export function esp32Status(options: Esp32Options, computer = thisComputer()): Promise<void> {
+  return withConsole(options, computer, async (send) => {
+    const startMs = computer.clock.monotonicMs();
+    for (;;) {
+      const status = await send(STATUS_LINE);
+      const waitedMs = computer.clock.monotonicMs() - startMs;
+      if (status === "online") return print("Wi-Fi: online. The broker has accepted the board.");
+      const mayPass = status !== "off" && REMEDIES.has(status) && waitedMs < JOIN_PATIENCE_MS;
+      if (!PASSING.has(status) && !mayPass) throw new TardigradeError("CONNECTION_FAILED", explained(status));
+      if (waitedMs >= SETTLE_MS)
+        throw new TardigradeError(
+          "TIMED_OUT",
+          `After ${SETTLE_MS / 1000} s, the board's Wi-Fi status is still: ${status}.`,
+        );
+      await pause(computer, ANSWER_MS);
+    }
+  });
+}
+
+export async function esp32Forget(options: Esp32Options, computer = thisComputer()): Promise<void> {
+  await withConsole(options, computer, (send) => change(send, FORGET_LINE, "forgotten"));
+  print("The board's Wi-Fi settings are removed. Its app does not start until it has new ones.");
+}
+
+/** Sends a line, and resolves to the board's answer. */
+type Send = (line: string) => Promise<string>;
+
+async function change(send: Send, line: string, done: string): Promise<void> {
+  let answer = await send(line);
+  if (answer === "damaged") answer = await send(line);
+  if (answer === done) return;
+  const remedy = answer === "damaged" ? "Try another cable." : "Its NVS partition may be full.";
+  throw new TardigradeError("FLASH_FAILED", `The board has not changed its settings (${answer}). ${remedy}`);
+}
+
+/** Calls `talk` once the firmware has answered, so that no password is sent to anything else. */
+async function withConsole({ port }: Esp32Options, computer: Computer, talk: (send: Send) => Promise<void>) {
+  if (port === undefined)
+    throw new TardigradeError(
+      "ARGUMENT",
+      "Name the ESP32's serial port with --port. `tardi ports` lists the ports.",
+    );
+  const stream = await openSoon(computer, port);
+  let printed = "";
+  stream.onData((bytes) => {
+    printed += Buffer.from(bytes).toString("latin1");
+  });
+  const send: Send = async (line) => {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+      printed = "";
+      // The first line feed ends whatever else the console has received.
+      const bytes = Buffer.from(`\n${line}\n`);
+      for (let at = 0; at < bytes.length; at += PIECE.bytes) {
+        stream.write(bytes.subarray(at, at + PIECE.bytes));
+        await pause(computer, PIECE.ms);
+      }
+      for (let waitedMs = 0; waitedMs < ANSWER_MS; waitedMs += PIECE.ms) {
+        // A late answer to an earlier request for the status is no answer to a change.
+        const answer = answersIn(printed).findLast((one) => CHANGES.has(one) === (line !== STATUS_LINE));
+        if (answer !== undefined) return answer;
+        await pause(computer, PIECE.ms);
+      }
+    }
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `The board at ${port} does not answer. Check that its firmware has a component built with --sdk esp-idf --mqtt, and that this port is its primary console in menuconfig.`,
+    );
+  };
+  try {
+    await send(STATUS_LINE);
+    await talk(send);
+  } finally {
+    stream.close();
+  }
+}
+
+function explained(status: string): string {
+  const [code, error] = Object.entries(ERRORS).find(([, { number }]) => status === `error ${number}`) ?? [];
+  if (error !== undefined) return `Wi-Fi: joined, but not connected to the broker (${code}). ${error.help}`;
+  return `Wi-Fi: ${status}. ${REMEDIES.get(status) ?? ""}`.trim();
+}
+
+function readText(file: string): Promise<string> {
+  return readFile(file, "utf8").catch((cause: Error) => {
+    throw new TardigradeError("FILE_UNREADABLE", `${file} cannot be read: ${cause.message}`, { cause });
+  });
+}
+
+function pause({ clock }: Computer, ms: number): Promise<void> {
+  return new Promise((resolve) => void clock.alarm(ms, resolve));
+}
