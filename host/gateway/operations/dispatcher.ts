@@ -7,8 +7,8 @@ import type { Clock, Random } from "../../io/seams.ts";
 import type { GroupOutcome } from "../features/groups/types.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
+import type { Callable } from "./call.ts";
 import { type Neighbours, newId, WAY_MS } from "./neighbours.ts";
-import type { ListedOperation } from "./operation.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -53,7 +53,7 @@ export class Dispatcher {
   }
 
   /** Carries out the operation on this node. Returns its output or a promise of it, or throws its error. */
-  runHere(operation: ListedOperation, input: Input, { by, check, tell = () => undefined }: Caller): unknown {
+  runHere(operation: Callable, input: Input, { by, check, tell = () => undefined }: Caller): unknown {
     check?.();
     const { feature } = operation;
     const service = feature === undefined ? this.#parts.service : this.#parts.serviceOf?.(feature);
@@ -66,7 +66,7 @@ export class Dispatcher {
   }
 
   /** Works like runHere(), but on the node that owns the device, if the operation needs that. */
-  run(operation: ListedOperation, input: Input, caller: Caller): unknown {
+  run(operation: Callable, input: Input, caller: Caller): unknown {
     const { site } = this.#parts;
     const device = operation.atOwner?.device(input);
     if (site === undefined || device === undefined) return this.runHere(operation, input, caller);
@@ -78,7 +78,7 @@ export class Dispatcher {
 
   async #runAt(
     { site, node, owner, device }: { site: SiteParts; node: string; owner: string; device: string },
-    operation: ListedOperation,
+    operation: Callable,
     given: Input,
     caller: Caller,
   ): Promise<unknown> {

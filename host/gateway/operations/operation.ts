@@ -4,20 +4,10 @@
  * command line's typed client and the reference pages all come from that row.
  */
 import type { Static, TObject, TProperties, TSchema } from "typebox";
-import type { ErrorCode } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
-import type { GroupOutcome, GroupRun } from "../features/groups/types.ts";
+import type { GroupRun } from "../features/groups/types.ts";
 import type { GatewayService } from "../service.ts";
-
-/** What a handler gets beside its input. */
-export interface Call<Service> {
-  readonly service: Service;
-  readonly clock: Clock;
-  /** The name of the user, token or client that asks. */
-  readonly by: string;
-  /** An operation on a group calls this with each device's outcome. */
-  readonly tell: (outcome: GroupOutcome) => void;
-}
+import type { AtOwner, Call } from "./call.ts";
 
 /** How an operation appears in the HTTP API. */
 export interface Route<Input, Output, Fields extends TProperties> {
@@ -62,16 +52,6 @@ export interface Request<Verb extends string, Input> {
   readonly data?: string;
   /** Adjusts the input, where MQTT has limits of its own. */
   limit?(input: NoInfer<Input>): NoInfer<Input>;
-}
-
-/** Says that the node that owns a device should carry out the operation, whichever node was asked. */
-export interface AtOwner<Input> {
-  /** Returns the device, or undefined if this request can be carried out anywhere. */
-  device(input: Input): string | undefined;
-  /** The error when the owner does not answer. The default is TIMED_OUT. */
-  readonly unanswered?: ErrorCode;
-  /** Returns the input to send to the owner, and how long the owner may take. */
-  prepare?(input: Input, newId: () => string): { readonly input: Input; readonly timeoutMs: number };
 }
 
 export interface Operation<
@@ -155,8 +135,3 @@ export function operationsOn<Service>() {
 
 /** Declares an operation of a feature that every gateway has. */
 export const operation = operationsOn<GatewayService>();
-
-/** The owner knows more about the device than the other nodes do, or only the owner may change it. */
-export const AT_OWNER: Pick<AtOwner<{ readonly device?: string }>, "device"> = {
-  device: ({ device }) => device,
-};

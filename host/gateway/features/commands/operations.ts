@@ -1,5 +1,7 @@
 /** The operation that sends a command to one device. */
-import { AT_OWNER, operation } from "../../operations/operation.ts";
+
+import { AT_OWNER } from "../../operations/call.ts";
+import { operation } from "../../operations/operation.ts";
 import { fields, Word } from "../../operations/schema-parts.ts";
 import { COMMAND_FIELDS, COMMAND_ROUTE, Command, toCommand, withIdempotencyKey } from "./schemas.ts";
 import { TIMEOUT_MS, TIMEOUT_MS_MAX } from "./timeouts.ts";

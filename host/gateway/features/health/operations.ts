@@ -1,5 +1,7 @@
 /** The operations that tell how the gateway and its devices are. */
-import { AT_OWNER, operation } from "../../operations/operation.ts";
+
+import { AT_OWNER } from "../../operations/call.ts";
+import { operation } from "../../operations/operation.ts";
 import { NoFields, OfDevice } from "../../operations/schema-parts.ts";
 import { DeviceHealth, Health, HealthHistory, Info } from "./schemas.ts";
 

@@ -1,6 +1,7 @@
 /** The operations on one device's shadow. */
 import { Type } from "typebox";
-import { AT_OWNER, operation } from "../../operations/operation.ts";
+import { AT_OWNER } from "../../operations/call.ts";
+import { operation } from "../../operations/operation.ts";
 import { Count, fields, OfDevice, Word } from "../../operations/schema-parts.ts";
 import { knownDevice } from "../devices/known-device.ts";
 import { DESIRED_ROUTE, Desired, Shadow } from "./schemas.ts";
