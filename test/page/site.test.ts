@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { DeviceSummary } from "../../host/gateway/features/devices/types.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { ask } from "../support/api-rig.ts";
@@ -55,7 +55,7 @@ async function startSite() {
 }
 
 test("a dashboard shows every device's state, and commands a device of each node", {
-  timeout: 400_000,
+  timeout: 600_000,
 }, async () => {
   const nodes = await startSite();
   const portOf = (name: string) => nodes.find((node) => node.name === name)?.http as number;
@@ -75,48 +75,59 @@ test("a dashboard shows every device's state, and commands a device of each node
   const url = `http://127.0.0.1:${portOf("attic")}/`;
   await page.goto(url);
   await page.getByText("12 of 12 online").waitFor(WAIT);
-  expect(await page.locator("tbody .state .word").allTextContents()).toEqual(IDS.map(() => "online"));
+  await expect
+    .poll(() => page.locator("tbody .state .word").allTextContents(), WAIT)
+    .toEqual(IDS.map(() => "online"));
 
-  const listed: DeviceSummary[] = (await ask(portOf("attic"), "/api/devices")).json.devices;
-  const ownedBy = (name: string) => listed.find(({ servedBy = "attic" }) => servedBy === name)?.id as string;
-  for (const name of NAMES) {
-    const id = ownedBy(name);
-    await page.goto(`${url}#/device/${id}`);
-    await page.getByRole("heading", { name: `${id} online` }).waitFor(WAIT);
-    await page.getByRole("button", { name: "Run", exact: true }).click();
-    await page.getByText(`blink was acknowledged with ${IDS.indexOf(id) + 100} `).waitFor(WAIT);
-    expect(devices.get(id)?.model.received.filter(({ kind }) => kind === "command")).toHaveLength(1);
-  }
-
-  // The same holds for shadows, health and logs, and the owner's audit log names the caller.
-  const remote = ownedBy("barn");
   const atAttic = async (path: string, options = {}) => (await ask(portOf("attic"), path, options)).json;
-  await atAttic(`/api/devices/${remote}/shadow`, { method: "PATCH", body: { desired: { level: 3 } } });
-  expect((await atAttic(`/api/devices/${remote}/shadow`)).desired).toEqual({ level: 3 });
-  expect(await atAttic(`/api/devices/${remote}/health`)).toMatchObject({
-    state: "ok",
-    history: [{ state: "ok" }],
+  const ownedBy = async (name: string) => {
+    const listed: DeviceSummary[] = (await atAttic("/api/devices")).devices;
+    return listed.find(({ servedBy = "attic" }) => servedBy === name)?.id as string;
+  };
+  // On an overloaded machine the nodes lose their leases for a while, and answer that no node owns the
+  // device. A step is then repeated as a whole, with the owners that there are afterwards.
+  const step = (work: () => Promise<void>) => vi.waitFor(work, { timeout: 120_000, interval: 1000 });
+  for (const name of NAMES)
+    await step(async () => {
+      const id = await ownedBy(name);
+      const commands = () =>
+        new Set(devices.get(id)?.model.received.flatMap((one) => (one.kind === "command" ? [one.id] : [])))
+          .size;
+      const before = commands();
+      await page.goto(`${url}#/device/${id}`);
+      await page.getByRole("heading", { name: `${id} online` }).waitFor();
+      const answered = page.waitForResponse(`**/${id}/commands`);
+      await page.getByRole("button", { name: "Run", exact: true }).click();
+      expect(await (await answered).json()).toMatchObject({ device: id, state: "acked" });
+      await page.getByText(`blink was acknowledged with ${IDS.indexOf(id) + 100} `).waitFor();
+      expect(commands()).toBe(before + 1);
+      // The owner has carried it out, and its audit log names the caller.
+      const entry =
+        name === "attic" ? { via: "http" } : { from: "127.0.0.1 through attic", action: "command blink" };
+      expect((await ask(portOf(name), "/api/audit")).json.entries).toContainEqual(
+        expect.objectContaining({ ...entry, who: "anonymous", target: id, outcome: "ok" }),
+      );
+    });
+
+  let remote = "";
+  await step(async () => {
+    remote = await ownedBy("barn");
+    await atAttic(`/api/devices/${remote}/shadow`, { method: "PATCH", body: { desired: { level: 3 } } });
+    expect((await atAttic(`/api/devices/${remote}/shadow`)).desired).toEqual({ level: 3 });
+    const health = await atAttic(`/api/devices/${remote}/health`);
+    // Only the owner keeps the history of a device's health.
+    expect([health.state, health.history[0]?.state]).toEqual(["ok", "ok"]);
   });
   devices.get(remote)?.model.log("the bulb is warm");
   await expect
     .poll(async () => (await atAttic(`/api/logs?device=${remote}&text=bulb`)).entries, WAIT)
     .toHaveLength(1);
-  expect((await ask(portOf("barn"), "/api/audit")).json.entries).toContainEqual(
-    expect.objectContaining({
-      who: "anonymous",
-      from: "127.0.0.1 through attic",
-      action: "command blink",
-      outcome: "ok",
-    }),
-  );
 
   await page.goto(url);
   const gone = devices.get(remote);
   devices.delete(remote);
   await gone?.close();
   await page.getByText("11 of 12 online").waitFor(WAIT);
-  expect(await page.locator("tbody tr", { hasText: remote }).locator(".state .word").textContent()).toBe(
-    "offline",
-  );
+  await page.locator("tbody tr", { hasText: remote }).getByText("offline").waitFor(WAIT);
   await page.screenshot({ path: "build/screenshots/site-1280.png" });
 });

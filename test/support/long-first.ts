@@ -18,6 +18,7 @@ export const LONG: readonly string[] = [
   "host/world/site-world",
   "conform/board",
   "host/cli/drill",
+  "page/site",
   "host/cluster/cut-off",
   "host/world/cluster-world",
   "host/gateway/shared-site-processes",
