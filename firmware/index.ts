@@ -8,6 +8,7 @@ export {
   COMMAND_FAILED,
   INPUT_LOST,
   JOURNAL_FAILED,
+  LINK_DOWN,
   NOT_SUPPORTED,
   OUTPUT_TRIPPED,
   PART_BUSY,
@@ -17,6 +18,7 @@ export {
   PART_WRONG,
   PIN_INVALID,
   POOL_FULL,
+  QUEUE_FULL,
   SENSOR_RANGE,
 } from "../assembly/errors/codes.generated";
 export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";
@@ -91,5 +93,6 @@ export {
 } from "./sdk/telemetry";
 export { Text } from "./sdk/text-buffer";
 export { every, exactNow, now, random, waitMicroseconds } from "./sdk/timer";
+export { onTopicsReady, publish, publishBytes, subscribe } from "./sdk/topics";
 export { UART_8E1, UART_8N1, UART_8N2, UART_8O1, Uart } from "./sdk/uart";
 export { HOLD_ALL, HOLD_NONE, HOLD_RESTART, holdUpdates, reportHealth } from "./sdk/updates";

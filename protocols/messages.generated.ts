@@ -24,6 +24,7 @@ export const KINDS = {
   updateStatus: 21,
   handshake: 22,
   sealed: 23,
+  topic: 24,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -432,6 +433,17 @@ export interface Sealed {
   readonly counter: number;
 }
 
+/** Carries a message on one of the app's own MQTT topics, which the gateway relays, or a subscription that lasts until the next hello. It has no sequence number, and is not repeated. (both) */
+export interface Topic {
+  readonly kind: "topic";
+  /** 0 publishes, 1 publishes a retained message, 2 subscribes. */
+  readonly action: number;
+  /** The topic, or the filter of a subscription. */
+  readonly topic: string;
+  /** The payload; empty for a subscription. */
+  readonly payload: Uint8Array;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -452,4 +464,5 @@ export type Message =
   | Update
   | UpdateStatus
   | Handshake
-  | Sealed;
+  | Sealed
+  | Topic;

@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 12;
+export const PROTOCOL_MINOR = 13;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -69,6 +69,9 @@ export const LIMITS = {
   /** Edges that wait between interrupt and app. */
   EDGES_MAX: 512,
   STRIP_PIXELS_MAX: 1024,
+  /** An app's own MQTT topics, and their payloads. */
+  TOPIC_BYTES_MAX: 128,
+  TOPIC_PAYLOAD_BYTES_MAX: 1024,
   /** What manifest, slots and loader agree on. A board refuses a manifest with another. */
   UPDATE_ABI_VERSION: 1,
   /** A piece of an image in one message, and the longest manifest. */
@@ -99,9 +102,12 @@ export const CAPABILITIES = {
   pulses: 11,
   storage: 12,
   sleep: 13,
+  topics: 14,
 } as const;
 
 export type Capability = keyof typeof CAPABILITIES;
+
+export const TOPIC_ACTIONS = ["publish", "retain", "subscribe"] as const;
 
 export const UPDATE_ACTIONS = ["ask", "offer", "chunk", "revert"] as const;
 /** firmware/system/update/update.ts draws them. */
@@ -1821,6 +1827,31 @@ export const MESSAGES = [
         Number.MAX_SAFE_INTEGER,
         "The nonce, which starts at 0; a message is accepted only if its nonce is higher than the last.",
       ),
+    ],
+  },
+  {
+    kind: 24,
+    name: "topic",
+    direction: "both",
+    since: 13,
+    doc:
+      "Carries a message on one of the app's own MQTT topics, which the gateway relays, or a subscription " +
+      "that lasts until the next hello. It has no sequence number, and is not repeated.",
+    fields: [
+      uint(
+        4,
+        "action",
+        TOPIC_ACTIONS.length - 1,
+        "0 publishes, 1 publishes a retained message, 2 subscribes.",
+      ),
+      text(5, "topic", LIMITS.TOPIC_BYTES_MAX, "The topic, or the filter of a subscription."),
+      {
+        key: 6,
+        name: "payload",
+        type: "bytes",
+        max: LIMITS.TOPIC_PAYLOAD_BYTES_MAX,
+        doc: "The payload; empty for a subscription.",
+      },
     ],
   },
 ] as const satisfies readonly MessageRow[];

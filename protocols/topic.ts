@@ -54,6 +54,11 @@ export function brokersTopic(site: string): string {
   return bridgeTopic(site, "brokers");
 }
 
+/** The topics that a device's app may use without a grant are below this one. */
+export function appTopicPrefix(device: string): string {
+  return `apps/${device}/`;
+}
+
 /** Parses a device's topic. Returns undefined for any other topic, including those under `bridge`. */
 export function parseDeviceTopic(topic: string): DeviceTopic | undefined {
   const [root, site, device, channel, ...rest] = topic.split("/", 6);

@@ -4,5 +4,5 @@
  *
  * It repeats `since` of protocols/table.ts; test/protocols/since.test.ts says what it must be.
  */
-export const NEWER_ROWS: u32 = 4;
-export const NEWER_FIELDS: usize = memory.data<u8>([4, 7, 12, 4, 8, 12, 19, 0, 10, 21, 0, 11]);
+export const NEWER_ROWS: u32 = 5;
+export const NEWER_FIELDS: usize = memory.data<u8>([4, 7, 12, 4, 8, 12, 19, 0, 10, 21, 0, 11, 24, 0, 13]);

@@ -3,7 +3,7 @@
 export * from "./limits.generated";
 
 export const PROTOCOL_MAJOR: u32 = 1;
-export const PROTOCOL_MINOR: u32 = 12;
+export const PROTOCOL_MINOR: u32 = 13;
 
 export const KIND_HELLO: u32 = 1;
 export const KIND_WELCOME: u32 = 2;
@@ -25,6 +25,7 @@ export const KIND_UPDATE: u32 = 20;
 export const KIND_UPDATE_STATUS: u32 = 21;
 export const KIND_HANDSHAKE: u32 = 22;
 export const KIND_SEALED: u32 = 23;
+export const KIND_TOPIC: u32 = 24;
 
 /*
  * Schema rows, a u32 a field, since each device has them in flash and in RAM:
@@ -52,13 +53,13 @@ export const SCHEMA_ROWS: usize = memory.data<u32>([
   0x3e80104, 0x3105, 0x3106, 0x3e81107, 0x3108, 0xffff1109, 0xffff110a, 0x2104,
   0xff0105, 0x2106, 0x3107, 0x4001708, 0x1509, 0x2104, 0xff0105, 0xffff0106,
   0x2107, 0x2108, 0x2109, 0x210a, 0x310c, 0x210d, 0xffff010e, 0x8070f,
-  0x700704, 0x3105, 0x4ef0704, 0x4105,
+  0x700704, 0x3105, 0x4ef0704, 0x4105, 0x20104, 0x800605, 0x4000706,
 ]);
 
-export const SCHEMA_KIND_COUNT: i32 = 20;
+export const SCHEMA_KIND_COUNT: i32 = 21;
 
 export const SCHEMA_KINDS: usize = memory.data<u32>([
   0x150701, 0xa1c02, 0x12603, 0x92a04, 0x73305, 0x63a06, 0xc4507, 0x65108,
   0x35a09, 0x45f0a, 0x7650b, 0x46c0c, 0x4700d, 0x3740e, 0x17712, 0x77813,
-  0x67f14, 0xb8515, 0x29016, 0x29217,
+  0x67f14, 0xb8515, 0x29016, 0x29217, 0x39418,
 ]);

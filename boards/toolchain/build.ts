@@ -63,6 +63,8 @@ const NEEDS: Readonly<Record<string, Capability>> = {
   strip_write: "pulses",
   stored_declare: "storage",
   sleep: "sleep",
+  topic_listen: "topics",
+  topic_send: "topics",
 };
 
 /** Throws BUILD_* with a message that says what to write instead. */

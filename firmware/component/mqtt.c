@@ -49,12 +49,21 @@ uint64_t component_poll_link(uint64_t (*poll_base)(void)) {
 
 /* What the system needs */
 
-uint32_t hal_link_send(uint32_t from, uint32_t length) {
-  int32_t to = (int32_t)mqttc_begin_message(length);
-  if (to < 0) return (uint32_t)to;
+/** `to` is what the client returned for the start of a packet: an address, or a negative status. */
+static uint32_t commit(uint32_t to, uint32_t from, uint32_t length) {
+  if ((int32_t)to < 0) return to;
   memcpy(mqttc_arena + to, system_arena + from, length);
   mqttc_commit();
   return 0;
+}
+uint32_t hal_link_send(uint32_t from, uint32_t length) {
+  return commit(mqttc_begin_message(length), from, length);
+}
+uint32_t hal_topic_route(void) {
+  return 2;
+}
+uint32_t hal_topic_send(uint32_t action, uint32_t from, uint32_t topic_length, uint32_t payload_length) {
+  return commit(mqttc_begin_topic(action, topic_length, payload_length), from, topic_length + payload_length);
 }
 
 /* What the client needs */
@@ -98,12 +107,14 @@ void hal_mqtt_status(uint32_t code) {
   }
   if (next == status) return;
   status = next;
+  if (APP_USES_TOPICS) system_broker_state(code == 0);
   if (code != 0) system_link_down();
   else if (has_gateway()) system_link_up();
   if (settings->on_status) settings->on_status(status);
 }
 
 void hal_mqtt_warning(uint32_t code) {
+  if (settings->on_warning) settings->on_warning(-(int)code);
   system_link_failed(code);
 }
 
@@ -112,5 +123,8 @@ void hal_mqtt_message(uint32_t from, uint32_t length) {
   system_link_receive(length);
 }
 
-/** The app has no subscriptions, so such a message was not asked for. */
-void hal_mqtt_topic(uint32_t from, uint32_t topic_length, uint32_t payload_length) {}
+void hal_mqtt_topic(uint32_t from, uint32_t topic_length, uint32_t payload_length) {
+  if (!APP_USES_TOPICS) return;
+  memcpy(system_arena + system_receive_buffer(), mqttc_arena + from, topic_length + payload_length);
+  system_broker_receive(topic_length, payload_length);
+}

@@ -73,6 +73,7 @@ extern tardi_memory_t tardi_memory;
 #define TARDI_CERTIFICATE_UNTRUSTED (-271) /* TLS_CERTIFICATE_UNTRUSTED */
 #define TARDI_CERTIFICATE_NAME (-272)      /* TLS_CERTIFICATE_NAME */
 #define TARDI_TOPIC_REFUSED (-273)         /* MQTT_TOPIC_REFUSED */
+#define TARDI_TOO_LONG (-318)              /* PAYLOAD_OVERSIZE: a message was skipped */
 
 /**
  * One connection at a time. No function may wait, and each may return one of the negative statuses above.
@@ -106,6 +107,8 @@ typedef struct {
   const tardi_stream_t* stream;
   /** Is called in Tardigrade's task whenever tardi_mqtt_status() changes. It may be NULL. */
   void (*on_status)(int status);
+  /** Gets TARDI_TOPIC_REFUSED for a subscription of the app, or TARDI_TOO_LONG. It may be NULL. */
+  void (*on_warning)(int status);
 } tardi_mqtt_t;
 
 #if TARDI_USES_MQTT

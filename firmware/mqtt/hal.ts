@@ -29,5 +29,5 @@ export declare function hal_mqtt_status(code: u32): void;
 export declare function hal_mqtt_warning(code: u32): void;
 /** Delivers a message from the gateway. */
 export declare function hal_mqtt_message(ptr: usize, length: i32): void;
-/** Delivers a message on one of the app's topics. The payload follows the topic in memory. */
+/** Delivers a message on one of the app's topics, within their limits. The payload follows the topic. */
 export declare function hal_mqtt_topic(topic: usize, topicLength: i32, payloadLength: i32): void;

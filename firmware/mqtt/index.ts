@@ -10,7 +10,11 @@
  * Every session is clean, and the client repeats nothing. The system's outbox keeps each message until the
  * gateway has stored it, which is more than a broker's acknowledgement promises.
  */
-import { MESSAGE_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import {
+  MESSAGE_BYTES_MAX,
+  TOPIC_BYTES_MAX,
+  TOPIC_PAYLOAD_BYTES_MAX,
+} from "../../assembly/codec/limits.generated";
 import {
   ARGUMENT,
   LINK_DOWN,
@@ -393,6 +397,8 @@ function deliver(topic: usize, topicLength: i32, payload: usize, bytes: i32): vo
   if (isDown && state == SUBSCRIBING) becomeOnline();
   if (state != ONLINE) return;
   if (isDown) return hal_mqtt_message(payload, bytes);
+  if (topicLength > TOPIC_BYTES_MAX || bytes > TOPIC_PAYLOAD_BYTES_MAX)
+    return hal_mqtt_warning(PAYLOAD_OVERSIZE);
   memory.copy(topic + <usize>topicLength, payload, bytes);
   hal_mqtt_topic(topic, topicLength, bytes);
 }

@@ -60,3 +60,12 @@ export declare function update_hold(level: u32): void;
 export declare function update_health(isHealthy: u32): void;
 export declare function host_call(call: usize): i32;
 export declare function host_listen(call: usize): i32;
+export declare function topic_listen(filter: usize, length: u32): i32;
+export declare function topic_take(topic: usize, payload: usize): i32;
+export declare function topic_send(
+  action: u32,
+  topic: usize,
+  topicLength: u32,
+  payload: usize,
+  payloadLength: u32,
+): i32;

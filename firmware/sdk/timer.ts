@@ -5,9 +5,10 @@ import * as tardi from "./tardi";
 /** Callback ids between those of the eighth and the ninth timer. */
 export const CALLBACK_ALARM: i32 = 8;
 export const CALLBACK_EDGE: i32 = 9;
-/** The id after those of all timers. */
+/** The ids after those of all timers. */
 export const CALLBACK_HOST: i32 = TIMERS_MAX + 2;
-const callbacks = new StaticArray<() => void>(TIMERS_MAX + 3);
+export const CALLBACK_TOPICS: i32 = TIMERS_MAX + 3;
+const callbacks = new StaticArray<() => void>(TIMERS_MAX + 4);
 
 /**
  * Calls `callback` every `periodMs` (1 ms to 7 days), starting one period from now. Call this in setup()

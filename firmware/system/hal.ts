@@ -29,6 +29,11 @@ export declare function hal_link_room(): u32;
 /** A whole message, or bytes of a frame. LINK_DOWN or QUEUE_FULL when it cannot take them now. */
 export declare function hal_link_send(ptr: usize, length: i32): i32;
 
+/** How the app's own topics travel: 0 not at all, 1 through the gateway, 2 through hal_topic_send. */
+export declare function hal_topic_route(): u32;
+/** Publishes or subscribes with the board's MQTT client. The payload follows the topic in memory. */
+export declare function hal_topic_send(action: u32, ptr: usize, topicLength: u32, payloadLength: u32): i32;
+
 /**
  * A number in the wear-levelled flash journal, 0 when never written. Keys: 1 boot counter, 2 reserved
  * sequence, 3 and 4 a loss to state.

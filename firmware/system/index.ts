@@ -12,6 +12,7 @@ import {
   KIND_LINK_RECEIPT,
   KIND_SEALED,
   KIND_SHADOW,
+  KIND_TOPIC,
   KIND_UPDATE,
   KIND_WELCOME,
 } from "../../assembly/codec/schema.generated";
@@ -24,7 +25,7 @@ import {
   SEVERITY_CRITICAL,
   SEVERITY_WARNING,
 } from "../../assembly/errors/codes.generated";
-import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER } from "./app";
+import { appEnter, appLeave, IN_COMMAND, IN_SHADOW, IN_TIMER, IN_TOPIC } from "./app";
 import { bootCount, bootNumber, bootStart } from "./boot";
 import { clockHear } from "./clock";
 import {
@@ -55,7 +56,7 @@ import {
 } from "./link";
 import { RETAINED_BASE, retainedBytes } from "./memory";
 import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "./outbox";
-import { parse, parseUint } from "./parse";
+import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
 import { resourcesSend } from "./resources";
 import {
@@ -76,7 +77,15 @@ import { shadowAnnounce, shadowApply, shadowSend } from "./shadow";
 import { sleepHasEnded, sleepIsQuiet, sleepPoll } from "./sleep";
 import { appBegin, appRestart, appStopped, appTrapped, appTraps } from "./supervisor";
 import { batchRecover, errorAdd, errorSeldom, readingsBatched, readingsProduced } from "./telemetry";
-import { CALLBACK_EDGE, CALLBACK_HOST, timerDeadline, timerFirst, timerTake } from "./timers";
+import {
+  CALLBACK_EDGE,
+  CALLBACK_HOST,
+  CALLBACK_TOPICS,
+  timerDeadline,
+  timerFirst,
+  timerTake,
+} from "./timers";
+import { hasTopics, topicsBrokerState, topicsNeedApp, topicsReceive } from "./topics";
 import { takesUpdates, WORK_BYTES } from "./update/record";
 import { updateAnnounce, updateBoot, updatePoll, updateReceive, updateSend } from "./update/update";
 
@@ -132,10 +141,13 @@ export {
   uart_read,
   uart_write,
 } from "./app-peripherals";
+export { topic_listen, topic_send, topic_take } from "./topics";
 export { update_health, update_hold } from "./update/app-wishes";
 
 /** Callbacks run in one poll at most, so that the link is served however busy the app is. */
 const CALLBACKS_A_POLL: i32 = 16;
+/** One call subscribes, and the next tells the app that it is ready. One more allows for a full link. */
+const TOPIC_CALLS_A_POLL: i32 = 3;
 
 let refused: u32 = 0;
 let isNewerReported: bool = false;
@@ -205,6 +217,26 @@ export function link_failed(code: u32): void {
   errorSeldom(code, SEVERITY_WARNING, SYSTEM, SYSTEM_BYTES, 0, hal_now_us());
 }
 
+/** The board's MQTT client has connected, or has lost its connection. */
+export function broker_state(isUp: u32): void {
+  topicsBrokerState(isUp != 0);
+}
+/** Takes a topic of up to 128 bytes from the receive buffer, and a payload of up to 1,024 behind it. */
+export function broker_receive(topicLength: u32, payloadLength: u32): void {
+  if (topicsReceive(linkBuffer(), topicLength, linkBuffer() + topicLength, payloadLength)) callTopics();
+}
+
+function relayTopic(): void {
+  const topic = parseFind(5);
+  const payload = parseFind(6);
+  if (topicsReceive(parsePointer(topic), parseLength(topic), parsePointer(payload), parseLength(payload)))
+    callTopics();
+}
+function callTopics(): void {
+  appEnter(hal_now_us(), IN_TOPIC);
+  afterCallback(hal_app_timer(CALLBACK_TOPICS));
+}
+
 /** Takes what the port put into the receive buffer: one message, or bytes of the stream. */
 export function link_receive(length: i32): void {
   if (length < 0 || length > linkCapacity() || sleepIsQuiet()) return;
@@ -250,6 +282,7 @@ function dispatch(ptr: usize, length: i32): void {
     status = clockHear();
     runCommand();
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
+  else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
   else if (kind >= 0) status = -MESSAGE_KIND;
   if (status < 0) refuse(-status);
 }
@@ -292,6 +325,7 @@ export function poll(): u64 {
   crashLogHealthy(now);
   let runs = 0;
   while (runs < CALLBACKS_A_POLL && runCallback(now)) runs += 1;
+  for (let calls = 0; hasTopics() && calls < TOPIC_CALLS_A_POLL && topicsNeedApp(); calls += 1) callTopics();
   pinsTrip(now);
   let deadline = min(
     min(timerDeadline(timerFirst()), edgeTime()),

@@ -78,6 +78,10 @@ export function linkState(isUp: bool): void {
 export function linkIsUp(): bool {
   return up;
 }
+/** Returns true if no frame waits for its receipt. */
+export function linkIsIdle(): bool {
+  return heldFrames == 0;
+}
 /** Frames that arrived damaged since boot. */
 export function linkDamaged(): u32 {
   return damaged;

@@ -42,6 +42,9 @@ export function gatewayIsOlder(): bool {
 export function gatewayKnows(ptr: usize, length: i32): bool {
   return !gatewayIsOlder() || knows(kindOf(ptr, length), 0);
 }
+export function gatewayKnowsKind(kind: u32): bool {
+  return knows(kind, 0);
+}
 function knows(kind: u32, key: u32): bool {
   for (let row: u32 = 0; row < NEWER_ROWS; row += 1) {
     const at = NEWER_FIELDS + <usize>row * ROW_BYTES;

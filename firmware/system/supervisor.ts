@@ -39,11 +39,16 @@ const CRASHES_MAX: u32 = 5;
 
 const ladder: usize = reserve(RECOVERY_BYTES);
 let traps: u32 = 0;
+let starts: u32 = 0;
 let stopped: u32 = 0;
 
 /** Traps of the app since boot. */
 export function appTraps(): u32 {
   return traps;
+}
+/** Counts how often the app has been started since boot. */
+export function appStarts(): u32 {
+  return starts;
 }
 /** Code why the app is left stopped, 0 while it runs. */
 export function appStopped(): u32 {
@@ -91,6 +96,7 @@ function release(): void {
 
 function start(at: u64): void {
   stopped = 0;
+  starts += 1;
   appEnter(at, IN_SETUP);
   if (hal_app_setup() < 0) {
     report();

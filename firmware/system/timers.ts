@@ -10,8 +10,9 @@ import { reserve } from "./memory";
 /** Ids of the app's `on_timer`. Apps in the field count on them, so the timers' ids leave them out. */
 const CALLBACK_ALARM: u32 = 8;
 export const CALLBACK_EDGE: u32 = 9;
-/** The id after those of all timers. */
+/** The ids after those of all timers. */
 export const CALLBACK_HOST: u32 = TIMERS_MAX + 2;
+export const CALLBACK_TOPICS: u32 = TIMERS_MAX + 3;
 export const NEVER: u64 = u64.MAX_VALUE;
 /** A chain of alarms that takes longer than it waits falls behind, and all else waits for it: so far only. */
 const ALARM_LAG_US_MAX: u64 = 500_000;

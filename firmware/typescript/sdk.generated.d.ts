@@ -43,6 +43,8 @@ declare module "tardigrade/firmware" {
   export const INPUT_LOST: i32;
   /** The flash journal could not be read or written. */
   export const JOURNAL_FAILED: i32;
+  /** The link to the gateway is down; messages wait in the device's outbox. */
+  export const LINK_DOWN: i32;
   /** This board does not have the bus or peripheral; use a different board. */
   export const NOT_SUPPORTED: i32;
   /**
@@ -67,6 +69,8 @@ declare module "tardigrade/firmware" {
   export const PIN_INVALID: i32;
   /** The app has reached the fixed limit of timers, metrics, commands or shadow keys. */
   export const POOL_FULL: i32;
+  /** A queue is full; the sender should try again later. */
+  export const QUEUE_FULL: i32;
   /** A sensor reading is outside its plausible range. */
   export const SENSOR_RANGE: i32;
   /**
@@ -1120,6 +1124,25 @@ declare module "tardigrade/firmware" {
    * for waits of a millisecond or more.
    */
   export function waitMicroseconds(us: u32): void;
+  /**
+   * Sets the callback that runs each time the board has connected and sent its subscriptions. Publish the
+   * app's retained state there. Call this in setup() only. Returns 0 or -CAPABILITY_DENIED.
+   */
+  export function onTopicsReady(callback: () => void): i32;
+  /**
+   * Publishes a string of up to 1,024 bytes on a topic of up to 128 bytes. The topic must not begin with
+   * `tardi/` or `$`. Returns 0 if the link took the message. Otherwise it returns -LINK_DOWN, -QUEUE_FULL,
+   * -ARGUMENT, -CAPABILITY_DENIED, or -NOT_SUPPORTED if the gateway is too old to relay it.
+   */
+  export function publish(topic: string, payload: string, retain?: boolean): i32;
+  /** Works like `publish`, for the first `count` of `bytes`. For a Text, pass its `bytes` and its `length`. */
+  export function publishBytes(topic: string, bytes: Uint8Array, count: i32, retain?: boolean): i32;
+  /**
+   * Calls `handler` for each message that matches `filter`, which may have the wildcards + and # after its
+   * first level. The topic and the payload are valid only during that call. The board subscribes again after
+   * each reconnect. Call this in setup() only. Returns 0, -ARGUMENT or -CAPABILITY_DENIED.
+   */
+  export function subscribe(filter: string, handler: (topic: Text, payload: Text) => void): i32;
   export const UART_8E1: u32;
   /** Formats of a Uart: data bits, parity, stop bits. */
   export const UART_8N1: u32;

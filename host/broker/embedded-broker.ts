@@ -75,6 +75,13 @@ export interface EmbeddedBrokerLimits {
   readonly drainTimeoutMs: number;
 }
 
+/** The origin of what the gateway publishes for a board. No client has an empty id. */
+const RELAYED = {
+  who: { id: "", principal: undefined, sender: "", address: "" },
+  decision: "route",
+  session: undefined,
+} as const;
+
 const MB = 2 ** 20;
 
 export const DEFAULT_LIMITS: EmbeddedBrokerLimits = {
@@ -221,13 +228,17 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     sessions.end(session);
   }
 
-  publish(...[topic, payload, { qos = 0, retain = false } = {}]: Parameters<Broker["publish"]>): void {
+  publish(
+    ...[topic, payload, { qos = 0, retain = false, isRelayed = false } = {}]: Parameters<Broker["publish"]>
+  ): void {
     const packet = {
       ...{ topic, payload: toBuffer(payload), qos, retain },
       ...{ expiryS: undefined, properties: undefined },
     };
     const { router } = this;
-    if (router.relay === undefined) router.route(packet, undefined, true);
+    // The router accepts one message at a time, and this call may come from inside that.
+    if (isRelayed) queueMicrotask(() => router.accept(packet, RELAYED));
+    else if (router.relay === undefined) router.route(packet, undefined, true);
     else router.relay.publish(packet, undefined);
   }
 

@@ -1,5 +1,6 @@
 /** Every feature that declares operations, settings or metrics. To add one, add its line. */
 export { alerts } from "./features/alerts/index.ts";
+export { appTopics } from "./features/app-topics/index.ts";
 export { apply } from "./features/apply/index.ts";
 export { commands } from "./features/commands/index.ts";
 export { devices } from "./features/devices/index.ts";

@@ -173,6 +173,7 @@ export function layersOf(
       if (ownership.serves(device)) features.greeted(device);
     },
     commandResult: (device, result) => features.commandResult(device, result),
+    topic: (device, message) => features.topic(device, message),
     updateStatus: (device, status) => {
       features.updateStatus(device, status);
       return isFirmwareNews(row(device), status);

@@ -226,19 +226,21 @@ export interface Refusal {
  * client, or the simulated one.
  */
 export interface Broker {
+  /** With `isRelayed`, the message counts as a client's, so the gateway's own subscriptions get it too. */
   publish(
     topic: string,
     payload: Uint8Array | string,
-    options?: { readonly retain?: boolean; readonly qos?: 0 | 1 },
+    options?: { readonly retain?: boolean; readonly qos?: 0 | 1; readonly isRelayed?: boolean },
   ): void;
   /**
    * MQTT filter with + and #. The handler must not throw. With `isRepeated` the senders repeat what gets
-   * lost, so a broker elsewhere need neither keep it for us nor wait until we confirm it.
+   * lost, so a broker elsewhere need neither keep it for us nor wait until we confirm it. With `isTemporary`,
+   * such a broker also sends its retained messages if we have the filter already, and forgets it afterwards.
    */
   subscribe(
     filter: string,
     handler: (delivery: Delivery) => void,
-    options?: { readonly isRepeated?: boolean },
+    options?: { readonly isRepeated?: boolean; readonly isTemporary?: boolean },
   ): Promise<Dispose>;
   /** Connection to the broker lost (up=false) or back (up=true); the embedded one is always up. */
   onState(listener: (up: boolean) => void): Dispose;

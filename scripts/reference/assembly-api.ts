@@ -27,6 +27,7 @@ const TITLES: Readonly<Record<string, string>> = {
   telemetry: "Readings, events, errors, log",
   shadow: "Shadow",
   command: "Commands",
+  topics: "The app's own MQTT topics",
   "codes.generated": "Status codes",
   policies: "Policies",
   limiters: "Rate limits",

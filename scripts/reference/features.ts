@@ -40,6 +40,18 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "Boards connect by MQTT over TLS, with failover between a site's brokers",
+      limits: "The client speaks MQTT 3.1.1. Only exported components and virtual boards contain it.",
+      ran: "emulated",
+      tests: ["boards/mqtt-client.test.ts", "peers/board-mqtt.test.ts", "boards/component/mqtt.test.ts"],
+    },
+    {
+      name: "Apps publish and subscribe to their own MQTT topics, directly or through the gateway",
+      limits: "A message is delivered at most once. An app cannot ask for its device id.",
+      ran: "emulated",
+      tests: ["peers/app-topics.test.ts", "boards/native/topics.test.ts", "host/gateway/app-topics.test.ts"],
+    },
+    {
       name: "Breaker, retry, limiters, clocks, ring, queue and Raft are available as a library for C",
       limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
       ran: "emulated",

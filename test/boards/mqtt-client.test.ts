@@ -271,7 +271,12 @@ describe("reconnecting", () => {
 
 describe("properties", () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 700 }), { minLength: 1, maxLength: 6 });
-  const lengths = fc.oneof(fc.nat(200), fc.integer({ min: 1270, max: 1380 }), fc.nat(20_000));
+  const lengths = fc.oneof(
+    fc.nat(200),
+    fc.integer({ min: 1020, max: 1028 }),
+    fc.integer({ min: 1270, max: 1380 }),
+    fc.nat(20_000),
+  );
   const filled = (length: number, seed: number): Buffer =>
     Buffer.from(Array.from({ length }, (_, index) => (index * 31 + seed) & 255));
 
@@ -292,7 +297,10 @@ describe("properties", () => {
         mqttPacket.generate({ ...one, cmd: "publish", dup: false, retain: false }),
       );
       sendInPieces(broker, Buffer.concat(packets), cuts);
-      const fitting = sent.filter(({ length }) => length <= LIMITS.MESSAGE_BYTES_MAX);
+      const fitting = sent.filter(
+        ({ topic, length }) =>
+          length <= (topic === down ? LIMITS.MESSAGE_BYTES_MAX : LIMITS.TOPIC_PAYLOAD_BYTES_MAX),
+      );
       assert.deepEqual(
         received,
         fitting.map(({ topic, payload }) => [topic === down ? "down" : topic, payload.toString("hex")]),

@@ -8,7 +8,7 @@
  *                       HAL: pins, ADC, journal, clock (this file); buses (peripherals.ts)
  */
 
-import { ERRORS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
+import { ERRORS, type ErrorCode, LIMITS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
 import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
 import { US } from "../../parts/timeline.ts";
@@ -29,6 +29,11 @@ export interface BoardLink {
   send(bytes: Uint8Array): boolean;
   /** Bytes that a stream takes now; without it as many as there are. */
   room?(): number;
+  /**
+   * Publishes or subscribes at a broker, with an index into TOPIC_ACTIONS. Returns 0, or the negative of an
+   * error number. Without it, the gateway relays the app's topics.
+   */
+  sendTopic?(action: number, topic: Uint8Array, payload: Uint8Array): number;
 }
 
 export interface VirtualBoardOptions {
@@ -89,6 +94,8 @@ export interface BoardFigures {
 }
 
 const RESOURCE_FLASH_WRITES = 3;
+const ROUTE_GATEWAY = 1;
+const ROUTE_BROKER = 2;
 const BOARD_NAME = "virtual";
 const PICO_PINS: BoardPins = boardNamed("virtual");
 const RETAINED_BYTES = 8192;
@@ -115,6 +122,7 @@ export class VirtualBoard {
   #bootedNs = 0;
   #reason: ResetReason = "power-on";
   #linkUp = false;
+  #isBrokerUp = false;
   #cancel: () => void = () => {};
   #running = false;
   #paused = false;
@@ -230,6 +238,30 @@ export class VirtualBoard {
     this.#poll();
   }
 
+  /** A link that has `sendTopic` connected to its broker, or lost it. */
+  setBroker(up: boolean): void {
+    this.#isBrokerUp = up;
+    this.#enter((system) => system.broker_state?.(Number(up)));
+    this.#poll();
+  }
+
+  /** Delivers a message from that broker. One that is too long for an app becomes an error record. */
+  receiveTopic(topic: Uint8Array, payload: Uint8Array): void {
+    if (topic.length > LIMITS.TOPIC_BYTES_MAX || payload.length > LIMITS.TOPIC_PAYLOAD_BYTES_MAX)
+      return this.linkFailed("PAYLOAD_OVERSIZE");
+    this.#enter((system) => {
+      this.#bytes(system.receive_buffer(), topic.length + payload.length).set([...topic, ...payload]);
+      system.broker_receive?.(topic.length, payload.length);
+    });
+    this.#poll();
+  }
+
+  /** Records a problem of the link as an error, for the gateway to see. */
+  linkFailed(code: ErrorCode): void {
+    this.#enter((system) => system.link_failed?.(ERRORS[code].number));
+    this.#poll();
+  }
+
   /** The stream can take bytes again. */
   linkReady(): void {
     this.#poll();
@@ -279,6 +311,7 @@ export class VirtualBoard {
     this.#enter(() => {
       system.boot();
       if (this.#linkUp) system.link_up();
+      if (this.#isBrokerUp) system.broker_state?.(1);
     });
     this.#poll();
   }
@@ -347,6 +380,13 @@ export class VirtualBoard {
       hal_link_kind: () => (options.link.kind === "stream" ? 1 : 0),
       hal_link_room: () => options.link.room?.() ?? STREAM_ROOM,
       hal_link_send: (ptr: number, length: number) => this.#send(ptr, length),
+      hal_topic_route: () => (options.link.sendTopic === undefined ? ROUTE_GATEWAY : ROUTE_BROKER),
+      hal_topic_send: (action: number, ptr: number, topicLength: number, payloadLength: number) =>
+        options.link.sendTopic?.(
+          action,
+          this.#bytes(ptr, topicLength),
+          this.#bytes(ptr + topicLength, payloadLength),
+        ),
       hal_journal_read: (key: number) => this.#journal.get(key) ?? 0n,
       hal_journal_write: (key: number, value: bigint) => this.#writeJournal(key, BigInt.asUintN(64, value)),
       hal_journal_due: () => 0,

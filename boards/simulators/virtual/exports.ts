@@ -8,6 +8,10 @@ export interface SystemExports {
   link_up(): void;
   link_down(): void;
   link_receive(length: number): void;
+  /** The system of an image that version 0.2.0 built lacks these three. */
+  link_failed?(code: number): void;
+  broker_state?(isUp: number): void;
+  broker_receive?(topicLength: number, payloadLength: number): void;
   receive_buffer(): number;
   receive_capacity(): number;
   send_batch(): number;

@@ -3,7 +3,7 @@
  * id is the device's id, which is what the broker's access rules go by. The last will says "offline".
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { ErrorCode } from "../../../protocols/table.ts";
+import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { BoardLink } from "./board.ts";
 import { type BrokerAddress, MqttClient } from "./mqtt-client.ts";
 import { openSocketStream, type StreamTarget } from "./socket-stream.ts";
@@ -30,6 +30,8 @@ export interface MqttLinkOptions {
   readonly unit: () => number;
   /** Is called whenever `status` changes. */
   readonly onStatus?: (status: MqttLinkStatus) => void;
+  /** Is called for a subscription that the broker refuses, and for a message that is too long. */
+  readonly onWarning?: (code: ErrorCode) => void;
 }
 
 /** An error code says why the last connection or attempt ended. The link keeps trying. */
@@ -40,6 +42,9 @@ export interface LinkedBoard {
   receive(bytes: Uint8Array): void;
   /** The link can take messages again. */
   linkReady?(): void;
+  setBroker?(up: boolean): void;
+  receiveTopic?(topic: Uint8Array, payload: Uint8Array): void;
+  linkFailed?(code: ErrorCode): void;
 }
 
 interface Broker extends StreamTarget {
@@ -111,9 +116,12 @@ export class MqttLink implements BoardLink {
         return openSocketStream({ ...(configured ?? address), ca }, wake);
       },
       onStatus: (cause) => this.#setStatus(cause ?? "connected"),
-      onWarning: () => {},
+      onWarning: (code) => {
+        board.linkFailed?.(code);
+        this.#options.onWarning?.(code);
+      },
       onMessage: (bytes) => board.receive(bytes),
-      onTopic: () => {},
+      onTopic: (topic, payload) => board.receiveTopic?.(topic, payload),
       onRoom: () => board.linkReady?.(),
     });
     this.#setStatus("connecting");
@@ -121,6 +129,10 @@ export class MqttLink implements BoardLink {
 
   send(bytes: Uint8Array): boolean {
     return this.#client?.send(bytes) === 0;
+  }
+
+  sendTopic(action: number, topic: Uint8Array, payload: Uint8Array): number {
+    return this.#client?.sendTopic(action, topic, payload) ?? -ERRORS.LINK_DOWN.number;
   }
 
   /** Publishes "offline" and disconnects. */
@@ -135,7 +147,10 @@ export class MqttLink implements BoardLink {
   #setStatus(status: MqttLinkStatus): void {
     if (status === this.#status) return;
     this.#status = status;
-    if (status !== "connecting") this.#board?.setLink(status === "connected");
+    if (status !== "connecting") {
+      if (this.#options.site !== "") this.#board?.setLink(status === "connected");
+      this.#board?.setBroker?.(status === "connected");
+    }
     this.#options.onStatus?.(status);
   }
 }

@@ -8,7 +8,14 @@ import { basename, join } from "node:path";
 import { CAPABILITIES } from "../../../protocols/table.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 import { type BuiltApp, buildApp, buildSystem } from "../build.ts";
-import { abiEntries, retainedBaseOf, translated, WITHOUT_UPDATES } from "../native/module.ts";
+import {
+  abiEntries,
+  retainedBaseOf,
+  translated,
+  WITHOUT_MQTT,
+  WITHOUT_TOPICS,
+  WITHOUT_UPDATES,
+} from "../native/module.ts";
 import type { Translated } from "../native/translate.ts";
 import { type ComponentFiles, defines, firmwareFile, inOneFolder, withFacts } from "./files.ts";
 import { mqttSources, streamFiles, WITHOUT_SERIAL } from "./mqtt-sources.ts";
@@ -69,19 +76,24 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk, usesMqtt: boolean): Pr
   const system = await buildSystem();
   const retainedBase = await retainedBaseOf(system.wasm, RETAINED_BYTES);
   const memoryBytes = retainedBase + RETAINED_BYTES;
+  const imports = new Set(
+    WebAssembly.Module.imports(new WebAssembly.Module(app.wasm)).map(({ name }) => name),
+  );
+  const usesTopics = app.used.includes("topics");
   const [ofSystem, ofApp] = await Promise.all([
     inC(system.wasm, {
       module: "system",
       arenaBytes: memoryBytes,
       clearedBytes: retainedBase,
       checked: false,
-      zeroImports: [...UPDATE_IMPORTS, ...(usesMqtt ? WITHOUT_SERIAL : [])],
+      zeroImports: [
+        ...UPDATE_IMPORTS,
+        ...(usesMqtt ? WITHOUT_SERIAL : WITHOUT_MQTT),
+        ...(usesTopics ? [] : WITHOUT_TOPICS),
+      ],
     }),
     inC(app.wasm, { module: "app", arenaBytes: app.arenaBytes, clearedBytes: app.arenaBytes, checked: true }),
   ]);
-  const imports = new Set(
-    WebAssembly.Module.imports(new WebAssembly.Module(app.wasm)).map(({ name }) => name),
-  );
   const internal = new Map([
     ...COPIED.map((path) => [basename(path), firmwareFile(path)] as const),
     ...(usesMqtt ? await mqttSources(inC) : [["link.c", firmwareFile("component/link.c")] as const]),
@@ -100,6 +112,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk, usesMqtt: boolean): Pr
         APP_ARENA_BYTES: app.arenaBytes,
         APP_CAPABILITIES: app.capabilities,
         APP_HAS_HANDLERS: imports.has("host_listen"),
+        APP_USES_TOPICS: usesTopics,
         APP_USES_FLOAT: /\bf32\b/.test(ofApp.c),
         CAPABILITY_I2C: 1 << CAPABILITIES.i2c,
         CAPABILITY_SPI: 1 << CAPABILITIES.spi,

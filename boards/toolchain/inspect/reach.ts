@@ -29,6 +29,7 @@ const EXPORTS = ["start", "setup", "on_timer", "on_command", "on_shadow"];
 /** As firmware/sdk/timer.ts and command.ts have them. */
 const CALLBACK_ALARM = 8;
 const CALLBACK_EDGE = 9;
+const CALLBACK_TOPICS = 19;
 const INBOX_BYTES = 328;
 
 export function checkIsApp(module: Module): void {
@@ -73,6 +74,7 @@ export function reachOf(module: Module): Reach {
       ),
       ...(system.hasAlarm ? [callback("after() and drivers", "on_timer", CALLBACK_ALARM)] : []),
       ...(system.watched.size > 0 ? [callback("edges", "on_timer", CALLBACK_EDGE)] : []),
+      ...(system.hasTopics ? [callback("topics", "on_timer", CALLBACK_TOPICS)] : []),
       ...command.map((name, id) => {
         if (inbox) memory.given = { address: inbox, value: exactly(id) };
         return callback(`command ${name ?? id}`, "on_command");

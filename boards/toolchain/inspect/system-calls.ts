@@ -2,6 +2,7 @@
  * What each call of the system (firmware/sdk/tardi.ts) touches, and what is known of its answer. Declarations
  * are taken to succeed, as they do in an app that works.
  */
+import { LIMITS } from "../../../protocols/table.ts";
 import { UNSURE } from "./interpreter.ts";
 import type { Memory } from "./memory.ts";
 import { anything, exactly, inputsOf, oneOf, only, type Value } from "./values.ts";
@@ -30,6 +31,7 @@ export class SystemCalls {
   };
   readonly watched = new Set<string>();
   hasAlarm = false;
+  hasTopics = false;
   isSetup = true;
   /** Where the system puts a command and its arguments. */
   inbox: Value | undefined;
@@ -166,6 +168,17 @@ export class SystemCalls {
         return read(this.#names("stored", a));
       case "stored_write":
         return write("stores", this.#names("stored", a));
+      case "topic_listen":
+        this.hasTopics = true;
+        return this.#declared();
+      case "topic_take": {
+        const answer = read(["MQTT topics"]);
+        memory.scramble(a, exactly(LIMITS.TOPIC_BYTES_MAX), answer.inputs);
+        memory.scramble(b, exactly(LIMITS.TOPIC_PAYLOAD_BYTES_MAX), answer.inputs);
+        return answer;
+      }
+      case "topic_send":
+        return write("sends", ["MQTT messages"], memory.inputsIn(b, c) | memory.inputsIn(d, e));
       case "sleep":
         return write("uses", ["sleep"]);
       case "update_hold":

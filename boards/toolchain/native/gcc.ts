@@ -20,6 +20,8 @@ import {
   startedSystem,
   translated,
   WITHOUT_BUS_DRIVERS,
+  WITHOUT_MQTT,
+  WITHOUT_TOPICS,
   WITHOUT_UPDATES,
 } from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
@@ -122,7 +124,12 @@ export async function buildBase(
       module: "system",
       arenaBytes,
       arenaSection: isUpdatable ? ".arena" : ".noinit.system",
-      zeroImports: [...WITHOUT_BUS_DRIVERS, ...(isUpdatable ? [] : WITHOUT_UPDATES)],
+      zeroImports: [
+        ...WITHOUT_BUS_DRIVERS,
+        ...WITHOUT_MQTT,
+        ...(kind === "small" ? WITHOUT_TOPICS : []),
+        ...(isUpdatable ? [] : WITHOUT_UPDATES),
+      ],
       clearedBytes: retainedBase,
       checked: false,
     });

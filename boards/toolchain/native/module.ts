@@ -40,6 +40,10 @@ export type BaseKind = "small" | "full" | "updatable";
 export const WITHOUT_UPDATES = ["hal_slot_bytes"];
 /** Where these imports are 0, the system makes I2C and SPI from lines. Only a component has drivers. */
 export const WITHOUT_BUS_DRIVERS = ["hal_i2c_driver", "hal_spi_driver"];
+/** Where this import is 0, the compiler drops the app's own topics. */
+export const WITHOUT_TOPICS = ["hal_topic_route"];
+/** Only a component has an MQTT client. The gateway relays the topics of all other boards. */
+export const WITHOUT_MQTT = ["hal_topic_send"];
 
 /** The smallest base that has all that an app imports. */
 export function baseKindOf(wasm: Uint8Array<ArrayBuffer>): BaseKind {

@@ -12,6 +12,7 @@ import {
   sources,
   translated,
   WITHOUT_BUS_DRIVERS,
+  WITHOUT_MQTT,
   WITHOUT_UPDATES,
 } from "./module.ts";
 import { toolchainDigest } from "./own-digest.ts";
@@ -103,7 +104,7 @@ async function buildBase(
       arenaSection: '.noinit.system,\\"aw\\",@nobits#',
       clearedBytes: retainedBase,
       checked: false,
-      zeroImports: [...WITHOUT_BUS_DRIVERS, ...WITHOUT_UPDATES],
+      zeroImports: [...WITHOUT_BUS_DRIVERS, ...WITHOUT_MQTT, ...WITHOUT_UPDATES],
     });
     await writeFile(join(folder, "hal.h"), result.importsHeader);
     const port = portFolder();

@@ -68,6 +68,8 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
       ? wrongName("stored number", name)
       : `The stored number "${name}" is declared twice. Declare it once, and share the result.`;
   },
+  topic_listen: ({ values: [at, length], text }) =>
+    `"${text(at, length)}" cannot be subscribed to. A filter has up to ${LIMITS.TOPIC_BYTES_MAX} bytes, and its first level is a plain word other than "tardi". + and # stand for whole levels, and # comes last.`,
   pin_mode: wrongPin,
   pin_output: wrongPin,
   pin_claim: ({ values: [pin], board }) => missingPin(pin >>> 0, board) ?? takenPin(pin),

@@ -227,6 +227,9 @@ void hal_sleep(uint32_t is_asleep) {
 uint32_t hal_link_kind(void) {
   return 1;
 }
+uint32_t hal_topic_route(void) {
+  return 1;
+}
 uint32_t hal_link_room(void) {
   return port_link_room();
 }

@@ -217,6 +217,7 @@ async function openBoards(options: BoardsRunOptions): Promise<Opened> {
       device: id,
       unit: () => random.unit(),
       onStatus: (status) => reportStatus(id, status),
+      onWarning: (code) => reportStatus(id, code),
       ...(options.username === undefined ? {} : { username: options.username }),
       ...(options.password === undefined ? {} : { password: options.password }),
     });

@@ -14,12 +14,14 @@
  *   | bridge/request/<verb that reads> |                | write  | write           |
  *   | bridge/request/<other verbs>     |                |        | write           |
  *
+ * Outside tardi/, a device may use its app's topics below `apps/<device>/`, and those that it was granted.
+ *
  * The shared log-in `mqtt.username` is an operator, and also the device that its client id names. With
  * `mqtt.role: device` it is only that device, and may use topics outside tardi/ as third-party devices do,
  * except that it may not publish commands there.
  */
 import type { ErrorCode } from "../../../protocols/table.ts";
-import { BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
+import { appTopicPrefix, BRIDGE, brokersTopic, isDeviceId, TOPIC_ROOT } from "../../../protocols/topic.ts";
 import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { BrokerRules } from "../../io/seams.ts";
 import { READING_VERBS } from "../operations/table.ts";
@@ -98,7 +100,8 @@ export function topicRules(site: string, controlFilters: readonly string[] = [])
       if (isSharedDevice(client)) return sharedDeviceReads(client, filter) ? undefined : "FORBIDDEN";
       if (principal.kind === "anonymous") return undefined;
       if (principal.kind === "device") {
-        if (filter === brokersTopic(site)) return undefined;
+        if (filter === brokersTopic(site) || isBelow(appTopicPrefix(principal.device), filter))
+          return undefined;
         const own = ["down", "availability"].some(
           (channel) => filter === `${prefix}${principal.device}/${channel}`,
         );
@@ -121,9 +124,17 @@ function isSharedDevice({ principal }: BrokerClient): boolean {
 }
 
 function elsewhere({ principal }: BrokerClient, topic: string): PublishDecision {
-  if (principal.kind === "device") return matchesOne(principal.topics, topic) ? "route" : "TOPIC_FOREIGN";
+  if (principal.kind === "device") {
+    const isOwn = isBelow(appTopicPrefix(principal.device), topic);
+    return isOwn || matchesOne(principal.topics, topic) ? "route" : "TOPIC_FOREIGN";
+  }
   // An operator may speak to plain devices by their own topics; a viewer changes nothing.
   return mayAs(principal, "operator") ? "route" : "FORBIDDEN";
+}
+
+/** The filter `a/#` matches `a` too. */
+function isBelow(prefix: string, topic: string): boolean {
+  return `${topic}/`.startsWith(prefix);
 }
 
 /** A filter asked for with wildcards is allowed only as it stands in the list. */
@@ -153,6 +164,7 @@ export function aclFile(
     `pattern write ${at}/${name}/availability`,
     `pattern read ${at}/${name}/down`,
     `pattern read ${at}/${name}/availability`,
+    `pattern readwrite ${appTopicPrefix(name)}#`,
     "",
     `user ${users.gateway}`,
     "topic readwrite #",

@@ -4,7 +4,7 @@
  * log, so one that fails costs nothing that was acknowledged.
  */
 import type { TardigradeError } from "../../../protocols/error.ts";
-import type { CommandResult, Message, UpdateStatus } from "../../../protocols/messages.generated.ts";
+import type { CommandResult, Message, Topic, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Delivery, Disk, Logger, Meter, Random } from "../../io/seams.ts";
 import type { History } from "../../store/history/history.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
@@ -106,6 +106,8 @@ export interface OpenFeature {
   commanded?(device: string, name: string): void;
   /** True when somebody waited for the result. */
   commandResult?(device: string, result: CommandResult): boolean;
+  /** A device's app publishes on one of its own topics, or subscribes. */
+  topic?(device: string, message: Topic): void;
   updateStatus?(device: string, status: UpdateStatus): void;
   /** Another gateway serves the device from now on. */
   handedOver?(device: string, error: TardigradeError): void;

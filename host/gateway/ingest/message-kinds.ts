@@ -25,6 +25,7 @@ export const ROUTES = {
   shadow: "newest",
   commandResult: "newest",
   updateStatus: "newest",
+  topic: "newest",
   welcome: "ours",
   helloRequest: "ours",
   command: "ours",

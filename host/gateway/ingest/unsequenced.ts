@@ -1,5 +1,5 @@
 /** Messages of a device that have no number: the newest counts. */
-import type { CommandResult, UpdateStatus } from "../../../protocols/messages.generated.ts";
+import type { CommandResult, Topic, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Meter } from "../../io/seams.ts";
 import type { ErrorReports } from "../ports.ts";
 import type { MessageOf, NewestKind } from "./message-kinds.ts";
@@ -9,6 +9,7 @@ export interface UnsequencedParts {
   readonly commandResult: (device: string, result: CommandResult) => boolean;
   /** True when it is worth a record. */
   readonly updateStatus: (device: string, status: UpdateStatus) => boolean;
+  readonly topic: (device: string, message: Topic) => void;
   /** What the device reported last. */
   readonly reported: (device: string) => Reported | undefined;
   readonly monitor: ErrorReports;
@@ -33,6 +34,10 @@ const HANDLERS: Handlers = {
   pinStatus: () => true,
   resources: () => true,
   updateStatus: ({ updateStatus }, device, status) => updateStatus(device, status),
+  topic: ({ topic }, device, message) => {
+    topic(device, message);
+    return false;
+  },
   commandResult: ({ commandResult, meter }, device, result) => {
     // A repeated command is answered twice; the second answer has nobody waiting.
     if (!commandResult(device, result)) meter.count("tardigrade_command_results_unexpected_total");

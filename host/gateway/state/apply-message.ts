@@ -132,6 +132,8 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   },
   // Answered, and never stored.
   commandResult: () => undefined,
+  // Relayed, and never stored.
+  topic: () => undefined,
 };
 
 export function applyMessage(row: DeviceRow, message: Message, record: Positioned, effects: Effects): void {

@@ -62,7 +62,8 @@ class ExternalBroker implements ExternalBrokerLink {
   readonly #options: ExternalBrokerOptions;
   readonly #client: MqttClient;
   readonly #subscriptions = new Set<{
-    readonly matches: (topic: string) => boolean;
+    readonly filter: string;
+    readonly isTemporary: boolean;
     readonly handler: (delivery: Delivery) => void;
   }>();
   readonly #stateListeners = new Set<(up: boolean) => void>();
@@ -118,7 +119,8 @@ class ExternalBroker implements ExternalBrokerLink {
         retain: packet.retain,
         isLate: performance.now() < this.#lateUntilMs,
       };
-      for (const { matches, handler } of this.#subscriptions) if (matches(topic)) handler(delivery);
+      for (const { filter, handler } of this.#subscriptions)
+        if (topicMatches(filter, topic)) handler(delivery);
     });
   }
 
@@ -165,16 +167,26 @@ class ExternalBroker implements ExternalBrokerLink {
   async subscribe(
     filter: string,
     handler: (delivery: Delivery) => void,
-    { isRepeated = false }: { readonly isRepeated?: boolean } = {},
+    { isRepeated = false, isTemporary = false }: Parameters<Broker["subscribe"]>[2] = {},
   ): Promise<Dispose> {
-    const subscription = { matches: (topic: string) => topicMatches(filter, topic), handler };
+    const subscription = { filter, isTemporary, handler };
+    const sharing = () => [...this.#subscriptions].filter((other) => other.filter === filter);
+    // A second subscription replaces the first at the broker, so it must not lower a lasting one's QoS.
+    const qos = isRepeated || (isTemporary && sharing().every((other) => other.isTemporary)) ? 0 : 1;
     this.#subscriptions.add(subscription);
     // The answer comes when the broker is reached, which may be much later than the gateway's start.
-    this.#client.subscribe(filter, { qos: isRepeated ? 0 : 1 }, (error) => {
+    // With `resubscribe`, mqtt.js sends a filter that it has sent before.
+    const wanted = isTemporary
+      ? Object.assign({ [filter]: { qos } } as const, { resubscribe: true })
+      : filter;
+    this.#client.subscribe(wanted, { qos }, (error) => {
       if (error)
         this.#options.logger.warn("the broker refused a subscription", { filter, error: error.message });
     });
-    return () => this.#subscriptions.delete(subscription);
+    return () => {
+      const wasOpen = this.#subscriptions.delete(subscription);
+      if (wasOpen && isTemporary && sharing().length === 0) this.#client.unsubscribe(filter, () => {});
+    };
   }
 
   onState(listener: (up: boolean) => void): Dispose {

@@ -32,6 +32,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     discovery,
     enrolment: enrolment && { ...enrolment, tokenEnv: undefined },
     ...(prometheus.readings.length > 0 && { prometheus }),
+    appTopics: config.appTopics,
     tracing: config.tracing,
     otlp: config.otlp && { ...config.otlp, url: reachable(config.otlp.url, host) },
     sparkplug: sparkplug && { ...sparkplug, url: reachable(sparkplug.url, host), passwordEnv: undefined },
