@@ -113,6 +113,12 @@ test("a refused request reaches neither the device nor its shadow", async () => 
   expect([world.gateway.shadow(device).desired, world.gateway.silences()]).toEqual([{}, []]);
 });
 
+test("a transaction that would remove a setting is told how to do that", async () => {
+  const { ask } = await started();
+  const { error } = await ask("config/apply", { tag: "all", desired: { a: null } });
+  expect(error?.message).toContain("tardi shadow set");
+});
+
 test("null stands for the default of a time, a limit or a level", async () => {
   const { ask } = await started();
   expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");

@@ -1,18 +1,11 @@
 /** The operations that change a group's settings as one transaction, and look up what a device was. */
 import { Type } from "typebox";
 import { operation } from "../../operations/operation.ts";
-import {
-  AnyValue,
-  fields,
-  Nothing,
-  ShadowValue,
-  Tag,
-  valuesByName,
-  Word,
-} from "../../operations/schema-parts.ts";
+import { fields, Nothing, ShadowValue, Tag, valuesByName, Word } from "../../operations/schema-parts.ts";
 import { timeMsOf } from "../../operations/time.ts";
+import { Desired } from "../shadows/schemas.ts";
 import { Past, Report } from "./schemas.ts";
-import type { ApplyReport } from "./types.ts";
+import type { ApplyReport, ApplyRequest } from "./types.ts";
 
 const TransactionId = Type.Optional(
   Type.String({
@@ -24,7 +17,7 @@ export const OPERATIONS = [
   operation({
     summary: "Changes settings on all devices with a tag, and rolls all back if one fails",
     role: "operator",
-    input: fields({ tag: Word, desired: valuesByName(AnyValue), id: TransactionId }),
+    input: fields({ tag: Word, desired: Desired, id: TransactionId }),
     output: Report,
     mqtt: { verb: "config/apply" },
     http: {
@@ -34,7 +27,8 @@ export const OPERATIONS = [
       fields: { tag: Tag, desired: valuesByName(ShadowValue) },
     },
     outcome: ({ state }: ApplyReport) => (state === "aborted" ? state : "ok"),
-    handle: ({ tag, ...change }, { service }) => service.applyGroup(tag, change),
+    // The service refuses null itself, and says how to remove a setting.
+    handle: ({ tag, ...change }, { service }) => service.applyGroup(tag, change as ApplyRequest),
   }),
   operation({
     summary: "Carries out one device's part of a `config/apply`; only nodes send this to each other",
