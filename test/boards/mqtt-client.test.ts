@@ -269,7 +269,7 @@ describe("reconnecting", () => {
   });
 });
 
-describe("properties", () => {
+describe("properties", { timeout: 900_000 }, () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 700 }), { minLength: 1, maxLength: 6 });
   const lengths = fc.oneof(
     fc.nat(200),

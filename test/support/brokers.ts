@@ -17,7 +17,7 @@ export interface Mosquitto extends RealBroker {
   /**
    * Ends the process and starts another on the same port and folder, with other settings if there are any.
    */
-  restart(settings?: Settings): Promise<void>;
+  restart(settings?: Settings, whileDown?: () => Promise<void>): Promise<void>;
   /** Reads the access list and the settings again, as after an edit. */
   reload(files: { readonly acl: string }): Promise<void>;
 }
@@ -90,8 +90,9 @@ export async function startMosquitto(
   };
   return {
     port,
-    restart: async (settings) => {
+    restart: async (settings, whileDown) => {
       await end();
+      await whileDown?.();
       if (settings !== undefined) await configure(settings);
       child = await start();
     },

@@ -3,6 +3,7 @@ import { pbkdf2Sync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "vitest";
 import { type Gateway, startGateway } from "../../host/exports/gateway.ts";
 import { freePort } from "../../host/io/free-ports.ts";
@@ -14,10 +15,12 @@ export const LOGIN = { username: "boards", password: "a-long-enough-password" } 
 export const SITE = "lab";
 export const BROKER_KINDS = ["embedded", "mosquitto"] as const;
 export type BrokerKind = (typeof BROKER_KINDS)[number];
+/** The greenhouse sends a batch every two seconds, so an outage of this length leaves one in its outbox. */
+const LONG_OUTAGE_MS = 2500;
 
 export interface TlsBroker {
   readonly port: number;
-  restart(): Promise<void>;
+  restart(whileDown: () => Promise<void>): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -51,7 +54,12 @@ export async function startTlsMosquitto(
     await broker.close();
     rmSync(folder, { recursive: true, force: true });
   };
-  return { port: broker.port, plainPort, restart: () => broker.restart(), close };
+  return {
+    port: broker.port,
+    plainPort,
+    restart: (whileDown) => broker.restart(undefined, whileDown),
+    close,
+  };
 }
 
 export async function startTlsSite(kind: BrokerKind, server: KeyPair): Promise<TlsSite> {
@@ -73,9 +81,10 @@ export async function startTlsSite(kind: BrokerKind, server: KeyPair): Promise<T
   return {
     port,
     gateway: () => running.gateway,
-    restart: async () => {
-      if (mosquitto) return await mosquitto.restart();
+    restart: async (whileDown) => {
+      if (mosquitto) return await mosquitto.restart(whileDown);
       await running.close();
+      await whileDown();
       running = await startGateway(config);
     },
     close: async () => {
@@ -113,7 +122,7 @@ export async function expectNoLossThroughRestarts(
   await until("readings arrive", () => stored().length > 0, patience);
   for (let restart = 0; restart < 10; restart += 1) {
     const before = connections();
-    await site.restart();
+    await site.restart(() => setTimeout(restart % 4 === 0 ? LONG_OUTAGE_MS : 0));
     await until("the board connects again", () => connections() > before, patience);
     const count = stored().length;
     await until("readings arrive again", () => stored().length > count, patience);
