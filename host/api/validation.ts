@@ -15,8 +15,10 @@ export function validatorOf(
   schema: TSchema,
   part: HttpPart,
 ): (input: unknown) => { value: unknown } | { error: Error } {
-  const compiled = Compile(schema);
+  // Most routes are never used on a given gateway, and a compiled check takes memory.
+  let compiled: ReturnType<typeof Compile> | undefined;
   return (input) => {
+    compiled ??= Compile(schema);
     // A missing query or body is an empty one to neither schema: only the query has defaults.
     const value = part === "querystring" ? Value.Convert(schema, Value.Default(schema, input ?? {})) : input;
     if (compiled.Check(value)) return { value };
