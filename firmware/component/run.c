@@ -73,6 +73,18 @@ static bool has_subnormal_numbers(void) {
   return wide.bits == 2;
 }
 
+/** Clang's command line overrides the pragmas of prelude.h, and no macro tells of these options. */
+static bool rounds_each_step(void) {
+#ifdef __clang__
+  static volatile double numbers[] = {0.1, 10, 1e16, 1, -0.0, 3};
+  double tenth = numbers[0], ten = numbers[1], large = numbers[2], one = numbers[3], zero = numbers[4];
+  volatile double results[] = {tenth * ten - 1, large + one - large, zero + 0, numbers[5] / 10};
+  return results[0] == 0 && results[1] == 0 && 1 / results[2] > 0 && results[3] == 0.3;
+#else
+  return true;
+#endif
+}
+
 static const char* port_problem(const tardi_port_t* port) {
   if (!port || !port->name || !port->now_us || !port->random_bits || !port->restart)
     return "The port needs name, now_us, random_bits and restart.";
@@ -92,6 +104,8 @@ static int take_port(const tardi_port_t* port) {
   if (unusable) return fail(TARDI_ARGUMENT, unusable);
   if (!has_subnormal_numbers())
     return fail(TARDI_NOT_SUPPORTED, "Floating point flushes to zero. Link without -Ofast or -ffast-math.");
+  if (!rounds_each_step())
+    return fail(TARDI_NOT_SUPPORTED, "Compile Tardigrade's sources with -ffp-contract=off -fno-fast-math.");
   component_port = *port;
   if (port->stack_bytes == 0) component_port.stack_bytes = STACK_BYTES_DEFAULT;
   for (uint32_t at = 0; at < sizeof port_board_name && port->name[at] != 0; at += 1)

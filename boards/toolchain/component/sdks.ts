@@ -78,7 +78,7 @@ interface Target {
 }
 
 /** The sources set their own options for GCC. Clang takes these only from its command line. */
-const OPTIONS = "-fno-fast-math -ffp-contract=off -fno-strict-aliasing -ffunction-sections -fdata-sections";
+const OPTIONS = "-ffp-contract=off -fno-fast-math -fno-strict-aliasing -ffunction-sections -fdata-sections";
 const PICO_LIBRARIES = [
   ...["adc", "flash", "i2c", "pwm", "spi", "watchdog"].map((name) => `hardware_${name}`),
   ...["flash", "rand", "stdlib", "unique_id"].map((name) => `pico_${name}`),

@@ -5,7 +5,7 @@ import { buildCoreComponent } from "../../../boards/toolchain/component/core-com
 import type { ComponentFiles } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { qemuBoard } from "../../support/boards/qemu-board.ts";
-import { hostProgram, MACHINES, machineImage } from "../../support/component/programs.ts";
+import { hostProgram, MACHINES, type Machine, machineImage } from "../../support/component/programs.ts";
 import { until } from "../../support/until.ts";
 
 const CHECKS = ["core-policies.c", "core-raft.c"];
@@ -35,7 +35,7 @@ test("gives the known answers, keeps Raft's history, and passes a million items 
   );
 });
 
-test.for(["cortex-m3", "rv32imc"] as const)(
+test.for<Machine>(process.env.TARDIGRADE_DEEP === "1" ? ["cortex-m3", "rv32imc"] : ["rv32imc"])(
   "decides the same on %s, and its ring and queue lose nothing that an interrupt writes",
   async (name) => {
     const image = await machineImage(name, files, [...CHECKS, "core-interrupts.c"]);
