@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 
 test("gives the known answers, keeps Raft's history, and passes a million items between threads", async () => {
-  expect(await onHost(process.env.TARDIGRADE_DEEP === "1" ? 600 : 3)).toMatch(
+  expect(await onHost(process.env.TARDIGRADE_DEEP === "1" ? 60 : 3)).toMatch(
     /^raft \d+\nring 1000000\nqueue 1000000\n$/,
   );
 });

@@ -51,7 +51,7 @@ async function buildFirmware(folder: string): Promise<void> {
   const link = ["-nostartfiles", "-Tchip.ld", "-Wl,-e,0", "-lm"];
   await run(
     "arm-none-eabi-gcc",
-    [...cpu, ...STRICT, "-Iinclude", '-DBOARD_NAME="nrf52840"', ...sources, ...link],
+    [...cpu, ...STRICT, "-Iinclude", "-DOWN_CLOCK", '-DBOARD_NAME="nrf52840"', ...sources, ...link],
     folder,
   );
 }

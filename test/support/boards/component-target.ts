@@ -10,7 +10,7 @@ const RAM_AT = 0x10_0000;
 const FLASH_AT = 0x20_0000;
 const PINS_AT = FLASH_AT + 0x4000;
 const ADC_AT = FLASH_AT + 0x5000;
-const TIME_SCALE = 10;
+const CLOCK_AT = FLASH_AT + 0x6000;
 const USED_RAM_BYTES = 0x2_0000;
 
 const images = new Map<string, Promise<Uint8Array>>();
@@ -34,6 +34,6 @@ export async function componentTarget(
     parts: [{ offset: 0, bytes: Uint8Array.from(await image) }, ...channels],
     atPowerOn: [{ offset: RAM_AT, bytes: Uint8Array.from(randomBytes(USED_RAM_BYTES)) }],
     pinsAt: PINS_AT,
-    timeScale: TIME_SCALE,
+    clockAt: CLOCK_AT,
   });
 }

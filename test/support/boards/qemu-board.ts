@@ -17,8 +17,11 @@ export interface QemuBoardOptions {
   readonly atPowerOn?: readonly FlashPart[];
   /** The offset of the table of firmware/port/common/pin-table.h. */
   readonly pinsAt: number;
-  /** How much faster than the wall's clock the firmware's clock runs. */
-  readonly timeScale?: number;
+  /**
+   * Where the test grants time and sends bytes to test/fixtures/component/board.c, as an offset. Without
+   * it, the board runs in the wall's time.
+   */
+  readonly clockAt?: number;
 }
 
 export const MPS2_COMMAND = [
@@ -28,10 +31,12 @@ export const MPS2_COMMAND = [
 
 const FILE_BYTES = 16 * 1024 * 1024;
 const STEP_MS = 5;
+const INPUT_BYTES_MAX = 0x10_0000;
+const GRANT_MS = 50;
 const PATIENCE_MS = 60_000;
 
 export function qemuBoard(options: QemuBoardOptions): TargetBoard {
-  const { name, command, parts, atPowerOn = [], pinsAt, timeScale = 1 } = options;
+  const { name, command, parts, atPowerOn = [], pinsAt, clockAt } = options;
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-qemu-"));
   const flash = openSync(join(folder, "flash.bin"), "w+");
   ftruncateSync(flash, FILE_BYTES);
@@ -39,11 +44,28 @@ export function qemuBoard(options: QemuBoardOptions): TargetBoard {
   parts.forEach(write);
   const levelAt = (pin: number) => pinsAt + 4 * pin + 2;
   let qemu: ChildProcessWithoutNullStreams | undefined;
+  let grantedMs = 0;
+  const grantTime = (at: number): void => {
+    const word = Buffer.alloc(4);
+    readSync(flash, word, 0, 4, at + 4);
+    if (word.readUInt32LE() !== grantedMs) return;
+    grantedMs += GRANT_MS;
+    word.writeUInt32LE(grantedMs);
+    write({ bytes: word, offset: at });
+  };
+  let inputBytes = 0;
+  const writeInput = (at: number, bytes: Uint8Array): void => {
+    if (inputBytes + bytes.length > INPUT_BYTES_MAX)
+      throw new Error("The test has sent more than the board's input holds.");
+    write({ bytes: Uint8Array.from(bytes), offset: at + 16 + inputBytes });
+    inputBytes += bytes.length;
+    write({ bytes: new Uint8Array(Uint32Array.of(inputBytes).buffer), offset: at + 8 });
+  };
   const target: TargetBoard = {
     name,
-    patienceMs: PATIENCE_MS * timeScale,
+    patienceMs: PATIENCE_MS,
     onBytes: () => {},
-    write: (bytes) => void qemu?.stdin.write(bytes),
+    write: (bytes) => void (clockAt === undefined ? qemu?.stdin.write(bytes) : writeInput(clockAt, bytes)),
     powerOn: async () => {
       atPowerOn.forEach(write);
       const [program, ...machine] = command;
@@ -68,11 +90,13 @@ export function qemuBoard(options: QemuBoardOptions): TargetBoard {
         if (/system_reset.*\(qemu\)/s.test(said)) break;
       }
     },
-    nowMs: () => performance.now() * timeScale,
+    nowMs: () => (clockAt === undefined ? performance.now() : grantedMs),
     run: async (ms, until) => {
       const endMs = target.nowMs() + ms;
-      while (target.nowMs() < endMs && !until?.())
+      while (target.nowMs() < endMs && !until?.()) {
         await new Promise((resolve) => setTimeout(resolve, STEP_MS));
+        if (clockAt !== undefined) grantTime(clockAt);
+      }
     },
     pinLevel: (pin) => {
       const word = Buffer.alloc(2);
