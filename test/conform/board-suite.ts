@@ -59,7 +59,7 @@ export function boardSuite(suite: BoardSuite): void {
 
     test("a timer runs at its deadlines, none left out, none twice", async () => {
       const rig = await start();
-      await rig.run(5000, () => rig.of("telemetry").length >= 3);
+      await rig.until(5000, () => rig.of("telemetry").length >= 3);
       const readings = rig.accepted.flatMap((message) =>
         message.kind === "telemetry"
           ? message.readings.map((reading) => ({
