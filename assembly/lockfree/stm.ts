@@ -1,5 +1,5 @@
 /**
- * The shared half of transactional memory; host/concurrency/stm/engine.ts has the half that each thread keeps
+ * The shared half of transactional memory; host/library/stm/engine.ts has the half that each thread keeps
  * for itself. One word orders all commits, as in NOrec (Dalessandro, Spear and Scott, 2010). It is no lock,
  * though: a commit publishes its redo log there, and whoever finds it unfinished finishes it, as in OneFile
  * (Ramalhete, Correia, Felber and Cohen, 2019). So a thread may be killed at any instruction. TL2's locks

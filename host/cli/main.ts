@@ -389,7 +389,16 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   return program;
 }
 
+/** The exit code of a program that the signal SIGPIPE has ended. */
+const READER_GONE = 141;
+
 export async function run(): Promise<void> {
+  // A reader such as `head` may leave early. A command that has its own listener ends by itself then.
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (process.stdout.listenerCount("error") > 1) return;
+    if (error.code !== "EPIPE") printError(error, false);
+    process.exit(error.code === "EPIPE" ? READER_GONE : 1);
+  });
   try {
     await buildProgram().parseAsync();
   } catch (error) {

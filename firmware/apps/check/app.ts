@@ -1,6 +1,6 @@
 /**
  * The app that `tardi boards check` drives: each command measures one part of the board and answers with its
- * figures. The wires that it needs are in host/cli/check/wiring.ts.
+ * figures. The wires that it needs are in host/develop/board-check/wiring.ts.
  *
  * Whatever pins are bridged, no output works against another: at most one of the six pins drives, for some 30
  * us (10 ms into the analog input), and only after all were made inputs. The base puts them back when the app

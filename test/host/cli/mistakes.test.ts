@@ -1,12 +1,16 @@
 /** What people get wrong on the command line and in files: each message alone says what to write instead. */
+
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildProgram } from "../../../host/cli/main.ts";
 import { roomProblem } from "../../../host/server/data/restore.ts";
+import { MAIN } from "../../support/processes.ts";
 
 let home = "";
 /** Nobody listens there any more. */
@@ -96,4 +100,11 @@ test("a backup that does not fit its disk", () => {
     /needs 287 MB .*\/srv\/data has only 96 MB free.*--data/,
   );
   expect(roomProblem({ bytes: 300e6, freeBytes: 400e6, data })).toBe("");
+});
+
+test("a command whose reader has left ends without a stack trace", async () => {
+  const child = spawn(process.execPath, [MAIN, "config", "get"], { cwd: home });
+  child.stdout.destroy();
+  const [errors, [code]] = await Promise.all([text(child.stderr), once(child, "close")]);
+  expect([code, errors]).toEqual([141, ""]);
 });
