@@ -570,14 +570,14 @@ export const ERRORS = {
     320,
     "warning",
     "escalate",
-    "Another gateway of the site owns this device; send the request to the gateway that the error names.",
+    "This node does not own the device. If the error names no other owner, a takeover is under way: try again soon.",
   ),
   COMMAND_OUTCOME_UNKNOWN: gateway(
     321,
     "warning",
     "escalate",
-    "The device restarted or lost track of the command before it responded. It may have run the " +
-      "command, so the gateway does not resend it. Check the device before you send the command again.",
+    "The device restarted or lost track of the command, or the node that owns it did not answer. The device " +
+      "may have run the command, so the gateway does not resend it. Check the device before you send it again.",
   ),
   IDEMPOTENCY_KEY_REUSED: gateway(
     322,

@@ -230,11 +230,14 @@ export const BOOT_STALE: i32 = 303;
 export const DEVICE_ID_INVALID: i32 = 304;
 /** No device with that id has connected to this gateway. */
 export const DEVICE_UNKNOWN: i32 = 305;
-/** Another gateway of the site owns this device; send the request to the gateway that the error names. */
+/**
+ * This node does not own the device. If the error names no other owner, a takeover is under way: try again
+ * soon.
+ */
 export const DEVICE_ELSEWHERE: i32 = 320;
 /**
- * The device restarted or lost track of the command before it responded. It may have run the command, so the
- * gateway does not resend it. Check the device before you send the command again.
+ * The device restarted or lost track of the command, or the node that owns it did not answer. The device may
+ * have run the command, so the gateway does not resend it. Check the device before you send it again.
  */
 export const COMMAND_OUTCOME_UNKNOWN: i32 = 321;
 /**

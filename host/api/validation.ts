@@ -3,7 +3,7 @@
  * in silence and turns "1" into 1 inside bodies. Here text becomes a number only where HTTP knows nothing but
  * text (query, parameters).
  */
-import type { TSchema } from "typebox";
+import { type TSchema, Type } from "typebox";
 import { Compile } from "typebox/compile";
 import { Value } from "typebox/value";
 import { TardigradeError } from "../../protocols/error.ts";
@@ -19,8 +19,14 @@ export function validatorOf(
   let compiled: ReturnType<typeof Compile> | undefined;
   return (input) => {
     compiled ??= Compile(schema);
-    // A missing query or body is an empty one to neither schema: only the query has defaults.
     const value = part === "querystring" ? Value.Convert(schema, Value.Default(schema, input ?? {})) : input;
+    // A route without fields needs no body.
+    if (
+      (value ?? undefined) === undefined &&
+      Type.IsObject(schema) &&
+      Object.keys(schema.properties).length === 0
+    )
+      return { value: {} };
     if (compiled.Check(value)) return { value };
     return { error: new TardigradeError("REQUEST_INVALID", problemsOf(schema, value, part)) };
   };

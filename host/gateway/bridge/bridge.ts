@@ -119,8 +119,8 @@ export class Bridge {
       } finally {
         ended = this.#audited(verb, request, delivery, forwarded);
       }
-      const { operation, input } = checkedRequest(verb, request);
-      if (forwarded !== undefined && operation.role === "operator") this.#mustBeInTime(forwarded);
+      const { operation, input: given } = checkedRequest(verb, request);
+      const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
       const succeeded = (output: unknown): void => {
         ended(
           operation.isForGroup ? groupOutcome(output as GroupReport) : (operation.outcome?.(output) ?? "ok"),
@@ -154,9 +154,10 @@ export class Bridge {
   }
 
   /** A broker can hold a request through a partition. By then its caller has been told that it failed. */
-  #mustBeInTime({ node, untilMs }: Forwarded): void {
+  #beforeDeadline({ role, atOwner }: ListedOperation, input: Request, { node, untilMs }: Forwarded): Request {
     const lateMs = this.#clock.wallMs() - untilMs;
-    if (lateMs <= 0) return;
+    if (role === "viewer") return input;
+    if (lateMs < 0) return atOwner?.within?.(input, -lateMs) ?? input;
     throw new TardigradeError(
       "TIMED_OUT",
       `The request from the node "${node}" arrived ${Math.ceil(lateMs / 1000)} s after its deadline, and was not ` +

@@ -17,6 +17,9 @@ import { parseObject } from "../outside-values.ts";
 
 export const REQUEST_BYTES_MAX = 16_384;
 
+/** The audit log cuts long names, and the mark after this one must survive that. */
+const UNVERIFIED_CHARS_MAX = 64;
+
 export type Request = Readonly<Record<string, unknown>>;
 
 const Name = Type.String({ maxLength: 256 });
@@ -60,6 +63,7 @@ export function checkedRequest(
     );
   const { transaction: _transaction, forwarded: _forwarded, ...given } = request;
   const schema = requestSchema(operation);
+  if (operation.isForGroup) mustFitGroup(operation, given);
   if (!Value.Check(schema, given)) {
     const message = `${problemsOf(schema, given, "request")}. The fields of ${verb} are: ${fieldsText(verb)}.`;
     throw new TardigradeError("REQUEST_INVALID", message);
@@ -81,7 +85,22 @@ export function forwardedBy({ forwarded }: Request, delivery: Delivery): Forward
   if (!Value.Check(ForwardedField, forwarded))
     throw new TardigradeError("REQUEST_INVALID", problemsOf(ForwardedField, forwarded, "request/forwarded"));
   // An external broker names no sender, so any of its clients could have written this.
-  return delivery.storeAt === "elsewhere" ? forwarded : { ...forwarded, by: `${forwarded.by} (unverified)` };
+  return delivery.storeAt === "elsewhere"
+    ? forwarded
+    : { ...forwarded, by: `${forwarded.by.slice(0, UNVERIFIED_CHARS_MAX)} (unverified)` };
+}
+
+/** Refuses the fields that the verb has only for a single device. */
+function mustFitGroup({ mqtt, input }: ListedOperation, given: Request): void {
+  const single = findOperation(mqtt.verb, {})?.input.properties ?? {};
+  const field = Object.keys(given).find((name) => Object.hasOwn(single, name) && !(name in input.properties));
+  if (field === undefined || typeof given.tag !== "string") return;
+  throw new TardigradeError(
+    "REQUEST_INVALID",
+    field === "device"
+      ? 'Give either "device", for one device, or "tag", for a group.'
+      : `"${field}" works only with "device", and not for the devices of a tag.`,
+  );
 }
 
 function fieldsText(verb: string): string {

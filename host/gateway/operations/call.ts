@@ -22,6 +22,8 @@ export interface AtOwner<Input> {
   device(input: Input): string | undefined;
   /** The error when the owner does not answer. The default is TIMED_OUT. */
   readonly unanswered?: ErrorCode;
+  /** Runs on the owner. Returns an input with which nothing begins after the caller has stopped waiting. */
+  within?(input: Input, leftMs: number): Input;
   /** Returns the input to send to the owner, and how long the owner may take. */
   prepare?(input: Input, newId: () => string): { readonly input: Input; readonly timeoutMs: number };
 }

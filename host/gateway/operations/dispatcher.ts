@@ -8,7 +8,7 @@ import type { GroupOutcome } from "../features/groups/types.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
 import type { Callable } from "./call.ts";
-import { type Neighbours, newId, WAY_MS } from "./neighbours.ts";
+import { ASKED_MAX, type Neighbours, newId, WAY_MS } from "./neighbours.ts";
 
 type Input = Readonly<Record<string, unknown>>;
 
@@ -47,6 +47,8 @@ export interface DispatcherParts {
 
 export class Dispatcher {
   readonly #parts: DispatcherParts;
+  /** The requests that wait for each owner. A silent owner must not hold up those for the others. */
+  readonly #waiting = new Map<string, number>();
 
   constructor(parts: DispatcherParts) {
     this.#parts = parts;
@@ -73,7 +75,20 @@ export class Dispatcher {
     const [owner, node] = [site.ownership.servedBy(device), site.ownership.state()?.gateway];
     if (owner === undefined || node === undefined || owner === node)
       return this.runHere(operation, input, caller);
-    return this.#runAt({ site, node, owner, device }, operation, input, caller);
+    const waiting = this.#waiting.get(owner) ?? 0;
+    if (waiting >= ASKED_MAX) {
+      if (operation.role === "viewer") return this.runHere(operation, input, caller);
+      throw new TardigradeError(
+        "QUEUE_FULL",
+        `${ASKED_MAX} requests are already waiting for the node "${owner}", which owns ${device}; try again soon.`,
+      );
+    }
+    this.#waiting.set(owner, waiting + 1);
+    return this.#runAt({ site, node, owner, device }, operation, input, caller).finally(() => {
+      const left = (this.#waiting.get(owner) ?? 1) - 1;
+      if (left === 0) this.#waiting.delete(owner);
+      else this.#waiting.set(owner, left);
+    });
   }
 
   async #runAt(

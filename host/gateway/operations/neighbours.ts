@@ -62,28 +62,31 @@ export class Neighbours {
 
   /** Rejects with the other gateway's error, with DEVICE_ELSEWHERE when it does not answer. */
   async ask(question: Question): Promise<unknown> {
-    const response = await this.exchange(question);
-    if (response !== undefined) return response.data;
-    const { device, gateway } = question;
-    const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
-    throw new TardigradeError("DEVICE_ELSEWHERE", message, {
-      context: { component: "groups", device, gateway },
-    });
-  }
-
-  /** Resolves with undefined if nobody answers in time. Rejects with the other gateway's error. */
-  async exchange(question: Omit<Question, "gateway">): Promise<Response | undefined> {
     if (this.#asked >= ASKED_MAX) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#asked += 1;
     try {
-      await this.#listen(question.verb);
-      if (this.#isClosed) throw closing();
-      return await this.#answerTo(question);
+      const response = await this.exchange(question);
+      if (response !== undefined) return response.data;
+      const { device, gateway } = question;
+      const message = `Gateway "${gateway}", which owns ${device}, did not answer; send the request to that gateway.`;
+      throw new TardigradeError("DEVICE_ELSEWHERE", message, {
+        context: { component: "groups", device, gateway },
+      });
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#asked -= 1;
       else next();
     }
+  }
+
+  /**
+   * Asks at once, so the caller must limit how many questions are open. Resolves with undefined if nobody
+   * answers in time, and rejects with the other gateway's error.
+   */
+  async exchange(question: Omit<Question, "gateway">): Promise<Response | undefined> {
+    await this.#listen(question.verb);
+    if (this.#isClosed) throw closing();
+    return this.#answerTo(question);
   }
 
   #answerTo({

@@ -8,7 +8,15 @@ const PROBLEMS_MAX = 5;
 /** `part` names what was checked, such as "body". Each problem begins with it. */
 export function problemsOf(schema: TSchema, value: unknown, part: string): string {
   const problems = new Set<string>();
-  for (const problem of Value.Errors(schema, value)) {
+  const errors = Value.Errors(schema, value);
+  for (const problem of errors) {
+    // Where any name is allowed, a value of the wrong type has a problem of its own.
+    const inside = `${problem.schemaPath}/additionalProperties`;
+    if (
+      problem.keyword === "additionalProperties" &&
+      errors.some(({ keyword, schemaPath }) => keyword !== "boolean" && schemaPath.startsWith(inside))
+    )
+      continue;
     // Branches of a union, and the schema `false` that stands for a forbidden key, are told by their parent.
     if (problem.keyword === "boolean" || problem.schemaPath.includes("/anyOf/")) continue;
     problems.add(sentence(problem, part));

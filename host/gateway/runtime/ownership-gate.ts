@@ -181,7 +181,13 @@ export class OwnershipGate {
 
   /** Throws DEVICE_ELSEWHERE. */
   mustServe(device: string): void {
-    if (!this.serves(device)) throw elsewhere(device, this.#share?.owner(device));
+    if (!this.serves(device)) throw elsewhere(device, this.#otherOwner(device));
+  }
+
+  /** A node that is still catching up owns the device already, and must not send the caller to itself. */
+  #otherOwner(device: string): string | undefined {
+    const owner = this.owner(device);
+    return owner === this.state()?.gateway ? undefined : owner;
   }
 
   /** The gateway that serves it, where it is another. */

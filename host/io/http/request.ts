@@ -23,10 +23,15 @@ export function post(
   return new Promise((resolve, reject) => {
     const request = send(
       url,
-      { ...options, method: "POST", headers: { "content-type": "application/json", ...headers } },
+      {
+        ...options,
+        ...(idleMs !== undefined && { timeout: idleMs }),
+        method: "POST",
+        headers: { "content-type": "application/json", ...headers },
+      },
       resolve,
     );
-    if (idleMs !== undefined) request.setTimeout(idleMs, () => request.destroy());
+    if (idleMs !== undefined) request.on("timeout", () => request.destroy());
     request.on("error", reject).end(body);
   });
 }

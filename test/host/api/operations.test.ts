@@ -125,6 +125,10 @@ test.each(titled)("%s refuses an unknown field and wrong types with one code", a
   }
 });
 
+test("a POST without fields needs no body", async () => {
+  expect((await ask(api.port, "/api/receivers/test", { method: "POST" })).json).toEqual({ receivers: [] });
+});
+
 test("every operation has a route, except a short form, a step between nodes, and the upload in parts", () => {
   const verbs = OPERATIONS.filter(({ http }) => http === undefined).map(({ mqtt }) => mqtt.verb);
   expect(verbs.sort()).toEqual(["config/step", "device/rename", "release/add", "release/part"]);

@@ -136,3 +136,30 @@ test("when the owner does not answer, a change has an unknown outcome and is not
   expect([commands(), barn.shadow("pump").desired]).toEqual([[], {}]);
   expect(audit.map(({ outcome }) => outcome)).toEqual(["TIMED_OUT", "TIMED_OUT"]);
 });
+
+test("a command that arrives late may begin only for as long as its caller still waits", async () => {
+  link.isCut = true;
+  world.clock.alarm(12_000, () => {
+    link.isCut = false;
+    for (const deliver of link.held) deliver();
+  });
+  // The caller waits for the default of 10 s, and 3 s for the way.
+  const endUs = pump.uptimeUs() + 13e6;
+  expect(await askAttic("sendCommand", { name: "water" })).toMatchObject({ state: "acked" });
+  expect(commands()[0]?.untilUs).toBeLessThanOrEqual(endUs);
+});
+
+test("requests do not queue behind a silent owner", async () => {
+  link.isCut = true;
+  const run = (id: string, input: object) => {
+    const operation = OPERATIONS.find(({ http }) => http?.id === id) as ListedOperation;
+    return attic.operations.run(operation, { device: "pump", ...input }, { by: "ada" });
+  };
+  const fromMs = world.clock.monotonicMs();
+  const reads = Array.from({ length: 320 }, () => run("getShadow", {}));
+  expect(() => run("patchShadow", { desired: { level: 3 } })).toThrow("32 requests are already waiting");
+  await world.settle(Promise.all(reads));
+  expect(world.clock.monotonicMs() - fromMs).toBeLessThan(3_500);
+  link.isCut = false;
+  expect(await askAttic("patchShadow", { desired: { level: 3 } })).toMatchObject({ desired: { level: 3 } });
+});

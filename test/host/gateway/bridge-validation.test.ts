@@ -119,6 +119,14 @@ test("a transaction that would remove a setting is told how to do that", async (
   expect(error?.message).toContain("tardi shadow set");
 });
 
+test.each([
+  ["command", { device, tag: "all", name: "water" }, /^Give either "device"/],
+  ["shadow/set", { tag: "all", desired: {}, ifVersion: 1 }, /^"ifVersion" works only with "device"/],
+  ["shadow/set", { device, desired: { a: {} } }, /^request\/desired\/a: must be [^;]*\. The fields/],
+])("%s with %j names the real problem", (verb, request, message) => {
+  expect(() => checkedRequest(verb, request)).toThrow(message);
+});
+
 test("null stands for the default of a time, a limit or a level", async () => {
   const { ask } = await started();
   expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");

@@ -22,6 +22,7 @@ export const OPERATIONS = [
     atOwner: {
       ...AT_OWNER,
       unanswered: "COMMAND_OUTCOME_UNKNOWN",
+      within: (input, leftMs) => ({ ...input, timeoutMs: Math.min(input.timeoutMs ?? TIMEOUT_MS, leftMs) }),
       // A broker may deliver the request twice, and the key makes the owner run the command once.
       prepare: (input, newId) => ({
         input: { idempotencyKey: newId(), ...input },

@@ -26,8 +26,6 @@ export const OPERATIONS = [
     output: Recovery,
     mqtt: { verb: "recovery/set" },
     http: { method: "PATCH", path: "/api/recovery", id: "switchRecovery", without: ["device"] },
-    // A link's switch is kept by the node that has the link.
-    atOwner: { device: ({ kind, target }) => (kind === "link" ? target : undefined) },
     handle: ({ device: _device, ...change }, { service, by }) => service.switchRecovery({ ...change, by }),
   }),
 ] as const;
