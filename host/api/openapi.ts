@@ -3,17 +3,53 @@
  * clients see them, for whom whatever has a default is optional.
  */
 import type { FastifyDynamicSwaggerOptions } from "@fastify/swagger";
-import type { FastifySchema } from "fastify";
+import { type FastifyInstance, type FastifySchema, fastify, type RouteOptions } from "fastify";
 import type { GatewayService } from "../gateway/service.ts";
 import { OPEN_ROUTES } from "./access.ts";
 import type { Identity } from "./identity.ts";
 import { COOKIE } from "./sessions.ts";
+import { COMPILERS } from "./validation.ts";
 
 export interface DescribedApi {
   readonly service: GatewayService;
   readonly identity: Pick<Identity, "isRequired">;
   /** URL of the API behind a proxy. */
   readonly publicUrl?: string;
+}
+
+declare module "fastify" {
+  interface FastifyInstance {
+    /** Returns the OpenAPI description of the routes. */
+    describe(): Promise<object>;
+  }
+}
+
+/**
+ * Gives the application `describe()`, for the routes that are added after this call. Few gateways are ever
+ * asked for it, so the generator is loaded only then, and runs on a copy of the routes.
+ */
+export function addDescription(app: FastifyInstance, api: DescribedApi): void {
+  const routes: RouteOptions[] = [];
+  app.addHook("onRoute", (route) => void routes.push(route));
+  let description: Promise<object> | undefined;
+  app.decorate("describe", () => {
+    description ??= describeRoutes(routes, api);
+    return description;
+  });
+}
+
+async function describeRoutes(routes: readonly RouteOptions[], api: DescribedApi): Promise<object> {
+  const copy = fastify({
+    exposeHeadRoutes: false,
+    schemaController: { compilersFactory: COMPILERS as never },
+  });
+  await copy.register((await import("@fastify/swagger")).default, openApiOptions(api));
+  for (const { method, url, handler, schema = {}, config = {} } of routes)
+    copy.route({ method, url, handler, schema, config });
+  await copy.ready();
+  const description = copy.swagger();
+  await copy.close();
+  return description;
 }
 
 export function openApiOptions({ service, identity, publicUrl }: DescribedApi): FastifyDynamicSwaggerOptions {

@@ -6,9 +6,8 @@
  * A browser's cross-site form can send text/plain to this machine without asking; only application/json is
  * taken, which makes it ask, and nobody here says yes.
  */
-import swagger from "@fastify/swagger";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
-import { type TSchema, Type } from "typebox";
+import { Type } from "typebox";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { SiteBoxes } from "../cluster/members/site-boxes.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
@@ -28,7 +27,7 @@ import type { ConfigService } from "./config-service.ts";
 import { errorBody, retryAfterOf, statusOf, toClientError } from "./error-status.ts";
 import { type EventStreams, eventStreams } from "./event-stream.ts";
 import { Identity } from "./identity.ts";
-import { openApiOptions } from "./openapi.ts";
+import { addDescription } from "./openapi.ts";
 import { addOperationRoutes } from "./operation-routes.ts";
 import { baseOf, hostOf, pathWithin } from "./origin.ts";
 import { addPage, readPage } from "./page.ts";
@@ -36,7 +35,7 @@ import { takeRenewalsOf } from "./renewals.ts";
 import { describedAs, doc, failures } from "./route-docs.ts";
 import { addRoutes } from "./routes.ts";
 import { addSessionRoutes } from "./session-routes.ts";
-import { type HttpPart, validatorOf } from "./validation.ts";
+import { COMPILERS } from "./validation.ts";
 
 export const BODY_BYTES_MAX = 16 * 1024;
 export const CONNECTIONS_MAX = 512;
@@ -52,13 +51,6 @@ const CORS = {
   allowedHeaders: ["authorization", "content-type", "if-match", "idempotency-key", "last-event-id"],
   exposedHeaders: ["etag", "retry-after"],
   maxAge: 600,
-};
-/** Given at the start, so that fastify does not load its own, Ajv and fast-json-stringify. */
-const COMPILERS = {
-  buildValidator: () => (route: { readonly schema: TSchema; readonly httpPart?: HttpPart }) =>
-    validatorOf(route.schema, route.httpPart ?? "body"),
-  // The response schemas are documentation: a field that they lack is not worth losing.
-  buildSerializer: () => () => (value: unknown) => JSON.stringify(value),
 };
 /** Requests under way get so long when the server closes. */
 const CLOSE_GRACE_MS = 2000;
@@ -175,7 +167,7 @@ export async function buildApp(
     await app.register((await import("@fastify/cors")).default, { ...CORS, origin: [...corsOrigins] });
   identity.addTo(app);
   addAudit(app, { ...options, identity });
-  await app.register(swagger, openApiOptions({ ...options, identity }));
+  addDescription(app, { ...options, identity });
   await app.register(async (scope) => {
     addOperationRoutes(scope, {
       ...options,
@@ -313,7 +305,7 @@ function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions)
         querystring: NoFields,
       },
     },
-    () => app.swagger(),
+    () => app.describe(),
   );
 }
 

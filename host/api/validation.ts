@@ -31,3 +31,11 @@ export function validatorOf(
     return { error: new TardigradeError("REQUEST_INVALID", problemsOf(schema, value, part)) };
   };
 }
+
+/** Given at the start, so that fastify does not load its own, Ajv and fast-json-stringify. */
+export const COMPILERS = {
+  buildValidator: () => (route: { readonly schema: TSchema; readonly httpPart?: HttpPart }) =>
+    validatorOf(route.schema, route.httpPart ?? "body"),
+  // The response schemas are documentation: a field that they lack is not worth losing.
+  buildSerializer: () => () => (value: unknown) => JSON.stringify(value),
+};

@@ -78,7 +78,7 @@ export async function describedApi(): Promise<Description> {
   type Parts = Parameters<typeof buildApp>;
   const app = await buildApp(parts as unknown as Parts[0], {} as Parts[1]);
   try {
-    return app.swagger() as unknown as Description;
+    return (await app.describe()) as Description;
   } finally {
     await app.close();
   }

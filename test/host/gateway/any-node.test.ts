@@ -146,7 +146,7 @@ test("a command that arrives late may begin only for as long as its caller still
   // The caller waits for the default of 10 s, and 3 s for the way.
   const endUs = pump.uptimeUs() + 13e6;
   expect(await askAttic("sendCommand", { name: "water" })).toMatchObject({ state: "acked" });
-  expect(commands()[0]?.untilUs).toBeLessThanOrEqual(endUs);
+  expect(pump.received.find((one) => one.kind === "command")?.untilUs).toBeLessThanOrEqual(endUs);
 });
 
 test("requests do not queue behind a silent owner", async () => {
