@@ -46,7 +46,7 @@ function offenders(paths: readonly string[], pattern: RegExp): string[] {
 }
 
 describe("seams", () => {
-  test("clock, dice and timers are touched only in host/io and in the layers that assemble programs", () => {
+  test("only host/io and the layers that assemble programs use the real clock and random numbers", () => {
     const clocks =
       /\bDate\.now\(|\bperformance\.now\(|\bMath\.random\(|(?<![.\w])(setTimeout|setInterval)\(|new Date\(\)/;
     expect(

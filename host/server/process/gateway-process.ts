@@ -41,7 +41,7 @@ interface Process {
   readonly supervisor: Supervised;
 }
 
-/** Until the process ends with that code, or the gateway begins anew. */
+/** Runs the gateway once. Returns the exit code of the process, or "again" if the gateway must restart. */
 async function serve(
   options: GatewayRunOptions,
   { hangups, settings, signal, supervisor }: Process,
@@ -145,7 +145,7 @@ function whenSiteChanged(
 const secure = ({ tls }: Config["mqtt"] | Config["http"]): string => (tls === undefined ? "" : "s");
 
 interface Signal {
-  /** From the first call on a signal no longer ends the process by itself. */
+  /** After the first call, a signal resolves this promise instead of ending the process. */
   listen(): Promise<"signal">;
 }
 

@@ -80,7 +80,7 @@ test("one folder and one line give an operation over HTTP and MQTT, a live setti
   });
   expect(set.code, set.stderr).toBe(0);
   expect(await greet({ name: "world" })).toEqual({ text: "Ahoy, world!" });
-  // A restart would have begun the count anew.
+  // A restart would have reset the count.
   expect((await ask(http, "/metrics")).text).toContain("\ntardigrade_greetings_total 3\n");
   expect((await ask(http, "/openapi.json")).json.paths["/api/greetings"].post.operationId).toBe("greet");
   expect((await ask(http, "/api/audit")).text).toMatch(
