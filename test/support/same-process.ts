@@ -10,6 +10,8 @@ function processState(): Record<string, unknown> {
   return {
     ...Object.fromEntries(Object.entries(env).map(([name, value]) => [`env.${name}`, value])),
     ...{ Date, setTimeout, setInterval, fetch, "Date.now": Date.now, "Math.random": Math.random },
+    // A copy in its place does not reach the real environment, and vi.unstubAllEnvs() cannot clean it.
+    env,
     ...{ cwd: process.cwd(), exit: process.exit, "stdout.write": stdout.write, "stderr.write": stderr.write },
     ...{ "stdin.isTTY": stdin.isTTY, "stdout.isTTY": stdout.isTTY, "stderr.isTTY": stderr.isTTY },
   };

@@ -6,7 +6,7 @@ import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, write
 import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, afterEach, describe, expect, test } from "vitest";
+import { afterAll, afterEach, describe, expect, test, vi } from "vitest";
 import {
   boardNamed,
   type NativeDefinition,
@@ -35,9 +35,8 @@ const temporary = (): string => {
   folders.push(folder);
   return folder;
 };
-const environment = { ...process.env };
 afterEach(() => {
-  process.env = { ...environment };
+  vi.unstubAllEnvs();
 });
 afterAll(() => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
@@ -77,7 +76,7 @@ describe("images", () => {
     const folder = temporary();
     cpSync(dirname(GREENHOUSE), folder, { recursive: true });
     const here = uf2Of(PICO, await nativeBuild(GREENHOUSE));
-    process.env.PATH = folder;
+    vi.stubEnv("PATH", folder);
     const there = await buildNative(PICO, await buildApp({ path: join(folder, "app.ts"), board: "pico" }));
     expect(Buffer.compare(uf2Of(PICO, there), here)).toBe(0);
   });
@@ -123,7 +122,7 @@ describe("what a user is told", () => {
     expect(() => boardNamed("nano")).toThrow(/no board "nano"\. The boards are: virtual, pico, posix/);
   });
   test("a base that is not prebuilt, and no compiler: which packages to install", async () => {
-    process.env.PATH = temporary();
+    vi.stubEnv("PATH", temporary());
     await expect(
       buildNative({ ...PICO, stackBytes: 4096 }, await builtApp(GREENHOUSE)),
     ).rejects.toMatchObject({
@@ -197,7 +196,7 @@ describe("translation", () => {
 
 describe("cache", () => {
   test("makes once, and never leaves half an entry", async () => {
-    process.env.TARDIGRADE_CACHE = temporary();
+    vi.stubEnv("TARDIGRADE_CACHE", temporary());
     const key = digestOf(["a", "b"]);
     expect(key).not.toBe(digestOf(["ab", ""]));
     let made = 0;
@@ -219,7 +218,7 @@ describe("cache", () => {
   });
 
   test("two apps in turns, and a project that has moved, are compiled once", async () => {
-    process.env.TARDIGRADE_CACHE = temporary();
+    vi.stubEnv("TARDIGRADE_CACHE", temporary());
     const compiled = async (app: string): Promise<Uint8Array> => {
       const root = temporary();
       const entry = join(root, "entry.ts");
