@@ -1,5 +1,6 @@
 /** What a schema cannot say of the configuration: what one key means for another, and addresses. */
 import { isIP } from "node:net";
+import { isTimeZone } from "../core/time-zone.ts";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { type Places, type Problem, problem } from "../io/yaml/tree.ts";
@@ -20,6 +21,11 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
   const add = (path: Path, message: string, code: Problem["code"] = "CONFIG_INVALID"): void => {
     problems.push({ code, position: places.value(path), message });
   };
+  if (config.timeZone !== undefined && !isTimeZone(config.timeZone))
+    add(
+      ["timeZone"],
+      `timeZone ${shown(config.timeZone)} is not a time zone; give an IANA name such as Europe/Berlin or UTC`,
+    );
   if (mqtt.mode === "external" && mqtt.url === undefined) {
     add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
   }

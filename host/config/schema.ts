@@ -366,6 +366,9 @@ export const ConfigSchema = Type.Object(
       pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
     }),
     data: text("Data folder, which holds the log and the state", { default: "./data" }),
+    timeZone: Type.Optional(
+      text("Time zone of the site, as an IANA name such as Europe/Berlin (default: this machine's)"),
+    ),
     mqtt: Mqtt,
     http: Http,
     store: Store,

@@ -5,6 +5,7 @@
  */
 import { TardigradeError } from "../../protocols/error.ts";
 import { isSite } from "../../protocols/topic.ts";
+import { isTimeZone } from "../core/time-zone.ts";
 import type { Dispose } from "../io/seams.ts";
 import { SiteClock } from "./copies/site-clock.ts";
 import { featuresOf } from "./core-features.ts";
@@ -48,6 +49,10 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
   const { site } = options;
   if (!isSite(site)) {
     const message = `"${site.slice(0, 40)}" is not a valid site name: use 1 to 31 characters of a-z, 0-9 and -, and do not begin with -.`;
+    throw new TardigradeError("CONFIG_INVALID", message);
+  }
+  if (options.timeZone !== undefined && !isTimeZone(options.timeZone)) {
+    const message = `"${options.timeZone.slice(0, 40)}" is not a time zone: use an IANA name such as Europe/Berlin.`;
     throw new TardigradeError("CONFIG_INVALID", message);
   }
   checkBindings(options.serial?.links ?? []);

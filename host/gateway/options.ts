@@ -44,6 +44,8 @@ export interface GatewayOptions {
   readonly site: string;
   /** Shown in info(). */
   readonly version?: string;
+  /** The site's time zone, as an IANA name such as Europe/Berlin. The default is the machine's. */
+  readonly timeZone?: string | undefined;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;

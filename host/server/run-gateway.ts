@@ -246,6 +246,7 @@ async function gatewayOptions(config: Config, parts: BrokerParts & { readonly cl
   const { store, forward, site } = config;
   return {
     site,
+    timeZone: config.timeZone,
     version: packageVersion(),
     disk: nodeDisk(resolve(config.data)),
     clock,

@@ -27,6 +27,8 @@ import type { DeviceState } from "./devices/types.ts";
 
 export interface GatewayHost {
   readonly site: string;
+  /** The site's time zone for the functions of core/time-zone.ts. Undefined means the machine's. */
+  readonly timeZone?: string | undefined;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;

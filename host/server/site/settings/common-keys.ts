@@ -19,6 +19,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
   const hasPlain = families.length + rules.length > 0;
   return withoutEmpty({
     site,
+    timeZone: config.timeZone,
     mqtt: {
       mode,
       ...(mode === "external" ? { url: reachable(url, host) } : listener(mqtt)),
