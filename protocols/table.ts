@@ -35,7 +35,9 @@ export const LIMITS = {
   CBOR_SKIP_DEPTH_MAX: 8,
   READINGS_MAX: 32,
   METRICS_MAX: 16,
-  /** Metrics of a device that does not speak this protocol and for which the gateway does. */
+  /**
+   * Metrics in the hello that the gateway writes for a third-party device. Its model lists any further ones.
+   */
   PROXY_METRICS_MAX: 48,
   METRIC_NAME_BYTES_MAX: 24,
   UNIT_BYTES_MAX: 8,
@@ -1243,6 +1245,8 @@ const list = (key: number, name: string, max: number, of: readonly Field[], doc:
   of,
   doc,
 });
+/** The highest index into the model of a third-party device. */
+const MODEL_METRIC_INDEX_MAX = 511;
 const inGateway = (gatewayMax: number, field: Field): Field => ({ ...field, gatewayMax });
 const optional = (field: Field): Field => ({ ...field, optional: true });
 /** A field that came with a later minor version; it is optional, since an older side does not have it. */
@@ -1430,7 +1434,10 @@ export const MESSAGES = [
         "readings",
         LIMITS.READINGS_MAX,
         [
-          uint(0, "metric", LIMITS.PROXY_METRICS_MAX - 1, "Index into hello's metrics."),
+          inGateway(
+            MODEL_METRIC_INDEX_MAX,
+            uint(0, "metric", LIMITS.PROXY_METRICS_MAX - 1, "Index into hello's metrics."),
+          ),
           uint(1, "offsetUs", U32, "Microseconds after the message's uptimeUs."),
           { key: 2, name: "value", type: "float", doc: "The reading." },
         ],

@@ -236,6 +236,8 @@ export function layersOf(
     ...{ monitor, links, ingest, supervisor, presence, ownership, row },
     storing,
     discards,
+    appender,
+    rows: projection.rows,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),

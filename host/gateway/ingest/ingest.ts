@@ -7,8 +7,9 @@
  * broker.
  */
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../protocols/message.ts";
-import type { Drop, Hello } from "../../../protocols/messages.generated.ts";
+import type { Drop, Hello, Shadow } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
+import type { DeviceModel } from "../device-model.ts";
 import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import { BootOrigins } from "./boot-origins.ts";
@@ -305,7 +306,6 @@ export class Ingest {
 
   #hello(device: string, hello: Hello, payload: Uint8Array): void {
     this.#options.appender.noticeStep();
-    if (this.#options.isProxied(device)) return this.#adapterHello(device, hello, payload);
     let session = this.sessions.get(device);
     const known = this.#options.copied(device);
     // While another node served the device or stood in for this one, the device went on there.
@@ -360,8 +360,9 @@ export class Ingest {
    * The hello of a third-party device's adapter in this process. Its boot is this node's alone, so nothing
    * that other nodes know of the device bears on it.
    */
-  #adapterHello(device: string, hello: Hello, payload: Uint8Array): void {
-    const { clock, devicesMax, isShared } = this.#options;
+  adapterHello(device: string, hello: Hello, model: DeviceModel): void {
+    const { clock, devicesMax, isShared, appender } = this.#options;
+    appender.noticeStep();
     const before = this.sessions.get(device);
     if (before === undefined && !isShared() && this.sessions.size >= devicesMax) {
       this.#refuse(
@@ -379,11 +380,17 @@ export class Ingest {
     const seq = Math.max(session.seq, hello.oldestSeq - 1);
     const verdict = { kind: "accept", boot: hello.boot, seq, replaced: false, gaps: [] } as const;
     const { kind: _, ...told } = verdict;
-    if (!this.#append(session, { type: "hello", hello, ...told }, payload)) return;
+    if (!this.#append(session, { type: "hello", hello, ...told })) return;
+    if (!this.#append(session, { type: "model", boot: hello.boot, model })) return;
     applyHello(session, hello, verdict, clock.wallMs());
     session.uptime.begin(hello.uptimeUs, clock.monotonicMs());
     this.sessions.set(device, session);
     this.#greet(session, hello, verdict);
+  }
+
+  /** The states of a third-party device, which may be more than a message of the protocol can hold. */
+  adapterReport(device: string, shadow: Shadow): void {
+    this.#unsequenced(device, shadow);
   }
 
   /** The device forgets what the welcome says is durable. */
@@ -411,7 +418,7 @@ export class Ingest {
     send(session.device, { ...welcome, ...sampling(session.device) });
   }
 
-  #unsequenced(device: string, message: MessageOf<NewestKind>, payload: Uint8Array): void {
+  #unsequenced(device: string, message: MessageOf<NewestKind>, raw?: Uint8Array): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
     // The base sends them at a pace of its own, which is not the rhythm of the app.
@@ -422,7 +429,7 @@ export class Ingest {
       this.#drifted(device, message.hlc);
     if (!takeUnsequenced(this.#options, device, message)) return;
     try {
-      appender.append({ type: "message", message }, { device, raw: payload });
+      appender.append({ type: "message", message }, { device, ...(raw && { raw }) });
     } catch (error) {
       this.#refuseFor(error, device);
     }

@@ -20,6 +20,8 @@
  *   commandKey   body = JSON: a command asked under an idempotency key (kept-commands.ts)
  *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
  *   line    body = JSON: a line of the gateway's own log (features/own-log.ts)
+ *   model   body = JSON: what a third-party device's values mean; it follows each hello of its adapter
+ *   reported  body = JSON: a shadow message of a third-party device that is too large for the protocol
  *   joined  this log has had all that the site's other gateways had
  *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
  *           flags: 1 records of the run are missing before this one (copies/log-pass.ts)
@@ -34,6 +36,8 @@ import type {
   Message,
   Shadow,
 } from "../../../protocols/messages.generated.ts";
+import { LIMITS } from "../../../protocols/table.ts";
+import type { DeviceModel } from "../device-model.ts";
 import type { GatewayLine } from "../log-search.ts";
 import type { AlertView } from "../service.ts";
 import {
@@ -64,6 +68,12 @@ export interface DeviceEdit {
   readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
 }
 
+interface ModelRecord {
+  /** The readings of this boot name their metrics by their places in the model. */
+  readonly boot: number;
+  readonly model: DeviceModel;
+}
+
 /** What a record says beside whom and when. */
 export type RecordBody =
   | { readonly type: "message"; readonly message: Message }
@@ -87,6 +97,7 @@ export type RecordBody =
        */
       readonly origins?: readonly BootOrigin[];
     }
+  | ({ readonly type: "model" } & ModelRecord)
   | { readonly type: "gap"; readonly gap: Gap }
   | { readonly type: "desired"; readonly shadow: Shadow }
   | { readonly type: "command"; readonly command: Command }
@@ -160,9 +171,12 @@ const TYPES = [
   "forward",
   "joined",
   "line",
+  "model",
+  "reported",
 ] as const;
 const MESSAGE_TYPE = 1;
 const DEVICE_TYPE = TYPES.indexOf("device");
+const REPORTED_TYPE = TYPES.indexOf("reported");
 const AFTER_HOLE = 1;
 const HEAD_BYTES = 20;
 /** Gaps one hello can tell of: what a power cut took, and what is missing before the oldest message. */
@@ -239,8 +253,17 @@ export function restamp(record: Uint8Array, stamp: bigint): void {
 
 function typeNumber(body: RecordBody): number {
   if (body.type === "unknown") return body.number;
+  if (body.type === "message" && isLargeShadow(body.message)) return REPORTED_TYPE;
   // Whether a message is understood is the reader's matter, not the log's.
   return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
+}
+
+/** Earlier versions skip a record of an unknown type, but would take such a message for damage. */
+function isLargeShadow(message: Message): boolean {
+  if (message.kind !== "shadow") return false;
+  const isLong = ({ value }: Shadow["entries"][number]): boolean =>
+    typeof value === "string" && encoder.encode(value).length > LIMITS.TEXT_VALUE_BYTES_MAX;
+  return message.entries.length > LIMITS.SHADOW_ENTRIES_MAX || message.entries.some(isLong);
 }
 
 function fixedBytes(body: RecordBody): number {
@@ -251,7 +274,10 @@ function fixedBytes(body: RecordBody): number {
 function tailOf(body: RecordBody): Uint8Array {
   switch (body.type) {
     case "message":
-      return encodeMessage(body.message);
+      if (!isLargeShadow(body.message)) return encodeMessage(body.message);
+      return encoder.encode(JSON.stringify(body.message));
+    case "model":
+      return encoder.encode(JSON.stringify({ boot: body.boot, model: body.model }));
     case "hello":
       return encodeMessage(body.hello);
     case "gap":
@@ -335,6 +361,10 @@ function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
       const { bytes: fixed, ...told } = readHello(view, at);
       return { type, ...told, hello: only(readMessage(bytes.subarray(at + fixed)), "hello") };
     }
+    case "reported":
+      return { type: "message", message: JSON.parse(decoder.decode(bytes.subarray(at))) as Shadow };
+    case "model":
+      return { type, ...(JSON.parse(decoder.decode(bytes.subarray(at))) as ModelRecord) };
     case "gap":
       return { type, gap: readGap(view, at) };
     case "desired":

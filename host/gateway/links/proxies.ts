@@ -5,14 +5,16 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import { checkDeviceId } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
+import type { DeviceModel } from "../device-model.ts";
 import type { Supervisor } from "../features/recovery/types.ts";
 import { nextAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { Ingest } from "../ingest/ingest.ts";
+import type { LogAppender } from "../ingest/log-appender.ts";
 import type { ErrorReports, Ownership, PresenceSink } from "../ports.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";
-import type { ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
+import type { KnownDevice, ProxyHandlers, ProxyHost, ProxySource } from "./proxy-port.ts";
 
 /** At the gateway's end the log gets so long for what its devices said last. */
 const END_MS = 2000;
@@ -21,13 +23,18 @@ const TOO_FAST =
   "Readings arrived faster than the disk could store them, and the sender does not wait for " +
   "acknowledgements. Check the disk, or publish with QoS 1.";
 
-export interface KnownDevice {
+/** The parts of a device's row that adapters need. */
+interface StoredDevice {
+  readonly id: string;
+  readonly app: string;
   readonly label?: string;
+  readonly model?: DeviceModel;
+  readonly isRemoved?: boolean;
   readonly helloBoot: number;
   readonly numbers: readonly { readonly boot: number }[];
   readonly boots: readonly { readonly boot: number }[];
-  /** By metric. */
-  readonly values: Readonly<Record<string, unknown>>;
+  readonly values: NonNullable<KnownDevice["values"]>;
+  readonly reported: { readonly entries: NonNullable<KnownDevice["reported"]> };
 }
 
 export interface ProxiesOptions {
@@ -51,7 +58,9 @@ export interface ProxiesOptions {
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
   readonly devicesMax: () => number;
   /** What is known of the device. */
-  readonly row: (device: string) => KnownDevice | undefined;
+  readonly row: (device: string) => StoredDevice | undefined;
+  readonly rows: ReadonlyMap<string, StoredDevice>;
+  readonly appender: Pick<LogAppender, "append">;
   readonly onError: (error: unknown) => void;
 }
 
@@ -141,6 +150,15 @@ export class Proxies {
     return true;
   }
 
+  /** Every node of a site hears that a device is gone, and its owner records that. */
+  #remove(id: string): void {
+    const { row, ownership, appender } = this.#options;
+    const isListed = row(id)?.isRemoved !== true && (row(id) !== undefined || this.#devices.has(id));
+    if (!isListed || !ownership.serves(id)) return;
+    this.flush(id);
+    appender.append({ type: "edit", edit: { isRemoved: true } }, { device: id });
+  }
+
   /** Throws DEVICE_LIMIT. */
   #mustHaveRoom(id: string): void {
     const { ingest, ownership, devicesMax } = this.#options;
@@ -167,6 +185,13 @@ export class Proxies {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
     const { storing, discards, history } = this.#options;
+    const guarded = (call: () => void): void => {
+      try {
+        call();
+      } catch (error) {
+        this.#options.onError(error);
+      }
+    };
     return {
       storing,
       discards,
@@ -176,8 +201,12 @@ export class Proxies {
       serves: (id) => ownership.serves(id),
       known: (id) => {
         const row = this.#options.row(id);
-        return row === undefined ? undefined : { label: row.label ?? "", metrics: Object.keys(row.values) };
+        if (row === undefined) return undefined;
+        const { label = "", values, model, isRemoved = false, reported } = row;
+        return { label, metrics: Object.keys(values), model, isRemoved, values, reported: reported.entries };
       },
+      knownOf: (app) => [...this.#options.rows.values()].filter((row) => row.app === app).map(({ id }) => id),
+      remove: (id) => guarded(() => this.#remove(id)),
       device: (id, handlers, { silenceMs, isFree = false, isLocal = false } = {}) => {
         checkDeviceId(id);
         this.#mustHaveRoom(id);
@@ -186,13 +215,9 @@ export class Proxies {
           boot: this.#nextBoot(id),
           onDropped: () =>
             discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
-          receive: (payload) => {
-            try {
-              ingest.receive(id, payload);
-            } catch (error) {
-              this.#options.onError(error);
-            }
-          },
+          receive: (payload) => guarded(() => ingest.receive(id, payload)),
+          greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
+          report: (shadow) => guarded(() => ingest.adapterReport(id, shadow)),
           heard: () => {
             if (ingest.sessions.get(id)?.open && storing.attends(id)) presence.heard(id);
           },

@@ -14,15 +14,23 @@
  */
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
-import type { Command, Message, Telemetry, Value } from "../../../protocols/messages.generated.ts";
+import type {
+  Command,
+  Hello,
+  Message,
+  Shadow,
+  Telemetry,
+  Value,
+} from "../../../protocols/messages.generated.ts";
 import { CAPABILITIES, ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock, Meter, Random } from "../../io/seams.ts";
+import type { DeviceModel } from "../device-model.ts";
 import { passedMs } from "../ingest/wall-steps.ts";
 import { problemOf } from "../outside-values.ts";
 import type { DeviceLink } from "./device-links.ts";
 import { NamedAlarms } from "./named-alarms.ts";
-import { checkedDescription } from "./proxy-description.ts";
-import type { ProxyDescription, ProxyHandlers, ProxyPort } from "./proxy-port.ts";
+import { checkedDescription, helloMetrics, modelIn } from "./proxy-description.ts";
+import { BACKFILL_DAYS, type ProxyDescription, type ProxyHandlers, type ProxyPort } from "./proxy-port.ts";
 
 /** Messages without a durable acknowledgement, of one device. */
 export const QUEUE_MAX = 256;
@@ -35,8 +43,8 @@ export const RESEND_MS = 1000;
 /** Commands whose answer is remembered: the gateway repeats until it is answered. */
 const ANSWERS_MAX = 16;
 const REASON_POWER_ON = 0;
-/** A boot began so long before we did: what a broker kept meanwhile has its time in it. */
-const REACH_MS = 7 * 86_400_000;
+/** A boot begins this long before its adapter, so that older readings have a time within it. */
+const REACH_MS = BACKFILL_DAYS * 86_400_000;
 /** A reading's time behind its message's, in 32 bits. */
 const OFFSET_US_MAX = 0xffff_ffff;
 
@@ -56,6 +64,8 @@ export interface ProxyDeviceOptions {
   readonly meter: Meter;
   /** Into ingest. */
   readonly receive: (payload: Uint8Array) => void;
+  readonly greet: (hello: Hello, model: DeviceModel) => void;
+  readonly report: (shadow: Shadow) => void;
   readonly heard: () => void;
   readonly offline: () => void;
   readonly hasLastWill: () => void;
@@ -83,6 +93,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   readonly #boot: number;
   readonly #startMs: number;
   #description: ProxyDescription | undefined;
+  /** The place of each metric in the description. */
+  readonly #places = new Map<string, number>();
   /** Welcome came for the newest hello. */
   #welcomed = false;
   /** Before it was welcome. */
@@ -150,16 +162,13 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   describe(description: ProxyDescription): void {
     const before = this.#description;
     // Numbers of metrics stay: a message in the log names one by its place.
-    const metrics = [...(before?.metrics ?? [])];
-    for (const metric of description.metrics) {
-      const at = metrics.findIndex(({ name }) => name === metric.name);
-      if (at < 0) metrics.push(metric);
-      else metrics[at] = metric;
-    }
+    const all = [...(before?.metrics ?? []), ...description.metrics];
+    const metrics = [...new Map(all.map((metric) => [metric.name, metric])).values()];
     const next = checkedDescription({ ...description, metrics }, this.device);
     if (before !== undefined && JSON.stringify(before) === JSON.stringify(next)) return;
     this.#flushBatch();
     this.#description = next;
+    for (const [place, { name }] of metrics.entries()) this.#places.set(name, place);
     this.#hello();
   }
 
@@ -169,26 +178,42 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   reading(metric: string, value: number, timeMs?: number): void {
-    const index = this.#description?.metrics.findIndex(({ name }) => name === metric) ?? -1;
+    const index = this.#places.get(metric) ?? -1;
     if (index < 0 || !Number.isFinite(value)) {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
-    if (this.#queue.length >= QUEUE_MAX && !this.#isAwaited) {
-      this.#dropped += 1;
-      this.#options.onDropped();
-      this.#options.meter.count("tardigrade_proxy_readings_dropped_total");
-      return;
-    }
-    if (timeMs === undefined) this.heard();
-    const agoMs = timeMs === undefined ? 0 : Math.max(0, this.#options.clock.wallMs() - timeMs);
-    const uptimeUs = Math.max(0, this.#uptimeUs() - Math.round(agoMs * 1000));
+    if (!this.#hasRoom()) return;
+    if (timeMs === undefined && this.#batch === undefined) this.heard();
+    const uptimeUs = this.#uptimeAt(timeMs);
     const offsetUs = uptimeUs - (this.#batch?.uptimeUs ?? uptimeUs);
     if (offsetUs < 0 || offsetUs > OFFSET_US_MAX) this.#flushBatch();
     this.#batch ??= { uptimeUs, readings: [] };
     this.#batch.readings.push({ metric: index, offsetUs: uptimeUs - this.#batch.uptimeUs, value });
     if (this.#batch.readings.length >= LIMITS.READINGS_MAX) this.#flushBatch();
     else this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
+  }
+
+  event(name: string, value: Value | undefined, timeMs?: number): void {
+    if (!this.#hasRoom()) return;
+    this.#flushBatch();
+    const head = { boot: this.#boot, seq: this.#seq + 1, uptimeUs: this.#uptimeAt(timeMs) };
+    this.#enqueue({ kind: "event", ...head, name, severity: 0, ...(value === undefined ? {} : { value }) });
+    this.#pump();
+  }
+
+  /** Counts a reading or an event as dropped if there is none. */
+  #hasRoom(): boolean {
+    if (this.#queue.length < QUEUE_MAX || this.#isAwaited) return true;
+    this.#dropped += 1;
+    this.#options.onDropped();
+    this.#options.meter.count("tardigrade_proxy_readings_dropped_total");
+    return false;
+  }
+
+  #uptimeAt(timeMs: number | undefined): number {
+    const agoMs = timeMs === undefined ? 0 : Math.max(0, this.#options.clock.wallMs() - timeMs);
+    return Math.max(0, this.#uptimeUs() - Math.round(agoMs * 1000));
   }
 
   stored(): Promise<void> {
@@ -212,8 +237,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   report(entries: Readonly<Record<string, Value>>, readOnly: readonly string[] = []): void {
     this.readOnly = readOnly;
-    const kept = Object.entries(entries).filter(([key, value]) => problemOf(key, value) === undefined);
-    this.#reported = Object.fromEntries(kept.slice(0, LIMITS.SHADOW_ENTRIES_MAX));
+    this.#reported = { ...entries };
     this.#sendReported();
   }
 
@@ -270,7 +294,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (description === undefined || this.#closed) return;
     if (!isRepeated) this.#session = this.#options.random.u32();
     this.#welcomed = false;
-    this.#receive({
+    const hello: Hello = {
       kind: "hello",
       major: PROTOCOL_MAJOR,
       minor: PROTOCOL_MINOR,
@@ -284,10 +308,11 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       version: description.version,
       reason: REASON_POWER_ON,
       capabilities: CAPABILITY_BITS,
-      metrics: [...description.metrics],
+      metrics: helloMetrics(description),
       ...(description.label === undefined ? {} : { label: description.label }),
       commands: description.commands.map((name) => ({ name })),
-    });
+    };
+    this.#options.greet(hello, modelIn(description));
     // The log may refuse it just now.
     this.#alarms.once("resend", RESEND_MS, () => this.#again());
   }
@@ -360,7 +385,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     const desired = this.#desired;
     if (desired !== undefined && answers(desired.entries, reported)) this.#reportedVersion = desired.version;
     const entries = Object.entries(reported).map(([key, value]) => ({ key, value }));
-    this.#receive({ kind: "shadow", role: 1, version: this.#reportedVersion, entries });
+    if (!this.#closed)
+      this.#options.report({ kind: "shadow", role: 1, version: this.#reportedVersion, entries });
   }
 
   #command(command: Command): void {

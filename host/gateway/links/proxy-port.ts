@@ -7,22 +7,25 @@
 import type { Value } from "../../../protocols/messages.generated.ts";
 import type { Broker, Clock, Logger, Meter, Random } from "../../io/seams.ts";
 import type { HistoryQuery, RawPoint } from "../../store/history/history.ts";
+import type { DeviceModel } from "../device-model.ts";
 import type { Supervisor } from "../features/recovery/types.ts";
 import type { ErrorReports } from "../ports.ts";
 import type { Discards } from "../storing/discards.ts";
 import type { Storing } from "../storing/storing.ts";
 
-export interface ProxyDescription {
+/** Metrics of an earlier description keep their places, and new ones come after them. */
+export interface ProxyDescription extends DeviceModel {
   readonly board: string;
   readonly app: string;
   readonly version: string;
   /** What people call it, where its id says less; LABEL_BYTES_MAX at most. */
   readonly label?: string;
-  /** PROXY_METRICS_MAX at most; those of an earlier description keep their places, new ones come after. */
-  readonly metrics: readonly { readonly name: string; readonly unit: string }[];
   /** COMMANDS_MAX at most. */
   readonly commands: readonly string[];
 }
+
+/** A reading can be this old when it arrives. */
+export const BACKFILL_DAYS = 400;
 
 export interface ProxyPort {
   /**
@@ -35,6 +38,8 @@ export interface ProxyPort {
    * left out.
    */
   reading(metric: string, value: number, timeMs?: number): void;
+  /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
+  event(name: string, value: Value | undefined, timeMs?: number): void;
   /**
    * Readings were said some time before, and nobody knows when: they stand at the time of their coming, and
    * an event tells of it.
@@ -49,7 +54,7 @@ export interface ProxyPort {
   stored(): Promise<void>;
   /**
    * Whole reported state. It answers desired when every entry that both have is the same. `readOnly` are
-   * those that nobody can change.
+   * those that nobody can change. Names have at most NAME_BYTES_MAX bytes, and numbers are finite.
    */
   report(entries: Readonly<Record<string, Value>>, readOnly?: readonly string[]): void;
   /** The device itself was heard just now: a retained message is no such word. */
@@ -102,11 +107,21 @@ export interface ProxyHost {
    * said hello.
    */
   known(id: string): KnownDevice | undefined;
+  /** Returns the ids of all stored devices of an app. */
+  knownOf(app: string): readonly string[];
+  /** Takes a device off all lists until it speaks again, as `tardi device remove` does. */
+  remove(id: string): void;
 }
 
 export interface KnownDevice {
   readonly label: string;
   readonly metrics: readonly string[];
+  /** It is absent if the device was last heard by a version that kept no model. */
+  readonly model?: DeviceModel | undefined;
+  readonly isRemoved?: boolean;
+  /** The newest reading of each metric. */
+  readonly values?: Readonly<Record<string, { readonly value: number; readonly timeMs: number }>>;
+  readonly reported?: Readonly<Record<string, Value>>;
 }
 
 export interface ProxyOptions {

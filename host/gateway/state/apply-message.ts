@@ -41,7 +41,15 @@ export function signed(
 /** What a record did, told after its transaction is committed. */
 export type Applied =
   | {
-      readonly type: "hello" | "reported" | "desired" | "replica" | "pins" | "resources" | "firmware";
+      readonly type:
+        | "hello"
+        | "model"
+        | "reported"
+        | "desired"
+        | "replica"
+        | "pins"
+        | "resources"
+        | "firmware";
       readonly offset: number;
       readonly row: DeviceRow;
     }

@@ -33,6 +33,13 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       if (source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);
       effects.applied.push({ type: "hello", offset, row });
       return;
+    case "model": {
+      const clock = row.boots.find(({ boot }) => boot === body.boot);
+      if (clock !== undefined) clock.metrics = body.model.metrics.map(({ name, unit }) => ({ name, unit }));
+      if (isNews("model")) row.model = body.model;
+      effects.applied.push({ type: "model", offset, row });
+      return;
+    }
     case "edit": {
       const { replica } = body.edit;
       applyEdit(row, body.edit, isNews);

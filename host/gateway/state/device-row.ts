@@ -6,6 +6,7 @@
 
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
 import { ERRORS, LIMITS } from "../../../protocols/table.ts";
+import type { DeviceModel } from "../device-model.ts";
 import type { DeclaredArgument } from "../features/devices/types.ts";
 import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
@@ -52,6 +53,8 @@ export interface DeviceRow {
   stopped?: number;
   /** Its own word of what people call it; absent in rows of older versions. */
   label?: string;
+  /** What the values of a third-party device mean. */
+  model?: DeviceModel;
   /** What people call it here, instead. */
   givenLabel?: string;
   /** Those that people gave it, and where they say that it is; absent until they do. */
@@ -104,6 +107,7 @@ export interface DeviceRow {
 
 export type Stamped =
   | "hello"
+  | "model"
   | "desired"
   | "reported"
   | "pins"

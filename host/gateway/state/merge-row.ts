@@ -24,6 +24,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
     ] as const),
     ...(["helloBoot", "uptimeUs", "boot", "seq", "recentSessions"] as const),
   ],
+  model: ["model"],
   desired: ["desired"],
   reported: ["reported"],
   pins: ["pins"],

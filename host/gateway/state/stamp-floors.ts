@@ -39,5 +39,5 @@ export class StampFloors {
 
 function isRanked(body: RecordBody): boolean {
   if (body.type === "message") return isTaken(body.message, "newest");
-  return body.type === "desired" || body.type === "edit" || body.type === "hello";
+  return body.type === "desired" || body.type === "edit" || body.type === "hello" || body.type === "model";
 }

@@ -5,6 +5,7 @@ import type { DeviceState, DeviceSummary, MetricSummary } from "../features/devi
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
+import { meaningOf } from "./metric-meaning.ts";
 
 export function summaryOf(
   row: DeviceRow,
@@ -21,6 +22,7 @@ export function summaryOf(
     seq: row.seq,
     lastSeenMs: row.lastSeenMs,
     metrics: metricsOf(row),
+    ...modelOf(row),
     commands: row.commands,
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
     ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
@@ -44,13 +46,24 @@ function labelOf({ id, givenLabel, label }: DeviceRow): { readonly label?: strin
   return label && !id.endsWith(label.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, "-")) ? { label } : {};
 }
 
+function modelOf({ model }: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "metrics"> {
+  const { metrics: _, ...rest } = model ?? {};
+  return rest;
+}
+
 /** Those of the newest hello in its order, with the newest reading; then what older apps measured. */
 function metricsOf(row: DeviceRow): MetricSummary[] {
   const listed = row.boots.find((boot) => boot.boot === row.helloBoot)?.metrics ?? [];
   const names = new Set(listed.map((metric) => metric.name));
-  const metrics = listed.map((metric) => ({ ...metric, ...newest(row, metric.name) }));
+  const summary = (name: string, unit: string): MetricSummary => ({
+    name,
+    unit,
+    ...meaningOf(row, name, unit),
+    ...newest(row, name),
+  });
+  const metrics = listed.map(({ name, unit }) => summary(name, unit));
   for (const [name, { unit }] of Object.entries(row.values)) {
-    if (!names.has(name)) metrics.push({ name, unit, ...newest(row, name) });
+    if (!names.has(name)) metrics.push(summary(name, unit));
   }
   return metrics;
 }

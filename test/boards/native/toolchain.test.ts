@@ -196,7 +196,8 @@ describe("translation", () => {
 
 describe("cache", () => {
   test("makes once, and never leaves half an entry", async () => {
-    vi.stubEnv("TARDIGRADE_CACHE", temporary());
+    const cache = temporary();
+    vi.stubEnv("TARDIGRADE_CACHE", cache);
     const key = digestOf(["a", "b"]);
     expect(key).not.toBe(digestOf(["ab", ""]));
     let made = 0;
@@ -210,7 +211,7 @@ describe("cache", () => {
     // Many others: the ones longest unused go, the new one stays.
     for (let other = 0; other < ENTRIES_MAX + 6; other += 1)
       await cached(digestOf([`${other}`]), ["out"], make);
-    expect(readdirSync(process.env.TARDIGRADE_CACHE).length).toBeLessThanOrEqual(ENTRIES_MAX);
+    expect(readdirSync(cache).length).toBeLessThanOrEqual(ENTRIES_MAX);
     const failing = cached(digestOf(["c"]), ["out"], () => Promise.reject(new Error("broken")));
     await expect(failing).rejects.toThrow("broken");
     await cached(digestOf(["c"]), ["out"], make);
@@ -218,7 +219,8 @@ describe("cache", () => {
   });
 
   test("two apps in turns, and a project that has moved, are compiled once", async () => {
-    vi.stubEnv("TARDIGRADE_CACHE", temporary());
+    const cache = temporary();
+    vi.stubEnv("TARDIGRADE_CACHE", cache);
     const compiled = async (app: string): Promise<Uint8Array> => {
       const root = temporary();
       const entry = join(root, "entry.ts");
@@ -229,8 +231,7 @@ describe("cache", () => {
     const first = [await compiled("fan"), await compiled("pump")];
     // What comes from here now is what the cache holds.
     const marked = Uint8Array.of(1, 2, 3);
-    for (const path of globSync("*/out.wasm", { cwd: process.env.TARDIGRADE_CACHE }))
-      writeFileSync(join(process.env.TARDIGRADE_CACHE, path), marked);
+    for (const path of globSync("*/out.wasm", { cwd: cache })) writeFileSync(join(cache, path), marked);
     expect(first.every((wasm) => wasm.length > marked.length)).toBe(true);
     expect([await compiled("fan"), await compiled("pump")]).toEqual([marked, marked]);
   });

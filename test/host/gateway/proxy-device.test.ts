@@ -126,9 +126,9 @@ describe("a proxied device", () => {
     expect(world.meter.counts.get("tardigrade_proxy_readings_refused_total")).toBe(3);
   });
 
-  test("takes no more metrics than a hello can name", async () => {
+  test("refuses more metrics than a model holds", async () => {
     const { plug } = await opened();
-    const metrics = Array.from({ length: 49 }, (_, index) => ({ name: `m${index}`, unit: "" }));
+    const metrics = Array.from({ length: 513 }, (_, index) => ({ name: `m${index}`, unit: "" }));
     expect(() => plug.port.describe({ ...PLUG, metrics })).toThrow(
       expect.objectContaining({ code: "REQUEST_INVALID" }),
     );

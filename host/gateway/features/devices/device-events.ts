@@ -33,6 +33,7 @@ export function deviceEvents({ events, queries }: GatewayHost): OpenFeature {
           else emit(row.id, offset);
           break;
         case "hello":
+        case "model":
         case "pins":
         case "resources":
         case "firmware":

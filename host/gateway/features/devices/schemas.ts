@@ -3,6 +3,7 @@
 import type { Static } from "typebox";
 import { Type } from "typebox";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { METRIC_KINDS } from "../../device-model.ts";
 import { ENTRY_TYPES, LEVELS } from "../../log-search.ts";
 import { Count, closed, oneOf, ShadowValue, TAG_CHARS_MAX, TimeMs } from "../../operations/schema-parts.ts";
 import { TAGS_MAX } from "../../tags.ts";
@@ -29,9 +30,29 @@ export const DevicePatch = Type.Object(
   closed,
 );
 
+const ValueClass = Type.Optional(
+  Type.String({ description: "What the value is about, named like a device class of Home Assistant" }),
+);
+const SourceField = Type.Optional(
+  Type.String({ description: "The field of the device's messages, if it has another name there" }),
+);
+
+const State = Type.Object({
+  name: Type.String(),
+  kind: oneOf(["state", "text"]),
+  class: ValueClass,
+  unit: Type.Optional(Type.String()),
+  isInverted: Type.Optional(Type.Boolean({ description: "The class applies while the value is false" })),
+  isReadOnly: Type.Optional(Type.Boolean()),
+  field: SourceField,
+});
+
 const Metric = Type.Object({
   name: Type.String(),
   unit: Type.String(),
+  kind: Type.Optional(oneOf(METRIC_KINDS)),
+  class: ValueClass,
+  wrapsAt: Type.Optional(Type.Number({ description: "The value at which a counter starts again at 0" })),
   value: Type.Optional(Type.Number()),
   timeMs: Type.Optional(TimeMs("Time of the newest reading")),
 });
@@ -70,6 +91,17 @@ export const Device = Type.Object(
     seq: Count,
     lastSeenMs: TimeMs("Time of the device's last message"),
     metrics: Type.Array(Metric),
+    states: Type.Optional(Type.Array(State, { description: "What a third-party device's states mean" })),
+    events: Type.Optional(
+      Type.Array(Type.Object({ name: Type.String(), class: ValueClass, field: SourceField }), {
+        description: "The events that a third-party device has sent",
+      }),
+    ),
+    address: Type.Optional(Type.String({ description: "Hardware address of a third-party device" })),
+    via: Type.Optional(Type.String({ description: "Id of the bridge that connects the device" })),
+    isDiscovered: Type.Optional(
+      Type.Boolean({ description: "The device describes itself through Home Assistant's discovery" }),
+    ),
     commands: Type.Array(Type.String()),
     arguments: Type.Optional(
       Type.Array(

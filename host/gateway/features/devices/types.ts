@@ -1,12 +1,13 @@
 /** What a gateway answers about devices and their history. */
 
+import type { DeviceModel, MetricMeaning } from "../../device-model.ts";
 import type { LogQuery, LogResults } from "../../log-search.ts";
 import type { DeviceResources } from "../health/types.ts";
 import type { DeviceFirmware } from "../updates/types.ts";
 
 export type DeviceState = "online" | "offline" | "unknown";
 
-export interface MetricSummary {
+export interface MetricSummary extends MetricMeaning {
   readonly name: string;
   readonly unit: string;
   /** Newest reading, absent until the first. */
@@ -24,7 +25,7 @@ export interface DeclaredArgument {
   readonly text?: boolean;
 }
 
-export interface DeviceSummary {
+export interface DeviceSummary extends Omit<DeviceModel, "metrics"> {
   readonly id: string;
   readonly state: DeviceState;
   /** The gateway that owns the device, if it is not this one. `state` is then what that gateway reports. */

@@ -1,0 +1,65 @@
+/** The device model: what each value of a device means. */
+
+/**
+ * - measurement: a level, such as a temperature.
+ * - counter: only rises, until it is reset or wraps.
+ * - total: a meter that may also fall, such as the net energy of a house with solar panels.
+ * - angle: a direction in degrees, where 359 is next to 0.
+ */
+export type MetricKind = "measurement" | "counter" | "total" | "angle";
+export const METRIC_KINDS = ["measurement", "counter", "total", "angle"] as const;
+
+/** What a metric means. Classes have the names of Home Assistant's device classes, such as `water`. */
+export interface MetricMeaning {
+  readonly kind?: MetricKind;
+  readonly class?: string;
+  /** A counter starts again at 0 when it reaches this value. */
+  readonly wrapsAt?: number;
+}
+
+export interface MetricModel extends MetricMeaning {
+  readonly name: string;
+  /** A UCUM code. It is empty if the device has not declared a unit. */
+  readonly unit: string;
+  /** The field of the device's messages that this metric stores, if its name is not the metric's. */
+  readonly field?: string;
+  /** The unit in which the device sends the value, if the gateway converts it. */
+  readonly sentUnit?: string;
+}
+
+export interface StateModel {
+  readonly name: string;
+  /** A text is free-form. A state is a boolean, a number, or one of a few words. */
+  readonly kind: "state" | "text";
+  readonly class?: string;
+  readonly unit?: string;
+  /** The class applies while the value is false. A door whose `contact` is false is open. */
+  readonly isInverted?: boolean;
+  readonly isReadOnly?: boolean;
+  readonly field?: string;
+}
+
+export interface EventModel {
+  readonly name: string;
+  readonly class?: string;
+  readonly field?: string;
+}
+
+/** What the gateway knows about a device that does not speak Tardigrade's protocol. */
+export interface DeviceModel {
+  readonly metrics: readonly MetricModel[];
+  readonly states?: readonly StateModel[];
+  readonly events?: readonly EventModel[];
+  /** The hardware address, which stays the same when the device is renamed. */
+  readonly address?: string;
+  /** The id of the bridge through which the device is connected. */
+  readonly via?: string;
+  /** The device describes itself through Home Assistant's discovery, so Home Assistant knows it already. */
+  readonly isDiscovered?: boolean;
+}
+
+/** A third-party device can have so many metrics, and so many states and events. */
+export const MODEL_VALUES_MAX = 512;
+/** Home Assistant allows a state 255 characters. */
+export const STATE_TEXT_BYTES_MAX = 1024;
+export const MODEL_UNIT_BYTES_MAX = 32;
