@@ -5,8 +5,8 @@
  */
 import { availableParallelism } from "node:os";
 import { crc32 } from "node:zlib";
-import { playSeeds } from "../host/cli/simulate/world-play.ts";
 import { systemClock } from "../host/io/clock.ts";
+import { playSeeds } from "../host/testing/worlds/play-seeds.ts";
 import type { ClusterJob } from "../host/testing/worlds/world-job.ts";
 import { inThreads } from "../host/testing/worlds/world-threads.ts";
 import type { ClusterWorldReport } from "../host/world/world.ts";

@@ -1,11 +1,9 @@
 #!/usr/bin/env node
 /** The command line: what each command takes, and the one place where errors become words and exit codes. */
-import { existsSync, readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { packageRoot } from "../../boards/toolchain/compile.ts";
-import { TardigradeError } from "../../protocols/error.ts";
+import { packageVersion } from "../server/process/package-version.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 import { printError } from "../terminal/output.ts";
 import { addAccess, addAudit } from "./access/access-options.ts";
@@ -55,23 +53,6 @@ const WEATHER_COLUMNS: readonly ColumnOption[] = [
   { column: "temp_max", low: -40, high: 85 },
   { column: "precipitation", low: -20, high: 60 },
 ];
-
-function weatherCsv(): string {
-  try {
-    return createRequire(import.meta.url).resolve("@observablehq/sample-datasets/weather.csv");
-  } catch (cause) {
-    throw new TardigradeError(
-      "DEPENDENCY_MISSING",
-      "The sample data is not installed. Give your own with --csv FILE --column NAME:LOW:HIGH, or run " +
-        "npm install @observablehq/sample-datasets.",
-      { cause },
-    );
-  }
-}
-
-function version(): string {
-  return JSON.parse(readFileSync(join(packageRoot(), "package.json"), "utf8")).version;
-}
 
 function addStart(program: Command): void {
   program
@@ -153,12 +134,7 @@ function addStart(program: Command): void {
         return;
       }
       const { startCommand } = await import("../demo/run-demo.ts");
-      const csv = options.csv ?? weatherCsv();
-      if (!existsSync(csv))
-        throw new TardigradeError(
-          "FILE_UNREADABLE",
-          `There is no file ${csv}. --csv needs a CSV file with a header line.`,
-        );
+      const csv = (await import("../demo/series-file.ts")).seriesFile(options.csv);
       const app = options.app.startsWith("firmware/") ? join(packageRoot(), options.app) : options.app;
       process.exitCode = await startCommand({
         ...options,
@@ -210,18 +186,19 @@ function addBuild(program: Command): void {
     .option("--address <n>", "flash address for an ESP32 image, such as 0x10000", integer(0, 2 ** 27))
     .option("--json", "print the result as JSON")
     .action(async (app, options, command: Command) => {
-      const { isImage, flashImageCommand } = await import("./boards/flash-image.ts");
+      const { isImage } = await import("../develop/flash/flash-image.ts");
       if (options.enrol && options.trust === undefined)
         command.error("error: --enrol needs firmware that accepts signed updates: add --trust KEY");
       if (options.trust !== undefined && isImage(app, options.board))
         command.error(
           "error: --trust works only for an app.ts on a pico; a prebuilt image is flashed unchanged",
         );
-      if (isImage(app, options.board)) await flashImageCommand(app, options);
+      if (isImage(app, options.board))
+        await (await import("./boards/flash-image-command.ts")).flashImageCommand(app, options);
       else await (await import("./boards/flash-command.ts")).flashCommand(app, options);
     });
   const boards = program.command("boards").description("run virtual boards, or test a real board");
-  addCheck(boards, version);
+  addCheck(boards, packageVersion);
   boards
     .command("run")
     .description(
@@ -360,7 +337,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
     .description(
       "Tardigrade builds and simulates microcontroller firmware, and runs gateways that store device readings reliably.",
     )
-    .version(version())
+    .version(packageVersion())
     .showSuggestionAfterError();
   addStart(program);
   addBuild(program);

@@ -2,14 +2,10 @@
  * `tardi plugin build` and `tardi plugin run`: make a decoder, and see what it does to a message before a
  * gateway has it.
  */
-import { writeFile } from "node:fs/promises";
-import { buildPlugin } from "../../boards/toolchain/plugin.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
+import { buildPluginFile, tryPlugin } from "../develop/plugin-tools.ts";
 import type { Decoded, Publish } from "../gateway/links/plain/decoder.ts";
-import { decodedOf, publishOf } from "../gateway/links/plain/plugin-output.ts";
-import { systemClock } from "../io/clock.ts";
-import { openPluginFile } from "../server/setup/plugins.ts";
 import { note, print, printJson, progress, table, yellow } from "../terminal/output.ts";
 
 export async function pluginBuildCommand(
@@ -17,11 +13,9 @@ export async function pluginBuildCommand(
   { out, json }: { readonly out?: string; readonly json?: boolean },
 ): Promise<void> {
   const line = json ? undefined : progress(`Building ${source}`);
-  const { component, language, warnings } = await buildPlugin(source);
-  const file = out ?? source.replace(/\.[a-z]+$/, ".wasm");
-  await writeFile(file, component);
-  line?.done(`${language}, ${component.length} bytes`);
-  if (json) return printJson({ file, language, bytes: component.length, warnings });
+  const { file, language, bytes, warnings } = await buildPluginFile(source, out);
+  line?.done(`${language}, ${bytes} bytes`);
+  if (json) return printJson({ file, language, bytes, warnings });
   for (const warning of warnings) note(`${yellow("warning")} ${warning}`);
   print(file);
 }
@@ -39,33 +33,14 @@ export interface PluginRunOptions {
 }
 
 export async function pluginRunCommand(file: string, options: PluginRunOptions): Promise<void> {
-  const { topic, family, device, json } = options;
   const payload = payloadOf(options);
   const wanted = options.set === undefined ? undefined : settingOf(options.set);
-  const line = json ? undefined : progress(`Loading ${file}`);
-  const clock = systemClock();
-  const runner = await openPluginFile(file, {
-    name: family,
-    timeMs: options.time,
-    memoryMb: options.memory,
-    clock,
-  });
-  try {
-    const startMs = clock.monotonicMs();
-    const decoded = decodedOf(await runner.call({ kind: "decode", topic, payload }), family);
-    line?.done(`decoded in ${(clock.monotonicMs() - startMs).toFixed(1)} ms`);
-    let publish: Publish | undefined;
-    if (wanted !== undefined) {
-      const name = device ?? decoded?.name;
-      if (name === undefined) throw wrong("The message names no device; give one with --device NAME.");
-      publish = publishOf(await runner.call({ kind: "encode", device: name, ...wanted }), ["#"]);
-    }
-    if (json) return printJson({ decoded: decoded ?? null, ...(wanted && { publish: shown(publish) }) });
-    printDecoded(decoded);
-    if (wanted !== undefined) print(publish === undefined ? "no such control" : lineOf(publish));
-  } finally {
-    await runner.close();
-  }
+  const trial = { ...options, payload, wanted };
+  const { decoded, publish } = await tryPlugin(file, trial, options.json ? undefined : progress);
+  if (options.json)
+    return printJson({ decoded: decoded ?? null, ...(wanted && { publish: shown(publish) }) });
+  printDecoded(decoded);
+  if (wanted !== undefined) print(publish === undefined ? "no such control" : lineOf(publish));
 }
 
 function payloadOf({ payload, hex }: PluginRunOptions): Uint8Array {

@@ -172,3 +172,6 @@ function details(error: ErrorJson): string {
   }
   return lines.map((line) => `  ${dim(line)}\n`).join("");
 }
+
+/** Begins a line of progress. Code outside the command line takes one, so that its caller decides. */
+export type Progress = typeof progress;

@@ -6,7 +6,7 @@
 bool wifi_is_set(void);
 /** No answer of the module is awaited. */
 bool wifi_is_idle(void);
-/** A line for people, without any secret. host/cli/wifi/status.ts has the remedy for each. */
+/** A line for people, without any secret. host/develop/wifi/status.ts has the remedy for each. */
 const char* wifi_status(void);
 
 uint32_t wifi_room(void);

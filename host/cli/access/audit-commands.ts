@@ -1,18 +1,11 @@
 /** `tardi audit`: reads the data folder, so that it works beside a running gateway and without one. */
-import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
-import { resolve } from "node:path";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { checkAudit } from "../../io/audit/check.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { type AuditEntry, argumentsOf, deedOf, whoOf } from "../../io/audit/entry.ts";
-import { exportAudit, searchAudit } from "../../io/audit/search.ts";
-import { auditCsv } from "../../observe/audit-csv.ts";
+import { checkAuditIn, exportAuditFile, searchAuditIn } from "../../server/access/audit-files.ts";
 import { green, print, printJson, red, table } from "../../terminal/output.ts";
 import { rangeOf, type TypedRange } from "../time-range.ts";
-import { auditCommand } from "./local-actor.ts";
 
 const WAYS: readonly string[] = ["http", "mqtt", "cli"];
-const OWNER_ONLY = 0o600;
 
 interface Range extends TypedRange {
   readonly data: string;
@@ -35,7 +28,7 @@ export async function auditSearch(
       "REQUEST_INVALID",
       `--via ${via} is not a known interface; use ${WAYS.join(", ")}.`,
     );
-  const entries = await searchAudit(auditFolder(options.data), {
+  const entries = await searchAuditIn(options.data, {
     ...rangeOf(options),
     ...(who === undefined ? {} : { who }),
     ...(device === undefined ? {} : { target: device }),
@@ -51,27 +44,13 @@ export async function auditSearch(
 }
 
 export async function auditExport(file: string, options: Range): Promise<void> {
-  const folder = auditFolder(options.data);
-  let count = 0;
-  const counted = async function* () {
-    for await (const entries of exportAudit(folder, rangeOf(options))) {
-      count += entries.length;
-      yield entries;
-    }
-  };
-  await writeFile(file, auditCsv(counted()), { mode: OWNER_ONLY }).catch((cause: unknown) => {
-    if (isTardigradeError(cause)) throw cause;
-    throw new TardigradeError("DISK_IO", `${file} could not be written: ${(cause as Error).message}`, {
-      cause,
-    });
-  });
-  await auditCommand(options.data, "audit export", `${count} entries`);
+  const count = await exportAuditFile(options.data, file, rangeOf(options));
   print(`Wrote ${count} entries to ${file}.`);
 }
 
 /** Exit code: 1 when something is wrong. */
 export function auditCheck(options: { readonly data: string; readonly json?: boolean }): number {
-  const { entries, unchained, problems, digests } = checkAudit(auditFolder(options.data));
+  const { entries, unchained, problems, digests } = checkAuditIn(options.data);
   if (options.json) printJson({ entries, unchained, problems, digests });
   else {
     const former =
@@ -81,15 +60,6 @@ export function auditCheck(options: { readonly data: string; readonly json?: boo
     for (const [writer, digest] of Object.entries(digests)) print(`latest digest of ${writer}: ${digest}`);
   }
   return problems.length === 0 ? 0 : 1;
-}
-
-/** "Whole" of a folder that is misspelt would be a wrong comfort. */
-function auditFolder(data: string): string {
-  if (existsSync(data)) return resolve(data);
-  throw new TardigradeError(
-    "FILE_UNREADABLE",
-    `There is no folder ${data}; give the gateway's data folder with --data or --config.`,
-  );
 }
 
 function rowOf(entry: AuditEntry): string[] {

@@ -1,15 +1,16 @@
 /** `tardi build`: an app's source to the image of a board. */
-
-import { statSync } from "node:fs";
-import { copyFile, mkdir, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../../boards/definitions/definition.ts";
-import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
+import type { BuiltApp } from "../../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../../boards/toolchain/native/image.ts";
 import type { NativeImage } from "../../../boards/toolchain/native/slot.ts";
-import { readPublicKey } from "../../../boards/toolchain/release/keys.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { nativeBuild, usableWiring, writeImage } from "../../develop/image-folder.ts";
+import {
+  buildImage,
+  buildRaftImage,
+  checkOutputFolder,
+  saveImage,
+  trustedKey,
+} from "../../develop/build-image.ts";
 import { note, print, printJson, progress, yellow } from "../../terminal/output.ts";
 
 export interface BuildOptions {
@@ -23,18 +24,12 @@ export interface BuildOptions {
   readonly trust?: string;
 }
 
-/** Name of a hosted board's program in the output folder. */
-const PROGRAM = "board";
 /** Rows of --stats for people; --json has all of them. */
 const STATS_ROWS = 30;
 
 export async function buildCommand(path: string, options: BuildOptions): Promise<void> {
   const definition = boardNamed(options.board);
-  if (options.out !== undefined && statSync(options.out, { throwIfNoEntry: false })?.isDirectory() === false)
-    throw new TardigradeError(
-      "ARGUMENT",
-      `${options.out} is a file, but --out needs a folder, such as --out image`,
-    );
+  checkOutputFolder(options.out);
   const { sdk } = options;
   if (sdk !== undefined) {
     const { componentCommand, coreCommand } = await import("./component-command.ts");
@@ -50,14 +45,10 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   if (options.raft) return buildRaftCommand(path, definition, options);
   const key = await trustedKey(options);
   const line = options.json ? undefined : progress(`Building ${path} for ${definition.title}`);
-  const app = await buildApp({ path, board: options.board });
-  const native = await nativeBuild(definition, app, key);
-  const program = await hostedBuild(definition, app);
+  const image = await buildImage(path, definition, key);
+  const { app, native } = image;
   line?.done(`${app.wasm.length} bytes of wasm`);
-  if (options.out !== undefined) {
-    await writeImage(options.out, app, native, usableWiring(path), key);
-    if (program !== undefined) await copyFile(program, join(options.out, PROGRAM));
-  }
+  const program = options.out === undefined ? undefined : await saveImage(options.out, image);
   if (options.json) return printJson(describe(app, native, options));
   for (const warning of app.warnings) note(`${yellow("warning")} ${warning}`);
   print(`${app.manifest.name} ${app.manifest.version}  ${app.wasm.length} bytes of wasm`);
@@ -71,47 +62,17 @@ export async function buildCommand(path: string, options: BuildOptions): Promise
   }
   if (options.out === undefined) return;
   print(`written to ${options.out}`);
-  if (program !== undefined) print(`start it: ${join(options.out, PROGRAM)} --state FOLDER`);
+  if (program !== undefined) print(`start it: ${program} --state FOLDER`);
 }
 
-/** The public key of `--trust`. */
-export async function trustedKey({
-  board,
-  trust,
-}: Pick<BuildOptions, "board" | "trust">): Promise<string | undefined> {
-  if (trust === undefined) return undefined;
-  (await import("../../../boards/toolchain/release/board-image.ts")).updatableBoard(board);
-  return readPublicKey(trust);
-}
-
-async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {
-  if (definition.kind !== "hosted") return undefined;
-  const { buildProgram } = await import("../../../boards/toolchain/native/program.ts");
-  return buildProgram(definition, app);
-}
-
-/** An image for a board among peers; written as NAME-BOARD.uf2 and flash.bin. */
 async function buildRaftCommand(
   path: string,
   definition: BoardDefinition,
   { json, out, stats }: BuildOptions,
 ): Promise<void> {
-  if (definition.kind !== "native" || definition.port !== "rp2040")
-    throw new TardigradeError(
-      "BUILD_BOARD",
-      `The board "${definition.name}" cannot connect to peer boards, which --raft needs; use --board pico.`,
-    );
-  const { buildRaft } = await import("../../../boards/toolchain/native/raft-image.ts");
-  const { flashOf, uf2Of } = await import("../../../boards/toolchain/native/uf2.ts");
-  const image = await buildRaft(definition, path);
+  const image = await buildRaftImage(path, definition, out);
   const { flashBytes, ramBytes, sizes } = image;
   const { memoryBytes } = image.module;
-  if (out !== undefined) {
-    await mkdir(out, { recursive: true });
-    await writeFile(join(out, "flash.bin"), flashOf(definition, { base: image }));
-    const name = basename(path, ".ts");
-    await writeFile(join(out, `${name}-${definition.name}.uf2`), uf2Of(definition, { base: image }));
-  }
   if (json)
     return printJson({
       board: definition.name,

@@ -1,12 +1,10 @@
 /** `tardi boards check`: a board's self-test over its serial port, and the report of it. */
-import { arch, platform } from "node:os";
+
+import { checkPort } from "../../develop/board-check/check-port.ts";
 import { json, markdown, type Versions } from "../../develop/board-check/check-report.ts";
-import { type CheckResult, FLASH_COMMAND, runChecks } from "../../develop/board-check/run-checks.ts";
+import { type CheckResult, FLASH_COMMAND } from "../../develop/board-check/run-checks.ts";
 import { WIRING } from "../../develop/board-check/wiring.ts";
-import { openLink, thisComputer } from "../../develop/usb-boards.ts";
-import { systemClock } from "../../io/clock.ts";
-import { systemSerial } from "../../io/devices/serial.ts";
-import { systemRandom } from "../../io/random.ts";
+import { listPluggedIn } from "../../develop/plugged-in.ts";
 import { bold, dim, green, note, print, printJson, red, rewriteLine, yellow } from "../../terminal/output.ts";
 import { serialText } from "./ports-command.ts";
 
@@ -22,7 +20,7 @@ export interface CheckOptions {
 export async function checkCommand(port: string | undefined, options: CheckOptions): Promise<number> {
   if (!options.json) note(`${WIRING}\n`);
   if (port === undefined) {
-    const ports = await systemSerial().list();
+    const { serial: ports } = await listPluggedIn();
     if (options.json) printJson({ ports });
     else {
       print(serialText(ports));
@@ -31,13 +29,11 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
     }
     return 0;
   }
-  const stream = await openLink(thisComputer(), port);
-  if (!options.json)
-    note(`Checking ${port}: ${options.quick ? "about 15 seconds" : "about three minutes"}.\n`);
-  const report = await runChecks({
-    stream,
-    clock: systemClock(),
-    firstId: systemRandom().u32() >>> 1,
+  const report = await checkPort(port, {
+    onOpen: () => {
+      if (!options.json)
+        note(`Checking ${port}: ${options.quick ? "about 15 seconds" : "about three minutes"}.\n`);
+    },
     isQuick: options.quick === true,
     withPowerCycle: options.powerCycle === true,
     ask: (text) => note(`${yellow("please")} ${text}`),
@@ -52,7 +48,7 @@ export async function checkCommand(port: string | undefined, options: CheckOptio
   const versions: Versions = {
     tardigrade: options.version,
     node: process.versions.node,
-    system: `${platform()} ${arch()}`,
+    system: `${process.platform} ${process.arch}`,
   };
   if (options.json) printJson(json(report, versions));
   else {

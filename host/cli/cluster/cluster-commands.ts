@@ -1,17 +1,16 @@
 /** `tardi cluster status|add|remove|transfer|snapshot|get|put`: what people do with a cluster that runs. */
-import { open, rm } from "node:fs/promises";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { KvClient } from "../../cluster/client/kv-client.ts";
-import { openClient, openNodes } from "../../cluster/client/open-client.ts";
-import type { KvNodeStatus, NodeRole } from "../../cluster/kv-node.ts";
-import { dataOf } from "../../config/config-file.ts";
-import { systemClock } from "../../io/clock.ts";
-import type { Network } from "../../io/seams.ts";
-import { readClusterKey } from "../../io/tls/cluster-keys.ts";
-import { openMemberClient } from "../../server/site/member-client.ts";
-import { changed } from "../../server/site/membership-change.ts";
-import { type Membership, readMembership } from "../../server/site/membership-file.ts";
+import type { NodeRole } from "../../cluster/kv-node.ts";
 import { removeBox } from "../../server/site/remove-node.ts";
+import {
+  addStoreNode,
+  boxHere,
+  openStore,
+  type StoreAddress,
+  saveSnapshot,
+  statusOfNodes,
+} from "../../server/store-admin.ts";
 import {
   bold,
   dim,
@@ -26,37 +25,8 @@ import {
 } from "../../terminal/output.ts";
 import { boxesCommand } from "./nodes-command.ts";
 
-export interface ClusterOptions {
-  /** Where nodes serve clients. Without it: the site whose box this folder's gateway is, else NODES. */
-  readonly endpoint?: readonly string[];
-  /** File with the client key of a cluster that runs PBFT. */
-  readonly key?: string;
+export interface ClusterOptions extends StoreAddress {
   readonly json?: boolean;
-}
-
-/** As `tardi cluster run` begins them. */
-const NODES = [1, 2, 3].map((id) => `127.0.0.1:${7200 + id}`);
-
-const PBFT_NODES = [...NODES, "127.0.0.1:7204"];
-
-const STATUS_MS = 1_500;
-const CLIENT_MS = 10_000;
-/** A node that is this close to the leader's commit index votes without slowing the others. */
-const CAUGHT_UP_ENTRIES = 1_000;
-const CATCH_UP_LOOK_MS = 250;
-
-export async function openStore({ endpoint, key }: ClusterOptions): Promise<KvClient> {
-  if (key !== undefined) return openNodes(endpoint ?? PBFT_NODES, key);
-  const box = endpoint === undefined ? boxHere() : undefined;
-  return box === undefined
-    ? openClient(endpoint ?? NODES)
-    : openMemberClient(box.data, box.membership, CLIENT_MS);
-}
-
-function boxHere(): { readonly data: string; readonly membership: Membership } | undefined {
-  const data = dataOf({});
-  const membership = readMembership(data);
-  return membership && { data, membership };
 }
 
 async function withClient<T>(options: ClusterOptions, work: (client: KvClient) => Promise<T>): Promise<T> {
@@ -74,30 +44,12 @@ async function withClient<T>(options: ClusterOptions, work: (client: KvClient) =
   }
 }
 
-interface NodeRow {
-  readonly endpoint: string;
-  readonly status: KvNodeStatus | undefined;
-}
-
-async function statusOf(endpoint: string, network?: Network): Promise<NodeRow> {
-  const client = openClient([endpoint], STATUS_MS, network);
-  try {
-    return { endpoint, status: await client.status() };
-  } catch {
-    return { endpoint, status: undefined };
-  } finally {
-    client.close();
-  }
-}
-
 /** Exit code 1 when no leader is known to a majority of those asked. */
 export async function statusCommand(options: ClusterOptions): Promise<number> {
   const { key, endpoint } = options;
   const box = (endpoint ?? key) === undefined ? boxHere() : undefined;
   if (box !== undefined) return boxesCommand(box.data, box.membership, options);
-  const network = key === undefined ? undefined : readClusterKey(key).network("nodes");
-  const endpoints = endpoint ?? (key === undefined ? NODES : PBFT_NODES);
-  const rows = await Promise.all(endpoints.map((address) => statusOf(address, network)));
+  const rows = await statusOfNodes(options);
   const known = rows.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const leads = known.find(({ role }) => role === "leader");
   if (options.json) printJson({ leader: leads?.id ?? null, nodes: rows });
@@ -145,28 +97,9 @@ export async function addCommand(
   const { role, peer, client: clientAddress } = options;
   await withClient(options, async (client) => {
     const line = progress(`Adding node ${id}`);
-    await client.addNode(id, role === "voter" ? "learner" : role, { peer, client: clientAddress });
-    if (role === "voter") {
-      await caughtUp(clientAddress, client, (detail) => line.update(detail));
-      await changed(() => client.addNode(id, "voter"));
-    }
+    await addStoreNode(client, id, role, { peer, client: clientAddress }, line.update);
     line.done(role);
   });
-}
-
-/** Ends when Ctrl-C does: a large state takes its time. */
-async function caughtUp(endpoint: string, leader: KvClient, tell: (detail: string) => void): Promise<void> {
-  for (;;) {
-    const [{ status }, { commit }] = await Promise.all([statusOf(endpoint), leader.status()]);
-    const applied = status?.applied ?? 0;
-    if (status !== undefined && applied > 0 && commit - applied < CAUGHT_UP_ENTRIES) return;
-    tell(status === undefined ? `waiting for it at ${endpoint}` : `${applied} of ${commit} entries`);
-    await pause();
-  }
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => systemClock().alarm(CATCH_UP_LOOK_MS, resolve));
 }
 
 /** `node`: its id, or of a box its gateway's name. */
@@ -196,24 +129,7 @@ export async function transferCommand(id: number, options: ClusterOptions): Prom
 export async function snapshotCommand(file: string, options: ClusterOptions): Promise<void> {
   await withClient(options, async (client) => {
     const line = progress(`Snapshot to ${file}`);
-    const target = await open(file, "wx");
-    let bytes = 0;
-    try {
-      const writes: Promise<unknown>[] = [];
-      await client.snapshot((chunk) => {
-        writes.push(target.write(chunk, 0, chunk.length, bytes));
-        bytes += chunk.length;
-        line.update(`${bytes} bytes`);
-      });
-      await Promise.all(writes);
-      await target.sync();
-    } catch (error) {
-      // Half a snapshot is none.
-      await rm(file, { force: true });
-      throw error;
-    } finally {
-      await target.close();
-    }
+    const bytes = await saveSnapshot(client, file, (written) => line.update(`${written} bytes`));
     line.done(`${bytes} bytes`);
   });
 }

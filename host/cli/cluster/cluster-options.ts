@@ -75,7 +75,7 @@ export function addCluster(program: Command): void {
     .option("--log-level <level>", "lowest level to log: debug, info, warn, error or silent", "info")
     .option("--announce", 'print {"type":"ready"} on standard output once it accepts connections')
     .action(async (options) => {
-      const { clusterRunCommand } = await import("./run-command.ts");
+      const { clusterRunCommand } = await import("../../server/process/store-process.ts");
       process.exitCode = await clusterRunCommand({
         ...options,
         nodes: options.node ?? localNodes(options.consensus),

@@ -1,7 +1,6 @@
 /** `tardi cluster find`: lists the nodes on the network. */
 import { dataOf } from "../../config/config-file.ts";
-import { askAll } from "../../server/site/find-nodes.ts";
-import { readMembership } from "../../server/site/membership-file.ts";
+import { listNodes } from "../../server/site/list-nodes.ts";
 import { note, print, printJson, table } from "../../terminal/output.ts";
 
 const FINGERPRINT_CHARS = 22;
@@ -14,11 +13,7 @@ export async function findCommand({
   readonly seed?: readonly string[];
   readonly json?: boolean;
 }): Promise<number> {
-  const members = readMembership(dataOf({}))?.members ?? [];
-  const boxes = (await Promise.allSettled(await askAll(seed)))
-    .flatMap((result) => (result.status === "fulfilled" ? [result.value] : []))
-    .map((box) => ({ ...box, isMember: members.some(({ fingerprint }) => fingerprint === box.fingerprint) }))
-    .sort((one, other) => one.gateway.localeCompare(other.gateway));
+  const boxes = await listNodes(dataOf({}), seed);
   const rows = boxes.map(({ site, gateway, address, broker = "-", fingerprint, isMember }) => [
     ...[site, gateway, address, broker, fingerprint.slice(0, FINGERPRINT_CHARS)],
     isMember ? "yes" : "unproven",

@@ -1,16 +1,13 @@
 /** `tardi cluster join`: joins a site, and runs the gateway. */
 import { gatewayCommand } from "../../server/process/gateway-process.ts";
 import type { BoxOptions } from "../../server/site/inviting.ts";
-import { checkAlerts, checkBroker, configure, takeUp } from "../../server/site/joining.ts";
+import { joinSite } from "../../server/site/joining.ts";
 
 /** Exit code of the gateway that it runs. */
 export async function joinCommand(
   line: string,
   options: BoxOptions & { readonly announce?: boolean; readonly run?: boolean },
 ): Promise<number> {
-  const admission = await takeUp(line, options);
-  configure(admission, options.config);
-  checkBroker(admission, options);
-  checkAlerts(admission, options);
+  await joinSite(line, options);
   return options.run === false ? 0 : gatewayCommand(options);
 }

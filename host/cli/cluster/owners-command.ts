@@ -1,16 +1,8 @@
 /** `tardi cluster owners [device...]`: the gateways that share devices, and whose each device is. */
-import { TardigradeError } from "../../../protocols/error.ts";
-import {
-  isAdopted,
-  type MembershipView as RosterView,
-  readMembership as readRoster,
-  membershipRange as rosterRange,
-} from "../../cluster/ownership/membership.ts";
-import { openCore } from "../../core/core.ts";
-import { readCoreBytes } from "../../core/core-bytes.ts";
-import { createPlacement } from "../../core/placement.ts";
+import type { MembershipView as RosterView } from "../../cluster/ownership/membership.ts";
+import { readOwners } from "../../server/site/read-owners.ts";
 import { dim, green, print, printJson, table, yellow } from "../../terminal/output.ts";
-import { type ClusterOptions, openStore } from "./cluster-commands.ts";
+import type { ClusterOptions } from "./cluster-commands.ts";
 
 export interface OwnersOptions extends ClusterOptions {
   readonly prefix: string;
@@ -18,10 +10,8 @@ export interface OwnersOptions extends ClusterOptions {
 
 /** Exit code 1 while no gateway shares devices there. */
 export async function ownersCommand(devices: readonly string[], options: OwnersOptions): Promise<number> {
-  const view = await readView(options);
+  const { view, isSettled, owners } = await readOwners(options, options.prefix, devices);
   const { membership: roster, live } = view;
-  const isSettled = roster.members.length > 0 && isAdopted(view);
-  const owners = ownersOf(view, devices);
   if (options.json) {
     printJson({
       isSettled,
@@ -73,27 +63,6 @@ export async function ownersCommand(devices: readonly string[], options: OwnersO
   return roster.members.length > 0 ? 0 : 1;
 }
 
-async function readView({ prefix, ...where }: OwnersOptions): Promise<RosterView> {
-  const client = await openStore(where);
-  try {
-    const range = await client.range(rosterRange(prefix));
-    if (range.more) throw new TardigradeError("KV_REFUSED", `There are too many keys under ${prefix}/.`);
-    return readRoster(prefix, range);
-  } finally {
-    client.close();
-  }
-}
-
 function isNamed({ membership: roster }: RosterView, id: string): boolean {
   return roster.members.some((member) => member.id === id);
-}
-
-function ownersOf(
-  { membership: roster }: RosterView,
-  devices: readonly string[],
-): ReadonlyMap<string, string | null> {
-  if (roster.members.length === 0) return new Map(devices.map((device) => [device, null]));
-  const core = openCore(readCoreBytes());
-  using placement = createPlacement(core, { kind: "rendezvous", nodes: roster.members });
-  return new Map(devices.map((device) => [device, placement.owner(device)]));
 }

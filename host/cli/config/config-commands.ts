@@ -2,9 +2,6 @@
  * `tardi config …`: changes what a gateway runs with, in its data folder, where a running one finds it within
  * half a second; then waits and tells how that went.
  */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { setTimeout as wait } from "node:timers/promises";
 import { parse } from "yaml";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
@@ -13,18 +10,14 @@ import { pathOfKey } from "../../config/overrides.ts";
 import { type Author, type Change, inForce, shownVersion, type Version } from "../../config/versions.ts";
 import { readVersions } from "../../config/versions-file.ts";
 import { systemClock } from "../../io/clock.ts";
+import { auditCommand, whoIsHere } from "../../server/access/local-actor.ts";
 import { writePrivately } from "../../server/data/private-files.ts";
+import { awaitTrial } from "../../server/settings/await-trial.ts";
 import { type Edit, type Edited, editSettings, rollBack, settingsOf } from "../../server/settings/edit.ts";
 import { siteInForce } from "../../server/site/settings/versions.ts";
 import { note, print, printJson, progress, table } from "../../terminal/output.ts";
 import { firstLine } from "../access/first-line.ts";
-import { auditCommand, whoIsHere } from "../access/local-actor.ts";
 
-/** A gateway that runs has begun with a change by then. */
-const TAKEN_UP_MS = 3000;
-/** And confirmed it, or taken it back. */
-const DECIDED_MS = 90_000;
-const LOOK_MS = 100;
 const SHOWN_CHARS_MAX = 60;
 
 export interface ConfigOptions extends ConfigPlace {
@@ -99,7 +92,7 @@ export async function configHistory(options: ConfigOptions): Promise<void> {
 }
 
 async function siteHistoryTable(options: ConfigOptions): Promise<void> {
-  const { siteHistory } = await import("./site-config-commands.ts");
+  const { siteHistory } = await import("../../server/site/settings/change.ts");
   const site = await siteHistory(open(options));
   const newest = site.versions.toReversed();
   if (options.json) return printJson(newest.map(({ overrides: _, ...shown }) => shown));
@@ -124,8 +117,8 @@ async function tellSite(
   change: Edit | { readonly backTo: number | undefined },
   options: ConfigOptions,
 ): Promise<void> {
-  const { changeSite } = await import("./site-config-commands.ts");
-  const { version, missing } = await changeSite(file, change, author(), options.json === true);
+  const { changeSite } = await import("../../server/site/settings/change.ts");
+  const { version, missing } = await changeSite(file, change, author(), options.json ? undefined : progress);
   if (version === undefined) {
     if (options.json) return printJson({ applied: "already" });
     return print("Nothing to change: the site already has these settings.");
@@ -196,7 +189,7 @@ async function tell(
   await auditCommand(file.data, action, told(version)).catch((error: unknown) =>
     note(`The change was made, but could not be written to the audit log: ${(error as Error).message}`),
   );
-  const { state, reason } = await decided(file, version, options);
+  const { state, reason } = await awaitTrial(file.data, version, options.json ? undefined : progress);
   if (state === "taken back")
     throw new TardigradeError("CONFIG_TAKEN_BACK", `Version ${number} was rolled back: ${reason?.message}`, {
       context: { version: number, inForce: inForce(readVersions(file.data)).number },
@@ -209,24 +202,4 @@ async function tell(
     "at the next start": "saved; no running gateway has applied it, so it takes effect at the next start",
   };
   print(`Version ${number} is ${how[applied]}.`);
-}
-
-async function decided(file: ConfigFile, version: Version, { json }: ConfigOptions): Promise<Version> {
-  let line: ReturnType<typeof progress> | undefined;
-  const beganMs = performance.now();
-  for (;;) {
-    const found = readVersions(file.data).versions.find(({ number }) => number === version.number) ?? version;
-    const passedMs = performance.now() - beganMs;
-    // A gateway notes what was well before it ends to begin anew; in between nobody has the folder's lock.
-    const isUnseen = found.state === "waiting" && found.wellBefore === undefined;
-    const isNobodyThere = isUnseen && !existsSync(join(file.data, "lock"));
-    const isOver = isNobodyThere || passedMs > (isUnseen ? TAKEN_UP_MS : DECIDED_MS);
-    if (isOver || (found.state !== "waiting" && found.state !== "trial")) {
-      line?.done(found.state === "trial" ? "undecided" : found.state);
-      return found;
-    }
-    if (found.state === "trial" && !json)
-      line ??= progress(`The gateway is trying version ${version.number}`);
-    await wait(LOOK_MS);
-  }
 }

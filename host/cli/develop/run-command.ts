@@ -1,14 +1,15 @@
 /** `tardi run`: from an app's source to its log. */
-
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { appPath } from "../../develop/app-path.ts";
+import { trustedKey } from "../../develop/build-image.ts";
+import { flashAndAttach } from "../../develop/flash/flash-and-attach.ts";
 import { type AttachedBoard, localBoard } from "../../develop/local-board.ts";
-import { type Computer, openLink, thisComputer, usbBoard } from "../../develop/usb-boards.ts";
+import { type Computer, thisComputer } from "../../develop/usb-boards.ts";
+import { Ending } from "../../terminal/ending.ts";
 import { note, progress, yellow } from "../../terminal/output.ts";
-import { trustedKey } from "../boards/build-command.ts";
-import { appPath, flashCommand } from "../boards/flash-command.ts";
+import { flashCommand } from "../boards/flash-command.ts";
 import { BoardConsole } from "./board-console.ts";
-import { Ending } from "./ending.ts";
 import { eachTypedLine } from "./typed-lines.ts";
 
 export interface RunOptions {
@@ -30,11 +31,12 @@ export async function runCommand(
   const isReal = options.board === "pico" && !options.emulated;
   const board = await (isReal ? flashed : simulated)(appPath(named), options, computer);
   const ending = new Ending();
-  const monitor = new BoardConsole(board);
+  const shown = new BoardConsole(board);
+  const { monitor } = shown;
   const running = monitor.run(() => {
     note(`Running on ${board.title}. Type a command as NAME KEY=VALUE, or press Ctrl-C to stop.`);
     ending.after(options.for);
-    void eachTypedLine(ending, (line) => monitor.command(line));
+    void eachTypedLine(ending, (line) => shown.command(line));
   });
   try {
     await Promise.race([running, ending.over]);
@@ -60,19 +62,6 @@ async function simulated(path: string, options: RunOptions): Promise<AttachedBoa
   return localBoard(app, path, key);
 }
 
-async function flashed(path: string, options: RunOptions, computer: Computer): Promise<AttachedBoard> {
-  const { port, ...byDrive } = options;
-  if (port === undefined || (await usbBoard(computer, port)) !== undefined) {
-    const written = await flashCommand(path, options, computer);
-    const name = await written.port();
-    return { title: `the Pico at ${name}`, stream: await openLink(computer, name), image: written.app };
-  }
-  // An adapter is opened first, since a wrong port would cost another press of BOOTSEL.
-  const stream = await openLink(computer, port);
-  try {
-    return { title: `the Pico at ${port}`, stream, image: (await flashCommand(path, byDrive, computer)).app };
-  } catch (error) {
-    stream.close();
-    throw error;
-  }
+function flashed(path: string, { port, ...options }: RunOptions, computer: Computer): Promise<AttachedBoard> {
+  return flashAndAttach(computer, port, (choice) => flashCommand(path, { ...options, ...choice }, computer));
 }

@@ -1,6 +1,5 @@
 /** `tardi enrol`. */
-import { hash, randomBytes } from "node:crypto";
-import { CODE_BYTES } from "../../../boards/definitions/boot-record.ts";
+import { createEnrolmentCode } from "../../client/enrolment-client.ts";
 import { type EnrolmentDecision, STANDINGS } from "../../gateway/features/enrolment/types.ts";
 import { localTime, oneLine } from "../../observe/alert-text.ts";
 import { print, printJson, table } from "../../terminal/output.ts";
@@ -34,10 +33,8 @@ export async function decideCommand(decision: EnrolmentDecision, options: FleetO
   else print(`${board.device} with the key ${board.key.slice(0, 16)} is ${board.standing}.`);
 }
 
-/** The code itself never passes the broker. */
 export async function codeCommand(options: FleetOptions): Promise<void> {
-  const code = randomBytes(CODE_BYTES);
-  await withBridge(options, (bridge) => bridge.request("enrolment/code", { digest: hash("sha256", code) }));
-  if (options.json) printJson({ code: code.toString("hex") });
-  else print(`Flash one board within a week with --enrol ${code.toString("hex")}`);
+  const code = await withBridge(options, createEnrolmentCode);
+  if (options.json) printJson({ code });
+  else print(`Flash one board within a week with --enrol ${code}`);
 }

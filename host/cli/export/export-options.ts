@@ -1,10 +1,8 @@
 /** What `tardi export` takes. */
-import { availableParallelism } from "node:os";
-import { type Command, Option } from "commander";
-import { commaList, integer } from "../arguments.ts";
 
-/** Half of the readers that the database takes. */
-const THREADS_MAX = 8;
+import { type Command, Option } from "commander";
+import { EXPORT_THREADS_MAX } from "../../server/data/export-limits.ts";
+import { commaList, integer } from "../arguments.ts";
 
 export function addExport(program: Command): void {
   program
@@ -20,13 +18,16 @@ export function addExport(program: Command): void {
         .default("hour"),
     )
     .addOption(new Option("--format <name>", "file format").choices(["csv", "influx"]).default("csv"))
-    .option("--threads <n>", "number of worker threads (default: one per CPU core)", integer(1, THREADS_MAX))
+    .option(
+      "--threads <n>",
+      "number of worker threads (default: one per CPU core)",
+      integer(1, EXPORT_THREADS_MAX),
+    )
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
     .action(async (file, options) => {
       const data = (await import("../../config/config-file.ts")).dataOf(options);
-      const threads = options.threads ?? Math.min(availableParallelism(), THREADS_MAX);
-      await (await import("./export-command.ts")).exportCommand(file, { ...options, data, threads });
+      await (await import("./export-command.ts")).exportCommand(file, { ...options, data });
     });
 }

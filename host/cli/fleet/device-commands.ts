@@ -1,7 +1,7 @@
 /** `tardi device`: what people say of a device. */
-import { TardigradeError } from "../../../protocols/error.ts";
+
 import { checkDeviceId } from "../../../protocols/topic.ts";
-import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { tagDevices } from "../../client/tag-client.ts";
 import { tagOf } from "../../gateway/tags.ts";
 import { print, printJson } from "../../terminal/output.ts";
 import { type FleetOptions, withBridge } from "./fleet-commands.ts";
@@ -26,7 +26,6 @@ export async function deviceRemoveCommand(device: string, options: FleetOptions)
   );
 }
 
-/** Puts the devices in the group, or takes them out. None is changed where one is unknown. */
 export async function deviceTagCommand(
   tag: string,
   ids: readonly string[],
@@ -34,22 +33,10 @@ export async function deviceTagCommand(
 ): Promise<void> {
   const group = tagOf(tag);
   const wanted = [...new Set(ids)].map(checkDeviceId);
-  const noted = await withBridge(options, async (bridge) => {
-    const known = await bridge.request("devices");
-    for (const id of wanted) if (!known.some((device) => device.id === id)) unknown(id, group);
-    const change = options.isRemoved ? { removeTags: [group] } : { addTags: [group] };
-    const done: DeviceSummary[] = [];
-    for (const device of wanted) done.push(await bridge.request("device/note", { device, ...change }));
-    return done;
-  });
+  const noted = await withBridge(options, (bridge) => tagDevices(bridge, group, wanted, options));
   if (options.json) return printJson(noted);
   const who = noted.length === 1 ? `${noted[0]?.id} is` : `${noted.length} devices are`;
   print(`${who} ${options.isRemoved ? "no longer in" : "in"} tag:${group}.`);
-}
-
-function unknown(id: string, tag: string): never {
-  const message = `There is no device "${id}". The tag comes first: tardi device tag ${tag} greenhouse-01`;
-  throw new TardigradeError("DEVICE_UNKNOWN", message, { context: { device: id } });
 }
 
 export async function devicePlaceCommand(

@@ -1,28 +1,18 @@
 /** `tardi gossip [device...]`: what the gateway here has heard of boxes and devices. */
-import { TardigradeError } from "../../../protocols/error.ts";
-import { type ConfigPlace, configOf } from "../../config/config-file.ts";
-import { askGossip, type Fact } from "../../exports/gossip.ts";
+import { askOwnGossip } from "../../client/gossip-client.ts";
+import type { ConfigPlace } from "../../config/config-file.ts";
+import type { Fact } from "../../exports/gossip.ts";
 import { systemClock } from "../../io/clock.ts";
 import { age, dim, green, note, print, printJson, red, table, yellow } from "../../terminal/output.ts";
 
 const COLOURS = { alive: green, suspect: yellow, dead: red, left: dim } as const;
-const OWN: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 /** Exit code 1 where a device that was asked for is unknown. */
 export async function gossipCommand(
   devices: readonly string[],
   options: ConfigPlace & { readonly json?: boolean },
 ): Promise<number> {
-  const { config, source } = configOf(options.config, options.data);
-  if (config.gossip === undefined)
-    throw new TardigradeError(
-      "CONFIG_INVALID",
-      `There is no section gossip in ${source}. Add one on each node, with the same token, the node's ` +
-        "own host, and some other nodes as seeds.",
-    );
-  const { token = "", port } = config.gossip;
-  const host = OWN[config.gossip.host] ?? config.gossip.host;
-  const view = await askGossip(`${host.includes(":") ? `[${host}]` : host}:${port}`, { token, host });
+  const view = await askOwnGossip(options);
   const isNamed = ({ key }: Fact, device: string): boolean => key === device || key.endsWith(`/${device}`);
   const facts = view.facts.filter(
     (fact) => devices.length === 0 || devices.some((one) => isNamed(fact, one)),

@@ -1,17 +1,7 @@
 /** `tardi inspect`: what a firmware may touch, or what a newer one changes. */
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { boardNamed } from "../../../boards/definitions/definition.ts";
-import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
 import { changesBetween } from "../../../boards/toolchain/inspect/changes.ts";
-import { type Inspectable, inspect } from "../../../boards/toolchain/inspect/inspect.ts";
-import { pictureOf } from "../../../boards/toolchain/inspect/picture.ts";
-import { checkIsApp } from "../../../boards/toolchain/inspect/reach.ts";
-import { rehearse } from "../../../boards/toolchain/rehearsal/rehearse.ts";
-import { readRelease } from "../../../boards/toolchain/release/file.ts";
-import { decode } from "../../../boards/toolchain/thumb/decode.ts";
-import { watchedForm } from "../../../boards/toolchain/watched/form.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkDiagramFolder, inspectFile, writeDiagram } from "../../develop/inspect-file.ts";
 import { note, print, printJson } from "../../terminal/output.ts";
 import { changesText, inspectionText } from "./inspection-text.ts";
 
@@ -30,14 +20,10 @@ export async function inspectCommand(
       "ARGUMENT",
       `--svg needs the name of an SVG file to write, such as app.svg, not ${svg}.`,
     );
-  if (svg !== undefined && !existsSync(dirname(svg)))
-    throw new TardigradeError(
-      "ARGUMENT",
-      `There is no folder ${dirname(svg)} for the diagram: create it first.`,
-    );
-  const before = await inspect(await appIn(app));
-  const after = newer === undefined ? undefined : await inspect(await appIn(newer));
-  if (svg !== undefined) writeFileSync(svg, pictureOf(after ?? before));
+  if (svg !== undefined) checkDiagramFolder(svg);
+  const before = await inspectFile(app);
+  const after = newer === undefined ? undefined : await inspectFile(newer);
+  if (svg !== undefined) writeDiagram(svg, after ?? before);
   if (after === undefined) {
     if (json) printJson(before);
     else print(inspectionText(before, { calls }));
@@ -47,38 +33,4 @@ export async function inspectCommand(
     else print(changesText({ before, after, changes }, { calls }));
   }
   if (svg !== undefined && !json) note(`Wrote the diagram to ${svg}.`);
-}
-
-async function appIn(path: string): Promise<Inspectable> {
-  if (path.endsWith(".ts") || statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
-    return buildApp({ path, board: "pico" });
-  const wasm = new Uint8Array(readFileSync(path));
-  if (!WebAssembly.validate(wasm))
-    throw new TardigradeError(
-      "ARGUMENT",
-      `${path} is not WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm from \`tardi build --out\`.`,
-    );
-  if (WebAssembly.Module.customSections(new WebAssembly.Module(wasm), "tardigrade.release").length > 0)
-    return readRelease(wasm).app;
-  checkIsApp(decode(wasm));
-  const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
-  const { arenaBytes } = await rehearse({
-    form: { wasm: watchedForm({ wasm, names }), names },
-    board: boardNamed("pico"),
-    system: (await buildSystem()).wasm,
-    listing: "",
-    shown: path,
-  });
-  return { wasm, arenaBytes, names, manifest: { name, version } };
-}
-
-/** `tardi build --out` leaves the names in a file of their own. */
-function imageBeside(path: string): { name?: string; version?: string; functions?: string[] } {
-  const file = join(dirname(path), "image.json");
-  if (basename(path) !== "app.wasm" || !existsSync(file)) return {};
-  try {
-    return { ...JSON.parse(readFileSync(file, "utf8")) };
-  } catch (cause) {
-    throw new TardigradeError("FILE_UNREADABLE", `${file} is damaged. Build the image again.`, { cause });
-  }
 }

@@ -10,5 +10,5 @@ export function addProxy(program: Command): void {
     .option("--config <file>", "configuration file (default: ./tardigrade.yaml, if it exists)")
     .option("--data <folder>", "data folder (default: the one in the configuration)")
     .option("--json", "print the result as JSON")
-    .action(async (options) => (await import("./proxy-command.ts")).proxyCommand(options));
+    .action(async (options) => (await import("../../server/process/proxy-process.ts")).proxyCommand(options));
 }

@@ -1,9 +1,8 @@
 /** `tardi update` and `tardi rollout`. */
-import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { readRelease } from "../../../boards/toolchain/release/file.ts";
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { BridgeClient } from "../../client/bridge-client.ts";
+import { releaseFileOf } from "../../client/release-argument.ts";
 import { followRollout, uploadRelease } from "../../client/rollout-client.ts";
 import type { RolloutAction, RolloutRequest, RolloutView } from "../../gateway/features/rollouts/types.ts";
 import { oneLine } from "../../observe/alert-text.ts";
@@ -33,16 +32,21 @@ export async function updateCommand(
       "ARGUMENT",
       `Give the device before the release: tardi update ${release} ${target}`,
     );
-  const file = /^[0-9a-f]{12}$/.test(release) && !existsSync(release) ? undefined : await readFile(release);
-  if (file !== undefined) readRelease(file);
+  const file = await releaseFileOf(release);
   const bridge = await BridgeClient.open(options, true);
   try {
     let rollout = await bridge.request(
       "rollout/start",
       {
         release: file === undefined ? release : (await uploadRelease(bridge, file)).id,
-        ...{ target, waves, metric, hours, force, failuresMax: failures },
-        ...{ watchMs: watch && watch * 1000, patienceMs: patience && patience * 1000 },
+        target,
+        waves,
+        metric,
+        hours,
+        force,
+        failuresMax: failures,
+        watchMs: watch && watch * 1000,
+        patienceMs: patience && patience * 1000,
       },
       { timeoutMs: START_MS },
     );

@@ -1,12 +1,9 @@
 /** `tardi world run --gateways N`: simulated sites, whose boards run the shipped firmware and an app. */
 import { relative } from "node:path";
-import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
-import { buildApp, buildSystem } from "../../../boards/toolchain/build.ts";
-import { buildNative } from "../../../boards/toolchain/native/image.ts";
-import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { usableWiring } from "../../develop/image-folder.ts";
 import { progress } from "../../terminal/output.ts";
+import { buildSiteFirmware } from "../../testing/worlds/site-firmware.ts";
 import { faultDoubts, readingDoubts } from "../../testing/worlds/weak-runs.ts";
 import { type SiteJob, siteOf } from "../../testing/worlds/world-job.ts";
 import { checkRates } from "../../world/fault-rates.ts";
@@ -34,22 +31,8 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
   const faults = faultsOf(options.faults);
   checkRates(faultEveryMs, faults);
   const line = options.json || options.trace ? undefined : progress("Building the firmware and the app");
-  const [built, base] = await Promise.all([buildApp({ path: app, board: "virtual" }), buildSystem()]);
-  const system = await WebAssembly.compile(base.wasm);
-  const image = {
-    app: await WebAssembly.compile(built.watched),
-    ...{
-      name: built.manifest.name,
-      version: built.manifest.version,
-      capabilities: built.capabilities,
-      functions: built.names,
-    },
-  };
-  const pico = boardNamed("pico") as NativeDefinition;
-  const native =
-    picos === 0 ? undefined : await buildNative(pico, await buildApp({ path: app, board: "pico" }));
-  const emulated = native === undefined ? {} : { picos: { count: picos, flash: flashOf(pico, native) } };
-  line?.done(`${image.name} ${image.version}`);
+  const firmware = await buildSiteFirmware(app, picos);
+  line?.done(`${firmware.image.name} ${firmware.image.version}`);
   const forMs = options.for * SECOND_MS;
   const job: SiteJob = {
     kind: "site",
@@ -63,9 +46,7 @@ export async function siteWorldCommand(options: SiteWorldCommandOptions): Promis
       meters,
       faults,
       faultEveryMs,
-      system,
-      image,
-      ...emulated,
+      ...firmware,
     },
     wiring: usableWiring(app),
   };

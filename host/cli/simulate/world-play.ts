@@ -1,25 +1,12 @@
-/** Worlds from one seed on, so many at a time, and what a person or a program is told of them. */
-import { execFileSync } from "node:child_process";
-import { availableParallelism } from "node:os";
-import { packageRoot } from "../../../boards/toolchain/compile.ts";
+/** Prints the result of `tardi world run`: the sums, or a violation and how to reproduce it. */
 import { systemClock } from "../../io/clock.ts";
-import { packageVersion } from "../../server/process/package-version.ts";
+import { codeVersion } from "../../server/process/code-version.ts";
 import { bold, dim, green, print, printJson, progress, red, yellow } from "../../terminal/output.ts";
+import { type Played, playJob, type Seeds } from "../../testing/worlds/play-seeds.ts";
 import type { ReportOf, WorldJob } from "../../testing/worlds/world-job.ts";
-import {
-  inThisThread,
-  inThreads,
-  type RanWorld,
-  type WorldRunner,
-} from "../../testing/worlds/world-threads.ts";
 import type { FaultRates } from "../../world/fault-rates.ts";
 
-export interface PlayOptions {
-  readonly seed: number;
-  /** Worlds of seed, seed + 1, … */
-  readonly seeds: number;
-  /** Worlds at a time; as many as there are processors by default. */
-  readonly jobs?: number;
+export interface PlayOptions extends Seeds {
   /** Virtual seconds with faults. */
   readonly for: number;
   readonly faultEvery?: FaultRates;
@@ -27,29 +14,9 @@ export interface PlayOptions {
   readonly json?: boolean;
 }
 
-interface Played {
-  readonly seed: number;
-  readonly violation?: { readonly atMs: number; readonly what: string };
-  readonly virtualMs: number;
-  readonly digest: string;
-}
-
 type Rows = readonly (readonly [name: string, value: number])[];
 
 export const SECOND_MS = 1000;
-
-/** What would have to be checked out to run the same again. */
-export function codeVersion(): string {
-  try {
-    const commit = execFileSync("git", ["rev-parse", "HEAD"], {
-      cwd: packageRoot(),
-      stdio: ["ignore", "pipe", "ignore"],
-    });
-    return commit.toString().trim();
-  } catch {
-    return packageVersion();
-  }
-}
 
 /**
  * Exit code 1 when one is violated: of several the one of the lowest seed is shown, and no more are begun.
@@ -72,17 +39,11 @@ export async function playWorlds<Job extends WorldJob>(
     json || trace ? undefined : progress(`Running ${seeds === 1 ? "a simulation" : `${seeds} simulations`}`);
   const clock = systemClock();
   const beganMs = clock.monotonicMs();
-  const width = trace ? 1 : Math.min(options.jobs ?? availableParallelism(), seeds);
-  const runner =
-    width === 1
-      ? inThisThread(world.job, (event) => (trace ? print(event) : undefined))
-      : inThreads(world.job, width);
-  const ran = await playSeeds(runner, options, (done) => line?.update(`${done} done`))
-    .catch((error: unknown) => {
-      line?.done(red("it could not be run"));
-      throw error;
-    })
-    .finally(() => runner.close());
+  const onDone = (done: number): void => line?.update(`${done} done`);
+  const ran = await playJob(world.job, options, onDone, trace ? print : undefined).catch((error: unknown) => {
+    line?.done(red("it could not be run"));
+    throw error;
+  });
   const violated = ran.find(({ report }) => (report as Played).violation !== undefined);
   if (violated !== undefined) {
     const report = violated.report as ReportOf<Job> & Played;
@@ -115,30 +76,6 @@ export async function playWorlds<Job extends WorldJob>(
 function timesOf({ for: seconds, faultEvery = {} }: PlayOptions): string {
   const rates = Object.entries(faultEvery).map(([kind, ms]) => ` --fault-every ${kind}=${ms}ms`);
   return `--for ${seconds}s${rates.join("")}`;
-}
-
-/** In the order of the seeds; after a violation no more are begun, and those before it are there. */
-export async function playSeeds<Report>(
-  runner: WorldRunner<Report>,
-  { seed: first, seeds }: Pick<PlayOptions, "seed" | "seeds">,
-  onDone: (done: number) => void,
-): Promise<RanWorld<Report>[]> {
-  const ran: RanWorld<Report>[] = [];
-  let [next, done] = [0, 0];
-  let isOver = false;
-  const lane = async (): Promise<void> => {
-    while (!isOver && next < seeds) {
-      const at = next;
-      next += 1;
-      const one = await runner.run(first + at);
-      ran[at] = one;
-      done += 1;
-      onDone(done);
-      isOver ||= (one.report as Played).violation !== undefined;
-    }
-  };
-  await Promise.all(Array.from({ length: runner.width }, lane));
-  return ran;
 }
 
 function showViolation(

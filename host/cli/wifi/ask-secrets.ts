@@ -31,3 +31,7 @@ export async function askSecrets(questions: readonly string[]): Promise<readonly
     reader.close();
   }
 }
+
+export function passwordQuestions(network: string, device: string): readonly string[] {
+  return [`Password of the network ${network}`, `Password of the device ${device}`];
+}

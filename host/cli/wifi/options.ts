@@ -31,7 +31,7 @@ export function addWifi(program: Command): void {
     .option("--site <name>", "for an ESP32: the gateway's site (default: home)")
     .option("--ca <file>", "for an ESP32: certificate of the private authority that signed the broker's")
     .action(async (device, options) => {
-      if (options.board === "esp32") return (await import("./esp32.ts")).esp32Set(device, options);
+      if (options.board === "esp32") return (await import("./esp32-commands.ts")).esp32Set(device, options);
       if (options.site !== undefined || options.ca !== undefined)
         throw new TardigradeError("ARGUMENT", "--site and --ca apply only with --board esp32.");
       return (await import("./commands.ts")).wifiSet(device, options);
@@ -40,14 +40,14 @@ export function addWifi(program: Command): void {
     .description("show whether the board reaches its gateway, and if not, why")
     .action(async (options) =>
       options.board === "esp32"
-        ? (await import("./esp32.ts")).esp32Status(options)
+        ? (await import("./esp32-commands.ts")).esp32Status(options)
         : (await import("./commands.ts")).wifiStatus(options),
     );
   writing("forget")
     .description("erase the Wi-Fi settings and passwords from the board")
     .action(async (options) =>
       options.board === "esp32"
-        ? (await import("./esp32.ts")).esp32Forget(options)
+        ? (await import("./esp32-commands.ts")).esp32Forget(options)
         : (await import("./commands.ts")).wifiForget(options),
     );
 }

@@ -138,3 +138,11 @@ export function configure({ settings }: Admission, path: string = CONFIG): void 
   writeFileSync(path, textOf(settings), { mode: 0o600, flag: "wx" });
   note(`Wrote ${join(process.cwd(), path)}`);
 }
+
+/** Joins a site as a gateway, writes its configuration, and checks that against the site's. */
+export async function joinSite(line: string, options: BoxOptions): Promise<void> {
+  const admission = await takeUp(line, options);
+  configure(admission, options.config);
+  checkBroker(admission, options);
+  checkAlerts(admission, options);
+}

@@ -5,7 +5,8 @@ import { encodeBlock, UF2Flags } from "uf2";
 import { describe, expect, test } from "vitest";
 import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
 import { checkUf2, RP2040, RP2350 } from "../../../boards/flashers/uf2-file.ts";
-import { flashImageCommand, isImage } from "../../../host/cli/boards/flash-image.ts";
+import { flashImageCommand } from "../../../host/cli/boards/flash-image-command.ts";
+import { isImage } from "../../../host/develop/flash/flash-image.ts";
 import { CHIP_ID, EspRom } from "../../support/esp-rom.ts";
 import { MAIN, run } from "../../support/processes.ts";
 

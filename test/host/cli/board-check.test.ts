@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { appPath } from "../../../host/cli/boards/flash-command.ts";
+import { appPath } from "../../../host/develop/app-path.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 

@@ -3,7 +3,7 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { onlyFlasherOf } from "../../../host/cli/boards/flash-command.ts";
+import { onlyFlasherOf } from "../../../host/develop/flash/drive-lock.ts";
 
 test("the second is refused until the first has ended, however it spells the drive", async () => {
   using drive = mkdtempDisposableSync(join(tmpdir(), "tardigrade-drive-"));

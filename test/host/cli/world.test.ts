@@ -1,6 +1,6 @@
 /** `tardi world run`: worlds at a time, and which violation is shown. */
 import { describe, expect, test } from "vitest";
-import { playSeeds } from "../../../host/cli/simulate/world-play.ts";
+import { playSeeds } from "../../../host/testing/worlds/play-seeds.ts";
 import { MAIN, run } from "../../support/processes.ts";
 
 interface Fake {

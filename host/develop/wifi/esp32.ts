@@ -1,4 +1,7 @@
-/** `tardi wifi set|status|forget --board esp32`: talks to the firmware over the board's console. */
+/**
+ * Changes an ESP32's Wi-Fi settings and reads its status, by talking to the firmware over the board's
+ * console.
+ */
 import { readFile } from "node:fs/promises";
 import {
   answersIn,
@@ -10,9 +13,7 @@ import {
 } from "../../../boards/flashers/wifi-console.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS } from "../../../protocols/table.ts";
-import { type Computer, openSoon, thisComputer } from "../../develop/usb-boards.ts";
-import { note, print } from "../../terminal/output.ts";
-import { askSecrets } from "./ask-secrets.ts";
+import { type Computer, openSoon } from "../usb-boards.ts";
 import { REMEDIES } from "./status.ts";
 
 export interface Esp32Options {
@@ -37,11 +38,12 @@ const CHANGES = new Set(["saved", "forgotten", "damaged", "not saved"]);
 /** A first attempt to join often fails, and the board repeats it after five seconds. */
 const JOIN_PATIENCE_MS = 12_000;
 
-export async function esp32Set(
+/** `askPasswords` returns the password of the network and that of the device. */
+export async function saveEsp32Wifi(
   device: string,
   options: Esp32SetOptions,
-  computer = thisComputer(),
-  ask = askSecrets,
+  computer: Computer,
+  askPasswords: () => Promise<readonly string[]>,
 ): Promise<void> {
   const { network, tls, site = "home", ca } = options;
   if (ca !== undefined && !tls) throw new TardigradeError("ARGUMENT", "--ca has no effect with --no-tls.");
@@ -50,24 +52,24 @@ export async function esp32Set(
   const place = { device, network, host, port: Number(port), tls, site, authority };
   checkBrokerPlace(place);
   await withConsole(options, computer, async (send) => {
-    const [password = "", secret = ""] = await ask([
-      `Password of the network ${network}`,
-      `Password of the device ${device}`,
-    ]);
+    const [password = "", secret = ""] = await askPasswords();
     await change(send, settingsLine(place, password, secret.trim()), "saved");
   });
-  note(`The board has saved its settings and is joining ${network}.`);
-  await pause(computer, ANSWER_MS);
-  await esp32Status(options, computer);
 }
 
-export function esp32Status(options: Esp32Options, computer = thisComputer()): Promise<void> {
+/** Resolves once the broker has accepted the board, and rejects with what is in the way. */
+export async function awaitEsp32Online(
+  options: Esp32Options,
+  computer: Computer,
+  { isRestarting = false } = {},
+): Promise<void> {
+  if (isRestarting) await pause(computer, ANSWER_MS);
   return withConsole(options, computer, async (send) => {
     const startMs = computer.clock.monotonicMs();
     for (;;) {
       const status = await send(STATUS_LINE);
       const waitedMs = computer.clock.monotonicMs() - startMs;
-      if (status === "online") return print("Wi-Fi: online. The broker has accepted the board.");
+      if (status === "online") return;
       const mayPass = status !== "off" && REMEDIES.has(status) && waitedMs < JOIN_PATIENCE_MS;
       if (!PASSING.has(status) && !mayPass) throw new TardigradeError("CONNECTION_FAILED", explained(status));
       if (waitedMs >= SETTLE_MS)
@@ -80,9 +82,8 @@ export function esp32Status(options: Esp32Options, computer = thisComputer()): P
   });
 }
 
-export async function esp32Forget(options: Esp32Options, computer = thisComputer()): Promise<void> {
+export async function eraseEsp32Wifi(options: Esp32Options, computer: Computer): Promise<void> {
   await withConsole(options, computer, (send) => change(send, FORGET_LINE, "forgotten"));
-  print("The board's Wi-Fi settings are removed. Its app does not start until it has new ones.");
 }
 
 /** Sends a line, and resolves to the board's answer. */

@@ -3,10 +3,10 @@ import type { NodeAddresses } from "../../cluster/kv-node.ts";
 import { systemClock } from "../../io/clock.ts";
 import { tierUpEarly } from "../../io/machine/tier-up.ts";
 import { createLogger, type LoggerLevel } from "../../observe/logger.ts";
-import { endWithin, FAILED_MS, STOP_MS } from "../../server/process/end-within.ts";
-import { endWithStarter } from "../../server/process/lifeline.ts";
-import { type ClusterNodeOptions, openClusterNode } from "../../server/store-node.ts";
 import { note, progress } from "../../terminal/output.ts";
+import { type ClusterNodeOptions, openClusterNode } from "../store-node.ts";
+import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
+import { endWithStarter } from "./lifeline.ts";
 
 export async function clusterRunCommand(
   options: Omit<ClusterNodeOptions, "logger"> & {

@@ -1,5 +1,5 @@
 /** The end of a command that goes on: Ctrl-C, a signal, a reader that has left, or its time. */
-import { systemClock } from "../../io/clock.ts";
+import { systemClock } from "../io/clock.ts";
 
 export class Ending {
   isOver = false;

@@ -3,9 +3,9 @@
  * configuration while it runs. The guide is docs/guides/proxy.md.
  */
 import type { ConfigPlace } from "../../config/config-file.ts";
-import { listenForHangups } from "../../server/process/hangup.ts";
-import { openProxy } from "../../server/proxy/proxy-setup.ts";
 import { print } from "../../terminal/output.ts";
+import { openProxy } from "../proxy/proxy-setup.ts";
+import { listenForHangups } from "./hangup.ts";
 
 export async function proxyCommand(options: ConfigPlace & { readonly json?: boolean }): Promise<void> {
   const hangups = listenForHangups();

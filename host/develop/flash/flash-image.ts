@@ -1,4 +1,4 @@
-/** `tardi flash` of an image that another toolchain has built. */
+/** Flashes an image that another toolchain has built, with the flasher that suits the board. */
 import { readFile, stat } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { espImage, flashByEsptool } from "../../../boards/flashers/esp.ts";
@@ -8,12 +8,12 @@ import { AVR_FLASH_BYTES, flashByStk500 } from "../../../boards/flashers/stk500.
 import { chooseDrive, writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
 import { checkUf2, RP2040, RP2350, type Uf2Chip } from "../../../boards/flashers/uf2-file.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
-import { standardFirmataPath } from "../../develop/standard-firmata.ts";
-import { flashTarget, thisComputer } from "../../develop/usb-boards.ts";
 import { openWithLines, systemSerial } from "../../io/devices/serial.ts";
 import type { SerialPortInfo } from "../../io/seams.ts";
-import { print, printJson, progress } from "../../terminal/output.ts";
-import { onlyFlasherOf } from "./flash-command.ts";
+import type { Progress } from "../../terminal/output.ts";
+import { standardFirmataPath } from "../standard-firmata.ts";
+import { flashTarget, thisComputer } from "../usb-boards.ts";
+import { onlyFlasherOf } from "./drive-lock.ts";
 
 const IMAGE_BYTES_MAX = 64 * 2 ** 20;
 
@@ -23,7 +23,6 @@ export interface FlashImageOptions {
   readonly port?: string;
   readonly baud?: number;
   readonly address?: number;
-  readonly json?: boolean;
 }
 
 interface Job extends FlashImageOptions {
@@ -55,7 +54,11 @@ export function isImage(file: string, board: string): boolean {
   );
 }
 
-export async function flashImageCommand(named: string, options: FlashImageOptions): Promise<void> {
+export async function flashImage(
+  named: string,
+  options: FlashImageOptions,
+  progress?: Progress,
+): Promise<Flashed & { readonly file: string }> {
   const flasher = FLASHERS.find(({ boards }) => boards.test(options.board));
   if (flasher === undefined)
     throw flashFailed(
@@ -67,15 +70,10 @@ export async function flashImageCommand(named: string, options: FlashImageOption
   if ((await stat(file)).size > IMAGE_BYTES_MAX)
     throw flashFailed(`${named} is larger than 64 MB, so it cannot be a firmware image.`);
   const name = basename(file);
-  const line = options.json ? undefined : progress(`Flashing ${name}`);
+  const line = progress?.(`Flashing ${name}`);
   const shown: FlashProgress = (step, share) => line?.update(`${step} ${Math.floor(100 * share)} %`);
   const job = { ...options, name, bytes: await readFile(file), progress: shown };
-  const done = await flasher.flash(job).finally(() => line?.clear());
-  if (options.json) printJson({ board: options.board, file: name, ...done });
-  else
-    print(
-      `${name} was written to the ${done.chip} at ${done.at}: ${done.bytes} bytes${done.verified ? ", verified" : ""}.`,
-    );
+  return { file: name, ...(await flasher.flash(job).finally(() => line?.clear())) };
 }
 
 async function flashAvr(job: Job): Promise<Flashed> {

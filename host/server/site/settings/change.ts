@@ -1,29 +1,29 @@
-/** `tardi config … --site`: settings that all boxes of a site have, by way of its store. */
+/** Changes the settings that all nodes of a site share, and waits until the nodes have tried them. */
 import { setTimeout as wait } from "node:timers/promises";
-import { TardigradeError } from "../../../protocols/error.ts";
-import type { KvClient } from "../../cluster/client/kv-client.ts";
-import { openNodes } from "../../cluster/client/open-client.ts";
-import type { Coordination } from "../../cluster/coordination/coordination.ts";
-import { KvCoordination } from "../../cluster/coordination/kv-coordination.ts";
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { KvClient } from "../../../cluster/client/kv-client.ts";
+import { openNodes } from "../../../cluster/client/open-client.ts";
+import type { Coordination } from "../../../cluster/coordination/coordination.ts";
+import { KvCoordination } from "../../../cluster/coordination/kv-coordination.ts";
 import {
   readMembership as readRoster,
   membershipRange as rosterRange,
-} from "../../cluster/ownership/membership.ts";
-import type { ConfigFile } from "../../config/config-file.ts";
-import { type Author, effective, latest } from "../../config/versions.ts";
-import { readVersions } from "../../config/versions-file.ts";
-import { openCore } from "../../core/core.ts";
-import { readCoreBytes } from "../../core/core-bytes.ts";
-import { systemClock } from "../../io/clock.ts";
-import { systemRandom } from "../../io/random.ts";
-import type { Edit } from "../../server/settings/edit.ts";
-import { prefixOf } from "../../server/site/device-ownership.ts";
-import { openMemberClient } from "../../server/site/member-client.ts";
-import { readMembership } from "../../server/site/membership-file.ts";
-import { editSite, rollBackSite } from "../../server/site/settings/edit.ts";
-import { readSiteVersions } from "../../server/site/settings/follow.ts";
-import type { SiteVersion, SiteVersions } from "../../server/site/settings/versions.ts";
-import { progress } from "../../terminal/output.ts";
+} from "../../../cluster/ownership/membership.ts";
+import type { ConfigFile } from "../../../config/config-file.ts";
+import { type Author, effective, latest } from "../../../config/versions.ts";
+import { readVersions } from "../../../config/versions-file.ts";
+import { openCore } from "../../../core/core.ts";
+import { readCoreBytes } from "../../../core/core-bytes.ts";
+import { systemClock } from "../../../io/clock.ts";
+import { systemRandom } from "../../../io/random.ts";
+import type { Progress } from "../../../terminal/output.ts";
+import type { Edit } from "../../settings/edit.ts";
+import { prefixOf } from "../device-ownership.ts";
+import { openMemberClient } from "../member-client.ts";
+import { readMembership } from "../membership-file.ts";
+import { editSite, rollBackSite } from "./edit.ts";
+import { readSiteVersions } from "./follow.ts";
+import type { SiteVersion, SiteVersions } from "./versions.ts";
 
 const CLIENT_MS = 10_000;
 const LOOK_MS = 250;
@@ -75,7 +75,7 @@ export function changeSite(
   file: ConfigFile,
   change: Edit | { readonly backTo: number | undefined },
   author: Author,
-  isQuiet: boolean,
+  progress?: Progress,
 ): Promise<SiteOutcome> {
   return withSite(file, async (site) => {
     const { coordination } = site;
@@ -83,7 +83,7 @@ export function changeSite(
       "backTo" in change
         ? await rollBackSite(file, coordination, change.backTo, author)
         : await editSite(file, coordination, change, author);
-    return version === undefined ? { version, missing: [] } : taken(site, version, isQuiet);
+    return version === undefined ? { version, missing: [] } : taken(site, version, progress);
   });
 }
 
@@ -95,9 +95,9 @@ export function siteHistory(file: ConfigFile): Promise<SiteVersions> {
 async function taken(
   { coordination, boxes }: Site,
   made: SiteVersion,
-  isQuiet: boolean,
+  progress?: Progress,
 ): Promise<SiteOutcome> {
-  const line = isQuiet ? undefined : progress(`Version ${made.number} of the site`);
+  const line = progress?.(`Version ${made.number} of the site`);
   let [last, lastMs] = ["", performance.now()];
   for (;;) {
     const { versions } = await readSiteVersions(coordination);

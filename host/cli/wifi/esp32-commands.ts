@@ -1,0 +1,35 @@
+/** `tardi wifi set|status|forget --board esp32`. */
+import { thisComputer } from "../../develop/usb-boards.ts";
+import {
+  awaitEsp32Online,
+  type Esp32Options,
+  type Esp32SetOptions,
+  eraseEsp32Wifi,
+  saveEsp32Wifi,
+} from "../../develop/wifi/esp32.ts";
+import { note, print } from "../../terminal/output.ts";
+import { askSecrets, passwordQuestions } from "./ask-secrets.ts";
+
+const ONLINE = "Wi-Fi: online. The broker has accepted the board.";
+
+export async function esp32Set(
+  device: string,
+  options: Esp32SetOptions,
+  computer = thisComputer(),
+  ask = askSecrets,
+): Promise<void> {
+  await saveEsp32Wifi(device, options, computer, () => ask(passwordQuestions(options.network, device)));
+  note(`The board has saved its settings and is joining ${options.network}.`);
+  await awaitEsp32Online(options, computer, { isRestarting: true });
+  print(ONLINE);
+}
+
+export async function esp32Status(options: Esp32Options, computer = thisComputer()): Promise<void> {
+  await awaitEsp32Online(options, computer);
+  print(ONLINE);
+}
+
+export async function esp32Forget(options: Esp32Options, computer = thisComputer()): Promise<void> {
+  await eraseEsp32Wifi(options, computer);
+  print("The board's Wi-Fi settings are removed. Its app does not start until it has new ones.");
+}

@@ -1,0 +1,11 @@
+/** Finds the source file of an app that somebody has named. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { packageRoot } from "../../boards/toolchain/compile.ts";
+
+/** An app that comes with the package goes by its name: blink, check. */
+export function appPath(app: string): string {
+  if (!/^[a-z0-9-]+$/.test(app) || existsSync(app)) return app;
+  const own = join(packageRoot(), "firmware/apps", app, "app.ts");
+  return existsSync(own) ? own : app;
+}

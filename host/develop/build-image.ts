@@ -1,0 +1,92 @@
+/** Builds an app for a type of board, and saves the result in a folder. */
+import { statSync } from "node:fs";
+import { copyFile, mkdir, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import type { BoardDefinition } from "../../boards/definitions/definition.ts";
+import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
+import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
+import type { buildRaft as RaftBuilder } from "../../boards/toolchain/native/raft-image.ts";
+import { readPublicKey } from "../../boards/toolchain/release/keys.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { nativeBuild, usableWiring, writeImage } from "./image-folder.ts";
+
+/** Name of a hosted board's program in the output folder. */
+const PROGRAM = "board";
+
+export interface BuiltImage {
+  /** The app's source file. */
+  readonly path: string;
+  readonly key: string | undefined;
+  readonly app: BuiltApp;
+  readonly native: NativeBuild | undefined;
+  /** The executable of a hosted board. */
+  readonly program: string | undefined;
+}
+
+export function checkOutputFolder(out: string | undefined): void {
+  if (out !== undefined && statSync(out, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw new TardigradeError("ARGUMENT", `${out} is a file, but --out needs a folder, such as --out image`);
+}
+
+/** Reads the public key that a board is to trust, if one is named. Throws if the board cannot be updated. */
+export async function trustedKey({
+  board,
+  trust,
+}: {
+  readonly board: string;
+  readonly trust?: string;
+}): Promise<string | undefined> {
+  if (trust === undefined) return undefined;
+  (await import("../../boards/toolchain/release/board-image.ts")).updatableBoard(board);
+  return readPublicKey(trust);
+}
+
+export async function buildImage(
+  path: string,
+  definition: BoardDefinition,
+  key: string | undefined,
+): Promise<BuiltImage> {
+  const app = await buildApp({ path, board: definition.name });
+  const native = await nativeBuild(definition, app, key);
+  return { path, key, app, native, program: await hostedBuild(definition, app) };
+}
+
+/** Returns the path of a hosted board's executable in the folder. */
+export async function saveImage(
+  out: string,
+  { path, key, app, native, program }: BuiltImage,
+): Promise<string | undefined> {
+  await writeImage(out, app, native, usableWiring(path), key);
+  if (program === undefined) return undefined;
+  await copyFile(program, join(out, PROGRAM));
+  return join(out, PROGRAM);
+}
+
+/** Builds the image of a board that runs Raft with its peers. `out` gets NAME-BOARD.uf2 and flash.bin. */
+export async function buildRaftImage(
+  path: string,
+  definition: BoardDefinition,
+  out: string | undefined,
+): ReturnType<typeof RaftBuilder> {
+  if (definition.kind !== "native" || definition.port !== "rp2040")
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `The board "${definition.name}" cannot connect to peer boards, which --raft needs; use --board pico.`,
+    );
+  const { buildRaft } = await import("../../boards/toolchain/native/raft-image.ts");
+  const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
+  const image = await buildRaft(definition, path);
+  if (out !== undefined) {
+    await mkdir(out, { recursive: true });
+    await writeFile(join(out, "flash.bin"), flashOf(definition, { base: image }));
+    const name = basename(path, ".ts");
+    await writeFile(join(out, `${name}-${definition.name}.uf2`), uf2Of(definition, { base: image }));
+  }
+  return image;
+}
+
+async function hostedBuild(definition: BoardDefinition, app: BuiltApp): Promise<string | undefined> {
+  if (definition.kind !== "hosted") return undefined;
+  const { buildProgram } = await import("../../boards/toolchain/native/program.ts");
+  return buildProgram(definition, app);
+}

@@ -1,0 +1,77 @@
+/** Writes a new firmware project. It overwrites nothing, and adds to a package.json that is there. */
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import { savedText } from "../../protocols/saved-text.ts";
+import { LIMITS } from "../../protocols/table.ts";
+import { appFiles, SCRIPTS, SURROUNDINGS } from "./project-template.ts";
+
+type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
+
+export interface CreatedProject {
+  /** The files that were written, beside package.json. */
+  readonly files: readonly string[];
+  /** Whether package.json named this package already. */
+  readonly isDeclared: boolean;
+  /** Whether package.json has another test script than the template's. */
+  readonly hasOwnTests: boolean;
+}
+
+export function createProject(folder: string): CreatedProject {
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
+    throw new TardigradeError("ARGUMENT", `${folder} is a file. Name a folder for the project.`);
+  const name = nameOf(folder);
+  const isThere = (file: string) => existsSync(join(folder, file));
+  const taken = Object.keys(appFiles(name)).filter(isThere);
+  if (taken.length > 0)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${resolve(folder)} already contains ${taken.join(", ")}. Name a new folder, such as: tardi init lamp`,
+    );
+  const path = join(folder, "package.json");
+  const manifest: Package = isThere("package.json")
+    ? readPackage(path)
+    : Object({ name, private: true, type: "module" });
+  // What `npm init` writes as a test only fails.
+  const scripts = Object.entries(manifest.scripts ?? {}).filter(
+    ([, text]) => !/no test specified/.test(text),
+  );
+  manifest.scripts = { ...SCRIPTS, ...Object.fromEntries(scripts) };
+  const isDeclared = "tardigrade" in { ...manifest.dependencies, ...manifest.devDependencies };
+  // By its path: a registry's package of this name need not be this one.
+  if (!isDeclared)
+    manifest.devDependencies = { ...manifest.devDependencies, tardigrade: `file:${packageRoot()}` };
+  const files = Object.entries({ ...appFiles(name), ...SURROUNDINGS }).filter(([file]) => !isThere(file));
+  for (const [file, text] of files) {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), text);
+  }
+  writeFileSync(path, `${JSON.stringify(manifest, null, 2)}\n`);
+  return {
+    files: files.map(([file]) => file),
+    isDeclared,
+    hasOwnTests: manifest.scripts.test !== SCRIPTS.test,
+  };
+}
+
+/** The folder's name, as far as an app may have it. */
+function nameOf(folder: string): string {
+  const words = basename(resolve(folder))
+    .normalize("NFKD")
+    .replace(/\p{M}/gu, "")
+    .toLowerCase()
+    .match(/[a-z0-9]+/g);
+  return words?.join("-").slice(0, LIMITS.NAME_BYTES_MAX) ?? "app";
+}
+
+function readPackage(path: string): Package {
+  const text = savedText(readFileSync(path), { name: path });
+  try {
+    return { ...JSON.parse(text) };
+  } catch (cause) {
+    throw new TardigradeError("FILE_UNREADABLE", `${path} is not valid JSON. Correct or remove it.`, {
+      cause,
+    });
+  }
+}

@@ -1,0 +1,63 @@
+/** Inspects an app that is given as source, as WebAssembly or as a release, and saves its diagram. */
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { boardNamed } from "../../boards/definitions/definition.ts";
+import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
+import { type Inspectable, type Inspection, inspect } from "../../boards/toolchain/inspect/inspect.ts";
+import { pictureOf } from "../../boards/toolchain/inspect/picture.ts";
+import { checkIsApp } from "../../boards/toolchain/inspect/reach.ts";
+import { rehearse } from "../../boards/toolchain/rehearsal/rehearse.ts";
+import { readRelease } from "../../boards/toolchain/release/file.ts";
+import { decode } from "../../boards/toolchain/thumb/decode.ts";
+import { watchedForm } from "../../boards/toolchain/watched/form.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+
+export async function inspectFile(path: string): Promise<Inspection> {
+  return inspect(await appIn(path));
+}
+
+export function checkDiagramFolder(svg: string): void {
+  if (!existsSync(dirname(svg)))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `There is no folder ${dirname(svg)} for the diagram: create it first.`,
+    );
+}
+
+export function writeDiagram(svg: string, inspection: Inspection): void {
+  writeFileSync(svg, pictureOf(inspection));
+}
+
+async function appIn(path: string): Promise<Inspectable> {
+  if (path.endsWith(".ts") || statSync(path, { throwIfNoEntry: false })?.isFile() !== true)
+    return buildApp({ path, board: "pico" });
+  const wasm = new Uint8Array(readFileSync(path));
+  if (!WebAssembly.validate(wasm))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${path} is not WebAssembly, or is damaged. Name an app.ts, a release, or the app.wasm from \`tardi build --out\`.`,
+    );
+  if (WebAssembly.Module.customSections(new WebAssembly.Module(wasm), "tardigrade.release").length > 0)
+    return readRelease(wasm).app;
+  checkIsApp(decode(wasm));
+  const { name = basename(path), version = "", functions: names = [] } = imageBeside(path);
+  const { arenaBytes } = await rehearse({
+    form: { wasm: watchedForm({ wasm, names }), names },
+    board: boardNamed("pico"),
+    system: (await buildSystem()).wasm,
+    listing: "",
+    shown: path,
+  });
+  return { wasm, arenaBytes, names, manifest: { name, version } };
+}
+
+/** `tardi build --out` leaves the names in a file of their own. */
+function imageBeside(path: string): { name?: string; version?: string; functions?: string[] } {
+  const file = join(dirname(path), "image.json");
+  if (basename(path) !== "app.wasm" || !existsSync(file)) return {};
+  try {
+    return { ...JSON.parse(readFileSync(file, "utf8")) };
+  } catch (cause) {
+    throw new TardigradeError("FILE_UNREADABLE", `${file} is damaged. Build the image again.`, { cause });
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Builds an app for a new simulated board at each save. The compiler stays loaded, and for a virtual board
+ * it does not optimize.
+ */
+import { dirname, resolve } from "node:path";
+import { buildApp } from "../../boards/toolchain/build.ts";
+import { debugForm } from "../../boards/toolchain/debug-form.ts";
+import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
+import { systemClock } from "../io/clock.ts";
+import type { Ending } from "../terminal/ending.ts";
+import { type AttachedBoard, localBoard } from "./local-board.ts";
+import { SourceWatch } from "./source-watch.ts";
+
+const BESIDE = ["app.json", "wiring.yaml", "wiring.yml"];
+
+export interface RebuildOptions {
+  readonly emulated?: boolean;
+  readonly inspect?: boolean;
+  onWarning(text: string): void;
+}
+
+/** A build gives either a board or the error in the source. */
+export type Rebuild = { readonly isFirst: boolean; readonly beganMs: number } & (
+  | { readonly board: AttachedBoard }
+  | { readonly error: TardigradeError }
+);
+
+/** Yields the first build and then one for each save, until `ending` is over. */
+export async function* rebuilds(
+  path: string,
+  options: RebuildOptions,
+  ending: Ending,
+): AsyncGenerator<Rebuild> {
+  const watch = new SourceWatch();
+  try {
+    for (let isFirst = true; !ending.isOver; isFirst = false) {
+      const beganMs = systemClock().monotonicMs();
+      yield await built(path, watch, options).then(
+        (board) => ({ isFirst, beganMs, board }),
+        (error: unknown) => {
+          if (!isTardigradeError(error) || (isFirst && error.code === "FILE_UNREADABLE")) throw error;
+          return { isFirst, beganMs, error };
+        },
+      );
+      await Promise.race([watch.changed, ending.over]);
+    }
+  } finally {
+    watch.clear();
+  }
+}
+
+/** Each file is watched before it is read, so that a save during the build is not missed. */
+async function built(
+  path: string,
+  watch: SourceWatch,
+  { emulated, inspect = false, onWarning }: RebuildOptions,
+): Promise<AttachedBoard> {
+  watch.clear();
+  watch.add(resolve(path));
+  for (const name of BESIDE) watch.add(resolve(dirname(path), name));
+  const app = await buildApp({
+    path,
+    board: emulated ? "pico" : "virtual",
+    isDraft: !emulated,
+    isDebug: inspect,
+    beforeRead: watch.add,
+  });
+  for (const warning of app.warnings) onWarning(warning);
+  return localBoard(inspect ? { ...app, watched: debugForm(app) } : app, path);
+}

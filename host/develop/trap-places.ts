@@ -1,0 +1,27 @@
+/** Rebuilds the app that a device runs, so that the address of a trap can be turned into a source line. */
+import { boardNamed } from "../../boards/definitions/definition.ts";
+import { buildApp } from "../../boards/toolchain/build.ts";
+import { compileApp } from "../../boards/toolchain/native/image.ts";
+import { baseKindOf } from "../../boards/toolchain/native/module.ts";
+import { type TrapPlaces, virtualTrapPlaces } from "../../boards/toolchain/trap-text.ts";
+import { TardigradeError } from "../../protocols/error.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
+
+export async function trapPlacesOf(path: string, device: DeviceSummary): Promise<TrapPlaces> {
+  const board = boardNamed(device.board);
+  if (board.kind === "hosted")
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${device.id} is a ${board.name} board, whose errors do not include a code address. Use \`tardi run ` +
+        `${path}\` to see the source line.`,
+    );
+  const app = await buildApp({ path, board: board.name });
+  const [runs, given] = [`${device.app} ${device.version}`, `${app.manifest.name} ${app.manifest.version}`];
+  if (runs !== given)
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${device.id} runs ${runs}, but ${path} is ${given}. Give --app the source that the device runs.`,
+    );
+  if (board.kind === "virtual") return virtualTrapPlaces(app);
+  return compileApp(board, app, device.firmware ? "updatable" : baseKindOf(app.wasm));
+}

@@ -1,0 +1,87 @@
+/**
+ * Writes a Pico's Wi-Fi settings and reads its status. Passwords go to the board's flash, and into no file.
+ */
+import {
+  boardNamed,
+  type FlashRegion,
+  type NativeDefinition,
+} from "../../../boards/definitions/definition.ts";
+import { writeUf2 } from "../../../boards/flashers/uf2-drive.ts";
+import { checkWifiPlace, encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
+import { uf2OfParts } from "../../../boards/toolchain/native/uf2.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { WIFI_PORT } from "../../config/sections/wifi-port.ts";
+import { wifiKey } from "../../io/devices/wifi-listener.ts";
+import { systemSecrets } from "../../io/secrets.ts";
+import { onlyFlasherOf } from "../flash/drive-lock.ts";
+import {
+  type BoardChoice,
+  type Computer,
+  type FlashTarget,
+  flashTarget,
+  noBoardAt,
+  openSoon,
+  usbBoard,
+} from "../usb-boards.ts";
+import { settledStatus } from "./status.ts";
+
+export interface WifiSetOptions extends BoardChoice {
+  readonly network: string;
+  readonly gateway: string;
+  readonly tls: boolean;
+}
+
+const PICO = boardNamed("pico") as Required<NativeDefinition>;
+const SECTOR = PICO.flash.wifi as FlashRegion;
+const DEVICE_PASSWORD = /^[\w-]{43}$/;
+
+/**
+ * `askPasswords` returns the password of the network and that of the device. The result finds the board's
+ * port once it has restarted.
+ */
+export async function savePicoWifi(
+  device: string,
+  options: WifiSetOptions,
+  computer: Computer,
+  askPasswords: () => Promise<readonly string[]>,
+): Promise<FlashTarget["port"]> {
+  const { network, tls } = options;
+  const [, host = "", port = WIFI_PORT] = /^([^:]*)(?::(\d+))?$/.exec(options.gateway) ?? [];
+  const place = { device, network, host, port: Number(port), tls };
+  checkWifiPlace(place);
+  const target = await targetOf(options, computer);
+  const [password = "", secret = ""] = await askPasswords();
+  if (!DEVICE_PASSWORD.test(secret.trim()))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `A device password has 43 characters. Create one on the gateway with \`tardi device add ${device}\`.`,
+    );
+  await write(
+    target,
+    encodeWifiSettings({ ...place, password, key: wifiKey(systemSecrets().hash(secret.trim())) }),
+  );
+  return target.port;
+}
+
+export async function picoWifiStatus(
+  port: string | undefined,
+  computer: Computer,
+): Promise<"online" | "resting"> {
+  const board = await usbBoard(computer, port);
+  if (board === undefined) throw noBoardAt(port);
+  return settledStatus(await openSoon(computer, board), computer.clock);
+}
+
+export async function erasePicoWifi(options: BoardChoice, computer: Computer): Promise<void> {
+  await write(await targetOf(options, computer), new Uint8Array(SECTOR.bytes).fill(0xff));
+}
+
+function targetOf(choice: BoardChoice, computer: Computer): Promise<FlashTarget> {
+  return flashTarget(computer, { ...choice, boardId: PICO.uf2.boardId, title: PICO.title });
+}
+
+async function write(target: FlashTarget, bytes: Uint8Array): Promise<void> {
+  const drive = await target.drive();
+  await using _flasher = await onlyFlasherOf(drive.path);
+  await writeUf2(drive, "wifi.uf2", uf2OfParts(PICO, [{ offset: SECTOR.offset, bytes }]), () => {});
+}

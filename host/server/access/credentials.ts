@@ -1,0 +1,186 @@
+/**
+ * Changes the users, tokens and device passwords in a data folder, and records each change in the audit log.
+ * A running gateway reads the files again within half a second.
+ */
+import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import {
+  type AccessFile,
+  EMPTY_ACCESS,
+  parseAccess,
+  type Role,
+  serializeAccess,
+  type User,
+  withDevice,
+  withNewKey,
+  without,
+  withPassword,
+  withRole,
+  withToken,
+  withUser,
+} from "../../gateway/access/access-file.ts";
+import { hasSomebody, WAYS_IN, type WayIn } from "../../gateway/access/authentication.ts";
+import { newPassword } from "../../gateway/access/password.ts";
+import { changeText, readText } from "../../io/access-store.ts";
+import { systemClock } from "../../io/clock.ts";
+import { systemSecrets } from "../../io/secrets.ts";
+import { counted } from "../../terminal/output.ts";
+import { accessPath, noteAuthentication, readAccess, readAuthentication } from "../setup/access.ts";
+import { readMembership } from "../site/membership-file.ts";
+import { auditCommand } from "./local-actor.ts";
+
+const DAY_MS = 86_400_000;
+/** The errors that are audited. If the disk has failed, the audit log cannot be written either. */
+const REFUSALS: ReadonlySet<string> = new Set(["REQUEST_INVALID", "NOT_FOUND"]);
+
+export type CredentialKind = "user" | "token" | "device";
+
+export interface CredentialCounts {
+  readonly users: number;
+  readonly tokens: number;
+  readonly devices: number;
+}
+
+export class Credentials {
+  readonly #data: string;
+  readonly #onAuditFailure: (error: Error) => void;
+
+  /** A change counts even if its audit entry cannot be written, because its password must be shown. */
+  constructor(data: string, onAuditFailure: (error: Error) => void) {
+    this.#data = data;
+    this.#onAuditFailure = onAuditFailure;
+  }
+
+  read(): AccessFile {
+    const path = accessPath(this.#data);
+    const text = readText(path);
+    return text === undefined ? EMPTY_ACCESS : parseAccess(text, path);
+  }
+
+  /** Returns whether HTTP and MQTT require a log-in, and how many credentials exist. */
+  describe(): Record<WayIn, boolean> & CredentialCounts {
+    const access = readAccess(this.#data) ?? EMPTY_ACCESS;
+    const noted = readAuthentication(this.#data);
+    const isRequired = (way: WayIn): boolean => hasSomebody(access, way) || noted[way] === "required";
+    return { http: isRequired("http"), mqtt: isRequired("mqtt"), ...countsOf(access) };
+  }
+
+  /** Returns the generated password, if none was `chosen`. */
+  async addUser(name: string, role: Role, chosen: string | undefined): Promise<string | undefined> {
+    const { made, ...password } = await userSecret(chosen);
+    const user = { name, role, ...password, createdMs: systemClock().wallMs() };
+    await this.#change("user add", `${name} ${role}`, (access) => withUser(access, user));
+    return made;
+  }
+
+  /** Returns the generated password, if none was `chosen`. Everything that the old one opened is closed. */
+  async setPassword(name: string, chosen: string | undefined): Promise<string | undefined> {
+    const { made, ...password } = await userSecret(chosen);
+    await this.#change("user password", name, (access) => withPassword(access, name, password));
+    return made;
+  }
+
+  setRole(name: string, role: Role): Promise<void> {
+    return this.#change("user role", `${name} ${role}`, (access) => withRole(access, name, role));
+  }
+
+  async addToken(
+    name: string,
+    role: Role,
+    days: number | undefined,
+  ): Promise<{ readonly id: string; readonly token: string; readonly expiresMs?: number }> {
+    const secrets = systemSecrets();
+    const secret = secrets.secret();
+    const id = secrets.id();
+    const createdMs = systemClock().wallMs();
+    const expires = days === undefined ? {} : { expiresMs: createdMs + days * DAY_MS };
+    const token = { id, name, role, hash: secrets.hash(secret), createdMs, ...expires };
+    await this.#change("token add", `${id} ${name} ${role}`, (access) => withToken(access, token));
+    return { id, token: `tardi_${id}_${secret}`, ...expires };
+  }
+
+  /** Returns the device's password. */
+  async addDevice(id: string, topics: readonly string[]): Promise<string> {
+    const { password, ...hashes } = deviceSecret();
+    const device = { id, ...hashes, topics, createdMs: systemClock().wallMs() };
+    await this.#change("device add", id, (access) => withDevice(access, device));
+    return password;
+  }
+
+  /** Returns the device's new password. The connection that was opened with the old one ends. */
+  async rekeyDevice(id: string): Promise<string> {
+    const { password, ...hashes } = deviceSecret();
+    await this.#change("device rekey", id, (access) => withNewKey(access, id, hashes));
+    return password;
+  }
+
+  revoke(kind: CredentialKind, name: string): Promise<void> {
+    return this.#change(`${kind} revoke`, name, (access) => without(access, kind, name));
+  }
+
+  /** Lets everybody on this machine in. Throws REQUEST_INVALID while any credential exists. */
+  async turnOffAuthentication(): Promise<void> {
+    const { users, tokens, devices } = countsOf(readAccess(this.#data) ?? EMPTY_ACCESS);
+    if (users + tokens + devices > 0) {
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `Authentication stays on, because ${counted(users, "user")}, ${counted(tokens, "token")} and ` +
+          `${counted(devices, "device")} can still log in; revoke them first.`,
+      );
+    }
+    await noteAuthentication(this.#data, { http: "off", mqtt: "off" });
+    await auditCommand(this.#data, "access open", "");
+  }
+
+  /** Returns the other nodes that may not have the last change yet, or undefined outside a site. */
+  async unconfirmedNodes(): Promise<
+    readonly { readonly node: string; readonly reason: string }[] | undefined
+  > {
+    const membership = readMembership(this.#data);
+    if (membership === undefined) return undefined;
+    const { unconfirmedNodes } = await import("../site/confirm-credentials.ts");
+    return unconfirmedNodes(this.#data, membership);
+  }
+
+  async #change(action: string, target: string, edit: (access: AccessFile) => AccessFile): Promise<void> {
+    const data = this.#data;
+    const path = accessPath(data);
+    const record = (outcome?: string): Promise<void> =>
+      auditCommand(data, action, target, outcome).catch(this.#onAuditFailure);
+    try {
+      const { access, noted } = await changeText(path, async (text) => {
+        const changed = edit(text === undefined ? EMPTY_ACCESS : parseAccess(text, path));
+        // This is read before the write, because the previous file decides where nothing is noted yet.
+        return {
+          text: serializeAccess(changed),
+          result: { access: changed, noted: readAuthentication(data) },
+        };
+      });
+      const asking = WAYS_IN.filter((way) => hasSomebody(access, way)).map((way) => [way, "required"]);
+      if (asking.length > 0)
+        await noteAuthentication(data, { ...noted, ...Object.fromEntries(asking) }).catch(() => undefined);
+    } catch (error) {
+      if (isTardigradeError(error) && REFUSALS.has(error.code)) await record(error.code);
+      throw error;
+    }
+    await record();
+  }
+}
+
+function countsOf({ users, tokens, devices }: AccessFile): CredentialCounts {
+  return { users: users.length, tokens: tokens.length, devices: devices.length };
+}
+
+async function userSecret(
+  chosen: string | undefined,
+): Promise<Pick<User, "password" | "mosquitto"> & { readonly made?: string }> {
+  const secrets = systemSecrets();
+  if (chosen !== undefined) return { password: await secrets.hashPassword(newPassword(chosen)) };
+  const made = secrets.secret();
+  return { password: await secrets.hashPassword(made), mosquitto: secrets.mosquittoHash(made), made };
+}
+
+function deviceSecret(): { readonly password: string; readonly hash: string; readonly mosquitto: string } {
+  const secrets = systemSecrets();
+  const password = secrets.secret();
+  return { password, hash: secrets.hash(password), mosquitto: secrets.mosquittoHash(password) };
+}

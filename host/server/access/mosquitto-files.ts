@@ -1,0 +1,20 @@
+/** Writes the files that make mosquitto enforce the same rules as the embedded broker. */
+import { EMPTY_ACCESS } from "../../gateway/access/access-file.ts";
+import { aclFile, passwordFile } from "../../gateway/access/acl.ts";
+import { writeForMosquitto } from "../data/mosquitto-file.ts";
+import { readAccess } from "../setup/access.ts";
+
+export interface MosquittoFiles {
+  readonly data: string;
+  readonly site: string;
+  readonly acl: string;
+  readonly passwords?: string;
+  /** User name of the gateway at mosquitto. */
+  readonly gateway: string;
+}
+
+export function writeMosquittoFiles({ data, site, acl, passwords, gateway }: MosquittoFiles): void {
+  const access = readAccess(data) ?? EMPTY_ACCESS;
+  writeForMosquitto(acl, aclFile(site, { gateway }, access));
+  if (passwords !== undefined) writeForMosquitto(passwords, passwordFile(access));
+}

@@ -1,0 +1,63 @@
+/** Exports years of history into a file, on all cores, beside a running gateway or without one. */
+
+import { existsSync, statSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { TEXT_FORMATS } from "../../observe/history-text.ts";
+import { TIME_MS_MAX } from "../../store/history/history.ts";
+import { allSeries } from "../../store/history/series.ts";
+import { openLmdbState } from "../../store/lmdb-state.ts";
+import { counted, type Progress } from "../../terminal/output.ts";
+import { EXPORT_THREADS_MAX } from "./export-limits.ts";
+import type * as tasks from "./export-tasks.ts";
+import { chooseSeries, pagesOf } from "./history-pages.ts";
+import { DATABASE, guardReading } from "./state-database.ts";
+
+export interface HistoryExport extends Omit<tasks.ExportJob, "path"> {
+  readonly data: string;
+  readonly device?: readonly string[];
+  readonly metric?: readonly string[];
+  /** The default is one for each CPU core. */
+  readonly threads?: number;
+}
+
+export async function exportHistory(
+  file: string,
+  options: HistoryExport,
+  given: { readonly fromMs?: number; readonly toMs?: number },
+  progress?: Progress,
+): Promise<{ readonly series: number; readonly rows: number }> {
+  const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
+  const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
+  if (range.toMs <= range.fromMs) throw new TardigradeError("REQUEST_INVALID", "--to must be after --from.");
+  const path = join(options.data, "state");
+  if (!existsSync(join(path, DATABASE)))
+    throw new TardigradeError(
+      "FILE_UNREADABLE",
+      `${options.data} holds no history; give a gateway's data folder with --data or --config.`,
+    );
+  const state = await openLmdbState({ path, readOnly: true });
+  await using _state = { [Symbol.asyncDispose]: () => state.close() };
+  const mustBeUndisturbed = guardReading(path);
+  const queries = chooseSeries(allSeries(state), options).map((series) => ({ ...series, ...range }));
+  const line = progress?.(`Exporting ${queries.length} series`);
+  let rows = 0;
+  async function* text(): AsyncGenerator<string | Uint8Array> {
+    yield TEXT_FORMATS[format].header(resolution);
+    for await (const page of pagesOf(queries, { path, resolution, format }, threads)) {
+      rows += page.rows;
+      line?.update(counted(rows, "row"));
+      yield page.text;
+    }
+    mustBeUndisturbed();
+  }
+  await writeFile(file, text()).catch(async (error: unknown) => {
+    // Half a file would be taken for the whole history.
+    if (rows > 0 && statSync(file).isFile()) await rm(file);
+    throw error;
+  });
+  line?.clear();
+  return { series: queries.length, rows };
+}

@@ -1,0 +1,16 @@
+/** Lists the nodes on the network, and marks those that are members of this node's site. */
+import { askAll } from "./find-nodes.ts";
+import { readMembership } from "./membership-file.ts";
+
+type Found = Awaited<Awaited<ReturnType<typeof askAll>>[number]>;
+
+export async function listNodes(
+  data: string,
+  seed: readonly string[] | undefined,
+): Promise<readonly (Found & { readonly isMember: boolean })[]> {
+  const members = readMembership(data)?.members ?? [];
+  return (await Promise.allSettled(await askAll(seed)))
+    .flatMap((result) => (result.status === "fulfilled" ? [result.value] : []))
+    .map((box) => ({ ...box, isMember: members.some(({ fingerprint }) => fingerprint === box.fingerprint) }))
+    .sort((one, other) => one.gateway.localeCompare(other.gateway));
+}

@@ -1,0 +1,73 @@
+/** Finds scenario files, runs each against its app, and saves the results as JUnit XML. */
+import { globSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { systemClock } from "../io/clock.ts";
+import { buildFirmware, type Firmware, type FirmwareOptions } from "./firmware.ts";
+import { junitOf, type ScenarioResult } from "./junit.ts";
+import { readScenario, runScenario } from "./scenario.ts";
+import type { Parts } from "./wiring.ts";
+
+export interface ScenarioOptions extends FirmwareOptions {
+  readonly app?: string;
+  /** Virtual seconds. */
+  readonly timeout: number;
+}
+
+/** A scenario that cannot be read keeps no other from running. */
+export async function runScenarioFiles(
+  paths: readonly string[],
+  options: ScenarioOptions,
+  onResult?: (result: ScenarioResult) => void,
+): Promise<readonly ScenarioResult[]> {
+  const clock = systemClock();
+  const built = new Map<string, Promise<Firmware<Parts>>>();
+  const results: ScenarioResult[] = [];
+  for (const file of new Set((paths.length === 0 ? ["."] : paths).flatMap(scenariosAt))) {
+    const beganMs = clock.monotonicMs();
+    const outcome = await run(file, options, built);
+    const result = { file, ...outcome, seconds: (clock.monotonicMs() - beganMs) / 1000 };
+    results.push(result);
+    onResult?.(result);
+  }
+  return results;
+}
+
+export function writeJunit(file: string, results: readonly ScenarioResult[]): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, junitOf(results));
+}
+
+function scenariosAt(path: string): readonly string[] {
+  if (/\.[jt]s$/.test(path))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `${path} is not a scenario: name a YAML file. Give an app with --app, and run TypeScript tests with Vitest.`,
+    );
+  if (!statSync(path).isDirectory()) return [path];
+  const exclude = (name: string) => basename(name) === "node_modules";
+  const found = globSync("**/*.test.{yaml,yml}", { cwd: path, exclude });
+  if (found.length > 0) return found.sort().map((name) => join(path, name));
+  throw new TardigradeError(
+    "FILE_UNREADABLE",
+    `There is no *.test.yaml below "${path}". Name a scenario, or write one: docs/guides/firmware-tests.md.`,
+  );
+}
+
+async function run(
+  file: string,
+  options: ScenarioOptions,
+  built: Map<string, Promise<Firmware<Parts>>>,
+): Promise<Omit<ScenarioResult, "file" | "seconds">> {
+  let name = file;
+  try {
+    const scenario = readScenario(file, options);
+    name = scenario.name;
+    const firmware = built.get(scenario.app) ?? buildFirmware(scenario.app, options);
+    built.set(scenario.app, firmware);
+    return { name, ...(await runScenario(scenario, await (await firmware).start(), options.timeout * 1000)) };
+  } catch (error) {
+    if (!isTardigradeError(error)) throw error;
+    return { name, error: error.message, output: "" };
+  }
+}
