@@ -141,3 +141,15 @@ test("each device is served by one; a gateway's death and return lose nothing", 
     expect(stored.filter((value) => value === 1 || value === 4)).toHaveLength(2);
   }
 });
+
+test("a node passes a request through mosquitto to the node that owns the device", async () => {
+  const [id = ""] = await served("barn");
+  expect(await served("attic")).not.toContain(id);
+  const answer = await fetch(`http://127.0.0.1:${ports.get("attic")}/api/devices/${id}/shadow`, {
+    method: "PATCH",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ desired: { fanOnC: 27 } }),
+  });
+  expect(answer.status).toBe(200);
+  expect(await ask("barn", `/api/devices/${id}/shadow`)).toMatchObject({ desired: { fanOnC: 27 } });
+});
