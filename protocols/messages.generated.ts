@@ -78,7 +78,10 @@ export interface Hello {
   readonly chipId?: bigint;
   /** Display name of the device. Boards omit it. */
   readonly label?: string;
-  /** Arguments that the app declares. A command with declared arguments accepts no others. Absent if there are none, or if the hello has no space for them. */
+  /**
+   * Arguments that the app declares. A command with declared arguments accepts no others. Absent if there are
+   * none, or if the hello has no space for them.
+   */
   readonly arguments?: readonly {
     /** Index into commands. */
     readonly command: number;
@@ -108,7 +111,10 @@ export interface Welcome {
   readonly window: number;
   /** The gateway's wall clock in milliseconds since 1970, or 0 if it does not know the time. */
   readonly wallMs: number;
-  /** The gateway's minor protocol version; absent means 1.3 or earlier. The device sends it nothing from a later version. */
+  /**
+   * The gateway's minor protocol version; absent means 1.3 or earlier. The device sends it nothing from a
+   * later version.
+   */
   readonly minor?: number;
   /** Value that is mixed into the device's trace ids; see protocols/trace.ts. */
   readonly traceSeed?: number;
@@ -118,7 +124,10 @@ export interface Welcome {
   readonly hlc?: bigint;
 }
 
-/** Asks the device to send hello, because the gateway has restarted or has no session for a message that it received. (down) */
+/**
+ * Asks the device to send hello, because the gateway has restarted or has no session for a message that it
+ * received. (down)
+ */
 export interface HelloRequest {
   readonly kind: "helloRequest";
   /** The reason, as an error code or 0. */
@@ -151,7 +160,10 @@ export interface Telemetry {
   readonly callbackUs?: number;
   /** For a traced batch, the time from uptimeUs until it was closed. */
   readonly batchUs?: number;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
 }
 
@@ -170,7 +182,10 @@ export interface Event {
   readonly severity: number;
   /** Data that accompanies the event. */
   readonly value?: Value;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
 }
 
@@ -187,7 +202,10 @@ export interface Log {
   readonly level: number;
   /** The line. */
   readonly text: string;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
 }
 
@@ -214,7 +232,10 @@ export interface Error {
   readonly count: number;
   /** W3C trace id. */
   readonly trace?: Uint8Array;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
   /** The crash log: errors of the boot before this one, newest first. */
   readonly before?: readonly {
@@ -231,7 +252,10 @@ export interface Error {
   }[];
 }
 
-/** Stands in for messages that were dropped from a full outbox, or for one that the gateway would not understand. It has the sequence number of the last of them. (up) */
+/**
+ * Stands in for messages that were dropped from a full outbox, or for one that the gateway would not
+ * understand. It has the sequence number of the last of them. (up)
+ */
 export interface Drop {
   readonly kind: "drop";
   /** Boot counter of the device. */
@@ -244,11 +268,16 @@ export interface Drop {
   readonly from: number;
   /** Number of readings in the dropped messages. */
   readonly readings: number;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
 }
 
-/** State of the pins that the app uses. It has no sequence number, and the newest replaces the others. (up) */
+/**
+ * State of the pins that the app uses. It has no sequence number, and the newest replaces the others. (up)
+ */
 export interface PinStatus {
   readonly kind: "pinStatus";
   /** Boot counter of the device. */
@@ -266,12 +295,18 @@ export interface PinStatus {
   }[];
 }
 
-/** Carries the whole desired state to the device, or the whole reported state to the gateway. It has no sequence number, and the newest version wins. (both) */
+/**
+ * Carries the whole desired state to the device, or the whole reported state to the gateway. It has no
+ * sequence number, and the newest version wins. (both)
+ */
 export interface Shadow {
   readonly kind: "shadow";
   /** 0 desired, 1 reported. */
   readonly role: number;
-  /** In a message from the gateway, the version of the desired state. In a message from the device, the version of the desired state that the device has applied. */
+  /**
+   * In a message from the gateway, the version of the desired state. In a message from the device, the
+   * version of the desired state that the device has applied.
+   */
   readonly version: number;
   /** Names and values. */
   readonly entries: readonly {
@@ -280,11 +315,16 @@ export interface Shadow {
     /** A boolean, a number or a string. */
     readonly value: Value;
   }[];
-  /** The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message. */
+  /**
+   * The sender's hybrid logical timestamp. It is omitted if the shadow leaves no space for it in the message.
+   */
   readonly hlc?: bigint;
 }
 
-/** Asks the app to do something once. The gateway repeats it with the same id until it is answered or times out. (down) */
+/**
+ * Asks the app to do something once. The gateway repeats it with the same id until it is answered or times
+ * out. (down)
+ */
 export interface Command {
   readonly kind: "command";
   /** The gateway's id for the command; a device answers a repeated id without running the command again. */
@@ -302,7 +342,10 @@ export interface Command {
   readonly boot?: number;
   /** Uptime in that boot after which the command must not start. */
   readonly untilUs?: number;
-  /** For a repeated command, the device's uptime when the command was first sent. If the device has forgotten any command result since then, it does not start the command, because it may have run it already. */
+  /**
+   * For a repeated command, the device's uptime when the command was first sent. If the device has forgotten
+   * any command result since then, it does not start the command, because it may have run it already.
+   */
   readonly sinceUs?: number;
   /** The gateway's hybrid logical clock; the device's later timestamps must be higher. */
   readonly hlc?: bigint;
@@ -317,11 +360,16 @@ export interface CommandResult {
   readonly code: number;
   /** The handler's return value, or with COMMAND_EXPIRED the device's uptime in microseconds. */
   readonly result?: Value;
-  /** The device's hybrid logical clock when it created the message; absent until the device has received the time. */
+  /**
+   * The device's hybrid logical clock when it created the message; absent until the device has received the
+   * time.
+   */
   readonly hlc?: bigint;
 }
 
-/** Acknowledges that all messages of this boot up to seq are on disk, so the device may discard them. (down) */
+/**
+ * Acknowledges that all messages of this boot up to seq are on disk, so the device may discard them. (down)
+ */
 export interface DurableAck {
   readonly kind: "durableAck";
   /** Boot counter. */
@@ -334,7 +382,10 @@ export interface DurableAck {
   readonly wallMs?: number;
 }
 
-/** Serial links only: frames received in order, and how many more may come. Travels in a control frame, outside the window. (both) */
+/**
+ * Serial links only: frames received in order, and how many more may come. Travels in a control frame,
+ * outside the window. (both)
+ */
 export interface LinkReceipt {
   readonly kind: "linkReceipt";
   /** Link session that the frame numbers belong to. */
@@ -345,14 +396,20 @@ export interface LinkReceipt {
   readonly credits: number;
 }
 
-/** Tells the device that the gateway cannot store messages, for example on a full disk. The device keeps its messages, and sends hello after the pause. (down) */
+/**
+ * Tells the device that the gateway cannot store messages, for example on a full disk. The device keeps its
+ * messages, and sends hello after the pause. (down)
+ */
 export interface Hold {
   readonly kind: "hold";
   /** How long the device must wait before it sends hello again. */
   readonly ms: number;
 }
 
-/** Reports the board's resource use a minute after boot, and then every five minutes while it is awake. It has no sequence number. (up) */
+/**
+ * Reports the board's resource use a minute after boot, and then every five minutes while it is awake. It has
+ * no sequence number. (up)
+ */
 export interface Resources {
   readonly kind: "resources";
   /** Highest outbox usage since the last report. */
@@ -388,12 +445,18 @@ export interface Update {
   readonly force?: boolean;
 }
 
-/** Reports which release a board runs and which it is receiving. It is sent as a response, after welcome, and at each change of state, and has no sequence number. (up) */
+/**
+ * Reports which release a board runs and which it is receiving. It is sent as a response, after welcome, and
+ * at each change of state, and has no sequence number. (up)
+ */
 export interface UpdateStatus {
   readonly kind: "updateStatus";
   /** The request that it answers, or 0. */
   readonly request: number;
-  /** 0 idle, 1 receiving, 2 checking, 3 ready, 4 restarting (the other fields are then meaningless), 5 on trial. */
+  /**
+   * 0 idle, 1 receiving, 2 checking, 3 ready, 4 restarting (the other fields are then meaningless), 5 on
+   * trial.
+   */
   readonly state: number;
   /** 0, or the error code that stopped the last offer or rollback. */
   readonly code: number;
@@ -415,7 +478,10 @@ export interface UpdateStatus {
   readonly keyId: Uint8Array;
 }
 
-/** One of the three messages of Noise_XX_25519_ChaChaPoly_SHA512, where a site demands enrolment. The gateway begins; the prologue is the hello. (both) */
+/**
+ * One of the three messages of Noise_XX_25519_ChaChaPoly_SHA512, where a site demands enrolment. The gateway
+ * begins; the prologue is the hello. (both)
+ */
 export interface Handshake {
   readonly kind: "handshake";
   /** The handshake message; the board's carries its one-time code as payload. */
@@ -433,7 +499,10 @@ export interface Sealed {
   readonly counter: number;
 }
 
-/** Carries a message on one of the app's own MQTT topics, which the gateway relays, or a subscription that lasts until the next hello. It has no sequence number, and is not repeated. (both) */
+/**
+ * Carries a message on one of the app's own MQTT topics, which the gateway relays, or a subscription that
+ * lasts until the next hello. It has no sequence number, and is not repeated. (both)
+ */
 export interface Topic {
   readonly kind: "topic";
   /** 0 publishes, 1 publishes a retained message, 2 subscribes. */

@@ -103,14 +103,14 @@ function typescript(): string {
       field.type === "list"
         ? `readonly {\n${(field.of ?? []).map((sub) => member(sub, `${indent}  `)).join("")}${indent}}[]`
         : types[field.type];
-    return `${indent}/** ${field.doc} */\n${indent}readonly ${field.name}${field.optional ? "?" : ""}: ${type};\n`;
+    return `${docComment(field.doc, indent)}\n${indent}readonly ${field.name}${field.optional ? "?" : ""}: ${type};\n`;
   };
   const rows: readonly MessageRow[] = MESSAGES;
   const kinds = rows.map((row) => `  ${row.name}: ${row.kind},\n`).join("");
   const interfaces = rows
     .map(
       (row) =>
-        `/** ${row.doc} (${row.direction}) */\nexport interface ${pascal(row.name)} {\n  readonly kind: "${row.name}";\n${row.fields.map((field) => member(field, "  ")).join("")}}\n`,
+        `${docComment(`${row.doc} (${row.direction})`)}\nexport interface ${pascal(row.name)} {\n  readonly kind: "${row.name}";\n${row.fields.map((field) => member(field, "  ")).join("")}}\n`,
     )
     .join("\n");
   return `${BANNER}
@@ -127,10 +127,10 @@ export type Message =\n${rows.map((row) => `  | ${pascal(row.name)}`).join("\n")
 }
 
 /** Returns the text as a doc comment whose lines fit into 110 columns. */
-function docComment(text: string): string {
-  if (text.length <= 103) return `/** ${text} */`;
-  const lines = text.match(/\S.{0,106}(?= |$)/g) ?? [];
-  return `/**\n${lines.map((line) => ` * ${line}\n`).join("")} */`;
+function docComment(text: string, indent = ""): string {
+  if (indent.length + text.length <= 103) return `${indent}/** ${text} */`;
+  const lines = text.match(new RegExp(`\\S.{0,${106 - indent.length}}(?= |$)`, "g")) ?? [];
+  return `${indent}/**\n${lines.map((line) => `${indent} * ${line}\n`).join("")}${indent} */`;
 }
 
 function codes(): string {
