@@ -195,6 +195,10 @@ static const char* configure(void) {
                                   MBEDTLS_SSL_PRESET_DEFAULT) != 0)
     return "There is no memory for TLS.";
   mbedtls_ssl_conf_authmode(&config, MBEDTLS_SSL_VERIFY_REQUIRED);
+#if MBEDTLS_VERSION_MAJOR < 3
+  /* This version would also accept TLS 1.0 and 1.1. */
+  mbedtls_ssl_conf_min_version(&config, MBEDTLS_SSL_MAJOR_VERSION_3, MBEDTLS_SSL_MINOR_VERSION_3);
+#endif
   mbedtls_ssl_conf_rng(&config, random_bytes, NULL);
   const char* problem = settings->ca ? use_certificates() : use_psk();
   if (problem) return problem;

@@ -1,5 +1,8 @@
 /** A component with MQTT, at real brokers: over lwIP and Mbed TLS under QEMU, and over sockets on Linux. */
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { createServer } from "node:tls";
 import { describe, expect, type TestContext, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { certificateAuthority } from "../../support/certificates.ts";
@@ -116,6 +119,17 @@ describe.concurrent("on Linux with sockets", () => {
       withoutTls: "TLS_FAILED",
       nobody: "MQTT_UNREACHABLE",
     });
+  });
+
+  test("it refuses a broker that offers only TLS 1.1", SLOW, async (context) => {
+    const old = { minVersion: "TLSv1", maxVersion: "TLSv1.1", ciphers: "DEFAULT@SECLEVEL=0" } as const;
+    const connack = Uint8Array.of(0x20, 2, 0, 0);
+    const broker = createServer({ ...server, ...old }, (socket) => {
+      socket.on("error", () => {}).once("data", () => socket.write(connack));
+    }).listen(0, "127.0.0.1");
+    context.onTestFinished(() => void broker.close());
+    await once(broker, "listening");
+    expect(await outcomeAt((broker.address() as AddressInfo).port, { site: "" })).toBe("TLS_FAILED");
   });
 
   test("it does not start with settings that cannot work", SLOW, async () => {
