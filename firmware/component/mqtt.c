@@ -17,7 +17,8 @@
 #define JOIN_US 30000000u
 
 static const tardi_mqtt_t* settings;
-static int status = TARDI_CONNECTING;
+/** Other tasks read it. */
+static volatile int status = TARDI_CONNECTING;
 static bool has_stream;
 
 const char* component_link_problem(const tardi_port_t* port) {

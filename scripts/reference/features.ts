@@ -31,7 +31,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "An app can be exported as C sources for another program's firmware",
       limits:
-        "A component has no signed updates, enrolment, 1-Wire or timed pulses. The port for ESP-IDF has been compiled but never run, and the one for Zephyr has never been built with Zephyr.",
+        "A component has no signed updates, enrolment, 1-Wire or timed pulses. The port for ESP-IDF has been compiled but never run, and the one for Zephyr has been tried only with Zephyr 3.5.99.",
       ran: "emulated",
       tests: [
         "conform/component.test.ts",

@@ -55,11 +55,13 @@ export async function writeComponent(folder: string, files: ComponentFiles): Pro
       "ARGUMENT",
       `${join(folder, foreign)} was not written by tardi, and would be overwritten. Give the component a folder of its own, such as --out ${join(folder, "tardigrade")}`,
     );
-  // A source of an earlier export would be compiled by a build that takes every file in src/.
-  const sources = join(folder, "src");
-  for (const name of existsSync(sources) ? readdirSync(sources) : [])
-    if (/\.[ch]$/.test(name) && !files.has(`src/${name}`) && isOurs(join(sources, name)))
-      await rm(join(sources, name));
+  // A source of an earlier export would be compiled by a build that takes every file in these folders.
+  for (const part of ["src", "port", "streams"]) {
+    const sources = join(folder, part);
+    for (const name of existsSync(sources) ? readdirSync(sources) : [])
+      if (/\.[ch]$/.test(name) && !files.has(`${part}/${name}`) && isOurs(join(sources, name)))
+        await rm(join(sources, name));
+  }
   for (const [path, body] of files) {
     const file = join(folder, path);
     const text = `${/\.[ch]$/.test(path) ? `/* ${BANNER} */` : `# ${BANNER}`}\n${body}`;

@@ -21,21 +21,24 @@ export function sdkNamed(name: string): Sdk {
   throw new TardigradeError("BUILD_BOARD", `There is no SDK "${name}". The SDKs are: ${SDKS.join(", ")}.`);
 }
 
+const DRIVERS = ["component/ports/drivers.h", "port/common/ring.h"];
 /** The sources of each SDK's port, below firmware/. They use only the public header and the SDK's. */
 const PORTS: Readonly<Record<Sdk, readonly string[]>> = {
   cmake: [],
   "esp-idf": [
     ...["esp-idf.c", "esp-idf.h", "esp-idf-drivers.c", "esp-idf-stream.c", "esp-idf-wifi.c"],
     ...["wifi-console.c", "wifi-console.h"],
-  ].map((name) => `component/ports/${name}`),
+  ]
+    .map((name) => `component/ports/${name}`)
+    .concat(DRIVERS),
   freertos: ["component/ports/freertos.c"],
   "pico-sdk": [
     ...["pico-sdk.c", "pico-sdk.h", "pico-sdk-drivers.c"].map((name) => `component/ports/${name}`),
-    "port/common/ring.h",
+    ...DRIVERS,
   ],
   zephyr: [
     ...["zephyr.c", "zephyr-port.h", "zephyr-drivers.c"].map((name) => `component/ports/${name}`),
-    "port/common/ring.h",
+    ...DRIVERS,
   ],
 };
 

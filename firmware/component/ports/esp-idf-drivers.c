@@ -7,6 +7,7 @@
 #include "driver/spi_master.h"
 #include "driver/uart.h"
 #include "driver/uart_select.h"
+#include "drivers.h"
 #include "esp-idf.h"
 #include "esp_adc/adc_oneshot.h"
 #include "esp_attr.h"
@@ -16,7 +17,6 @@
 #error "Tardigrade's UART callbacks are in flash. Turn CONFIG_UART_ISR_IN_IRAM off."
 #endif
 
-#define FULL_DUTY 65535u
 #define TRANSFER_BYTES_MAX 256
 
 static uint8_t modes[GPIO_NUM_MAX];
@@ -154,7 +154,7 @@ static int32_t adc_read(uint32_t channel) {
       adc_oneshot_config_channel(unit, (adc_channel_t)channel, &range) != ESP_OK ||
       adc_oneshot_read(unit, (adc_channel_t)channel, &raw) != ESP_OK)
     return TARDI_BUSY;
-  return (int32_t)((uint32_t)raw * 65535u / ((1u << SOC_ADC_RTC_MAX_BITWIDTH) - 1));
+  return adc_fraction((uint32_t)raw, SOC_ADC_RTC_MAX_BITWIDTH);
 }
 
 /* Edges */

@@ -1,4 +1,5 @@
 /** The app's pins, ADC, PWM, edges, I2C, SPI and UART through the drivers of the Pico SDK. */
+#include "drivers.h"
 #include "hardware/adc.h"
 #include "hardware/clocks.h"
 #include "hardware/i2c.h"
@@ -8,9 +9,7 @@
 #include "hardware/sync.h"
 #include "hardware/uart.h"
 #include "pico-sdk.h"
-#include "ring.h"
 
-#define FULL_DUTY 65535u
 #define BOTH_EDGES (GPIO_IRQ_EDGE_FALL | GPIO_IRQ_EDGE_RISE)
 #define NO_PIN 0xffu
 
@@ -97,8 +96,7 @@ static int32_t adc_read_channel(uint32_t channel) {
   is_ready = true;
   if (modes[ADC_BASE_PIN + channel] == TARDI_PIN_OFF) adc_gpio_init(ADC_BASE_PIN + channel);
   adc_select_input(channel);
-  uint32_t raw = adc_read();
-  return (int32_t)(raw << 4 | raw >> 8);
+  return adc_fraction(adc_read(), 12);
 }
 
 /* Edges */
@@ -234,17 +232,12 @@ static int uart_open(uint32_t tx, uint32_t rx, uint32_t baud, tardi_uart_format_
 }
 static int uart_write(const uint8_t* bytes, uint32_t length) {
   if (ring_room(&uart_out) < length) return TARDI_BUSY;
-  for (uint32_t at = 0; at < length; at += 1) ring_put(&uart_out, bytes[at]);
+  ring_write(&uart_out, bytes, length);
   irq_set_pending(UART_IRQ_NUM(APP_UART));
   return 0;
 }
 static int32_t uart_read(uint8_t* bytes, uint32_t capacity) {
-  uint32_t count = 0;
-  while (count < capacity && ring_take(&uart_in, bytes + count)) count += 1;
-  if (!is_input_lost) return (int32_t)count;
-  is_input_lost = false;
-  uart_in.tail = uart_in.head;
-  return TARDI_INPUT_LOST;
+  return read_or_report_loss(&uart_in, &is_input_lost, bytes, capacity);
 }
 static int uart_flush(void) {
   while (ring_used(&uart_out) > 0) tight_loop_contents();

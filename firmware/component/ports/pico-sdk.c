@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "drivers.h"
 #include "hardware/flash.h"
 #include "hardware/irq.h"
 #include "hardware/uart.h"
@@ -14,7 +15,6 @@
 #include "pico/time.h"
 #include "pico/unique_id.h"
 #include "pico-sdk.h"
-#include "ring.h"
 
 #if !LIB_PICO_FLOAT_COMPILER || !LIB_PICO_DOUBLE_COMPILER
 #error \
@@ -80,9 +80,7 @@ static void on_link_interrupt(void) {
   wake(TARDI_FROM_INTERRUPT);
 }
 static uint32_t link_read(uint8_t* bytes, uint32_t capacity) {
-  uint32_t count = 0;
-  while (count < capacity && ring_take(&received, bytes + count)) count += 1;
-  return count;
+  return ring_read(&received, bytes, capacity);
 }
 static uint32_t link_write(const uint8_t* bytes, uint32_t length) {
   uint32_t count = 0;
@@ -179,6 +177,6 @@ int tardi_default_port(tardi_port_t* port) {
   /* Enabling the watchdog overwrites the register that tells these two apart. */
   if (watchdog_enable_caused_reboot()) last_reset = TARDI_RESET_WATCHDOG;
   else if (watchdog_caused_reboot()) last_reset = TARDI_RESET_SOFTWARE;
-  open_link();
+  if (!TARDI_USES_MQTT) open_link();
   return 0;
 }

@@ -23,7 +23,6 @@
 /** The app's pin numbers: from 0 those of tardigrade-gpios, from 32 those of pwms, and from 48 bus pins. */
 #define FIRST_PWM 32u
 #define FIRST_BUS_PIN 48u
-#define FULL_DUTY 65535u
 
 /* Pins */
 
@@ -53,6 +52,7 @@ static int pin_read(uint32_t pin) {
 }
 static void on_edge(const struct device* controller, struct gpio_callback* callback,
                     gpio_port_pins_t changed) {
+  (void)controller, (void)changed;
   uint32_t pin = (uint32_t)(callback - callbacks);
   tardi_edge(TARDI_FROM_INTERRUPT, pin, pin_read(pin) > 0);
 }
@@ -129,12 +129,12 @@ static int32_t read_channel(uint32_t index) {
   int16_t raw;
   struct adc_sequence sequence = {.buffer = &raw, .buffer_size = sizeof raw};
   if (!adc_is_ready_dt(channel) || channel->channel_cfg.differential || adc_channel_setup_dt(channel) != 0 ||
-      adc_sequence_init_dt(channel, &sequence) != 0 || sequence.resolution > 16)
+      adc_sequence_init_dt(channel, &sequence) != 0 || sequence.resolution == 0 || sequence.resolution > 16)
     return TARDI_PIN_INVALID;
   if (adc_read_dt(channel, &sequence) != 0) return TARDI_BUSY;
   if (sequence.resolution == 16) return (uint16_t)raw;
   /* Some converters give small negative values near the ground. */
-  return raw < 0 ? 0 : (int32_t)((uint32_t)raw * 65535u / (BIT(sequence.resolution) - 1));
+  return raw < 0 ? 0 : adc_fraction((uint32_t)raw, sequence.resolution);
 }
 #endif
 
@@ -213,11 +213,7 @@ static int write_uart(const uint8_t* bytes, uint32_t length) {
   return 0;
 }
 static int32_t read_uart(uint8_t* bytes, uint32_t capacity) {
-  uint32_t count = tardi_zephyr_serial_read(&serial, bytes, capacity);
-  if (!serial.is_input_lost) return (int32_t)count;
-  serial.is_input_lost = false;
-  uart_in.tail = uart_in.head;
-  return TARDI_INPUT_LOST;
+  return read_or_report_loss(&uart_in, &serial.is_input_lost, bytes, capacity);
 }
 static int flush_uart(void) {
   while (ring_used(&uart_out) > 0) k_usleep((int32_t)character_us);

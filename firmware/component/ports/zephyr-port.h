@@ -4,11 +4,9 @@
 #include <zephyr/drivers/uart.h>
 #include <zephyr/kernel.h>
 
-#include "tardigrade.h"
-
 /* An interrupt may run on another core than the thread. */
 #define PORT_THREADS
-#include "ring.h"
+#include "drivers.h"
 
 /** A UART that its interrupt serves through two rings. */
 struct tardi_serial {
@@ -18,7 +16,6 @@ struct tardi_serial {
   volatile bool is_input_lost;
 };
 int tardi_zephyr_serial_open(struct tardi_serial* serial);
-uint32_t tardi_zephyr_serial_read(struct tardi_serial* serial, uint8_t* bytes, uint32_t capacity);
 uint32_t tardi_zephyr_serial_write(struct tardi_serial* serial, const uint8_t* bytes, uint32_t length);
 
 void tardi_zephyr_add_drivers(tardi_port_t* port);

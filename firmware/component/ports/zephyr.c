@@ -18,6 +18,10 @@
 #ifndef PARTITION_ID
 #define PARTITION_ID(label) FIXED_PARTITION_ID(label)
 #endif
+/* Zephyr 3.7 added flash_area_flatten(), and these two options, for memory that has no erase. */
+#if !defined(CONFIG_FLASH_HAS_EXPLICIT_ERASE) && !defined(CONFIG_FLASH_HAS_NO_EXPLICIT_ERASE)
+#define flash_area_flatten flash_area_erase
+#endif
 
 #if CONFIG_SYS_CLOCK_TICKS_PER_SEC < 1000
 #error "The app's clock needs CONFIG_SYS_CLOCK_TICKS_PER_SEC=1000 or more."
@@ -45,6 +49,7 @@ static uint32_t random_bits(void) {
   return sys_rand32_get();
 }
 static void run_thread(void* first, void* second, void* third) {
+  (void)first, (void)second, (void)third;
   thread_body();
 }
 static int spawn(void (*run)(void), uint32_t stack_bytes) {
@@ -59,14 +64,17 @@ static void wait_for_wake_up(uint32_t us) {
   k_sem_take(&wake_up, K_USEC(us));
 }
 static void wake(tardi_context_t from) {
+  (void)from;
   k_sem_give(&wake_up);
 }
 static uint32_t lock(tardi_context_t from) {
+  (void)from;
   k_spinlock_key_t key = k_spin_lock(&section);
   section_key = key;
   return 0;
 }
 static void unlock(tardi_context_t from, uint32_t key) {
+  (void)from, (void)key;
   k_spin_unlock(&section, section_key);
 }
 
@@ -149,14 +157,8 @@ int tardi_zephyr_serial_open(struct tardi_serial* serial) {
   uart_irq_rx_enable(serial->device);
   return 0;
 }
-uint32_t tardi_zephyr_serial_read(struct tardi_serial* serial, uint8_t* bytes, uint32_t capacity) {
-  uint32_t count = 0;
-  while (count < capacity && ring_take(serial->in, bytes + count)) count += 1;
-  return count;
-}
 uint32_t tardi_zephyr_serial_write(struct tardi_serial* serial, const uint8_t* bytes, uint32_t length) {
-  uint32_t count = 0;
-  while (count < length && ring_put(serial->out, bytes[count])) count += 1;
+  uint32_t count = ring_write(serial->out, bytes, length);
   uart_irq_tx_enable(serial->device);
   return count;
 }
@@ -170,7 +172,7 @@ static struct tardi_serial gateway = {.device = DEVICE_DT_GET(DT_CHOSEN(tardigra
                                       .on_received = wake};
 
 static uint32_t link_read(uint8_t* bytes, uint32_t capacity) {
-  return tardi_zephyr_serial_read(&gateway, bytes, capacity);
+  return ring_read(&link_in, bytes, capacity);
 }
 static uint32_t link_write(const uint8_t* bytes, uint32_t length) {
   return tardi_zephyr_serial_write(&gateway, bytes, length);

@@ -1,5 +1,7 @@
 /** TCP over POSIX sockets that never wait. */
+#ifndef _POSIX_C_SOURCE
 #define _POSIX_C_SOURCE 200809L
+#endif
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -11,6 +13,35 @@
 #include <unistd.h>
 
 #include "tardigrade-streams.h"
+
+/* Zephyr sends no SIGPIPE, and has no flag against it. */
+#if defined(__ZEPHYR__) && !defined(MSG_NOSIGNAL)
+#define MSG_NOSIGNAL 0
+#endif
+
+#if defined(__ZEPHYR__) && defined(CONFIG_NET_DHCPV4) && !defined(CONFIG_NET_SOCKETS_OFFLOAD) && \
+    !defined(CONFIG_NET_OFFLOAD)
+#include <zephyr/net/net_if.h>
+
+/** Zephyr starts to connect even without an address, and that attempt ends only with the client's timeout. */
+static int network_problem(void) {
+  int problem = TARDI_NETWORK_DOWN;
+  struct net_if* interface;
+  for (int index = 1; (interface = net_if_get_by_index(index)) != NULL; index += 1) {
+    if (!net_if_is_up(interface)) continue;
+    problem = TARDI_NO_ADDRESS;
+    if (net_if_ipv4_get_global_addr(interface, NET_ADDR_PREFERRED)) return 0;
+#ifdef CONFIG_NET_IPV6
+    if (net_if_ipv6_get_global_addr(NET_ADDR_PREFERRED, &interface)) return 0;
+#endif
+  }
+  return problem;
+}
+#else
+static int network_problem(void) {
+  return 0;
+}
+#endif
 
 static int descriptor = -1;
 static bool is_connected;
@@ -42,6 +73,8 @@ static int connect_next(int error) {
 
 static int stream_open(const char* host, uint16_t port, bool is_tls) {
   if (is_tls) return TARDI_TLS_FAILED;
+  int problem = network_problem();
+  if (problem != 0) return problem;
   char service[6];
   snprintf(service, sizeof service, "%u", (unsigned)port);
   const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};

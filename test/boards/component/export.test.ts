@@ -11,6 +11,7 @@ import { firmwareFile, writeComponent } from "../../../boards/toolchain/componen
 import { SDKS } from "../../../boards/toolchain/component/sdks.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
+import { word12 } from "../../support/boards/target.ts";
 import { STRICT } from "../../support/component/programs.ts";
 
 function scratch(): string {
@@ -45,7 +46,7 @@ test.for(SDKS)(
       for (const path of sources)
         for (const [, header] of files
           .get(path)
-          ?.matchAll(/^#include "(.*(?:ring|port|idf|sdk|console)\.h)"/gm) ?? [])
+          ?.matchAll(/^#include "(.*(?:drivers|ring|port|idf|sdk|console)\.h)"/gm) ?? [])
           expect([...files.keys()], path).toContain(`${dirname(path)}/${header}`);
     }
   },
@@ -68,6 +69,22 @@ test("one file can include both headers, in C and in C++", async () => {
   }
 });
 
+test("every SDK's port scales a sample of the ADC as a virtual board does", async () => {
+  const out = scratch();
+  await writeComponent(out, (await buildAppComponent(APP, "zephyr")).files);
+  const program = `#include <stdio.h>
+#include "port/drivers.h"
+int main(void) {
+  for (uint32_t bits = 1; bits <= 16; bits += 1) printf("%d ", adc_fraction((1u << bits) - 1, bits));
+  for (uint32_t sample = 0; sample < 4096; sample += 1) printf("%d ", adc_fraction(sample, 12));
+}`;
+  writeFileSync(join(out, "main.c"), program);
+  await run("gcc", [...STRICT, "-Iinclude", "main.c"], out);
+  const { stdout } = await run(join(out, "a.out"), [], out);
+  const twelveBits = Array.from({ length: 4096 }, (_, sample) => word12(sample / 4095));
+  expect(stdout.trim().split(" ").map(Number)).toEqual([...Array(16).fill(65_535), ...twelveBits]);
+});
+
 test("a file of the user's is never overwritten, and nothing is written beside it", async () => {
   const out = scratch();
   writeFileSync(join(out, "CMakeLists.txt"), "project(mine)\n");
@@ -83,11 +100,12 @@ test("a file of the user's is never overwritten, and nothing is written beside i
 test("a second export removes its own stale sources, and leaves unchanged files untouched", async () => {
   const out = scratch();
   const kept = ["src/kept.c", "int kept;"] as const;
-  await writeComponent(out, new Map([kept, ["src/stale.c", ""]]));
+  await writeComponent(out, new Map([kept, ["src/stale.c", ""], ["port/stale.c", ""]]));
   writeFileSync(join(out, "src/mine.c"), "");
   utimesSync(join(out, "src/kept.c"), 1, 1);
   await writeComponent(out, new Map([kept]));
-  expect(["stale.c", "mine.c"].map((name) => existsSync(join(out, "src", name)))).toEqual([false, true]);
+  const paths = ["src/stale.c", "port/stale.c", "src/mine.c"];
+  expect(paths.filter((path) => existsSync(join(out, path)))).toEqual(["src/mine.c"]);
   expect(statSync(join(out, "src/kept.c")).mtimeMs).toBe(1000);
 });
 
