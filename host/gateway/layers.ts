@@ -33,6 +33,7 @@ import { isFirmwareNews } from "./state/device-firmware.ts";
 import { type DeviceRow, sessionOf } from "./state/device-row.ts";
 import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
+import { Meanings } from "./state/meanings.ts";
 import { Projection } from "./state/projection.ts";
 import { StampFloors } from "./state/stamp-floors.ts";
 import { accountedThrough } from "./state/stated-losses.ts";
@@ -249,5 +250,6 @@ export function layersOf(
     ...{ appender, ingest, projection, copies, presence, events, links, proxies, tracer },
     storing,
     discards,
+    meanings: new Meanings(options.meanings),
   };
 }

@@ -21,6 +21,7 @@ import type { StampClock } from "./ports.ts";
 import type { ErrorMonitor, Threshold } from "./runtime/error-monitor.ts";
 import type { OpenShare } from "./runtime/ownership-gate.ts";
 import type { GatewayService } from "./service.ts";
+import type { GivenMeaning } from "./state/meanings.ts";
 import type { TracingOptions } from "./tracing/tracer.ts";
 
 export interface GatewayLimits {
@@ -46,6 +47,8 @@ export interface GatewayOptions {
   readonly version?: string;
   /** The site's time zone, as an IANA name such as Europe/Berlin. The default is the machine's. */
   readonly timeZone?: string | undefined;
+  /** What metrics and states mean, where their devices do not declare it or are wrong. */
+  readonly meanings?: readonly GivenMeaning[];
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;

@@ -176,7 +176,7 @@ export class Queries {
     const state =
       (servedBy === undefined ? undefined : sitePresence.state(id, servedBy)) ?? presence.state(id);
     return {
-      ...summaryOf(row, { state, duplicates: projection.duplicates(row) }),
+      ...summaryOf(row, { state, duplicates: projection.duplicates(row) }, this.#parts.meanings),
       ...(servedBy === undefined ? {} : { servedBy }),
       ...(hangsAt === undefined ? {} : { hangsAt }),
     };

@@ -6,8 +6,9 @@ import { duration, quantity } from "../gateway/features/alerts/wording.ts";
 
 const TITLE_CHARS_MAX = 200;
 
-export function titleOf({ site, status, alert }: Notification): string {
-  const title = `[${site}] ${status === "resolved" ? "Resolved" : alert.severity.toUpperCase()}: ${alert.summary ?? alert.message}`;
+export function titleOf({ site, status, update, alert }: Notification): string {
+  const level = `${alert.severity.toUpperCase()}${update === undefined ? "" : " (update)"}`;
+  const title = `[${site}] ${status === "resolved" ? "Resolved" : level}: ${alert.summary ?? alert.message}`;
   return oneLine(title).slice(0, TITLE_CHARS_MAX).toWellFormed();
 }
 

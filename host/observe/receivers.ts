@@ -96,7 +96,14 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
         all.map((one) => ({ ...postableAlert(one, clock.wallMs()), generatorURL: pageUrl })),
         loginOf(config),
       );
-    return { refresh, send: (notification) => refresh([notification]) };
+    const send = (one: Notification): Promise<void> => {
+      const { replaces, alert } = one;
+      // The severity is a label, so the alert with the former one has to be ended.
+      return refresh(
+        replaces ? [one, { ...one, status: "resolved", alert: { ...alert, ...replaces } }] : [one],
+      );
+    };
+    return { refresh, send };
   },
 };
 

@@ -247,6 +247,7 @@ async function gatewayOptions(config: Config, parts: BrokerParts & { readonly cl
   return {
     site,
     timeZone: config.timeZone,
+    meanings: config.meanings,
     version: packageVersion(),
     disk: nodeDisk(resolve(config.data)),
     clock,

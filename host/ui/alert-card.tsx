@@ -179,9 +179,10 @@ function Details({ alert }: Props) {
         <div>
           <h3>History</h3>
           <ol class="past">
-            {history.map(({ step, timeMs, by, to = [], comment }) => (
-              <li key={`${step} ${timeMs}`}>
+            {history.map(({ step, timeMs, by, to = [], comment, update }) => (
+              <li key={`${step} ${timeMs} ${update}`}>
                 <time>{timeText(timeMs, nowMs())}</time> {step}
+                {update !== undefined && ` again because it ${update}`}
                 {by !== undefined && ` by ${by}`}
                 {to.length > 0 && ` (${to.join(", ")})`}
                 {comment !== undefined && `: ${comment}`}

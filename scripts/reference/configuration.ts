@@ -4,6 +4,7 @@ import { code, page, prose, table } from "./markdown.ts";
 
 interface Schema {
   readonly type?: string;
+  readonly anyOf?: readonly Schema[];
   readonly description?: string;
   readonly default?: unknown;
   readonly enum?: readonly string[];
@@ -75,6 +76,7 @@ function rangeOf(schema: Schema): string {
   if (schema.minimum !== undefined && schema.maximum !== undefined && schema.maximum < NUMBER_MAX)
     return `${figure(schema.minimum)} to ${figure(schema.maximum)}`;
   if (schema.const !== undefined) return code(String(schema.const));
+  if (schema.anyOf !== undefined) return schema.anyOf.map(rangeOf).join(" or ");
   return schema.type === "string" ? "text" : (schema.type ?? "");
 }
 

@@ -1,6 +1,7 @@
 /** A simulated gateway with receivers that keep what they get, and devices that speak by themselves. */
 import { every } from "../../host/gateway/every.ts";
 import type { AlertSettings, Notification, Receiver } from "../../host/gateway/features/alerts/settings.ts";
+import type { GatewayOptions } from "../../host/gateway/options.ts";
 import { SkewedClock } from "../../host/world/skewed-clock.ts";
 import { GatewayWorld, SITE } from "./gateway-world.ts";
 
@@ -20,12 +21,12 @@ export function pager(name: string, more: Partial<Receiver> = {}) {
   return receiver;
 }
 
-export async function alertRig(settings: Partial<AlertSettings> = {}) {
+export async function alertRig(settings: Partial<AlertSettings> = {}, more: Partial<GatewayOptions> = {}) {
   const world = new GatewayWorld(1, { isPure: true });
   const phone = pager("phone");
   const alerts = { settings: () => ({ ...settings, receivers: [phone, ...(settings.receivers ?? [])] }) };
   let clock = new SkewedClock(world.clock);
-  await world.open({ alerts, clock });
+  await world.open({ alerts, clock, ...more });
   const dead = new Set<string>();
   return {
     ...{ world, phone },
@@ -36,7 +37,7 @@ export async function alertRig(settings: Partial<AlertSettings> = {}) {
       clock.end();
       clock = new SkewedClock(world.clock);
       clock.jumpWall(clockOffMs);
-      await world.crash("power", { alerts, clock });
+      await world.crash("power", { alerts, clock, ...more });
     },
     device: async (
       id: string,

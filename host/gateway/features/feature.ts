@@ -20,6 +20,7 @@ import type { GatewayInfo, GatewayService, HealthView } from "../service.ts";
 import type { Applied } from "../state/apply-message.ts";
 import type { DeviceRow } from "../state/device-row.ts";
 import type { EventHub } from "../state/events.ts";
+import type { Meanings } from "../state/meanings.ts";
 import type { Projection } from "../state/projection.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { Tracer } from "../tracing/tracer.ts";
@@ -42,6 +43,8 @@ export interface GatewayHost {
   readonly state: StateStore;
   readonly history: History;
   readonly projection: Projection;
+  /** What the metrics and states of devices mean. */
+  readonly meanings: Meanings;
   /** Where the site's gateways copy each other's logs. */
   readonly copies: Copies | undefined;
   readonly events: EventHub;

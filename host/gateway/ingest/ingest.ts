@@ -32,7 +32,7 @@ import {
   syncedHello,
   type Watermark,
 } from "./session.ts";
-import { takeUnsequenced } from "./unsequenced.ts";
+import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
 
 /**
  * Accepted and not yet on disk, of one device: twice its window. Beyond it the device is asked to send again.
@@ -427,9 +427,13 @@ export class Ingest {
     const { appender } = this.#options;
     if ("hlc" in message && message.hlc !== undefined && !appender.receiveStamp(message.hlc))
       this.#drifted(device, message.hlc);
-    if (!takeUnsequenced(this.#options, device, message)) return;
+    // The stored state lags behind the log, so a report that equals it may still undo the one before.
+    const reportCrc = message.kind === "shadow" && message.role === 1 ? crcOfReport(message) : undefined;
+    const isChange = reportCrc !== undefined && reportCrc !== (session.reportCrc ?? reportCrc);
+    if (!takeUnsequenced(this.#options, device, message) && !isChange) return;
     try {
       appender.append({ type: "message", message }, { device, ...(raw && { raw }) });
+      if (reportCrc !== undefined) session.reportCrc = reportCrc;
     } catch (error) {
       this.#refuseFor(error, device);
     }

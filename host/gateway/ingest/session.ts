@@ -46,6 +46,8 @@ export interface Session {
   readonly recentSessions: number[];
   /** The chip that said the newest hello; empty where it told none. */
   chipId: string;
+  /** The checksum of the last reported state that this node has logged. */
+  reportCrc?: number;
   resendAskedMs: number;
   resendAskedSeq: number;
   helloAskedMs: number;

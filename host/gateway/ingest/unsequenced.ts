@@ -1,4 +1,5 @@
 /** Messages of a device that have no number: the newest counts. */
+import { crc32 } from "../../../protocols/crc.ts";
 import type { CommandResult, Topic, UpdateStatus } from "../../../protocols/messages.generated.ts";
 import type { Meter } from "../../io/seams.ts";
 import type { ErrorReports } from "../ports.ts";
@@ -59,6 +60,10 @@ const HANDLERS: Handlers = {
     );
   },
 };
+
+export function crcOfReport({ version, entries }: MessageOf<"shadow">): number {
+  return crc32(new TextEncoder().encode(JSON.stringify([version, entries])));
+}
 
 /** True when the message should be logged. */
 export function takeUnsequenced(

@@ -41,17 +41,16 @@ export function signed(
 /** What a record did, told after its transaction is committed. */
 export type Applied =
   | {
-      readonly type:
-        | "hello"
-        | "model"
-        | "reported"
-        | "desired"
-        | "replica"
-        | "pins"
-        | "resources"
-        | "firmware";
+      readonly type: "hello" | "model" | "desired" | "replica" | "pins" | "resources" | "firmware";
       readonly offset: number;
       readonly row: DeviceRow;
+    }
+  | {
+      readonly type: "reported";
+      readonly offset: number;
+      readonly row: DeviceRow;
+      /** What this record reported. The row may have a later report of the same batch. */
+      readonly entries: DeviceRow["reported"]["entries"];
     }
   | {
       readonly type: "readings";
@@ -121,7 +120,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     if (source !== undefined && !isNewest(row, "reported", stamp)) return;
     if (stampText(stamp) > (row.stamps?.hello ?? "")) delete row.isReportStale;
     row.reported = { version, entries: entriesOf(entries) };
-    effects.applied.push({ type: "reported", offset, row });
+    effects.applied.push({ type: "reported", offset, row, entries: row.reported.entries });
   },
   pinStatus: (row, { pins }, { offset, source, stamp }, effects) => {
     if (source !== undefined && !isNewest(row, "pins", stamp)) return;

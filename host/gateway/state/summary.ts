@@ -5,11 +5,12 @@ import type { DeviceState, DeviceSummary, MetricSummary } from "../features/devi
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
 import type { DeviceRow } from "./device-row.ts";
-import { meaningOf } from "./metric-meaning.ts";
+import type { Meanings } from "./meanings.ts";
 
 export function summaryOf(
   row: DeviceRow,
   live: { readonly state: DeviceState; readonly duplicates: number },
+  meanings: Meanings,
 ): DeviceSummary {
   const firmware = firmwareOf(row);
   return {
@@ -21,8 +22,9 @@ export function summaryOf(
     boot: row.boot,
     seq: row.seq,
     lastSeenMs: row.lastSeenMs,
-    metrics: metricsOf(row),
+    metrics: metricsOf(row, meanings),
     ...modelOf(row),
+    ...statesOf(row, meanings),
     commands: row.commands,
     ...(row.arguments?.length ? { arguments: row.arguments } : {}),
     ...(row.stopped ? { stopped: errorCodeOf(row.stopped) ?? String(row.stopped) } : {}),
@@ -51,14 +53,23 @@ function modelOf({ model }: DeviceRow): Omit<NonNullable<DeviceRow["model"]>, "m
   return rest;
 }
 
+/** Returns the declared states, and those others that have a class. */
+function statesOf(row: DeviceRow, meanings: Meanings): Pick<DeviceSummary, "states"> {
+  const declared = new Set(row.model?.states?.map(({ name }) => name));
+  const states = [...new Set([...declared, ...Object.keys(row.reported.entries)])]
+    .map((name) => meanings.ofState(row, name))
+    .filter((state) => declared.has(state.name) || state.class !== undefined);
+  return states.length === 0 ? {} : { states };
+}
+
 /** Those of the newest hello in its order, with the newest reading; then what older apps measured. */
-function metricsOf(row: DeviceRow): MetricSummary[] {
+function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
   const listed = row.boots.find((boot) => boot.boot === row.helloBoot)?.metrics ?? [];
   const names = new Set(listed.map((metric) => metric.name));
   const summary = (name: string, unit: string): MetricSummary => ({
     name,
     unit,
-    ...meaningOf(row, name, unit),
+    ...meanings.ofMetric(row, name, unit),
     ...newest(row, name),
   });
   const metrics = listed.map(({ name, unit }) => summary(name, unit));

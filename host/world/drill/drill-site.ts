@@ -10,6 +10,7 @@ import type { AlertSettings } from "../../gateway/features/alerts/settings.ts";
 import { type Gateway, type GatewayOptions, openGateway } from "../../gateway/gateway.ts";
 import { PlainSource } from "../../gateway/links/plain/plain-source.ts";
 import { pluginDecoder } from "../../gateway/links/plain/plugin-decoder.ts";
+import type { ProxySource } from "../../gateway/links/proxy-port.ts";
 import type { MachineResources } from "../../gateway/machine.ts";
 import type { Clock, PluginCall } from "../../io/seams.ts";
 import { memoryState } from "../../store/memory-state.ts";
@@ -47,6 +48,8 @@ export interface DrillSiteOptions extends Pick<DrillBoardParts, "system" | "imag
   readonly onOpen?: (box: BoxName, gateway: Gateway, clock: Clock) => void;
   /** Resolves when the node learns that it has been removed. */
   readonly removed?: (box: BoxName) => Promise<void> | undefined;
+  /** A further source of third-party devices, for one life of a box. */
+  readonly source?: (box: BoxName) => ProxySource;
   /** Of every box. */
   readonly rollouts?: Pick<GatewayOptions, "transactions" | "releases">;
 }
@@ -108,6 +111,7 @@ export class DrillSite {
     box.clock = new SkewedClock(this.clock);
     box.client = this.#broker.connect({ clientId: "gateway" });
     const { clock, client: broker } = box;
+    const { source } = this.#options;
     const runner = { call: (call: PluginCall) => this.#decode(call), close: async () => undefined };
     const plugin = {
       runner,
@@ -124,7 +128,7 @@ export class DrillSite {
       random: this.random.fork(`${name} at ${this.clock.monotonicMs()}`),
       machine: () => ({ ...AT_EASE, ...box.machine }),
       ...this.#options.rollouts,
-      sources: [new PlainSource([pluginDecoder(plugin)])],
+      sources: [new PlainSource([pluginDecoder(plugin)]), ...(source ? [source(name)] : [])],
     });
     this.#options.onOpen?.(name, box.gateway, clock);
     await this.#deal();

@@ -12,6 +12,18 @@ test.each([
     "rules: [{ name: a, metric: t, above: 1 }, { name: a, metric: u, above: 1 }]",
     "rules[1] has the same name as another",
   ],
+  ["rules: [{ name: a, above: 1 }]", "needs exactly one of metric, state and event"],
+  ["rules: [{ name: a, state: door, event: ring }]", "needs exactly one of metric, state and event"],
+  ["rules: [{ name: a, state: door }]", "needs equals, notEquals, above or below"],
+  ["rules: [{ name: a, state: door, equals: [open] }]", "must be a string, not a list"],
+  ["rules: [{ name: a, state: door, equals: open, notEquals: shut }]", "can have only one of"],
+  [
+    "rules: [{ name: a, metric: door, equals: true }]",
+    "has equals, which a rule takes only with state or event",
+  ],
+  ["rules: [{ name: a, state: door, equals: true, staleSeconds: 9 }]", "takes only with metric"],
+  ["rules: [{ name: a, event: ring, count: 3 }]", "needs both withinSeconds and a count above 1"],
+  ["rules: [{ name: a, event: ring, forSeconds: 10 }]", "an event does not last"],
   ["receivers: [{ name: a, type: e-mail }]", 'did you mean "email"'],
   ["receivers: [{ name: a, type: email, url: 'mail.example.com:587' }]", "begins with smtp://"],
   ["receivers: [{ name: a, type: email, url: 'smtp://mail.example.com' }]", "needs from and to"],
@@ -27,3 +39,14 @@ test("a token comes from the environment", () => {
   );
   expect(receivers).toMatchObject([{ token: "tk_1", severity: "warning" }]);
 });
+
+test.each([
+  ["{ kind: counter }", "needs either a metric or a state"],
+  ["{ metric: m }", "needs a kind or a class"],
+  ["{ metric: m, class: watter }", 'did you mean "water"'],
+  ["{ state: s, class: water }", 'has the unknown class "water"'],
+  ["{ state: s, kind: counter }", "which has no kind"],
+  ["{ metric: m, kind: total, wrapsAt: 256 }", "needs kind: counter"],
+])("the meaning %s is refused", (entry, says) =>
+  expect(() => loadConfig(`meanings: [${entry}]\n`, "t.yaml", {})).toThrow(says),
+);

@@ -20,6 +20,7 @@ import { Silences } from "./silences.ts";
 import type { AlertService, ReceiverTest } from "./types.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
+import { eventsWatch } from "./watches/events.ts";
 import { Findings } from "./watches/findings.ts";
 import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
@@ -27,6 +28,7 @@ import { readingsWatch } from "./watches/readings.ts";
 import { reportsWatch } from "./watches/reports.ts";
 import { resourcesWatch } from "./watches/resources.ts";
 import { silenceWatch } from "./watches/silence.ts";
+import { statesWatch } from "./watches/states.ts";
 
 const WATCHES = [
   reportsWatch,
@@ -35,6 +37,8 @@ const WATCHES = [
   crashesWatch,
   silenceWatch,
   readingsWatch,
+  statesWatch,
+  eventsWatch,
   idleRulesWatch,
   resourcesWatch,
 ];
@@ -80,11 +84,17 @@ export function alerts(
         for (const watch of watches) watch.applied?.(applied);
         deviceErrors.applied(applied);
       },
+      copied: (applied) => {
+        for (const watch of watches) watch.copied?.(applied);
+      },
       presence: (device, state) => {
         for (const watch of watches) watch.presence?.(device, state);
       },
       brokerUp: topic.publish,
-      ownershipGained: topic.publish,
+      ownershipGained: () => {
+        topic.publish();
+        for (const watch of watches) watch.ownershipGained?.();
+      },
       tick: () => {
         const served = [...projection.rows.values()].filter(
           (row) => !row.isRemoved && ownership.serves(row.id),

@@ -4,12 +4,13 @@ import { ERRORS, type ErrorCode, SEVERITIES, type Severity } from "../../../../p
 import { dotted, type Path } from "../../../io/yaml/path.ts";
 import { closed, ENVIRONMENT_NAME, FAR, oneOf, section, text, whole } from "../../../io/yaml/schema-parts.ts";
 import { KINDS } from "./kinds.ts";
-import { DEFAULT_SETTINGS } from "./settings.ts";
+import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "./settings.ts";
 import { RECEIVER_TYPES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
 const ADDRESS = { pattern: "^[^\\s@<>,;]+@[^\\s@<>,;]+$" };
 const WEEK_SECONDS = 604_800;
+const FOR_SECONDS = 60;
 const number = (description: string, bounds: object = {}) =>
   Type.Optional(Type.Number({ ...FAR, ...bounds, description }));
 const severity = (description: string, value: Severity) => oneOf(SEVERITIES, { description, default: value });
@@ -17,6 +18,11 @@ const variable = (what: string) =>
   Type.Optional(
     text(`Name of an environment variable that holds the ${what}`, { pattern: ENVIRONMENT_NAME }),
   );
+
+const seconds = (description: string) =>
+  Type.Optional(whole(description, { minimum: 1, maximum: WEEK_SECONDS }));
+const scalar = (description: string) =>
+  Type.Optional(Type.Union([Type.Boolean(), Type.Number(), Type.String()], { description }));
 
 const WHICH = {
   device: Type.Optional(text("Only this device", NAME)),
@@ -42,23 +48,35 @@ const Threshold = Type.Object(
 const Rule = Type.Object(
   {
     name: text("Name of the rule, shown in its alerts", NAME),
-    metric: text("Metric that the rule checks"),
+    metric: Type.Optional(text("Metric that the rule checks; a rule needs a metric, a state or an event")),
+    state: Type.Optional(text("Reported state that the rule checks")),
+    event: Type.Optional(text("Event that the rule counts")),
     ...WHICH,
-    above: number("Alert when the reading is above this value"),
-    below: number("Alert when the reading is below this value"),
-    risesPerMinute: number("Alert when the reading rises by more than this per minute", { minimum: 0 }),
-    fallsPerMinute: number("Alert when the reading falls by more than this per minute", { minimum: 0 }),
-    staleSeconds: Type.Optional(
-      whole("Alert when the last reading is older than this many seconds", {
+    above: number("Alert when the value is above this number; true counts as 1, and false as 0"),
+    below: number("Alert when the value is below this number"),
+    equals: scalar("Alert when the state or the event has this value"),
+    notEquals: scalar("Alert when the state or the event has any other value than this"),
+    count: Type.Optional(
+      whole("Number of events within withinSeconds that raises the alert (default: 1)", {
         minimum: 1,
-        maximum: WEEK_SECONDS,
+        maximum: 1000,
       }),
     ),
-    forSeconds: whole("Seconds for which a limit must be exceeded before the alert is raised", {
-      minimum: 0,
-      maximum: WEEK_SECONDS,
-      default: 60,
-    }),
+    withinSeconds: seconds("Seconds within which the events are counted"),
+    holdSeconds: seconds(
+      `Seconds after the last event at which the alert ends (default: ${EVENT_HOLD_SECONDS})`,
+    ),
+    risesPerMinute: number("Alert when the reading rises by more than this per minute", { minimum: 0 }),
+    fallsPerMinute: number("Alert when the reading falls by more than this per minute", { minimum: 0 }),
+    staleSeconds: seconds("Alert when the last reading is older than this many seconds"),
+    forSeconds: whole(
+      "Seconds for which a reading or a state must break the rule before the alert is raised",
+      {
+        minimum: 0,
+        maximum: WEEK_SECONDS,
+        default: FOR_SECONDS,
+      },
+    ),
     objective: number(
       "Percentage of the time for which the reading should be within its limits. If set, the rule alerts " +
         "on the burn rate instead of on each violation",
@@ -135,7 +153,7 @@ export const Alerts = section(
     rules: Type.Array(Rule, {
       maxItems: 200,
       default: [],
-      description: "Rules that raise an alert when a reading is outside its limits",
+      description: "Rules that raise an alert about a reading, a state or an event",
     }),
     ignore: Type.Array(Ignored, { maxItems: 200, default: [], description: "Alerts that are never raised" }),
     silentSeconds: whole("Minimum number of seconds that a device must be silent before an alert is raised", {
@@ -147,6 +165,11 @@ export const Alerts = section(
       minimum: 0,
       maximum: 3600,
       default: DEFAULT_SETTINGS.waitSeconds,
+    }),
+    batteryLowPercent: whole("Battery level, in percent, at or below which BATTERY_LOW is raised", {
+      minimum: 0,
+      maximum: 80,
+      default: DEFAULT_SETTINGS.batteryLowPercent,
     }),
     thresholds: Type.Array(Threshold, {
       maxItems: 100,
@@ -184,22 +207,50 @@ export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, mes
   check("receivers", alerts.receivers, receiverProblem);
 }
 
-function ruleProblem({
-  above,
-  below,
-  risesPerMinute,
-  fallsPerMinute,
-  staleSeconds,
-  objective,
-}: Static<typeof Rule>): string | undefined {
-  const bound = above ?? below ?? risesPerMinute ?? fallsPerMinute;
-  if ((bound ?? staleSeconds) === undefined)
-    return "needs above, below, risesPerMinute, fallsPerMinute or staleSeconds";
-  if (bound === undefined && objective !== undefined)
-    return "has an objective, but no limit for it to apply to";
+/** The keys that a rule cannot have, by what it checks. */
+const FOREIGN_KEYS = {
+  metric: ["equals", "notEquals", "count", "withinSeconds", "holdSeconds"],
+  state: [
+    "risesPerMinute",
+    "fallsPerMinute",
+    "staleSeconds",
+    "objective",
+    "count",
+    "withinSeconds",
+    "holdSeconds",
+  ],
+  event: ["risesPerMinute", "fallsPerMinute", "staleSeconds", "objective"],
+} as const;
+
+function ruleProblem(rule: Static<typeof Rule>): string | undefined {
+  const { above, below, equals, notEquals, count = 1, withinSeconds, forSeconds } = rule;
+  const [subject, second] = (["metric", "state", "event"] as const).filter((key) => key in rule);
+  if (subject === undefined || second !== undefined) return "needs exactly one of metric, state and event";
+  const stray = FOREIGN_KEYS[subject].find((key) => key in rule);
+  if (stray !== undefined) {
+    const fitting = Object.entries(FOREIGN_KEYS).filter(([, keys]) => !keys.some((key) => key === stray));
+    return `has ${stray}, which a rule takes only with ${fitting.map(([key]) => key).join(" or ")}`;
+  }
   if (above !== undefined && below !== undefined && above < below)
     return `would always alert: every value is above ${above} or below ${below}; swap the two limits`;
-  return undefined;
+  const comparisons = [equals, notEquals, above ?? below].filter((one) => one !== undefined).length;
+  if (comparisons > 1) return "can have only one of equals, notEquals, and the limits above and below";
+  if (subject === "metric") return metricRuleProblem(rule);
+  if (subject === "state") return comparisons === 0 ? "needs equals, notEquals, above or below" : undefined;
+  if (forSeconds !== 0 && forSeconds !== FOR_SECONDS)
+    return "has forSeconds, but an event does not last; use count and withinSeconds";
+  return count > 1 === (withinSeconds === undefined)
+    ? "needs both withinSeconds and a count above 1, or neither"
+    : undefined;
+}
+
+function metricRuleProblem(rule: Static<typeof Rule>): string | undefined {
+  const bound = rule.above ?? rule.below ?? rule.risesPerMinute ?? rule.fallsPerMinute;
+  if ((bound ?? rule.staleSeconds) === undefined)
+    return "needs above, below, risesPerMinute, fallsPerMinute or staleSeconds";
+  return bound === undefined && rule.objective !== undefined
+    ? "has an objective, but no limit for it to apply to"
+    : undefined;
 }
 
 function receiverProblem(receiver: Static<typeof Receiver>): string | undefined {

@@ -57,9 +57,35 @@ export const KINDS = {
   },
   BATTERY_LOW: {
     severity: "warning",
-    when: "the metric `battery` is at 10 % or less for ten minutes; the alert ends above 20 %",
+    when:
+      "a state of the class `battery` is true, or a percentage of that class is at `batteryLowPercent` " +
+      "(10 %) or less for ten minutes; the latter alert ends ten points higher",
     cause: "The battery is nearly empty, or very cold.",
     advice: "Replace or charge the battery.",
+  },
+  WATER_LEAK: {
+    severity: "critical",
+    when: "a state of the class `moisture` is true, unless its name says rain or soil",
+    cause: "The sensor is wet.",
+    advice: "Shut off the water, and look for the leak.",
+  },
+  SMOKE: {
+    severity: "critical",
+    when: "a state of the class `smoke` is true",
+    cause: "There may be a fire.",
+    advice: "Get everyone out, and call the fire brigade if there is a fire.",
+  },
+  GAS_LEAK: {
+    severity: "critical",
+    when: "a state of the class `gas` is true",
+    cause: "Gas may be leaking.",
+    advice: "Use no flames or switches. Get everyone out, and call the gas emergency service from outside.",
+  },
+  CARBON_MONOXIDE: {
+    severity: "critical",
+    when: "a state of the class `carbon_monoxide` is true",
+    cause: "A heater, stove or engine may be giving off carbon monoxide, which has no smell.",
+    advice: "Get everyone into fresh air, and call the emergency services.",
   },
   STACK_LOW: {
     severity: "warning",
@@ -109,9 +135,21 @@ export const KINDS = {
     cause: "The reading is outside its limits too often. At this rate it will miss the monthly objective.",
     advice: "Check the reading's chart to see when it leaves its limits.",
   },
+  STATE: {
+    severity: "error",
+    when: "a reported state has the value that a rule names for `forSeconds`",
+    cause: "The device reports a state that an alert rule watches for.",
+    advice: "Check the device. If nothing is wrong there, change the rule in alerts.rules.",
+  },
+  EVENT: {
+    severity: "error",
+    when: "a device sends the event that a rule names, or sends it `count` times within `withinSeconds`",
+    cause: "The device sent an event that an alert rule watches for.",
+    advice: "Read the device's events with `tardi logs`.",
+  },
   RULE_IDLE: {
     severity: "warning",
-    when: "an alert rule matches no metric of any device for ten minutes",
+    when: "an alert rule can match no metric, state or event of any device for ten minutes",
     cause: "A name in the rule is misspelt, or its devices no longer exist.",
     advice: "Correct or remove the rule in alerts.rules.",
   },

@@ -3,12 +3,14 @@
  * leader alone stores the result, and only what is stored is sent.
  *
  *   raised ──► notified ──► escalated ──► resolved       acknowledged: nobody further is called
+ *      │          └── notified again when it worsens, grows or repeats (updates.ts)
  *      └── silenced, maintenance: nothing is sent until that ends
  */
 import { type Incident, incidentsOf, lingering } from "./grouping.ts";
 import { matches, rankOf } from "./match.ts";
 import { type Condition, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
+import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
 import { describe } from "./wording.ts";
 
 /** Beyond it the oldest step that nobody is sent makes room. */
@@ -62,8 +64,8 @@ function raised(incident: Incident, ids: Set<string>, alerts: Facts["alerts"]): 
   return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
 }
 
-function resolved({ silence, ...alert }: KeptAlert, facts: Facts): KeptAlert {
-  const to = alert.history.flatMap((step) => step.to ?? []);
+function resolved({ silence, notified, ...alert }: KeptAlert, facts: Facts): KeptAlert {
+  const to = [...receiversOf(alert.history)];
   const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
   return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
 }
@@ -86,18 +88,64 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const { code, severity } = described;
   const steps =
     muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
-  const notifiedAs = alert.notifiedAs ?? (steps.length > 0 ? { code, severity } : undefined);
+  const { members } = incident;
+  const isAnnounced = steps.length > 0;
+  const update = muted ? undefined : updateStep(alert, { members, severity, isAnnounced }, facts);
+  const isRenamed = update?.update === "worsened" || (isAnnounced && alert.notifiedAs === undefined);
+  const notifiedAs = isRenamed ? { code, severity } : alert.notifiedAs;
+  // An alert that an earlier version has sent does not say what it was about then.
+  const notified =
+    update || (notifiedAs && !alert.notified)
+      ? notifiedOf(members, facts.nowMs, (alert.notified?.updates ?? -1) + 1)
+      : alert.notified;
   return {
     ...{ id, ...described, raisedMs, sinceMs, group },
     state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
     ...(silence && { silence: silence.id }),
     ...(notifiedAs && { notifiedAs }),
+    ...(notified && { notified }),
     explains: [
       ...[...incident.explains].map((cause) => [cause, null] as const),
       ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
     ].slice(0, EXPLAINS_MAX),
-    history: [...history, ...steps],
+    history: [...(update ? withUpdate(history, update) : history), ...steps],
   };
+}
+
+/** `isAnnounced`: a further receiver gets the alert now, so the others must not be left behind it. */
+function updateStep(
+  alert: KeptAlert,
+  now: Pick<Incident, "members"> & Pick<KeptAlert, "severity"> & { readonly isAnnounced: boolean },
+  facts: Facts,
+): KeptStep | undefined {
+  const { id, notified, notifiedAs, history } = alert;
+  if (notified === undefined || notifiedAs === undefined) return undefined;
+  const isPaused = facts.ageOf(id, notified.timeMs) < pauseMsAfter(notified) && !now.isAnnounced;
+  const news = newsOf(alert, now, facts.acknowledgements.has(keyOf(alert)));
+  const hasWorsened = news?.update === "worsened";
+  if (news === undefined || (isPaused && !hasWorsened)) return undefined;
+  const about = news.about.filter((one) => silenceOf(id, [one], facts) === undefined);
+  const known = receiversOf(history);
+  const to = facts.settings.receivers
+    .filter((one) => known.has(one.name) && (hasWorsened || about.some((member) => matches(one, member))))
+    .map(({ name }) => name);
+  if (to.length === 0) return undefined;
+  const step = { step: "notified", timeMs: facts.nowMs, to, update: news.update } as const;
+  return hasWorsened ? { ...step, replaces: notifiedAs } : step;
+}
+
+/** An update replaces the earlier ones, so that a receiver that was unreachable gets only the last. */
+function withUpdate(history: readonly KeptStep[], update: KeptStep): readonly KeptStep[] {
+  const kept = history.flatMap((step) => {
+    if (step.update === undefined || step.update === "worsened") return [step];
+    const to = step.to?.filter((name) => !update.to?.includes(name)) ?? [];
+    return to.length > 0 ? [{ ...step, to }] : [];
+  });
+  return [...kept, update];
+}
+
+function receiversOf(history: readonly KeptStep[]): ReadonlySet<string> {
+  return new Set(history.flatMap((step) => step.to ?? []));
 }
 
 function answered(alert: KeptAlert, { acknowledgements }: Facts): KeptStep[] {
@@ -141,11 +189,12 @@ function notifyingSteps(
   const ageMs = facts.ageOf(id, beganMs);
   // For a box without a clock battery, what began before its start lies in the future.
   const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
-  if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && severity !== "fatal") return [];
+  const isUrgent = severity === "fatal" || members.some((one) => one.isUrgent);
+  if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && !isUrgent) return [];
   const all = [...members, ...effects];
   // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
   const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);
-  const notified = new Set(history.flatMap((step) => step.to ?? []));
+  const notified = receiversOf(history);
   const due = settings.receivers
     .filter(({ name, afterMinutes = 0 }) => !notified.has(name) && ageMs >= afterMinutes * 60_000)
     .filter((one) => rank >= rankOf(one.severity ?? "warning") && all.some((member) => matches(one, member)));

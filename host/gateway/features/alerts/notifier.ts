@@ -106,13 +106,10 @@ export class Notifier {
   async #refresh(receiver: Receiver, line: Line): Promise<void> {
     const { records, clock } = this.#parts;
     if (receiver.refresh !== undefined && clock.monotonicMs() - line.refreshedMs >= REFRESH_MS) {
-      const firing = [...records.all("alerts").values()]
-        .filter(isOpen)
-        .flatMap((alert) =>
-          alert.history
-            .filter(({ to }) => to?.includes(receiver.name))
-            .map((step) => this.#notificationOf(alert, step)),
-        );
+      const firing = [...records.all("alerts").values()].filter(isOpen).flatMap((alert) => {
+        const first = alert.history.find(({ to }) => to?.includes(receiver.name));
+        return first === undefined ? [] : [this.#notificationOf(alert, first)];
+      });
       if (firing.length > 0) await receiver.refresh(firing);
       line.refreshedMs = clock.monotonicMs();
     }
@@ -132,13 +129,15 @@ export class Notifier {
     return next;
   }
 
-  #notificationOf(alert: KeptAlert, { step, serial, timeMs }: KeptStep): Notification {
+  #notificationOf(alert: KeptAlert, { step, serial, timeMs, update, replaces }: KeptStep): Notification {
     const { site } = this.#parts;
     const status = step === "resolved" ? step : "firing";
     return {
       id: `${site}-${timeMs}-${serial}`,
       site,
       status,
+      ...(update && { update }),
+      ...(replaces && { replaces }),
       alert: { ...viewOf(alert), ...alert.notifiedAs },
     };
   }

@@ -21,6 +21,10 @@ export interface Condition {
   /** It may have begun so much later: nobody knows what happened between two messages. */
   readonly slackMs?: number;
   readonly foundMs: number;
+  /** Its alert is sent at once, whatever `waitSeconds` says. */
+  readonly isUrgent?: boolean;
+  /** How often its event has happened. */
+  readonly occurrences?: number;
   readonly device?: string;
   readonly tags?: readonly string[];
   readonly place?: string;
@@ -34,6 +38,19 @@ export interface Condition {
 export interface KeptStep extends AlertStep {
   /** Its place among all notifications of the site. */
   readonly serial?: number;
+  /** The code and severity under which the receivers knew the alert before it worsened. */
+  readonly replaces?: Pick<AlertView, "code" | "severity">;
+}
+
+/** What an alert was about when it was last sent. */
+export interface Notified {
+  readonly timeMs: number;
+  /** How often it has been sent again. */
+  readonly updates: number;
+  /** The number of its conditions, the sum of their occurrences, and their hashes if they are few. */
+  readonly count: number;
+  readonly occurrences: number;
+  readonly members: readonly number[];
 }
 
 export interface KeptAlert extends AlertView {
@@ -43,6 +60,7 @@ export interface KeptAlert extends AlertView {
   readonly explains: readonly (readonly [cause: string, endedMs: number | null])[];
   readonly history: readonly KeptStep[];
   readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
+  readonly notified?: Notified;
 }
 
 /** After which silence a device is missed: while its connection stands, and after that ended. */
@@ -91,8 +109,8 @@ export function isOpen({ clearedMs }: AlertView): boolean {
   return clearedMs === undefined;
 }
 
-export function viewOf({ group, explains, notifiedAs, history, ...view }: KeptAlert): AlertView {
-  return { ...view, history: history.map(({ serial, ...step }) => step) };
+export function viewOf({ group, explains, notifiedAs, notified, history, ...view }: KeptAlert): AlertView {
+  return { ...view, history: history.map(({ serial, replaces, ...step }) => step) };
 }
 
 /** Tables by name; those of a later version are kept as they are. */

@@ -2,7 +2,7 @@
 import { Type } from "typebox";
 import { RECOVERIES } from "../../../../protocols/table.ts";
 import { Count, closed, oneOf, Severity, ShadowValue, TimeMs } from "../../operations/schema-parts.ts";
-import { ALERT_STATES, ALERT_STEPS, COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "./types.ts";
+import { ALERT_STATES, ALERT_STEPS, ALERT_UPDATES, COMMENT_CHARS_MAX, SILENCE_MS_MAX } from "./types.ts";
 
 export const Id = Type.String({ minLength: 1, maxLength: 256 });
 
@@ -70,6 +70,7 @@ const Step = Type.Object({
   by: Text,
   comment: Text,
   to: Texts,
+  update: Type.Optional(oneOf(ALERT_UPDATES)),
 });
 
 export const Alert = Type.Object(

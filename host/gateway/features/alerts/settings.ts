@@ -1,14 +1,24 @@
 /** What people set of alerts, and what the feature needs from outside the gateway. */
 import type { Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
-import type { AlertMatch, AlertView } from "./types.ts";
+import type { AlertMatch, AlertUpdate, AlertView } from "./types.ts";
 
 export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
 
-/** An alert rule, which is violated when any of its limits is exceeded. */
+/** An alert rule on one metric, state or event. It is violated when any of its limits is exceeded. */
 export interface Rule extends DeviceMatch {
   readonly name: string;
-  readonly metric: string;
+  readonly metric?: string;
+  readonly state?: string;
+  readonly event?: string;
+  /** The value of a state or an event that violates the rule, or the only one that does not. */
+  readonly equals?: boolean | number | string;
+  readonly notEquals?: boolean | number | string;
+  /** So many events within `withinSeconds` raise the alert. The default is 1. */
+  readonly count?: number;
+  readonly withinSeconds?: number;
+  /** The alert ends so long after the last event. */
+  readonly holdSeconds?: number;
   readonly above?: number;
   readonly below?: number;
   readonly risesPerMinute?: number;
@@ -24,15 +34,18 @@ export interface Rule extends DeviceMatch {
   readonly advice?: string;
 }
 
+export const EVENT_HOLD_SECONDS = 300;
+
 export interface Notification {
   /** The notification's id, which is the same for every delivery attempt from any node. */
   readonly id: string;
   readonly site: string;
   readonly status: "firing" | "resolved";
-  /**
-   * The alert. It keeps the code and severity of its first notification, because receivers identify it by
-   * them.
-   */
+  /** Why the receiver gets an alert again that it knows already. */
+  readonly update?: AlertUpdate;
+  /** The code and severity that the alert had before it worsened. */
+  readonly replaces?: Pick<AlertView, "code" | "severity">;
+  /** The alert. Its code and severity change only when it worsens, because receivers identify it by them. */
   readonly alert: AlertView;
 }
 
@@ -58,6 +71,8 @@ export interface AlertSettings {
    * The delay before an alert is sent, so that related problems join it and a brief fault notifies nobody.
    */
   readonly waitSeconds: number;
+  /** A battery is low at this percentage or less. */
+  readonly batteryLowPercent: number;
   readonly rules: readonly Rule[];
   readonly ignore: readonly AlertMatch[];
   readonly receivers: readonly Receiver[];
@@ -66,6 +81,7 @@ export interface AlertSettings {
 export const DEFAULT_SETTINGS: AlertSettings = {
   silentSeconds: 60,
   waitSeconds: 30,
+  batteryLowPercent: 10,
   rules: [],
   ignore: [],
   receivers: [],

@@ -6,6 +6,10 @@ export type AlertState = (typeof ALERT_STATES)[number];
 /** notified: receivers get it. escalated: further ones do, since nobody answered. */
 export const ALERT_STEPS = [...ALERT_STATES, "unsilenced", "notified", "escalated"] as const;
 
+/** Why an alert is sent again: its severity rose, another device joined it, or its event happened again. */
+export const ALERT_UPDATES = ["worsened", "grew", "repeated"] as const;
+export type AlertUpdate = (typeof ALERT_UPDATES)[number];
+
 export interface AlertStep {
   readonly step: (typeof ALERT_STEPS)[number];
   readonly timeMs: number;
@@ -14,6 +18,8 @@ export interface AlertStep {
   readonly comment?: string;
   /** Receivers that hear of it. */
   readonly to?: readonly string[];
+  /** Set if the receivers knew the alert already. The history keeps the last update for each receiver. */
+  readonly update?: AlertUpdate;
 }
 
 export interface LastValue {

@@ -30,6 +30,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     ...(hasPlain ? { plain: { families, rules, controls } } : {}),
     alerts: alertsFor(config, host),
     homeAssistant,
+    ...(config.meanings.length > 0 && { meanings: config.meanings }),
     discovery,
     enrolment: enrolment && { ...enrolment, tokenEnv: undefined },
     ...(prometheus.readings.length > 0 && { prometheus }),

@@ -6,7 +6,7 @@ import { seededRandom } from "../../../../host/world/random.ts";
 import { alertRig } from "../../../support/alert-rig.ts";
 
 test("a sensor is not stale for the time that its whole device was away", () => {
-  const check = builtInChecks("temperature", "Cel")[0] as Check;
+  const check = builtInChecks({ name: "temperature", unit: "Cel" }, () => 10)[0] as Check;
   const heardAt = (minute: number) =>
     check.verdict({ newestMs: minute * MINUTE_MS, nowMs: minute * MINUTE_MS });
   for (let minute = 0; minute <= 500; minute += 5) {
@@ -21,7 +21,7 @@ test("a sensor is not stale for the time that its whole device was away", () => 
 
 /** Minutes at which it is called stale, while its device speaks every minute. */
 function staleMinutes(minutes: number, answers: (minute: number) => boolean): number[] {
-  const check = builtInChecks("temperature", "Cel")[0] as Check;
+  const check = builtInChecks({ name: "temperature", unit: "Cel" }, () => 10)[0] as Check;
   return Array.from({ length: minutes }, (_, minute) => minute).filter((minute) => {
     if (answers(minute)) check.add(20 + minute / minutes, minute * MINUTE_MS);
     return typeof check.verdict({ newestMs: minute * MINUTE_MS, nowMs: minute * MINUTE_MS }) === "object";

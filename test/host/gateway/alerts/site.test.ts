@@ -12,13 +12,14 @@ import {
   type DrillSiteOptions,
 } from "../../../../host/world/drill/drill-site.ts";
 import { MINUTE } from "../../../support/alert-rig.ts";
+import { ModelledDevices } from "../../../support/modelled-devices.ts";
 
 const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
 
 async function siteOf(
   seed: number,
   onSending: (box: BoxName) => void = () => undefined,
-  more: Pick<DrillSiteOptions, "rollouts" | "removed"> = {},
+  more: Pick<DrillSiteOptions, "rollouts" | "removed" | "source"> = {},
 ) {
   const got: (Notification & { box: BoxName })[] = [];
   const site = new DrillSite({
@@ -177,4 +178,27 @@ test("a rollout that has stopped is told once, whichever box dies, and ends with
   list.unshift({ ...rollout, id: 2, state: "done" });
   await site.clock.advance(MINUTE);
   expect(told()).toEqual(["firing rollout 1", "resolved rollout 1"]);
+});
+
+test("a leak is sent once whichever node stores it, outlasts its owner, and ends at the next", async () => {
+  const sources = new Map(BOXES.map((box) => [box, new ModelledDevices()]));
+  const { site, got } = await siteOf(1, undefined, { source: (box) => sources.get(box) as ModelledDevices });
+  const owner = (): BoxName =>
+    BOXES.find((box) => site.boxes[box].gateway && sources.get(box)?.host.serves("radio-field")) as BoxName;
+  const report = (box: BoxName, wet: boolean): void =>
+    sources
+      .get(box)
+      ?.port("radio-field", { states: [{ name: "wet", kind: "state", class: "moisture" }] })
+      .report({ wet });
+  const leaks = () => got.filter(({ alert }) => alert.code === "WATER_LEAK").map(({ status }) => status);
+  const first = owner();
+  report(BOXES.find((box) => box !== first) as BoxName, true);
+  await site.clock.advance(3000);
+  expect(leaks()).toEqual(["firing"]);
+  site.kill(first);
+  await site.clock.advance(3 * MINUTE);
+  expect(leaks()).toEqual(["firing"]);
+  report(owner(), false);
+  await site.clock.advance(2 * MINUTE);
+  expect(leaks()).toEqual(["firing", "resolved"]);
 });

@@ -1,4 +1,5 @@
 /** What is asked of one metric of one device, reading by reading. No clock: times are the readings' own. */
+import type { MetricModel } from "../../../device-model.ts";
 import { quantity } from "../wording.ts";
 import type { Finding } from "./findings.ts";
 import { MINUTE_MS } from "./watch.ts";
@@ -27,8 +28,9 @@ const GAP_COSTS = 12;
  * Only for what is measured in nature: a power of 0 W all night, or a set point that never moves, is no
  * fault.
  */
-export function builtInChecks(metric: string, unit: string): Check[] {
-  if (metric === "battery" && unit === "%") return [new Battery()];
+export function builtInChecks(described: MetricModel, batteryLowPercent: () => number): Check[] {
+  const { name: metric, unit } = described;
+  if (described.class === "battery" && unit === "%") return [new Battery(batteryLowPercent)];
   const isHumidity = unit === "%" && /humidity/i.test(metric);
   if (!(isHumidity || /^(Cel|[hk]?Pa)$/.test(unit)) || /set_?point|target|offset|calibration/i.test(metric))
     return [];
@@ -125,18 +127,28 @@ class Sensor implements Check {
   }
 }
 
+/** A battery recovers by some percent when it gets warmer. */
+const BATTERY_HYSTERESIS_PERCENT = 10;
+
 class Battery implements Check {
   readonly name = "battery";
+  readonly #lowPercent: () => number;
   #percent = Number.NaN;
   #lowMs: number | undefined;
 
+  constructor(lowPercent: () => number) {
+    this.#lowPercent = lowPercent;
+  }
+
   add(percent: number, timeMs: number): void {
     this.#percent = percent;
-    this.#lowMs = percent <= 10 ? (this.#lowMs ?? timeMs) : undefined;
+    this.#lowMs = percent <= this.#lowPercent() ? (this.#lowMs ?? timeMs) : undefined;
   }
 
   verdict({ nowMs }: { readonly nowMs: number }): Verdict {
-    if (this.#percent > 20) return "well";
+    // The setting may have changed since the last reading.
+    this.add(this.#percent, nowMs);
+    if (this.#percent > this.#lowPercent() + BATTERY_HYSTERESIS_PERCENT) return "well";
     if (this.#lowMs === undefined || nowMs - this.#lowMs < 10 * MINUTE_MS) return undefined;
     return {
       code: "BATTERY_LOW",

@@ -4,6 +4,7 @@ import type { DeviceRow } from "../../../state/device-row.ts";
 import type { GatewayHost } from "../../feature.ts";
 import { suspectOf } from "../../insight/causes.ts";
 import { KINDS } from "../kinds.ts";
+import { rankOf } from "../match.ts";
 import type { Condition } from "../records.ts";
 import type { LastValue } from "../types.ts";
 import type { WriteBehind } from "../write-behind.ts";
@@ -44,7 +45,7 @@ export class Findings {
   }
 
   ofDevice(id: string, row: DeviceRow, finding: Finding): void {
-    if (this.conditions.get(id)?.code !== finding.code)
+    if (isNews(finding, this.conditions.get(id)))
       this.#set(id, id, { device: row.id, values: valuesOf(row), ...finding });
   }
 
@@ -70,7 +71,7 @@ export class Findings {
 
   #set(key: string, id: string, finding: Finding): void {
     const known = this.conditions.get(key);
-    if (known?.code === finding.code && known.message === finding.message) return;
+    if (!isNews(finding, known) && known?.message === finding.message) return;
     const nowMs = this.#host.clock.wallMs();
     const suspect = known === undefined ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known.suspect;
     this.conditions.set(key, {
@@ -89,6 +90,13 @@ export class Findings {
     this.#searchesMs = [...this.#searchesMs, nowMs];
     return suspectOf(this.#host, { ...finding, devices: [device] });
   }
+}
+
+function isNews(finding: Finding, known: Condition | undefined): boolean {
+  const { code, severity = CODES[code].severity, occurrences } = finding;
+  return (
+    known?.code !== code || rankOf(severity) > rankOf(known.severity) || occurrences !== known.occurrences
+  );
 }
 
 function notesOf(row: DeviceRow | undefined): Pick<Condition, "tags" | "place"> {

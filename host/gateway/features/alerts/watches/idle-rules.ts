@@ -1,48 +1,100 @@
 /**
- * A rule with a misspelt metric or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
+ * A rule with a misspelt name or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
  */
 import { nearest } from "../../../../core/nearest.ts";
+import type { DeviceRow } from "../../../state/device-row.ts";
 import { matches } from "../match.ts";
 import type { Rule } from "../settings.ts";
+import { canCompare, shownValue, stateOf } from "./state-checks.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** For the devices of a new site to speak. */
 const IDLE_MS = 10 * MINUTE_MS;
+const SUBJECTS = ["metric", "state", "event"] as const;
+type Subject = (typeof SUBJECTS)[number];
 
 export function idleRulesWatch({ host, findings, alerting, settings }: WatchParts): Watch {
   const { clock, projection, ownership, copies } = host;
   let idle = new Map<string, number>();
-  const whyIdle = (rule: Rule): string | undefined => {
-    const metrics = new Set<string>();
-    for (const { id: device, tags = [], place = "", values, isRemoved } of projection.rows.values()) {
-      if (isRemoved || !matches(rule, { device, tags, place })) continue;
-      for (const metric of Object.keys(values)) metrics.add(metric.toLowerCase());
-      if (metrics.has(rule.metric.toLowerCase())) return undefined;
-    }
-    if (metrics.size === 0) return "No device with readings matches the rule's device, tag or place.";
-    const near = nearest(rule.metric, [...metrics]);
-    return `None of the rule's devices has the metric "${rule.metric}"${near ? `; did you mean "${near}"?` : "."}`;
-  };
+  /** A device that each rule applied to at the last look. While it still does, no other is visited. */
+  let examples = new Map<string, DeviceRow>();
+
   return {
     look: () => {
       // Without copies no box knows all devices.
       if (!alerting.leads || (ownership.isShared && copies === undefined)) return;
-      const [before, nowMs] = [idle, clock.monotonicMs()];
-      idle = new Map();
+      const [before, known, nowMs] = [idle, examples, clock.monotonicMs()];
+      [idle, examples] = [new Map(), new Map()];
       for (const rule of settings().rules) {
-        const [id, cause] = [`idle ${rule.name}`, whyIdle(rule)];
-        if (cause === undefined) continue;
+        const [id, last] = [`idle ${rule.name}`, projection.rows.get(known.get(rule.name)?.id ?? "")];
+        const isGuarded = (row: DeviceRow): boolean => isMeant(rule, row) && canMatch(rule, row);
+        const example =
+          last !== undefined && isGuarded(last) ? last : [...projection.rows.values()].find(isGuarded);
+        if (example !== undefined) {
+          examples.set(rule.name, example);
+          continue;
+        }
         const sinceMs = before.get(id) ?? nowMs;
         idle.set(id, sinceMs);
-        if (nowMs - sinceMs >= IDLE_MS)
-          findings.ofSite(id, {
-            code: "RULE_IDLE",
-            summary: `The alert rule ${rule.name} matches no readings`,
-            cause,
-          });
+        if (nowMs - sinceMs < IDLE_MS || findings.has(id)) continue;
+        const rows = [...projection.rows.values()].filter((row) => isMeant(rule, row));
+        findings.ofSite(id, {
+          code: "RULE_IDLE",
+          summary: `The alert rule ${rule.name} matches no ${rule.metric ? "readings" : `${subjectOf(rule)}s`}`,
+          cause: whyIdle(rule, rows),
+        });
       }
       for (const [key, { code }] of findings.conditions.all())
         if (code === "RULE_IDLE" && !idle.has(key)) findings.clear(key);
     },
   };
+}
+
+function isMeant(rule: Rule, { id: device, tags = [], place = "", isRemoved }: DeviceRow): boolean {
+  return !isRemoved && matches(rule, { device, tags, place });
+}
+
+function canMatch(rule: Rule, row: DeviceRow): boolean {
+  if (rule.event !== undefined)
+    // A board does not declare its events, so it may send any.
+    return row.model === undefined || find(row, "event", rule.event) !== undefined;
+  if (find(row, "metric", rule.metric) !== undefined) return true;
+  const state = find(row, "state", stateOf(rule));
+  const value = state === undefined ? undefined : row.reported.entries[state];
+  return state !== undefined && (value === undefined || canCompare(rule, value));
+}
+
+function whyIdle(rule: Rule, rows: readonly DeviceRow[]): string {
+  const subject = subjectOf(rule);
+  const wanted = rule[subject] ?? "";
+  const all = (kind: Subject): readonly string[] => [...new Set(rows.flatMap((row) => namesOf(row, kind)))];
+  if (SUBJECTS.every((kind) => all(kind).length === 0))
+    return "No device with readings matches the rule's device, tag or place.";
+  for (const row of rows) {
+    const value = row.reported.entries[find(row, "state", stateOf(rule)) ?? ""];
+    if (value !== undefined)
+      return `The state "${wanted}" has values such as ${shownValue(value)}, which the rule's comparison does not suit.`;
+  }
+  const missing = `None of the rule's devices has the ${subject} "${wanted}"`;
+  const other = SUBJECTS.find((kind) => rows.some((row) => find(row, kind, wanted) !== undefined));
+  if (other !== undefined)
+    return `${missing}, but one has the ${other} of that name. Write a rule with "${other}".`;
+  const names = [...all(subject), ...(subject === "metric" ? all("state") : [])];
+  const near = nearest(wanted, [...new Set(names.map((name) => name.toLowerCase()))]);
+  return `${missing}${near ? `; did you mean "${near}"?` : "."}`;
+}
+
+function subjectOf(rule: Rule): Subject {
+  return SUBJECTS.find((subject) => rule[subject] !== undefined) ?? "metric";
+}
+
+function find(row: DeviceRow, subject: Subject, wanted: string | undefined): string | undefined {
+  const lower = wanted?.toLowerCase();
+  return lower === undefined ? undefined : namesOf(row, subject).find((name) => name.toLowerCase() === lower);
+}
+
+function namesOf({ values, reported, model }: DeviceRow, subject: Subject): readonly string[] {
+  if (subject === "metric") return Object.keys(values);
+  if (subject === "event") return model?.events?.map(({ name }) => name) ?? [];
+  return [...Object.keys(reported.entries), ...(model?.states?.map(({ name }) => name) ?? [])];
 }

@@ -24,11 +24,12 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
   const devices = new PerDevice<Watched>(() => ({ metrics: new Map() }));
   let rules = settings().rules;
   let rulesVersion = 0;
+  const batteryLowPercent = (): number => settings().batteryLowPercent;
 
   const rulesOf = (row: DeviceRow, metric: string): readonly Rule[] =>
     rules.filter(
       (rule) =>
-        rule.metric.toLowerCase() === metric.toLowerCase() && matches(rule, { ...row, device: row.id }),
+        rule.metric?.toLowerCase() === metric.toLowerCase() && matches(rule, { ...row, device: row.id }),
     );
 
   const basisOf = ({ app, version, tags, place }: DeviceRow): Basis => ({
@@ -48,7 +49,12 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
   };
 
   const begin = (row: DeviceRow, metric: string): readonly Check[] => {
-    const checks = [...builtInChecks(metric, row.values[metric]?.unit ?? ""), ...ruleChecks(row, metric)];
+    const described = {
+      ...host.meanings.ofMetric(row, metric),
+      name: metric,
+      unit: row.values[metric]?.unit ?? "",
+    };
+    const checks = [...builtInChecks(described, batteryLowPercent), ...ruleChecks(row, metric)];
     devices.of(row.id).madeFor ??= basisOf(row);
     devices.of(row.id).metrics.set(metric, checks);
     return checks;
@@ -73,6 +79,7 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
           findings.ofDevice(id, row, {
             ...{ ...verdict, group: check.name, values: valuesOf(row, metric) },
             summary: `${metric} of ${nameOf(row)} ${verdict.summary}`,
+            ...(check.name === "battery" && { follows: [`low battery ${row.id}`] }),
             ...(check instanceof RuleCheck && {
               follows: [`sensor ${row.id} ${metric}`, `silent ${row.id}`],
             }),

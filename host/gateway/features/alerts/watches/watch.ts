@@ -20,7 +20,7 @@ export interface WatchParts {
   readonly machine: () => MachineResources;
 }
 
-export interface Watch extends Pick<OpenFeature, "applied" | "presence"> {
+export interface Watch extends Pick<OpenFeature, "applied" | "copied" | "presence" | "ownershipGained"> {
   /** Every ten seconds, with the devices that this gateway serves. */
   look(served: readonly DeviceRow[]): void;
   close?(): void;
