@@ -920,6 +920,30 @@ export const ERRORS = {
       "work. Correct the pin in the configuration.",
   ),
   FIRMATA_DATA: host(547, "warning", "ignore", "A Firmata board sent unreadable data, which was skipped."),
+  MODBUS_CONNECTION: host(
+    570,
+    "warning",
+    "retry",
+    "The serial port or TCP connection of a Modbus device cannot be opened, or has ended. Check the adapter or the address.",
+  ),
+  MODBUS_SILENT: host(
+    571,
+    "warning",
+    "retry",
+    "A Modbus device does not answer. Check its power and wiring, its unit id, and the line's baud rate and parity.",
+  ),
+  MODBUS_REFUSED: host(
+    572,
+    "warning",
+    "escalate",
+    "A Modbus device answered with an exception, or did not keep a written value. Compare the register map with its manual.",
+  ),
+  MODBUS_MAP: host(
+    573,
+    "error",
+    "escalate",
+    "A Modbus device's values are not stored, because its register map or the site's configuration does not fit it.",
+  ),
   PLUGIN_REFUSED: host(
     555,
     "warning",

@@ -27,6 +27,8 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "prometheus", proof: "/usr/bin/promtool" },
   { name: "prometheus-alertmanager", proof: "/usr/bin/prometheus-alertmanager" },
   { name: "python3-aiosmtpd", proof: "/usr/lib/python3/dist-packages/aiosmtpd" },
+  { name: "python3-pymodbus", proof: "/usr/lib/python3/dist-packages/pymodbus" },
+  { name: "python3-serial-asyncio", proof: "/usr/lib/python3/dist-packages/serial_asyncio" },
   { name: "gcc", proof: "/usr/bin/gcc" },
   { name: "gcc-arm-none-eabi", proof: "/usr/bin/arm-none-eabi-gcc" },
   { name: "libnewlib-arm-none-eabi", proof: "/usr/lib/arm-none-eabi/newlib" },

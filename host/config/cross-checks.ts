@@ -1,7 +1,9 @@
 /** What a schema cannot say of the configuration: what one key means for another, and addresses. */
+
 import { isIP } from "node:net";
 import { isTimeZone } from "../core/time-zone.ts";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
+import { checkModbus } from "../gateway/links/modbus/config-checks.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { type Places, type Problem, problem } from "../io/yaml/tree.ts";
 import { FEATURE_SECTIONS } from "./feature-sections.ts";
@@ -137,6 +139,12 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
       add(path, `${dotted(path)}: ${message}`);
     }
   }
+  if (config.modbus !== undefined)
+    checkModbus(
+      config.modbus,
+      [...serial, ...firmata, ...(wifi?.devices ?? []).map((device) => ({ device }))],
+      add,
+    );
   for (const [key, section] of Object.entries(FEATURE_SECTIONS)) {
     const value = valueAt(config, [key]);
     if (value !== undefined) section.check?.(value, add);

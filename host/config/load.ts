@@ -7,7 +7,7 @@
  * and each problem of the value is looked up in the tree. Hostile input is bounded: the size, the depth, and
  * how far aliases may multiply.
  */
-import type { TSchema } from "typebox";
+import type { Static, TSchema } from "typebox";
 import { Settings } from "typebox/system";
 import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
@@ -99,11 +99,7 @@ export function loadLayers(
         "Edit that file, and restart the gateway.",
     );
   const lines = new LineCounter();
-  if (text.length > CONFIG_CHARS_MAX) {
-    throw failure(fileName, lines, [
-      problem(0, `the file is longer than ${CONFIG_CHARS_MAX} characters; is it the right one?`),
-    ]);
-  }
+  if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
   const { document, problems } = parseTree(text, lines);
   if (problems.length > 0) throw failure(fileName, lines, problems);
   const given = plainValue(document, problems);
@@ -144,6 +140,34 @@ export function loadPlace(text: string, fileName: string): { readonly site: stri
   return { site: place.site, data: place.data };
 }
 
+/**
+ * Reads a YAML file that the configuration names, with the same kind of messages. `check` reports what the
+ * schema cannot. Throws CONFIG_INVALID.
+ */
+export function loadDocument<T extends TSchema>(
+  schema: T,
+  text: string,
+  fileName: string,
+  check: (value: Static<T>, add: (path: Path, message: string) => void) => void,
+): Static<T> {
+  const lines = new LineCounter();
+  if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
+  const { document, problems } = parseTree(text, lines);
+  const value = problems.length === 0 ? plainValue(document, problems) : undefined;
+  const places = placesIn(document, []);
+  if (problems.length === 0) problems.push(...schemaProblems(places, value, schema));
+  if (problems.length === 0)
+    check(value as Static<T>, (path, message) => problems.push(problem(places.value(path), message)));
+  if (problems.length > 0) throw failure(fileName, lines, problems);
+  return value as Static<T>;
+}
+
+function tooLong(fileName: string, lines: LineCounter): TardigradeError {
+  return failure(fileName, lines, [
+    problem(0, `the file is longer than ${CONFIG_CHARS_MAX} characters; is it the right one?`),
+  ]);
+}
+
 /** `mqtt:` or `serial:` with everything below it commented out means its defaults. */
 function withoutEmptySections(value: unknown): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
@@ -153,12 +177,12 @@ function withoutEmptySections(value: unknown): unknown {
   return Object.fromEntries(kept);
 }
 
-function schemaProblems(places: Places, value: unknown): Problem[] {
+function schemaProblems(places: Places, value: unknown, root: TSchema = ConfigSchema): Problem[] {
   const problems: Problem[] = [];
-  for (const error of allErrors(value)) {
+  for (const error of allErrors(root, value)) {
     const path = pathOf(error.instancePath);
     const params = error.params as { additionalProperties?: string[]; requiredProperties?: string[] };
-    const schema = schemaAt(path);
+    const schema = schemaAt(path, root);
     // The schema `false` that stands for an unknown key is told by its parent.
     if (error.keyword === "boolean") continue;
     if (error.keyword === "additionalProperties") {
@@ -172,7 +196,9 @@ function schemaProblems(places: Places, value: unknown): Problem[] {
       }
     } else if (error.keyword === "required") {
       for (const name of params.requiredProperties ?? []) {
-        problems.push(problem(places.key(path), `${dotted([...path, name])} is missing`));
+        const { enum: choices, description } = schemaAt([...path, name], root);
+        const hint = choices === undefined ? "" : ` (${description}); give one of ${choices.join(", ")}`;
+        problems.push(problem(places.key(path), `${dotted([...path, name])} is missing${hint}`));
       }
     } else {
       const found = valueAt(value, path);
@@ -183,11 +209,11 @@ function schemaProblems(places: Places, value: unknown): Problem[] {
 }
 
 /** typebox stops at eight unless told otherwise, and takes that for the whole process only. */
-function allErrors(value: unknown): ReturnType<typeof Value.Errors> {
+function allErrors(root: TSchema, value: unknown): ReturnType<typeof Value.Errors> {
   const { maxErrors } = Settings.Get();
   Settings.Set({ maxErrors: SCHEMA_ERRORS_MAX });
   try {
-    return Value.Errors(ConfigSchema, value);
+    return Value.Errors(root, value);
   } finally {
     Settings.Set({ maxErrors });
   }
@@ -227,7 +253,10 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
       return `${name} must be ${kind} from ${schema.minimum} to ${schema.maximum}${not}`;
     }
     case "object":
+      if (schema.properties === undefined) return `${name} must be a section (${schema.description})${not}`;
       return `${name} must be a section with keys (${Object.keys(schema.properties ?? {}).join(", ")})${not}`;
+    case "boolean":
+      return `${name} must be true or false${not}`;
     case "array": {
       const range = schema.minItems === undefined ? "at most" : `${schema.minItems} to`;
       const has = Array.isArray(found) ? `, not ${found.length}` : not;
@@ -349,8 +378,8 @@ export function isText(path: Path): boolean {
   return schemaAt(path).type === "string";
 }
 
-function schemaAt(path: Path): SchemaNode {
-  let schema: SchemaNode = ConfigSchema as SchemaNode;
+function schemaAt(path: Path, root: TSchema = ConfigSchema): SchemaNode {
+  let schema = root as SchemaNode;
   for (const part of path) schema = (schema.properties?.[part] ?? schema.items ?? {}) as SchemaNode;
   return schema;
 }

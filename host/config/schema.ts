@@ -2,11 +2,13 @@
  * The schema of tardigrade.yaml, with its defaults: what the file may say, what each key means and in which
  * bounds. Editors use the same as JSON Schema. A key without a default is optional.
  */
+
 import { type Static, Type } from "typebox";
 import { LIMITS } from "../../protocols/table.ts";
 import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
+import { ModbusSection } from "../gateway/links/modbus/config.ts";
 import {
   closed,
   ENVIRONMENT_NAME,
@@ -383,6 +385,7 @@ export const ConfigSchema = Type.Object(
       default: [],
       description: "Boards that run Firmata, such as an Arduino",
     }),
+    modbus: Type.Optional(ModbusSection),
     plain: Plain,
     homeAssistant: Type.Optional(HomeAssistant),
     ...FEATURE_SCHEMAS,

@@ -246,6 +246,7 @@ export function layersOf(
   });
   return {
     ...{ log, stamps, limits, retentionMs, history, monitor, storageAlerts, ownership, life, features },
+    failureOf: (device: string, commandId: number) => links.failureOf(device, commandId),
     ...{ row, session, isProxied, readOnly, send, receive, sealedLinks, ended, supervisor },
     ...{ appender, ingest, projection, copies, presence, events, links, proxies, tracer },
     storing,

@@ -70,11 +70,17 @@ export interface SerialPorts {
   /** Ports in the order of their paths. Rejects with SERIAL_LIST or DEPENDENCY_MISSING. */
   list(): Promise<readonly SerialPortInfo[]>;
   /**
-   * Opens for this process alone: 8 data bits, no parity, 1 stop bit. A stream ends with SERIAL_LOST when its
-   * port goes away and never comes back: call again for a new one. Rejects with SERIAL_OPEN or
-   * DEPENDENCY_MISSING.
+   * Opens for this process alone: 8 data bits, and by default no parity and 1 stop bit. A stream ends with
+   * SERIAL_LOST when its port goes away and never comes back: call again for a new one. Rejects with
+   * SERIAL_OPEN or DEPENDENCY_MISSING.
    */
-  open(path: string, options: { readonly baudRate: number }): Promise<ByteStream>;
+  open(path: string, options: SerialSettings): Promise<ByteStream>;
+}
+
+export interface SerialSettings {
+  readonly baudRate: number;
+  readonly parity?: "none" | "even" | "odd";
+  readonly stopBits?: 1 | 2;
 }
 
 /** Makes, hashes and compares secrets, in constant time. Hashes are hexadecimal. */

@@ -57,7 +57,14 @@ export async function examine(config: Config, source: string): Promise<readonly 
       "warning",
       "Run `npm install lmdb`, or set `store.state: memory` (the state is then rebuilt from the log at each start).",
     ),
-    ...(await checkSerial(config.serial)),
+    ...(await checkSerial([
+      ...config.serial,
+      ...(config.modbus?.serial ?? []).map(({ port, devices }) => ({
+        port,
+        device: devices.map(({ device }) => device).join(", "),
+      })),
+    ])),
+    ...(await checkModbusMaps(config.modbus)),
     await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript"),
   ];
 }
@@ -176,7 +183,9 @@ async function checkData(data: string): Promise<readonly Finding[]> {
 }
 
 /** A port that is absent may be plugged in later; one without rights stays useless. */
-async function checkSerial(links: Config["serial"]): Promise<readonly Finding[]> {
+async function checkSerial(
+  links: readonly { readonly port: string; readonly device: string }[],
+): Promise<readonly Finding[]> {
   if (links.length === 0) return [];
   const ports = await Promise.all(
     links.map(async ({ port, device }) => {
@@ -205,6 +214,29 @@ async function checkSerial(links: Config["serial"]): Promise<readonly Finding[]>
   );
   const module = await checkModule("serialport", "serial links", "failed", "npm install serialport");
   return [module, ...ports];
+}
+
+/** It sends no request, because the gateway may be using the device's only connection. */
+async function checkModbusMaps(modbus: Config["modbus"]): Promise<readonly Finding[]> {
+  if (modbus === undefined) return [];
+  const bind = (await import("../config/modbus-maps.ts")).mapBinder(modbus);
+  const { planBatches } = await import("../gateway/links/modbus/batches.ts");
+  const devices = [...modbus.serial, ...modbus.tcp].flatMap((line) => line.devices);
+  return [...new Map(devices.map((device) => [device.map, device]))].map(([name, device]) => {
+    const check = `Modbus map ${name}`;
+    try {
+      const { registers, map } = bind(device);
+      const requests = planBatches(registers, map).length;
+      return finding(check, "ok", `values: ${registers.length}, requests in each poll: ${requests}`);
+    } catch (error) {
+      return finding(
+        check,
+        "failed",
+        (error as Error).message,
+        "Correct the map; see docs/guides/modbus.md.",
+      );
+    }
+  });
 }
 
 /** A name that no port has stays, and is then not found. */

@@ -94,7 +94,13 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     closers.unshift(() => alerts.close());
     const machine = await watchMachine(config.data, clock);
     closers.unshift(machine.close);
-    const sources = await sourcesOf(config, { core, clock, meter, closers });
+    const sources = await sourcesOf(config, {
+      core,
+      clock,
+      meter,
+      closers,
+      isReplicated: shared?.copies !== undefined,
+    });
     const site = await siteOptions(
       config,
       shared,

@@ -156,6 +156,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/gateway/plain.test.ts", "host/gateway/plain-payloads.test.ts"],
     },
     {
+      name: "Modbus RTU and TCP devices, by register maps",
+      limits: "It was tested against pymodbus, and not on a real RS-485 line or with real devices.",
+      tests: ["peers/modbus.test.ts", "host/gateway/modbus/polling.test.ts"],
+    },
+    {
       name: "Arduinos with Firmata as members of the fleet",
       limits: "1-Wire and I2C sensors are not supported.",
       ran: "emulated",

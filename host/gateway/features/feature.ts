@@ -72,6 +72,8 @@ export interface GatewayHost {
   commanded(device: string, name: string): void;
   /** Reported entries of its shadow that nobody can change. */
   readOnly(device: string): readonly string[];
+  /** Returns why a command failed, if an adapter in this gateway carried it out. */
+  failureOf(device: string, commandId: number): string | undefined;
   /** The one way back to a device. Takes the message or drops it. */
   send(device: string, message: Message): void;
 }

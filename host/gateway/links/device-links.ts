@@ -16,6 +16,8 @@ export interface DeviceLink {
   readonly isUp: boolean;
   /** Reported entries that it lets nobody change. */
   readonly readOnly?: readonly string[];
+  /** Returns why a command failed, in more words than its result has room for. */
+  failureOf?(commandId: number): string | undefined;
   open(): void;
   /** Takes the message or drops it: whatever a gateway sends is sent again until it is answered. */
   send(message: Message): void;
@@ -106,6 +108,10 @@ export class DeviceLinks {
 
   isCabled(device: string): boolean {
     return this.#links.has(device) && !this.isProxied(device);
+  }
+
+  failureOf(device: string, commandId: number): string | undefined {
+    return this.#links.get(device)?.failureOf?.(commandId);
   }
 
   readOnly(device: string): readonly string[] {

@@ -82,6 +82,8 @@ interface Begun {
   readonly uptimeUs: number;
   /** Absent while it is under way. */
   answer?: Message;
+  /** Why it failed. */
+  failure?: string;
 }
 
 type Reading = Telemetry["readings"][number];
@@ -138,6 +140,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   open(): void {}
+
+  failureOf(commandId: number): string | undefined {
+    return this.#begun.get(commandId)?.failure;
+  }
 
   close(): void {
     this.#closed = true;
@@ -416,6 +422,8 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       (result) => this.#answered(id, 0, result),
       (error: unknown) => {
         const code = isTardigradeError(error) ? error.code : "COMMAND_FAILED";
+        const begun = this.#begun.get(id);
+        if (begun !== undefined && isTardigradeError(error)) begun.failure = error.message;
         this.#answered(id, ERRORS[code].number, undefined);
       },
     );

@@ -13,7 +13,7 @@
 import type { SerialPort } from "serialport";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeNetwork } from "../network.ts";
-import type { ByteStream, Dispose, Network, SerialPortInfo, SerialPorts } from "../seams.ts";
+import type { ByteStream, Dispose, Network, SerialPortInfo, SerialPorts, SerialSettings } from "../seams.ts";
 import { listSerialPorts, type SerialFolders } from "./serial-list.ts";
 
 /** write() says false above this, about a kernel's buffer, so that a slow line sets the pace. */
@@ -40,11 +40,11 @@ export function systemSerial(options: SystemSerialOptions = {}): SerialPorts {
   const list = async () => (await listSerialPorts(options.folders)) ?? listByLibrary(await library());
   return {
     list,
-    open: async (path, { baudRate }) => {
+    open: async (path, settings) => {
       const remote = tcpAddress(path);
       if (remote !== undefined) return (options.network ?? nodeNetwork()).connect(remote);
       const local = path.startsWith("usb:") ? usbPath(path, await list()) : path;
-      return streamOf(await open(await library(), local, baudRate));
+      return streamOf(await open(await library(), local, settings));
     },
   };
 }
@@ -58,7 +58,7 @@ export interface PortWithLines extends Pick<ByteStream, "write" | "onData">, Dis
 
 export async function openWithLines(path: string): Promise<PortWithLines> {
   const remote = tcpAddress(path);
-  const port = remote ? undefined : await open(await loadSerial(), path, 115_200);
+  const port = remote ? undefined : await open(await loadSerial(), path, { baudRate: 115_200 });
   const stream = remote ? await nodeNetwork().connect(remote) : streamOf(port as SerialPort);
   return {
     path,
@@ -142,7 +142,7 @@ async function listByLibrary(library: Library): Promise<readonly SerialPortInfo[
   }
 }
 
-function open(library: Library, path: string, baudRate: number): Promise<SerialPort> {
+function open(library: Library, path: string, settings: SerialSettings): Promise<SerialPort> {
   return new Promise((resolve, reject) => {
     const refuse = (cause: Error): void =>
       reject(
@@ -154,7 +154,7 @@ function open(library: Library, path: string, baudRate: number): Promise<SerialP
     try {
       const port = new library.SerialPort({
         path,
-        baudRate,
+        ...settings,
         autoOpen: false,
         highWaterMark: SERIAL_BYTES_SOFT_MAX,
       });

@@ -12,16 +12,20 @@ import type { WifiParts } from "./wifi.ts";
 
 /** What brings in devices that do not speak our protocol. */
 export async function sourcesOf(
-  { plain, firmata }: Config,
+  { plain, firmata, modbus }: Config,
   parts: {
     readonly core: Core;
     readonly clock: Clock;
     readonly meter: Meter;
     readonly closers: (() => unknown)[];
+    /** The nodes of the site replicate their logs. */
+    readonly isReplicated?: boolean;
   },
 ): Promise<ProxySource[]> {
   const sources: ProxySource[] = [];
   if (firmata.length > 0) sources.push(await firmataSource(firmata, parts.core));
+  if (modbus !== undefined)
+    sources.push(await (await import("./modbus.ts")).modbusSource(modbus, parts.isReplicated === true));
   const { families, rules, controls, plugins } = plain;
   if (families.length + rules.length + plugins.length === 0) return sources;
   const { decoderOf } = await import("../../gateway/links/plain/families.ts");

@@ -12,13 +12,16 @@ export function argsText({ args }: Command): string {
 }
 
 /** The device's answer, to whoever asks under its key. */
-export async function answered(view: CommandView): Promise<CommandView> {
-  if (view.state === "failed") throw rejection(view);
+export async function answered(view: CommandView, reason?: string): Promise<CommandView> {
+  if (view.state === "failed") throw rejection(view, reason);
   return view;
 }
 
-export function rejection({ device, id, name, code = "COMMAND_FAILED" }: CommandView): TardigradeError {
-  const message = `${device} refused ${name}: ${ERRORS[code].help}`;
+export function rejection(
+  { device, id, name, code = "COMMAND_FAILED" }: CommandView,
+  reason?: string,
+): TardigradeError {
+  const message = `${device} refused ${name}: ${reason ?? ERRORS[code].help}`;
   return problem("COMMAND_REJECTED", device, message, { deviceCode: code, id });
 }
 

@@ -43,6 +43,8 @@ export interface CommandsOptions {
   readonly monitor: ErrorMonitor;
   readonly meter: Meter;
   readonly send: (device: string, message: Message) => void;
+  /** Returns why a command failed, where the gateway knows more than the error code. */
+  readonly failureOf?: (device: string, id: number) => string | undefined;
   readonly isKnown: (device: string) => boolean;
   /**
    * What a board's app declares; undefined for a device that does not speak our protocol, and may take texts.
@@ -169,7 +171,8 @@ export class Commands {
       if (!isUnknown && code !== "COMMAND_EXPIRED") this.#answeredLate(device, result, code);
       return false;
     }
-    if (isUnknown) this.#unknown(outstanding, "no longer remembers whether it carried out");
+    const reason = this.#options.failureOf?.(device, id);
+    if (isUnknown) this.#unknown(outstanding, "no longer remembers whether it carried out", reason);
     else if (code === "COMMAND_EXPIRED") this.#correct(outstanding, result);
     else {
       this.#drop(outstanding);
@@ -177,10 +180,10 @@ export class Commands {
       this.#end(view, outstanding);
       if (code === undefined) this.totals.acked += 1;
       else {
-        const { message } = rejection(view);
+        const { message } = rejection(view, reason);
         this.#options.monitor.report("COMMAND_REJECTED", { component: "commands", device, message });
       }
-      answered(view).then(outstanding.resolve, outstanding.reject);
+      answered(view, reason).then(outstanding.resolve, outstanding.reject);
     }
     return true;
   }
@@ -317,10 +320,10 @@ export class Commands {
     this.#noAnswer(outstanding, "COMMAND_TIMEOUT", message);
   }
 
-  #unknown(outstanding: Outstanding, what: string): void {
+  #unknown(outstanding: Outstanding, what: string, reason?: string): void {
     const { device, command } = outstanding;
     this.#drop(outstanding);
-    this.#noAnswer(outstanding, "COMMAND_OUTCOME_UNKNOWN", `${device} ${what} ${command.name}.`);
+    this.#noAnswer(outstanding, "COMMAND_OUTCOME_UNKNOWN", reason ?? `${device} ${what} ${command.name}.`);
   }
 
   #noAnswer(

@@ -22,6 +22,7 @@ export function commands({ isShared }: { readonly isShared: boolean }): Feature<
         if (command.state === "sent") host.commanded(command.device, command.name);
         events.emit({ type: "command", offset, command });
       },
+      failureOf: (device, id) => host.failureOf(device, id),
       isKnown: (device) => rows.has(device),
       takes: (device) => (host.isProxied(device) ? undefined : (rows.get(device)?.arguments ?? [])),
       reach: (device) => {

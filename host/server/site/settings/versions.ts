@@ -57,6 +57,7 @@ const OWN = [
     "serial",
     "wifi",
     "firmata",
+    "modbus.serial",
     "plain.plugins",
     "store.segmentMb",
     "store.state",

@@ -46,8 +46,8 @@ export function silenceWatch(parts: WatchParts): Watch {
     return { servedMs: nowMs, cameMs: nowMs, stays: false, wasGone: false, pausesMs: [], dropsMs: [] };
   });
   const causesOf = ({ id, board, heardBy }: DeviceRow): string[] => [
-    ...[`serial ${id}`, `firmata ${id}`, `plugin ${board}`, "broker", "disk-full"].map((one) =>
-      findings.own(one),
+    ...[`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"].map(
+      (one) => findings.own(one),
     ),
     ...(heardBy === undefined ? [] : [`box ${heardBy}`]),
   ];

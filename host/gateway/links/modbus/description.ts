@@ -1,0 +1,52 @@
+/** Describes a Modbus unit to the gateway: which of its registers are metrics, and which are states. */
+import type { MetricModel, StateModel } from "../../device-model.ts";
+import { measuredIn } from "../plain/units.ts";
+import type { ProxyDescription } from "../proxy-port.ts";
+import { isQuantity, type Register } from "./register-map.ts";
+import type { UnitBinding } from "./unit.ts";
+
+/** A set point is both, so that it has a history and can be desired. */
+export function isState(register: Register): boolean {
+  return !isQuantity(register) || register.entry.writable === true;
+}
+
+export function describeUnit({ registers, mapName }: UnitBinding, protocol: "rtu" | "tcp"): ProxyDescription {
+  const polled = registers.filter(({ entry }) => !entry.writeOnly);
+  return {
+    board: "modbus",
+    app: mapName,
+    version: protocol,
+    metrics: polled.filter(isQuantity).map(metricOf),
+    states: polled.filter(isState).map(stateOf),
+    commands: registers.some(({ entry }) => entry.writable || entry.writeOnly) ? ["set"] : [],
+  };
+}
+
+function metricOf(register: Register): MetricModel {
+  const { name, entry, type, count } = register;
+  const { kind = "measurement", scale = 1, offset = 0 } = entry;
+  const wraps = kind === "counter" && /^uint(16|32)$/.test(type) && offset === 0 && scale > 0;
+  return {
+    name,
+    unit: ucumOf(entry.unit),
+    kind,
+    ...(entry.class !== undefined && { class: entry.class }),
+    ...(wraps && register.exponentStart === undefined && { wrapsAt: 2 ** (16 * count) * scale }),
+  };
+}
+
+function stateOf({ name, entry, type }: Register): StateModel {
+  return {
+    name,
+    kind: type === "string" ? "text" : "state",
+    isReadOnly: entry.writable !== true,
+    ...(entry.class !== undefined && { class: entry.class }),
+    ...(entry.unit !== undefined && { unit: ucumOf(entry.unit) }),
+  };
+}
+
+/** Only the spelling changes. Values are not converted, because they are also written. */
+function ucumOf(written = ""): string {
+  const { value, unit } = measuredIn(1, written);
+  return value === 1 ? unit : written;
+}
