@@ -33,10 +33,10 @@ function ports(text: string, list: readonly number[] = []): readonly number[] {
   return [...list, integer(1, 65535)(text)];
 }
 
-/** `temp_max:-40:85`: column, value at zero, value at full scale. */
+/** `temp_max:-40:85`: column, value at zero, value at full scale. The name may have colons too. */
 function column(text: string, list: readonly ColumnOption[] = []): readonly ColumnOption[] {
-  const [name, low, high] = text.split(":");
-  const scale = { column: name ?? "", low: Number(low), high: Number(high) };
+  const [, name = "", low, high] = /^(.*):([^:]+):([^:]+)$/s.exec(text) ?? [];
+  const scale = { column: name, low: Number(low), high: Number(high) };
   if (scale.column === "" || !(scale.low < scale.high))
     throw new InvalidArgumentError("must be NAME:LOW:HIGH, such as temp_max:-40:85.");
   return [...list, scale];

@@ -1,111 +1,103 @@
 /**
- * A column of numbers from a table as spreadsheets and loggers save it: any separator, decimal commas, a
- * title above the header, empty rows. What could be read in two ways, and what is no number, is an error that
- * names line and value.
+ * Reads a column of numbers from a table (csv-table.ts): with decimal commas, thousands, units, and the words
+ * for a missing value. What could be read in two ways, and what is no number, is an error that names line and
+ * value.
  */
-import Papa from "papaparse";
-import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
+import { type Cell, cellsOf, wrong } from "./csv-table.ts";
 
-/** What loggers write where nothing was measured. */
-const NOTHING = /^(?:|-|–|na|n\/a|nan|null|none|#n\/a|#nv)$/i;
-const DELIMITERS = [",", ";", "\t", "|"];
-/** Rows in which the header may stand. */
-const HEADER_ROWS = 20;
-
-interface Cell {
-  readonly line: number;
-  readonly text: string;
-}
+/** What loggers, spreadsheets and Home Assistant write where nothing was measured. */
+const NOTHING =
+  /^(?:|[-–]+(?:[.,]-+)?|\?|na|n\/a|-?nan|-?inf|ovf|null|none|undefined|unavailable|unknown|#n\/a|#nv)$/i;
+/** Loggers write these numbers for a missing or failed sensor. */
+const FAILURE_NUMBERS: ReadonlySet<number> = new Set([
+  -127, -888.88, -999, -999.9, -6999, -7999, -9999, 9999,
+]);
+const SWITCH_WORDS: Readonly<Record<string, string>> = { on: "1", off: "0", true: "1", false: "0" };
+const WITH_UNIT = /^(.*\d)\s*([°%µμ℃℉a-z][°%/²³a-z]*)$/i;
+const YEAR_FIRST = /^\d{4}[-/]\d\d[-/]\d\d/;
 
 export interface Column {
   /** Values in the file's order, without missing ones. */
   readonly numbers: Float64Array;
-  /** Lines that hold something, and in this column nothing. */
+  /** Lines that hold something, and in this column no measurement. */
   readonly missing: readonly number[];
+  /** The rows have dates that begin with the year, and those fall from row to row. */
+  readonly isNewestFirst: boolean;
 }
 
 /**
- * Returns the numbers in one column, in the file's order and without empty cells. Throws FILE_UNREADABLE with
- * the place of the problem.
+ * Returns the numbers in one column, in the file's order and without empty cells. `NAME@SERIES` selects one
+ * series of a table that has several. Throws FILE_UNREADABLE with the place of the problem.
  */
 export function readColumn(csv: string | Uint8Array, column: string): Float64Array {
   return columnOf(csv, column).numbers;
 }
 
-/** The same, and where numbers are missing. */
-export function columnOf(csv: string | Uint8Array, column: string): Column {
+/** The same, and where numbers are missing. A logger's number for a failure is missing if it is off `scale`. */
+export function columnOf(
+  csv: string | Uint8Array,
+  column: string,
+  scale?: { readonly low: number; readonly high: number },
+): Column {
   const bytes = typeof csv === "string" ? new TextEncoder().encode(csv) : csv;
-  const text = savedText(bytes, { name: "The CSV", codePage: "windows-1252" });
-  const delimiter = delimiterOf(text, column);
-  const { data: rows } = Papa.parse<string[]>(text, { delimiter });
-  const { header, place } = headerOf(rows, column);
-  const missing: number[] = [];
-  const cells = rows.slice(header + 1).flatMap((row, at): Cell[] => {
-    const value = (row[place] ?? "").trim();
-    const line = header + at + 2;
-    if (!NOTHING.test(value)) return [{ line, text: value }];
-    if (row.some((cell) => cell.trim() !== "")) missing.push(line);
-    return [];
-  });
+  const { cells: all, delimiter } = cellsOf(
+    savedText(bytes, { name: "The CSV", codePage: "windows-1252" }),
+    column,
+  );
+  const cells = withoutWords(
+    all.filter(({ text, isRemark }) => !isRemark && !NOTHING.test(text)),
+    column,
+  );
   const decimal = decimalOf(cells, { column, delimiter });
-  const numbers = Float64Array.from(cells, (cell) => numberOf(cell, { column, decimal, cells }));
-  if (numbers.length === 0) throw wrong(`The CSV's column "${column}" holds no numbers.`);
+  const isFailure = (number: number): boolean =>
+    scale !== undefined && FAILURE_NUMBERS.has(number) && (number < scale.low || number > scale.high);
+  const read = cells
+    .map((cell) => ({ cell, number: numberOf(cell, { column, decimal, cells }) }))
+    .filter(({ number }) => !isFailure(number));
+  const numbers = Float64Array.from(read, ({ number }) => number);
+  const last = read.at(-1);
+  if (last === undefined) throw wrong(`The CSV's column "${column}" holds no numbers.`);
   const total = numbers.subarray(0, -1).reduce((sum, number) => sum + number, 0);
-  const last = numbers.at(-1) as number;
-  const { line = 0 } = cells.at(-1) ?? {};
   // Under a table of days or of times, no name stands in the first column.
   if (
     numbers.length > 3 &&
-    Math.abs(total - last) < 1e-9 * Math.abs(last) &&
-    !/\d/.test(rows[line - 1]?.[0] ?? "")
+    Math.abs(total - last.number) < 1e-9 * Math.abs(last.number) &&
+    last.cell.row[0] !== read[0]?.cell.row[0] &&
+    !/\d/.test(last.cell.row[0] ?? "")
   )
     throw wrong(
-      `The CSV's line ${line} has the sum of the values above it in "${column}"; remove that line.`,
+      `The CSV's line ${last.cell.line} has the sum of the values above it in "${column}"; remove that line.`,
     );
-  return { numbers, missing };
+  const used = new Set(read.map(({ cell }) => cell.line));
+  const missing = all.map(({ line }) => line).filter((line) => !used.has(line));
+  return { numbers, missing, isNewestFirst: isNewestFirst(cells) };
 }
 
-/**
- * The one that makes most columns of the row in which the wanted one is named, whatever separates decimals or
- * stands in a title.
- */
-function delimiterOf(text: string, column: string): string {
-  const columns = DELIMITERS.map((delimiter) => {
-    const { data } = Papa.parse<string[]>(text, {
-      delimiter,
-      preview: HEADER_ROWS,
-      skipEmptyLines: "greedy",
-    });
-    const header = data.find((row) => row.some((name) => plain(name) === plain(column)));
-    // For the message that tells which columns there are.
-    return header?.length ?? Math.min(...data.map(({ length }) => length)) / 1000;
+/** Turns a switch's states into 1 and 0, and takes off a unit that all cells have. */
+function withoutWords(cells: readonly Cell[], column: string): readonly Cell[] {
+  const switched = cells.map((cell) => ({ ...cell, text: SWITCH_WORDS[cell.text.toLowerCase()] ?? "" }));
+  if (switched.every(({ text }) => text === "0" || text === "1")) return switched;
+  const parts = cells.map((cell) => ({ cell, found: WITH_UNIT.exec(cell.text) }));
+  if (parts.some(({ found }) => found === null)) return cells;
+  const [first] = parts;
+  const other = parts.find(({ found }) => found?.[2] !== first?.found?.[2]);
+  if (first !== undefined && other !== undefined)
+    throw wrong(
+      `The CSV's column "${column}" has several units: line ${first.cell.line} has ${first.cell.text}, and line ` +
+        `${other.cell.line} has ${other.cell.text}. Export the values without formatting.`,
+    );
+  return parts.map(({ cell, found }) => ({ ...cell, text: found?.[1] as string }));
+}
+
+function isNewestFirst(cells: readonly Cell[]): boolean {
+  return (cells[0]?.row ?? []).some((_, place) => {
+    const times = cells.map(({ row }) => row[place]?.trim() ?? "");
+    const falls = times.every(
+      (time, at) => YEAR_FIRST.test(time) && (at === 0 || time <= (times[at - 1] as string)),
+    );
+    return falls && times[0] !== times.at(-1);
   });
-  return DELIMITERS[columns.indexOf(Math.max(...columns))] as string;
-}
-
-function headerOf(
-  rows: readonly (readonly string[])[],
-  column: string,
-): { readonly header: number; readonly place: number } {
-  const first = rows.slice(0, HEADER_ROWS);
-  for (const isSame of [(name: string) => name === column, (name: string) => plain(name) === plain(column)]) {
-    const header = first.findIndex((row) => row.some(isSame));
-    if (header < 0) continue;
-    const places = (first[header] as readonly string[]).flatMap((name, place) =>
-      isSame(name) ? [place] : [],
-    );
-    if (places.length > 1)
-      throw wrong(`The CSV has ${places.length} columns "${column}"; rename all but one.`);
-    return { header, place: places[0] as number };
-  }
-  const widest = first.find((row) => row.filter((name) => name.trim() !== "").length > 1);
-  const names = (widest ?? first[0] ?? []).map((name) => name.trim()).filter((name) => name !== "");
-  throw wrong(`The CSV has no column "${column}"; it has ${names.join(", ") || "none"}.`);
-}
-
-function plain(name: string): string {
-  return name.trim().toLowerCase();
 }
 
 /**
@@ -158,8 +150,4 @@ function numberOf(
   if (cells.every((cell) => !/^[+−-]?[\d.,]/.test(cell.text) || /[:/]|\d-\d/.test(cell.text)))
     throw wrong(`The CSV's column "${column}" holds no numbers.`);
   throw wrong(`The CSV's line ${line} has "${text.slice(0, 40)}" in "${column}", which is not a number.`);
-}
-
-function wrong(message: string): TardigradeError {
-  return new TardigradeError("FILE_UNREADABLE", message);
 }

@@ -8,7 +8,6 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
-import { columnOf } from "../../../boards/simulators/virtual/csv-column.ts";
 import { MqttLink, type MqttLinkStatus } from "../../../boards/simulators/virtual/mqtt-link.ts";
 import type { AnalogSource } from "../../../boards/simulators/virtual/pins.ts";
 import { type Channel, replay } from "../../../boards/simulators/virtual/replay.ts";
@@ -24,6 +23,7 @@ import { LIFELINE } from "../../server/process/lifeline.ts";
 import { counted, note, rewriteLine } from "../../terminal/output.ts";
 import { assemble, type Parts, type Wiring } from "../../testing/wiring.ts";
 import { setWeather } from "./changing-weather.ts";
+import { seriesOf } from "./csv-series.ts";
 import { playKeys } from "./keyboard.ts";
 import type { PicoBoards } from "./pico-boards.ts";
 import type { UnoBoard } from "./uno-boards.ts";
@@ -160,19 +160,6 @@ interface Opened {
   readonly uno: UnoBoard | undefined;
 }
 
-async function seriesOf(file: string, columns: readonly Channel[]): Promise<readonly Float64Array[]> {
-  const csv = await readFile(file);
-  return columns.map(({ column }) => {
-    const { numbers, missing } = columnOf(csv, column);
-    if (missing.length > 0)
-      note(
-        `${file}: column "${column}" has no number in ${missing.length} of ` +
-          `${missing.length + numbers.length} rows, first in line ${missing[0]}; the boards skip those rows.`,
-      );
-    return numbers;
-  });
-}
-
 async function readImage(folder: string) {
   if (!existsSync(join(folder, "system.wasm")))
     throw new TardigradeError(
@@ -194,7 +181,7 @@ async function readImage(folder: string) {
 async function openBoards(options: BoardsRunOptions): Promise<Opened> {
   const common = await readImage(options.image);
   const weather = options.weatherImage === undefined ? undefined : await readImage(options.weatherImage);
-  const series = options.csv === undefined ? [] : await seriesOf(options.csv, options.columns);
+  const series = options.csv === undefined ? [] : await seriesOf(options.csv, options.columns, note);
   const clock = systemClock();
   const random = systemRandom();
   const boards: Running[] = [];
