@@ -88,6 +88,8 @@ describe("an export is read", () => {
     ["with a long preamble", `${"# Station, north\n".repeat(60)}a\tb\n1\t2\n`, "b", [2]],
     ["of Home Assistant", ASSISTANT, "state", [21.5, 21.7]],
     ["of several entities", ENTITIES, "state@sensor.t", [21.5, 21.7]],
+    ["with a footer", `${ASSISTANT}End of export\n`, "state", [21.5, 21.7]],
+    ["whose only numbers have units", "day,E\nMon,2 kWh\nTue,3 kWh\n", "E", [2, 3]],
     ["of a switch", ENTITIES, "state@binary_sensor.door", [1, 0]],
     ["of InfluxDB, whose second table has other columns", INFLUX, "_value@rh", [60, 61]],
     ["of tardi export", EXPORTED, "value@b/t", [3]],

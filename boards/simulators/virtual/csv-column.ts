@@ -34,7 +34,7 @@ export function readColumn(csv: string | Uint8Array, column: string): Float64Arr
   return columnOf(csv, column).numbers;
 }
 
-/** The same, and where numbers are missing. A logger's number for a failure is missing if it is off `scale`. */
+/** Also returns where numbers are missing, which includes a logger's failure numbers outside `scale`. */
 export function columnOf(
   csv: string | Uint8Array,
   column: string,

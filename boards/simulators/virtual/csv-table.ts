@@ -136,7 +136,7 @@ function cellsBelow(
     const line = at + 1;
     const value = (row[header.place] ?? "").trim();
     const first = row[0]?.trim() ?? "";
-    unitRowsLeft = hasNumber(row) || row.length === 1 ? -1 : unitRowsLeft - 1;
+    unitRowsLeft = hasNumber(row) || NUMERIC.test(value) || row.length === 1 ? -1 : unitRowsLeft - 1;
     const isComment = /^#(?!\d|n\/a$|nv$)/i.test(first);
     const isRemark = unitRowsLeft >= 0 || isComment || (at > lastData && SUMMARY.test(first));
     if (!isRemark && hasNumber(row.slice(header.names.length)))
@@ -176,14 +176,14 @@ function ofOneSeries(
   column: string,
   wanted: string | undefined,
 ): readonly Cell[] {
-  const data = cells.filter(({ isRemark }) => !isRemark);
+  const data = cells.filter(({ isRemark, text }) => !isRemark && text !== "");
   const isWanted = (cell: SeriesCell): boolean =>
     wanted === undefined || `/${cell.series.join("/")}/`.includes(`/${wanted}/`);
   const namesOf = (some: readonly SeriesCell[]): readonly string[] => [
     ...new Set(some.map((cell) => cell.series.join("/"))),
   ];
   const chosen = namesOf(data.filter(isWanted));
-  if (chosen.length === 1 || data.length === 0) return wanted === undefined ? cells : data.filter(isWanted);
+  if (chosen.length === 1 || data.length === 0) return cells.filter(isWanted);
   const names = chosen.length === 0 ? namesOf(data) : chosen;
   if (names[0] === "" && names.length === 1)
     throw wrong(`The CSV has only one series; leave out @${wanted}.`);
