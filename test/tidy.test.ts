@@ -148,7 +148,9 @@ describe("nothing is left over", () => {
     for (const path of code.filter((one) => one.startsWith("host/"))) {
       const source = text.get(path) ?? "";
       // Some rooms add their labels first.
-      for (const [, name = ""] of source.matchAll(/(?:#count|replaceGauge|ByGroup)\(\s*"([^"]*)"/g))
+      for (const [, name = ""] of source.matchAll(
+        /(?:#count|replaceGauge|replaceCounter|ByGroup)\(\s*"([^"]*)"/g,
+      ))
         written.add(name);
       for (const match of source.matchAll(/\bmeter\??\.(count|gauge|duration)\(\s*"([^"]*)"/g)) {
         const [, method, name] = match as unknown as [string, keyof typeof kindOf, string];

@@ -7,6 +7,7 @@ import { bridge } from "./bridge/bridge.ts";
 import { alerts } from "./features/alerts/alerts.ts";
 import { apply } from "./features/apply/apply.ts";
 import { commands } from "./features/commands/open-commands.ts";
+import { consumption } from "./features/consumption/consumption.ts";
 import { deviceEvents } from "./features/devices/device-events.ts";
 import { deviceTopics } from "./features/devices/device-topics.ts";
 import { enrolment } from "./features/enrolment/enrolment.ts";
@@ -42,6 +43,7 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     rollouts(options.transactions, options.releases),
     enrolment(sealedLinks),
     health,
+    consumption,
     insight(options.insight),
     recovery(supervisor),
     deviceEvents,

@@ -3,6 +3,7 @@ export { alerts } from "./features/alerts/index.ts";
 export { appTopics } from "./features/app-topics/index.ts";
 export { apply } from "./features/apply/index.ts";
 export { commands } from "./features/commands/index.ts";
+export { consumption } from "./features/consumption/index.ts";
 export { devices } from "./features/devices/index.ts";
 export { enrolment } from "./features/enrolment/index.ts";
 export { forwarding } from "./features/forwarding/index.ts";

@@ -5,8 +5,17 @@
 import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
+import { circularMean } from "../store/history/angles.ts";
+import { STREAM_OF } from "../store/history/streams.ts";
+import { SummaryReader } from "../store/history/summaries.ts";
 import type { StateStore } from "../store/state-store.ts";
-import type { DeviceNotes, DeviceService, DeviceSummary, HistoryPage } from "./features/devices/types.ts";
+import type {
+  DeviceNotes,
+  DeviceService,
+  DeviceSummary,
+  HistoryPage,
+  HistoryPoint,
+} from "./features/devices/types.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "./features/health/checks.ts";
 import type { Health } from "./features/health/types.ts";
 import type { DeviceEdit } from "./ingest/record.ts";
@@ -183,7 +192,7 @@ export class Queries {
   }
 
   #historyPage(query: Parameters<GatewayService["history"]>[0]): HistoryPage {
-    const { projection, history, state, retentionMs, clock } = this.#parts;
+    const { projection, history, state, retentionMs, clock, meanings } = this.#parts;
     const row = projection.rows.get(query.device);
     if (row === undefined) {
       throw new TardigradeError("DEVICE_UNKNOWN", `There is no device "${query.device.slice(0, 40)}".`);
@@ -201,9 +210,17 @@ export class Queries {
       toMs,
       limit: Math.min(Math.floor(limit), HISTORY_POINTS_MAX),
     });
-    const shown = points.map(({ timeMs, count, min, max, sum }) =>
-      query.resolution === "raw" ? { timeMs, value: sum } : { timeMs, value: sum / count, count, min, max },
-    );
+    const { resolution, metric } = query;
+    const { kind } = meanings.ofMetric(row, metric);
+    const reader = new SummaryReader(history, state, { ...query, nowMs: clock.wallMs() });
+    const shown = points.map((point): HistoryPoint => {
+      const { timeMs, count, min, max, sum, last } = point;
+      if (resolution === "raw") return { timeMs, value: sum };
+      if (kind !== "angle")
+        return { timeMs, value: kind === "measurement" ? sum / count : last, count, min, max };
+      const angles = { ...point, resolution, fromMs: timeMs, toMs: timeMs + STREAM_OF[resolution].unitMs };
+      return { timeMs, ...circularMean(reader, angles), count, min, max };
+    });
     return { points: shown, ...(olderMs === undefined ? {} : { olderMs }) };
   }
 

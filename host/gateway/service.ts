@@ -9,6 +9,7 @@ import type { Dispose } from "../io/seams.ts";
 import type { AlertService, AlertView } from "./features/alerts/types.ts";
 import type { ApplyService } from "./features/apply/types.ts";
 import type { CommandService, CommandView } from "./features/commands/types.ts";
+import type { ConsumptionService } from "./features/consumption/types.ts";
 import type { DeviceService, DeviceSummary } from "./features/devices/types.ts";
 import type { EnrolmentService } from "./features/enrolment/types.ts";
 import type { GroupService } from "./features/groups/types.ts";
@@ -135,6 +136,7 @@ export interface GatewayService
   extends AlertService,
     ApplyService,
     CommandService,
+    ConsumptionService,
     DeviceService,
     EnrolmentService,
     GroupService,

@@ -56,13 +56,17 @@ export function observeFleet(
     gaugeByGroup("group_outbox_max_ratio", (devices) => highest(devices, "outboxShare"));
     const values = (readings.length === 0 ? [] : served.filter(isOnline)).flatMap(
       ({ id: device, metrics: own }) =>
-        own.flatMap(({ name: metric, unit, value }) =>
+        own.flatMap(({ name: metric, unit, value, kind }) =>
           value !== undefined && readings.some((pattern) => fits(`${device}/${metric}`, pattern))
-            ? { labels: { device, metric, unit }, value }
+            ? { labels: { device, metric, unit }, value, kind }
             : [],
         ),
     );
     metrics.replaceGauge("reading", values, readingsMax);
+    const counters = values
+      .slice(0, readingsMax)
+      .filter(({ kind, value }) => kind === "counter" && value >= 0);
+    metrics.replaceCounter("meter", counters);
   });
 }
 

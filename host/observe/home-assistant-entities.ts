@@ -1,108 +1,152 @@
 /**
- * A device's metrics and states as Home Assistant's entities. Templates are Jinja: names come from devices,
- * so they stand in them as string literals only, and what is not there yet is `none`, which every platform
- * takes for "unknown".
+ * A device's metrics, states and events as Home Assistant's entities. Templates are Jinja: names come from
+ * devices, so they stand in them as string literals only, and what is not there yet is `none`, which every
+ * platform takes for "unknown".
  */
 import type { Value } from "../../protocols/messages.generated.ts";
+import type { EventModel, MetricKind, StateModel } from "../gateway/device-model.ts";
 import type { MetricSummary } from "../gateway/features/devices/types.ts";
+import { DETECTED_CLASSES, EVENT_CLASSES, METRIC_CLASSES, STATE_CLASSES } from "../gateway/value-classes.ts";
 
 export type Component = { readonly platform: string } & Readonly<Record<string, unknown>>;
 
-/** UCUM to what Home Assistant writes, and the device class that takes the unit. */
-const UNITS: Readonly<Record<string, readonly [shown: string, deviceClass?: string]>> = {
-  Cel: ["°C", "temperature"],
-  K: ["K", "temperature"],
-  W: ["W", "power"],
-  kW: ["kW", "power"],
-  V: ["V", "voltage"],
-  mV: ["mV", "voltage"],
-  A: ["A", "current"],
-  mA: ["mA", "current"],
-  "W.h": ["Wh", "energy"],
-  "kW.h": ["kWh", "energy"],
-  "MW.h": ["MWh", "energy"],
-  "V.A": ["VA", "apparent_power"],
-  var: ["var", "reactive_power"],
-  "kvar.h": ["kvarh"],
-  Hz: ["Hz", "frequency"],
-  hPa: ["hPa", "pressure"],
-  kPa: ["kPa", "pressure"],
-  Pa: ["Pa", "pressure"],
-  bar: ["bar", "pressure"],
-  "[psi]": ["psi", "pressure"],
-  lx: ["lx", "illuminance"],
-  dBm: ["dBm", "signal_strength"],
-  s: ["s", "duration"],
-  min: ["min", "duration"],
-  h: ["h", "duration"],
-  d: ["d", "duration"],
-  mm: ["mm", "distance"],
-  cm: ["cm", "distance"],
-  m: ["m", "distance"],
-  g: ["g", "weight"],
-  kg: ["kg", "weight"],
-  "ug/m3": ["µg/m³"],
-  "mg/m3": ["mg/m³"],
-  "[ppm]": ["ppm"],
-  "[ppb]": ["ppb"],
-  m3: ["m³"],
-  "m3/h": ["m³/h", "volume_flow_rate"],
-  "L/min": ["L/min", "volume_flow_rate"],
-  "km/h": ["km/h", "speed"],
-  "m/s": ["m/s", "speed"],
-  deg: ["°"],
-  "[pH]": ["pH"],
-  "uS/cm": ["µS/cm", "conductivity"],
+/** The UCUM codes that Home Assistant writes in a way that spellingOf() cannot derive. */
+const SPELLINGS = new Map(
+  Object.entries({
+    "1": "",
+    Cel: "°C",
+    "[degF]": "°F",
+    deg: "°",
+    "[gal_us]": "gal",
+    "[gal_us]/min": "gal/min",
+    "mm[Hg]": "mmHg",
+    "[in_i'Hg]": "inHg",
+    "[mi_i]/h": "mph",
+    "[cft_i]": "ft³",
+    "[lb_av]": "lb",
+    "[oz_av]": "oz",
+    l: "L",
+  }),
+);
+
+/** A metric without a class gets the first of these that takes its unit and its kind. */
+const CLASSES_BY_UNIT = [
+  ..."temperature,power,voltage,current,energy,apparent_power,reactive_power,reactive_energy".split(","),
+  ..."frequency,pressure,illuminance,irradiance,duration,distance,weight,volume,volume_flow_rate".split(","),
+  ..."speed,conductivity,data_size,data_rate".split(","),
+];
+
+const STATE_CLASS: Readonly<Record<MetricKind, string>> = {
+  measurement: "measurement",
+  counter: "total_increasing",
+  total: "total",
+  angle: "measurement_angle",
 };
 
-export function sensorOf({ name, unit }: MetricSummary, unique: string): Component {
-  const [shown, kind] = UNITS[unit] ?? [unit];
-  const percent = unit !== "%" ? kind : ["humidity", "battery"].find((it) => name.endsWith(it));
+export function sensorOf(metric: MetricSummary, unique: string): Component {
+  const { name, kind = "measurement" } = metric;
+  // Home Assistant wants no unit for pH, and refuses an angle in any other unit than degrees.
+  const unit = kind === "angle" ? "°" : metric.class === "ph" ? "" : spellingOf(metric.unit);
+  const named = classOf(metric, unit);
   return {
     platform: "sensor",
     name,
     unique_id: unique,
     value_template: `{{ ((value_json.metrics | default({}, true))[${literal(name)}] | default({}, true)).value | default(none) }}`,
-    state_class: kind === "energy" ? "total_increasing" : "measurement",
-    ...(shown === "" || shown === "1" ? {} : { unit_of_measurement: shown }),
-    ...(percent === undefined ? {} : { device_class: percent }),
+    // A sum of money can only be a total.
+    state_class: named === "monetary" ? "total" : STATE_CLASS[kind],
+    ...(unit === "" ? {} : { unit_of_measurement: unit }),
+    ...(named === undefined ? {} : { device_class: named }),
   };
 }
 
-export function controlOf(
-  name: string,
-  value: Value,
-  {
-    unique,
-    set,
-    isSettable,
-  }: { readonly unique: string; readonly set: string; readonly isSettable: boolean },
-): Component {
+/** Returns a class that takes the unit and the kind. Home Assistant refuses an entity with any other. */
+function classOf(
+  { name, kind = "measurement", class: declared }: MetricSummary,
+  unit: string,
+): string | undefined {
+  if (declared === "monetary") return kind === "counter" || kind === "total" ? declared : undefined;
+  const byName = ["humidity", "battery"].filter((one) => name.endsWith(one));
+  const candidates = [declared ?? "", ...byName, ...(unit === "dBm" ? ["signal_strength"] : CLASSES_BY_UNIT)];
+  return candidates.find((one) => {
+    const { units = [], kinds = [] } = METRIC_CLASSES.get(one) ?? {};
+    return units.includes(unit) && kinds.includes(kind);
+  });
+}
+
+function spellingOf(ucum: string): string {
+  return (
+    SPELLINGS.get(ucum) ??
+    ucum
+      .replace(/\[(\w+?)(_i)?]/g, "$1")
+      .replace(/(?<=[a-z])\.(?=[a-z])/gi, "")
+      .replace(/(?<=m|ft)[23](?!\d)/g, (power) => (power === "2" ? "²" : "³"))
+      .replace(/^[uμ](?=[gSV]\b)/, "µ")
+      .replace(/By\b/, "B")
+  );
+}
+
+export interface ControlOptions {
+  readonly unique: string;
+  /** The topic that changes the device's desired state. */
+  readonly set: string;
+  readonly isSettable: boolean;
+}
+
+export function controlOf(state: StateModel, value: Value, options: ControlOptions): Component {
+  const { name, class: named = "", isInverted = false } = state;
+  const isFlag = typeof value === "boolean";
+  const isSettable = options.isSettable && !state.isReadOnly && !(isFlag && DETECTED_CLASSES.includes(named));
   const place = `(value_json.reported | default({}, true))[${literal(name)}] | default(none)`;
-  const common = { name, unique_id: unique, ...(isSettable ? { command_topic: set } : {}) };
-  if (typeof value === "boolean") {
+  const common = { name, unique_id: options.unique, ...(isSettable ? { command_topic: options.set } : {}) };
+  if (isFlag && !isSettable) {
+    // ON means that the class applies. Without a class, the entity shows the value as it is.
+    const hasClass = STATE_CLASSES.includes(named);
+    const words = hasClass && isInverted ? "{true: 'OFF', false: 'ON'}" : "{true: 'ON', false: 'OFF'}";
     return {
-      platform: isSettable ? "switch" : "binary_sensor",
+      platform: "binary_sensor",
       ...common,
-      value_template: `{{ {true: 'ON', false: 'OFF'}[${place}] | default(none) }}`,
-      ...(isSettable
-        ? {
-            state_on: "ON",
-            state_off: "OFF",
-            payload_on: JSON.stringify({ [name]: true }),
-            payload_off: JSON.stringify({ [name]: false }),
-          }
-        : {}),
+      value_template: `{{ ${words}[${place}] | default(none) }}`,
+      ...(hasClass && { device_class: named }),
     };
   }
+  if (isFlag)
+    return {
+      platform: "switch",
+      ...common,
+      value_template: `{{ {true: 'ON', false: 'OFF'}[${place}] | default(none) }}`,
+      state_on: "ON",
+      state_off: "OFF",
+      payload_on: JSON.stringify({ [name]: true }),
+      payload_off: JSON.stringify({ [name]: false }),
+    };
   const isNumber = typeof value === "number";
-  if (!isSettable) return { platform: "sensor", ...common, value_template: `{{ ${place} }}` };
+  const unit = isNumber ? spellingOf(state.unit ?? "") : "";
+  const measured = unit === "" ? {} : { unit_of_measurement: unit };
+  if (!isSettable) return { platform: "sensor", ...common, value_template: `{{ ${place} }}`, ...measured };
   return {
     platform: isNumber ? "number" : "text",
     ...common,
     value_template: `{{ ${isNumber ? place : place.replace("default(none)", "default('')")} }}`,
     command_template: `{{ {${literal(name)}: value} | tojson }}`,
-    ...(isNumber ? { min: -1_000_000, max: 1_000_000, step: 0.001, mode: "box" } : {}),
+    ...(isNumber ? { min: -1_000_000, max: 1_000_000, step: 0.001, mode: "box", ...measured } : {}),
+  };
+}
+
+/**
+ * Home Assistant drops an event whose type was not announced, and the values of an event are not known in
+ * advance. The type is therefore the event's name, and the value is an attribute. All events of a device
+ * share `topic`, and an entity ignores a message that its template leaves empty.
+ */
+export function eventOf({ name, class: named = "" }: EventModel, unique: string, topic: string): Component {
+  return {
+    platform: "event",
+    name,
+    unique_id: unique,
+    state_topic: topic,
+    event_types: [name],
+    value_template: `{{ value if value_json.event_type == ${literal(name)} else '' }}`,
+    ...(EVENT_CLASSES.includes(named) && { device_class: named }),
   };
 }
 

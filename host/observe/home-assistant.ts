@@ -7,15 +7,16 @@
  *   a metric or state is no more                   it is named once more with nothing but its platform, which
  *                                                  removes the entity
  *   a device is removed, or excluded               its config is empty
+ *   a device announces itself to Home Assistant    nothing is said, and what was said before is emptied
  *
  * What was said last is read back from the broker at the start, so that a restart forgets nothing that went
  * meanwhile.
  */
-import { bridgeTopic, deviceTopic, stateTopic } from "../../protocols/topic.ts";
+import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { StateTopics } from "../gateway/features/state-topics.ts";
 import type { GatewayEvent, GatewayService } from "../gateway/service.ts";
 import type { Broker, Clock, Dispose } from "../io/seams.ts";
-import { type Component, controlOf, sensorOf } from "./home-assistant-entities.ts";
+import { type Components, type Config, configsOf, eventTopic, ORIGIN } from "./home-assistant-config.ts";
 
 export interface HomeAssistantOptions {
   readonly site: string;
@@ -28,36 +29,70 @@ export interface HomeAssistantOptions {
   readonly exclude: readonly string[];
 }
 
-type Components = Readonly<Record<string, Component>>;
-interface Config {
-  readonly components: Components;
-  readonly json: string;
-}
-
 /** A new metric or state may come with every message for a while. */
 const GATHER_MS = 1000;
+/** Boards do not declare their events, so each new name becomes an entity, up to this many for a board. */
+const BOARD_EVENTS_MAX = 32;
+/** Home Assistant takes an event as happening now, so one that a device has kept for longer is not sent. */
+const EVENT_AGE_MS_MAX = 60_000;
+const EMPTY: Config = { components: {}, json: "" };
 
 export async function openHomeAssistant(options: HomeAssistantOptions): Promise<Dispose> {
-  const { broker, service, clock, prefix, exclude } = options;
+  const { site, broker, service, clock, prefix, exclude } = options;
+  const { version, shared } = service.info();
   const said = new Map<string, Config>();
   const excluded = exclude.map(
     (glob) => new RegExp(`^${glob.replace(/[^a-z0-9*-]/g, "").replaceAll("*", ".*")}$`),
   );
+  const isExcluded = (id: string): boolean => excluded.some((one) => one.test(id));
+  const isAnnounced = (device: DeviceSummary | undefined): device is DeviceSummary =>
+    device !== undefined && !device.isDiscovered && !isExcluded(device.id);
+  /** False for a device that another gateway of the site serves, or that was never heard here. */
+  const isOurs = ({ servedBy, state }: DeviceSummary): boolean =>
+    shared === undefined || (servedBy === undefined && state !== "unknown");
   const topicOf = (id: string): string => `${prefix}/device/${id}/config`;
   const say = (id: string, config: Config): void => {
     if (said.get(id)?.json === config.json) return;
     said.set(id, config);
     broker.publish(topicOf(id), config.json, { retain: true, qos: 1 });
   };
-  const publish = (id: string): void => {
-    if (!isOurs(service, id)) {
-      // Another gateway announces it; when it comes back, it is announced anew.
-      said.delete(id);
-      return;
-    }
-    if (excluded.some((one) => one.test(id))) return say(id, { components: {}, json: "" });
-    const config = configOf(options, id, said.get(id)?.components ?? {});
-    if (config !== undefined) say(id, config);
+  /** Only a config of ours is emptied. The topic may be that of a device that announces itself. */
+  const withdraw = (id: string): void => {
+    if (said.has(id)) say(id, EMPTY);
+    said.delete(id);
+  };
+  const eventsOf = (id: string): readonly string[] =>
+    Object.values(said.get(id)?.components ?? {}).flatMap(
+      ({ event_types }) => (event_types as string[]) ?? [],
+    );
+  const publish = (id: string, newEvents: readonly string[] = []): void => {
+    const device = service.device(id);
+    if (device === undefined) return;
+    // Another gateway announces it; when it comes back, it is announced anew.
+    if (!isOurs(device)) return void said.delete(id);
+    if (!isAnnounced(device)) return withdraw(id);
+    const { reported, readOnly = [] } = service.shadow(id);
+    const events = device.events === undefined ? [...eventsOf(id), ...newEvents] : [];
+    const via = device.via !== undefined && isAnnounced(service.device(device.via)) ? device.via : undefined;
+    const announced = { site, version, device, reported, readOnly, events, via };
+    for (const config of configsOf(announced, said.get(id)?.components ?? {})) say(id, config);
+  };
+  /** Events that wait for Home Assistant to create their entity. */
+  const waiting = new Set<Dispose>();
+  const relay = ({ device: id, name, value, timeMs }: Extract<GatewayEvent, { severity: string }>): void => {
+    const device = service.device(id);
+    if (!isAnnounced(device) || !isOurs(device) || clock.wallMs() - timeMs > EVENT_AGE_MS_MAX) return;
+    const send = (): void =>
+      broker.publish(eventTopic(site, id), JSON.stringify({ event_type: name, value }), { qos: 1 });
+    const known = eventsOf(id);
+    if (known.includes(name)) return send();
+    publish(id, known.length < BOARD_EVENTS_MAX ? [name] : []);
+    if (!eventsOf(id).includes(name)) return;
+    const stop = clock.alarm(GATHER_MS, () => {
+      waiting.delete(stop);
+      send();
+    });
+    waiting.add(stop);
   };
   const changed = new StateTopics({ clock, intervalMs: GATHER_MS, publish });
   const again = (): void => {
@@ -68,7 +103,8 @@ export async function openHomeAssistant(options: HomeAssistantOptions): Promise<
   const disposers = [
     service.events((event) => {
       const id = deviceOf(event);
-      if (event.type === "removed") say(event.device, { components: {}, json: "" });
+      if (event.type === "removed") withdraw(event.device);
+      else if (event.type === "event") relay(event);
       else if (id !== undefined) changed.changed(id);
     }),
     broker.onState((up) => {
@@ -85,7 +121,7 @@ export async function openHomeAssistant(options: HomeAssistantOptions): Promise<
   ];
   for (const { id } of service.devices()) changed.changed(id);
   return () => {
-    for (const dispose of disposers) dispose();
+    for (const dispose of [...disposers, ...waiting]) dispose();
     changed.close();
   };
 }
@@ -104,64 +140,7 @@ function remember(said: Map<string, Config>, id: string, payload: Uint8Array): v
   }
 }
 
-const ORIGIN = "tardigrade";
-
-/** False for a device that another gateway of the site serves, or that was never heard here. */
-function isOurs(service: Pick<GatewayService, "info" | "device">, id: string): boolean {
-  if (service.info().shared === undefined) return true;
-  const device = service.device(id);
-  return device !== undefined && device.servedBy === undefined && device.state !== "unknown";
-}
-
 function deviceOf(event: GatewayEvent): string | undefined {
   if (event.type === "device") return event.device.id;
   return event.type === "shadow" ? event.shadow.device : undefined;
-}
-
-function configOf(
-  { site, service }: HomeAssistantOptions,
-  id: string,
-  before: Components,
-): Config | undefined {
-  const device = service.device(id);
-  if (device === undefined) return undefined;
-  const { reported, readOnly = [] } = service.shadow(id);
-  const unique = `tardigrade_${site}_${id}`;
-  const components: Record<string, Component> = {};
-  for (const metric of device.metrics) {
-    components[`metric_${metric.name}`] = sensorOf(metric, `${unique}_${metric.name}`);
-  }
-  for (const [name, value] of Object.entries(reported)) {
-    const set = deviceTopic(site, id, "set");
-    components[`state_${name}`] = controlOf(name, value, {
-      unique: `${unique}_state_${name}`,
-      set,
-      isSettable: !readOnly.includes(name),
-    });
-  }
-  for (const [name, component] of Object.entries(before)) {
-    // Gone, or of another platform, which Home Assistant takes for another entity.
-    const now = components[name];
-    const isGone = now === undefined || now.platform !== component.platform;
-    if (isGone && Object.keys(component).length > 1) {
-      components[now === undefined ? name : `${name}_${component.platform}`] = {
-        platform: component.platform,
-      };
-    }
-  }
-  const config = {
-    device: {
-      identifiers: [unique],
-      name: device.label ?? id,
-      model: device.board,
-      manufacturer: device.app,
-      ...(device.version === "" ? {} : { sw_version: device.version }),
-    },
-    origin: { name: ORIGIN, sw_version: service.info().version },
-    state_topic: stateTopic(site, id),
-    availability: [{ topic: deviceTopic(site, id, "availability") }, { topic: bridgeTopic(site, "state") }],
-    availability_mode: "all",
-    components,
-  };
-  return { components, json: JSON.stringify(config) };
 }

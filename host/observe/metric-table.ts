@@ -71,6 +71,11 @@ export const METRICS: readonly MetricRow[] = [
     "Latest reading of an online device, for the metrics listed in `prometheus.readings`.",
     ["device", "metric", "unit"],
   ),
+  counter(
+    "tardigrade_meter_total",
+    "Latest reading of those metrics in `prometheus.readings` that are counters, for `rate()` and `increase()`.",
+    ["device", "metric", "unit"],
+  ),
 
   // Segment log.
   counter("tardigrade_log_batches_total", "Batches committed to the segment log."),

@@ -74,6 +74,8 @@ export interface Metrics {
   summary(name: string, samples: () => readonly SummarySample[]): Dispose;
   /** These are all of a gauge's series from now on; those beyond the bound are left out and counted. */
   replaceGauge(name: string, series: readonly Cell[], seriesMax?: number): void;
+  /** The same for a counter whose totals are kept elsewhere. The caller limits the number of series. */
+  replaceCounter(name: string, series: readonly Cell[]): void;
   /** Runs before each scrape, to set gauges of what is asked for and not told. */
   onScrape(sample: () => void): Dispose;
 }
@@ -165,6 +167,11 @@ export function createMetrics(
       cells.clear();
       for (const cell of series.slice(0, seriesMax)) cells.set(keyOf(row, cell.labels), cell);
       meter.count(REFUSED, undefined, Math.max(0, series.length - seriesMax));
+    },
+    replaceCounter: (name, series) => {
+      const { row, cells } = find(instruments, name, "counter");
+      cells.clear();
+      for (const cell of series) cells.set(keyOf(row, cell.labels), cell);
     },
     onScrape: (sample) => {
       samplers.add(sample);

@@ -4,6 +4,7 @@ import type { CommandView } from "../gateway/features/commands/types.ts";
 import type { DeviceSummary } from "../gateway/features/devices/types.ts";
 import { AlertCard } from "./alert-card.tsx";
 import { nowMs } from "./clock.ts";
+import { Consumption } from "./consumption.tsx";
 import { agoText, countText, numberText, parseArguments } from "./format.ts";
 import { BoardHealth } from "./health.tsx";
 import { Histograms } from "./histograms.tsx";
@@ -43,6 +44,7 @@ export function Device({ id }: { readonly id: string }) {
         ))}
       <Facts device={device} />
       <Readings device={device} />
+      <Consumption device={device} />
       <BoardHealth device={device} />
       <Histograms id={id} />
       <div class="columns">

@@ -4,13 +4,13 @@ import { typedValue } from "../../protocols/typed-value.ts";
 /** What people write where UCUM writes something else. */
 const UNITS: Readonly<Record<string, string>> = {
   Cel: "°C",
-  "kW.h": "kWh",
-  "V.A": "VA",
+  deg: "°",
+  m3: "m³",
   "1": "",
 };
 
 export function unitText(unit: string): string {
-  return UNITS[unit] ?? unit;
+  return UNITS[unit] ?? unit.replace(/(?<=[a-z])\.(?=[a-z])/gi, "");
 }
 
 /** A count, in the reader's number format. */

@@ -1,5 +1,6 @@
 /** A chart with its range, its legend and what happened. All that the canvas shows is also said in words. */
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { isMeter } from "../gateway/features/consumption/types.ts";
 import type { Chart, ChartOptions, Mark, Picture } from "./chart.ts";
 import { nowMs } from "./clock.ts";
 import { CsvButton, Failure } from "./fields.tsx";
@@ -23,6 +24,12 @@ const RESOLUTION_WORDS = {
   hour: "hourly averages",
 } as const;
 
+const METER_WORDS = {
+  raw: "single readings",
+  minute: "the last reading of each minute",
+  hour: "the last reading of each hour",
+} as const;
+
 interface GraphProps {
   readonly names: readonly SeriesName[];
   readonly onRemove?: ((name: SeriesName) => void) | undefined;
@@ -41,9 +48,17 @@ export function Graph({ names, onRemove }: GraphProps) {
   const spanMs = span.toMs - span.fromMs;
   const parts = lines.flatMap((line) => line.parts).filter(({ points }) => points.length > 0);
   const count = parts.reduce((sum, { points }) => sum + points.length, 0);
-  const columns = useMemo(() => lines.map((line) => columnsOf(line.parts, spanMs / BUCKETS)), [lines, count]);
+  const columns = useMemo(
+    () => lines.map((line) => columnsOf(line.parts, spanMs / BUCKETS, isAngle(line))),
+    [lines, count],
+  );
   const marks = marksOf(data, span);
-  const kinds = [...new Set(parts.map(({ resolution }) => RESOLUTION_WORDS[resolution]))].join(", ");
+  const words = lines.flatMap((line) =>
+    line.parts
+      .filter(({ points }) => points.length > 0)
+      .map(({ resolution }) => (isMeter(metricOf(line) ?? {}) ? METER_WORDS : RESOLUTION_WORDS)[resolution]),
+  );
+  const kinds = [...new Set(words)].join(", ");
   const caption = count === 0 ? "No reading in this range." : `${counted(count, "point")}: ${kinds}.`;
   return (
     <div class="panel">
@@ -158,6 +173,10 @@ function Tooltip({ lines, picture, timeMs }: CanvasProps & { readonly timeMs: nu
   );
 }
 
+function isAngle(name: SeriesName): boolean {
+  return metricOf(name)?.kind === "angle";
+}
+
 function Swatch({ index }: { readonly index: number }) {
   return <span class="swatch" style={{ background: `var(--series-${index})` }} />;
 }
@@ -170,7 +189,7 @@ function Legend({
   const { device, metric, parts } = line;
   const figures = useMemo(() => {
     const points = parts.flatMap((part) => part.points);
-    const { min, value, max } = merged(points);
+    const { min, value, max } = merged(points, isAngle(line));
     return points.length === 0 ? [] : Object.entries({ min, mean: value, max, last: points.at(-1)?.value });
   }, [parts, parts.at(-1)?.points.length]);
   return (

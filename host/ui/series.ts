@@ -9,6 +9,7 @@ export const PAGE_POINTS = 10_000;
 const HOUR_PAGES_MAX = 10;
 /** A pause so many times the usual one is a gap. */
 const GAP = 4;
+const RADIANS = Math.PI / 180;
 const RESOLUTIONS = [
   { resolution: "raw", stepMs: 0, spanMsMax: 3 * 3_600_000, pagesMax: 1 },
   { resolution: "minute", stepMs: 60_000, spanMsMax: 4 * 86_400_000, pagesMax: 1 },
@@ -68,24 +69,30 @@ export async function readParts(
   return parts;
 }
 
-/** One point for many: the mean of all their readings, and the extremes. */
-export function merged(points: readonly HistoryPoint[]): Required<HistoryPoint> {
+/** One point for many: the mean of all their readings, and the extremes. The mean of angles is circular. */
+export function merged(
+  points: readonly HistoryPoint[],
+  isAngle = false,
+): Required<Omit<HistoryPoint, "isEstimated">> {
   const all = { count: 0, min: Number.POSITIVE_INFINITY, max: Number.NEGATIVE_INFINITY };
-  let sum = 0;
+  let [sum, east, north] = [0, 0, 0];
   for (const { value, count = 1, min = value, max = value } of points) {
     sum += value * count;
+    east += Math.sin(value * RADIANS) * count;
+    north += Math.cos(value * RADIANS) * count;
     all.count += count;
     all.min = Math.min(all.min, min);
     all.max = Math.max(all.max, max);
   }
-  return { timeMs: points[points.length >> 1]?.timeMs ?? 0, value: sum / all.count, ...all };
+  const value = isAngle ? (Math.atan2(east, north) / RADIANS + 360) % 360 : sum / all.count;
+  return { timeMs: points[points.length >> 1]?.timeMs ?? 0, value, ...all };
 }
 
 type Values = (number | null)[];
 export type Columns = [timesMs: number[], means: Values, lows: Values, highs: Values];
 
 /** A point for each `bucketMs` at most, and a null in each gap: no line where nothing was measured. */
-export function columnsOf(parts: readonly Part[], bucketMs: number): Columns {
+export function columnsOf(parts: readonly Part[], bucketMs: number, isAngle = false): Columns {
   const [timesMs, means, lows, highs]: Columns = [[], [], [], []];
   const push = (timeMs: number, point?: HistoryPoint): void => {
     timesMs.push(timeMs);
@@ -96,7 +103,7 @@ export function columnsOf(parts: readonly Part[], bucketMs: number): Columns {
   let lastUsualMs = 0;
   for (const part of parts) {
     const points = [...Map.groupBy(part.points, ({ timeMs }) => Math.floor(timeMs / bucketMs)).values()].map(
-      merged,
+      (alike) => merged(alike, isAngle),
     );
     const pauses = points.slice(1).map(({ timeMs }, at) => timeMs - (points[at]?.timeMs ?? 0));
     const usualMs = pauses.sort((a, b) => a - b)[pauses.length >> 1] ?? 0;

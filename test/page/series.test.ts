@@ -54,3 +54,8 @@ test("zooming out stops at now", () => {
 test("the address names each line once, and only of devices", () => {
   expect(seriesNamesOf(["a.pm2.5", "a.pm2.5", "../x.y", "b"])).toEqual([{ device: "a", metric: "pm2.5" }]);
 });
+
+test("angles on both sides of north are thinned to north", () => {
+  const points = [358, 4].map((value, timeMs) => ({ timeMs, value }));
+  expect(columnsOf([{ resolution: "raw", points }], 10, true)[1]).toEqual([expect.closeTo(1)]);
+});

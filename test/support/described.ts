@@ -12,7 +12,7 @@ export function resolved(description: Json, schema: Json): Json {
 /** What GET answers otherwise than described, fields that the description lacks included. */
 export async function misfits(
   ask: (path: string) => Promise<Answer>,
-  options: { readonly device: string; readonly metric: string },
+  options: { readonly device: string; readonly metric: string; readonly isCounter?: boolean },
 ): Promise<readonly string[]> {
   const { json } = await ask("/openapi.json");
   const closed = (schema: Json): Json => {
@@ -31,7 +31,7 @@ export async function misfits(
   };
   for (const [path, { get }] of Object.entries<Json>(json.paths)) {
     if (get === undefined || /events|audit|metrics|openapi/.test(path)) continue;
-    const query = /(telemetry|forecast)$/.test(path) ? `?metric=${options.metric}` : "";
+    const query = /(telemetry|forecast|consumption)$/.test(path) ? `?metric=${options.metric}` : "";
     if (path.endsWith("causes")) {
       const alert = (await ask("/api/alerts")).json.alerts[0]?.id;
       await compare(path, `${path}?alert=${encodeURIComponent(alert)}`, alert === undefined ? "4XX" : "200");
@@ -41,11 +41,10 @@ export async function misfits(
     let id: string | undefined = options.device;
     if (path.includes("traces")) id = await listed("/api/traces", "traces");
     if (path.includes("releases")) id = await listed("/api/firmware", "releases");
-    await compare(
-      path,
-      path.replace("{id}", id ?? "none") + query,
-      id === undefined && path.includes("{") ? "4XX" : "200",
-    );
+    const isRefused = path.endsWith("consumption")
+      ? !options.isCounter
+      : id === undefined && path.includes("{");
+    await compare(path, path.replace("{id}", id ?? "none") + query, isRefused ? "4XX" : "200");
   }
   await compare("/api/devices/{id}", "/api/devices/nobody", "4XX");
   return found;

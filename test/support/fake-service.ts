@@ -181,6 +181,9 @@ export function fakeService(): FakeService {
     causes: () => [],
     outlook: async () => [],
     forecast: async ({ device, metric }) => ({ part: `device:${device}`, metric, unit: "", verdict: "" }),
+    consumption: async ({ device, metric, by = "day" }) => {
+      return { device, metric, unit: "", by, timeZone: "UTC", total: 0, periods: [] };
+    },
     oddities: async () => [],
     tunings: () => [],
     traces: () => ({ isOn: false, verdict: "Tracing is off.", hops: [], traces: [] }),

@@ -3,6 +3,7 @@
 import { Argument, type Command, Option } from "commander";
 import { isGroup } from "../../gateway/tags.ts";
 import { brokerUrl, commaList, MQTT_PORT, SEED_HELP, seconds, withPassword } from "../arguments.ts";
+import { addConsumption } from "../consumption/consumption-options.ts";
 import { addInsight } from "../insight/insight-options.ts";
 import { pastMoment } from "../moment.ts";
 
@@ -114,6 +115,7 @@ function addHealth(program: Command): void {
     .action(async (id, options) =>
       (await import("../trace/trace-command.ts")).traceCommand(id, withPassword(options)),
     );
+  addConsumption(program, fleet, withPassword);
   addInsight(program, fleet, withPassword);
   const recovery = program
     .command("recovery")

@@ -65,6 +65,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   "alerts unsilence": ["id of the silence, as `tardi alerts` shows it"],
   why: [ALERT],
   trace: ["trace id of one message"],
+  consumption: [DEVICE, "name of a metric that is a counter, such as energy"],
   forecast: [DEVICE, "name of the metric to forecast"],
   "user add": [USER],
   "user password": [USER],

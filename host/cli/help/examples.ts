@@ -78,6 +78,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   "alerts silence": ["tardi alerts silence --tag barn --for 8h"],
   "alerts maintenance": ["tardi alerts maintenance --for 2h"],
   why: ["tardi why silent pump-1"],
+  consumption: ["tardi consumption meter-1 energy", "tardi consumption meter-1 water --by month --on 2026"],
   forecast: ["tardi forecast", "tardi forecast tank-1 level --below 10"],
   recovery: ["tardi recovery on app pump-01", "tardi recovery off link pump-01"],
   "user add": ["tardi user add ana --role operator"],

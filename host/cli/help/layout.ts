@@ -44,6 +44,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     command: "send a command to devices",
     shadow: "show or change a device's settings",
     logs: "search and follow device logs",
+    consumption: "show a meter's consumption by hour, day or month",
     export: "export readings to a file",
     plugin: "build and test decoders for third-party devices",
   },

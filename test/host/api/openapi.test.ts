@@ -19,6 +19,7 @@ const ROUTES = [
   "GET /api/config/versions listConfigVersions",
   "GET /api/devices listDevices",
   "GET /api/devices/{id} getDevice",
+  "GET /api/devices/{id}/consumption getConsumption",
   "GET /api/devices/{id}/forecast getForecast",
   "GET /api/devices/{id}/health getDeviceHealth",
   "GET /api/devices/{id}/histograms getHistograms",
@@ -128,7 +129,7 @@ describe("OpenAPI", () => {
   test("answers are what it says, without a field too many", async () => {
     await using rig = await apiRig({ siteBoxes: async () => siteBoxes() });
     rig.service.alerts_ = [{ id: "a", code: "DISK_FULL", severity: "critical", message: "m", raisedMs: 1 }];
-    expect(await misfits(rig.ask, { device: "gh-1", metric: "temperature" })).toEqual([]);
+    expect(await misfits(rig.ask, { device: "gh-1", metric: "temperature", isCounter: true })).toEqual([]);
   });
 
   test("says where the API is: beside the description, or where a proxy shows it", async () => {

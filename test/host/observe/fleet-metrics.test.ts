@@ -20,3 +20,17 @@ test("a device brings no past into a group, another box's does not count, and re
   ]);
   expect(text).toContain("tardigrade_metric_series_refused_total 2\n");
 });
+
+test("the reading of a counter is a counter for Prometheus too", async () => {
+  const own = ["counter", "total", "measurement"].map((kind) => ({ name: kind, unit: "L", value: 7, kind }));
+  const devices = [
+    { id: "a", state: "online", counts: { readings: 0, errors: 0, dropped: 0 }, metrics: own },
+  ];
+  const metrics = createMetrics();
+  observeFleet(metrics, { devices: () => devices as never }, { readings: ["*"], readingsMax: 9 });
+  await metrics.metricsText();
+  expect((await metrics.metricsText()).match(/^(# TYPE )?tardigrade_meter_total.*/gm)).toEqual([
+    "# TYPE tardigrade_meter_total counter",
+    'tardigrade_meter_total{device="a",metric="counter",unit="L"} 7',
+  ]);
+});

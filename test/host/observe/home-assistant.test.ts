@@ -1,9 +1,12 @@
 import { describe, expect, test } from "vitest";
+import type { MetricModel } from "../../../host/gateway/device-model.ts";
 import { decoderOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
+import { meaningOf } from "../../../host/gateway/state/metric-meaning.ts";
 import { openHomeAssistant } from "../../../host/observe/home-assistant.ts";
 import { controlOf, sensorOf } from "../../../host/observe/home-assistant-entities.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
+import { ModelledDevices } from "../../support/modelled-devices.ts";
 
 async function opened(exclude: readonly string[] = []) {
   const world = new GatewayWorld();
@@ -98,9 +101,9 @@ describe("its entities", () => {
     const name = `a'b"c{{ 1 }}%}\\`;
     const { value_template } = sensorOf({ name, unit: "W" }, "x");
     expect(value_template).toContain(`['a\\'b"c{{ 1 }}%}\\\\']`);
-    expect(controlOf(name, 1, { unique: "x", set: "t", isSettable: true }).command_template).toBe(
-      `{{ {'a\\'b"c{{ 1 }}%}\\\\': value} | tojson }}`,
-    );
+    expect(
+      controlOf({ name, kind: "state" }, 1, { unique: "x", set: "t", isSettable: true }).command_template,
+    ).toBe(`{{ {'a\\'b"c{{ 1 }}%}\\\\': value} | tojson }}`);
   });
 });
 
@@ -170,4 +173,138 @@ test("a device can be given a name, and be removed until it speaks again", async
   expect(world.gateway.devices()).toMatchObject([
     { id: "tasmota-plug", label: "Kaffee ☕", state: "online" },
   ]);
+});
+
+test.each<[MetricModel, string]>([
+  [{ name: "water", unit: "m3" }, "water total_increasing m³"],
+  [{ name: "gasUsed", unit: "m3" }, "gas total_increasing m³"],
+  [{ name: "tap", unit: "[gal_us]", class: "water" }, "water total_increasing gal"],
+  [{ name: "water-level", unit: "L" }, "- measurement L"],
+  [{ name: "pumped", unit: "L", kind: "counter" }, "volume total_increasing L"],
+  [{ name: "used", unit: "mW.h" }, "energy total_increasing mWh"],
+  [{ name: "used", unit: "MW.h" }, "energy total_increasing MWh"],
+  [{ name: "grid", unit: "kW.h", kind: "total" }, "energy total kWh"],
+  [{ name: "energy-yesterday", unit: "kW.h" }, "- measurement kWh"],
+  [{ name: "charge", unit: "kW.h", class: "energy_storage" }, "energy_storage measurement kWh"],
+  [{ name: "heat", unit: "kW.h", kind: "measurement", class: "energy" }, "- measurement kWh"],
+  [{ name: "reactive", unit: "kvar.h" }, "reactive_energy total_increasing kvarh"],
+  [{ name: "wind-direction", unit: "deg" }, "wind_direction measurement_angle °"],
+  [{ name: "tilt", unit: "deg" }, "- measurement °"],
+  [{ name: "dust", unit: "ug/m3", class: "pm25" }, "pm25 measurement µg/m³"],
+  [{ name: "co2", unit: "[ppm]", class: "carbon_dioxide" }, "carbon_dioxide measurement ppm"],
+  [{ name: "acidity", unit: "[pH]", class: "ph" }, "ph measurement -"],
+  [{ name: "cell", unit: "V", class: "battery" }, "voltage measurement V"],
+  [{ name: "battery", unit: "%" }, "battery measurement %"],
+  [{ name: "signal", unit: "dBm" }, "signal_strength measurement dBm"],
+  [{ name: "cost", unit: "EUR", kind: "counter", class: "monetary" }, "monetary total EUR"],
+  [{ name: "pulses", unit: "1", kind: "counter", class: "unheard_of" }, "- total_increasing -"],
+])("the metric %j is announced as %s", (metric, expected) => {
+  const meaning = meaningOf({ model: { metrics: [metric] }, values: {} }, metric.name);
+  const {
+    device_class = "-",
+    state_class,
+    unit_of_measurement = "-",
+  } = sensorOf({ ...metric, ...meaning }, "x");
+  expect(`${device_class} ${state_class} ${unit_of_measurement}`).toBe(expected);
+});
+
+describe("a device with a model", () => {
+  type Sent = { device: object; components: Record<string, Record<string, unknown>> };
+  async function modelled() {
+    const [world, devices] = [new GatewayWorld(), new ModelledDevices()];
+    const service = await world.open({ sources: [devices] });
+    const { broker, clock } = world;
+    await openHomeAssistant({ site: SITE, broker, service, clock, prefix: "ha", exclude: [] });
+    const heard = async (filter: string): Promise<string[]> => {
+      const payloads: string[] = [];
+      await broker.subscribe(filter, ({ payload }) => void payloads.push(new TextDecoder().decode(payload)));
+      return payloads;
+    };
+    const config = (id: string) => world.json(`ha/device/${id}/config`) as Sent;
+    return { world, heard, config, port: devices.port.bind(devices), pass: () => clock.advance(3000) };
+  }
+
+  test("has binary sensors with their class and polarity, and names its bridge", async () => {
+    const { port, pass, config } = await modelled();
+    port("hub");
+    const contact = {
+      name: "contact",
+      kind: "state",
+      class: "door",
+      isInverted: true,
+      isReadOnly: true,
+    } as const;
+    const states = [contact, { name: "target", kind: "state", unit: "Cel" }] as const;
+    port("door", { states, via: "hub" }).report({ contact: true, smoke: false, target: 20 });
+    port("orphan", { via: "nowhere" });
+    await pass();
+    expect(config("door")).toMatchObject({
+      device: { via_device: "tardigrade_lab_hub" },
+      components: {
+        state_contact: {
+          platform: "binary_sensor",
+          device_class: "door",
+          value_template: expect.stringContaining("{true: 'OFF', false: 'ON'}"),
+        },
+        state_smoke: { platform: "binary_sensor", device_class: "smoke" },
+        state_target: { platform: "number", unit_of_measurement: "°C" },
+      },
+    });
+    expect(config("orphan").device).not.toHaveProperty("via_device");
+  });
+
+  test("loses an entity under its own id before that id gets another platform", async () => {
+    const { port, pass, heard } = await modelled();
+    const configs = await heard("ha/device/fan/config");
+    for (const mode of [3, "eco"]) {
+      port("fan").report({ mode });
+      await pass();
+    }
+    expect(configs.map((json) => (JSON.parse(json) as Sent).components)).toEqual([
+      { state_mode: expect.objectContaining({ platform: "number", name: "mode" }) },
+      { state_mode: { platform: "number" } },
+      { state_mode: expect.objectContaining({ platform: "text", name: "mode" }) },
+    ]);
+  });
+
+  test("has each of its events sent once, unless it is old, and so has a board", async () => {
+    const { world, port, pass, heard, config } = await modelled();
+    const [pressed, rung] = [
+      await heard("tardi/lab/bridge/+/switch"),
+      await heard("tardi/lab/bridge/+/bell"),
+    ];
+    port("switch", { events: [{ name: "action", class: "button" }] });
+    const bell = await world.device("bell");
+    bell.connect();
+    await pass();
+    for (const agoMs of [3_600_000, 0, 0])
+      port("switch").event("action", "single", world.clock.wallMs() - agoMs);
+    bell.event("ring");
+    await pass();
+    bell.hello();
+    await pass();
+    expect(config("switch").components.event_action).toMatchObject({
+      platform: "event",
+      device_class: "button",
+      event_types: ["action"],
+      state_topic: "tardi/lab/bridge/home-assistant/switch",
+    });
+    expect(pressed).toEqual(new Array(2).fill('{"event_type":"action","value":"single"}'));
+    expect([config("bell").components.event_ring?.event_types, rung]).toEqual([
+      ["ring"],
+      ['{"event_type":"ring"}'],
+    ]);
+  });
+
+  test("is never announced if it came from discovery, and is withdrawn if that turns out later", async () => {
+    const { world, port, pass, heard } = await modelled();
+    const [own, late] = [await heard("ha/device/own/config"), await heard("ha/device/late/config")];
+    port("own", { isDiscovered: true, events: [{ name: "press" }] }).event("press", 1);
+    port("late");
+    await pass();
+    port("late", { isDiscovered: true });
+    await world.settle(world.gateway.remove("own"));
+    await pass();
+    expect([own, late.map((json) => json !== "")]).toEqual([[], [true, false]]);
+  });
 });

@@ -167,7 +167,11 @@ export const Telemetry = Type.Object(
     points: Type.Array(
       Type.Object({
         timeMs: TimeMs("Time of the point"),
-        value: Type.Number(),
+        value: Type.Number({
+          description:
+            "Of a minute or an hour: the mean, a counter's last value, or an angle's circular mean",
+        }),
+        isEstimated: Type.Optional(Type.Boolean()),
         count: Type.Optional(Count),
         min: Type.Optional(Type.Number()),
         max: Type.Optional(Type.Number()),

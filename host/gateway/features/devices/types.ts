@@ -94,7 +94,10 @@ export interface HistoryPage {
 
 export interface HistoryPoint {
   readonly timeMs: number;
+  /** Of a minute or an hour: the mean, the last value of a counter or total, or an angle's circular mean. */
   readonly value: number;
+  /** The angle's mean is estimated, because the finer history has expired. */
+  readonly isEstimated?: boolean;
   /** The number of readings. Only summaries by minute or hour have it. */
   readonly count?: number;
   readonly min?: number;

@@ -48,12 +48,14 @@ async function judge(
   const has = (row: DeviceRow, metric: string): boolean => Number.isFinite(row.values[metric]?.value);
   const common = Object.keys(rows[0]?.values ?? {})
     .filter((metric) => 2 * rows.filter((row) => has(row, metric)).length > rows.length)
+    // A counter's value says how old it is, even if it is reset at times. An angle jumps at north.
+    .filter((metric) => host.meanings.ofMetric(rows[0] as DeviceRow, metric).kind === "measurement")
     .slice(0, FEATURES_MAX);
   const whole = rows.filter((row) => common.every((metric) => has(row, metric)));
   const pasts = whole
     .filter((_, at) => at % Math.ceil(whole.length / TEACHERS_MAX) === 0)
     .flatMap((row) => pastsOf(host, row, common));
-  // A counter, or a battery that runs down, is always beyond what it was.
+  // An undeclared counter, or a battery that runs down, is always beyond what it was.
   const columns = [...common.keys()].filter((at) =>
     pasts.some((past) => goesBothWays(past.map((point) => point[at] as number))),
   );

@@ -1,0 +1,34 @@
+/** `tardi consumption`. */
+import { type ConsumptionQuery, remarksOf } from "../../gateway/features/consumption/types.ts";
+import { print, printJson, table } from "../../terminal/output.ts";
+import { type FleetOptions, withBridge } from "../fleet/fleet-commands.ts";
+
+/** Years of readings take a small machine some seconds. */
+const PATIENCE = { timeoutMs: 60_000 };
+
+export async function consumptionCommand(
+  device: string,
+  metric: string,
+  options: FleetOptions & Pick<ConsumptionQuery, "by" | "from" | "to"> & { readonly on?: string },
+): Promise<void> {
+  const { by, on, from = on, to = on } = options;
+  const answer = await withBridge(options, (bridge) =>
+    bridge.request("consumption", { device, metric, by, from, to }, PATIENCE),
+  );
+  if (options.json) return printJson(answer);
+  const { unit, timeZone, total, periods } = answer;
+  const textOf = (amount: number | undefined): string => amount?.toFixed(3) ?? "-";
+  const width = Math.max(...[total, ...periods.map(({ amount }) => amount)].map((one) => textOf(one).length));
+  const rows = periods.map((period) => [
+    period.name,
+    textOf(period.amount).padStart(width),
+    remarksOf(period),
+  ]);
+  const heading = unit === "" || unit === "1" ? "amount" : unit.replace(/[.[\]]/g, "");
+  print(
+    table(
+      [`${answer.by} in ${timeZone}`, heading, ""],
+      [...rows, ["total", textOf(total).padStart(width), ""]],
+    ),
+  );
+}
