@@ -251,6 +251,10 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     return ignore;
   }
 
+  onUnheard(listener: (delivery: Delivery) => void): void {
+    this.router.onUnheard = listener;
+  }
+
   onRefused(listener: (refusal: Refusal) => void): Dispose {
     this.#refusedListeners.add(listener);
     return () => this.#refusedListeners.delete(listener);

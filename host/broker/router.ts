@@ -90,6 +90,8 @@ export class Router {
   /** Somebody subscribes to what accept() took last. */
   isHeard = false;
   relay: Relay | undefined;
+  /** It gets the messages that none of the gateway's handlers gets. */
+  onUnheard: Handler | undefined;
   readonly #options: RouterOptions;
   readonly #handlers = new FilterIndex<Handler, readonly Handler[]>((_topic, handlers) => handlers);
   /** The message that accept() took last is in the hands of the gateway until these are settled. */
@@ -144,6 +146,7 @@ export class Router {
     const handlers = this.#handlers.match(topic);
     for (const handler of handlers) handler(delivery);
     this.isHeard = handlers.length > 0;
+    if (!this.isHeard) this.onUnheard?.(delivery);
     if (decision === "take") return 0;
     if (who.principal !== undefined) this.#options.onRouted?.(delivery, who.principal);
     return this.route(packet, from);
@@ -173,7 +176,9 @@ export class Router {
 
   /** Passes a message on to the gateway's handlers. */
   notify(delivery: Delivery): void {
-    for (const handler of this.#handlers.match(delivery.topic)) {
+    const handlers = this.#handlers.match(delivery.topic);
+    if (handlers.length === 0) this.onUnheard?.(delivery);
+    for (const handler of handlers) {
       this.isHeard = true;
       handler(delivery);
     }

@@ -38,9 +38,16 @@ export async function pluginRunCommand(file: string, options: PluginRunOptions):
   const trial = { ...options, payload, wanted };
   const { decoded, publish } = await tryPlugin(file, trial, options.json ? undefined : progress);
   if (options.json)
-    return printJson({ decoded: decoded ?? null, ...(wanted && { publish: shown(publish) }) });
+    return printJson({
+      decoded: decoded === undefined ? null : withStatesByName(decoded),
+      ...(wanted && { publish: shown(publish) }),
+    });
   printDecoded(decoded);
   if (wanted !== undefined) print(publish === undefined ? "no such control" : lineOf(publish));
+}
+
+function withStatesByName(decoded: Decoded): object {
+  return { ...decoded, states: Object.fromEntries(decoded.states.map(({ name, value }) => [name, value])) };
 }
 
 function payloadOf({ payload, hex }: PluginRunOptions): Uint8Array {
@@ -73,7 +80,7 @@ function printDecoded(decoded: Decoded | undefined): void {
   print([device, version, presence].filter((it) => it !== undefined).join("  "));
   const rows = [
     ...readings.map(({ metric, unit, value }) => ["reading", metric, `${value} ${unit}`.trim()]),
-    ...Object.entries(states).map(([key, value]) => ["state", key, String(value)]),
+    ...states.map(({ name, value }) => ["state", name, String(value)]),
   ];
   if (rows.length > 0) print(table(["", "name", "value"], rows));
 }

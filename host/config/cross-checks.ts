@@ -28,6 +28,13 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
       ["timeZone"],
       `timeZone ${shown(config.timeZone)} is not a time zone; give an IANA name such as Europe/Berlin or UTC`,
     );
+  for (const [rule, { fields }] of config.plain.rules.entries())
+    for (const [at, { timeZone }] of fields.entries())
+      if (timeZone !== undefined && !isTimeZone(timeZone))
+        add(
+          ["plain", "rules", rule, "fields", at, "timeZone"],
+          `timeZone ${shown(timeZone)} is not a time zone; give an IANA name such as Europe/Berlin or UTC`,
+        );
   if (mqtt.mode === "external" && mqtt.url === undefined) {
     add(["mqtt", "mode"], "mqtt.mode external needs mqtt.url, such as mqtt://broker:1883");
   }

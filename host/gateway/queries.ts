@@ -64,6 +64,8 @@ export class Queries {
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
       logs: (query) => searchLogs(parts.state, query, parts.tracer),
       note: (id, notes) => this.#note(id, notes),
+      rawMessages: (id) => parts.proxies.inspect(id),
+      unmatchedTopics: () => parts.proxies.unmatched(),
       rename: (id, label) => this.#note(id, { label }),
       remove: (id) => this.#edit(id, { isRemoved: true }),
       events: (listener, options = {}) => parts.events.listen(listener, options.from),

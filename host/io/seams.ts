@@ -254,8 +254,20 @@ export interface Broker {
    * Publishes refused by the topic rules; a broker that enforces them elsewhere (an ACL file) tells of none.
    */
   onRefused?(listener: (refusal: Refusal) => void): Dispose;
+  /**
+   * Messages of clients that none of the gateway's subscriptions matches. Only the embedded broker sees them.
+   */
+  onUnheard?(listener: (delivery: Delivery) => void): void;
   /** What waits inside is bounded: beyond that publish() drops QoS 0 and counts, never blocks. */
   close(): Promise<void>;
+}
+
+/** Runs Jinja templates that come from devices. */
+export interface Templates {
+  /** Returns why a template cannot be compiled, or undefined if it can. */
+  problemOf(template: string): string | undefined;
+  /** Returns a function that runs a template with these variables, and gives its text or why it failed. */
+  with(variables: Readonly<Record<string, unknown>>): (template: string) => string | Error;
 }
 
 /** What a client says of itself, and what TLS proved. */

@@ -11,6 +11,7 @@ import { Histograms } from "./histograms.tsx";
 import { DeviceLog } from "./logs.tsx";
 import { Notes } from "./notes.tsx";
 import { Empty, Figure, StateMark } from "./parts.tsx";
+import { RawMessages } from "./raw-messages.tsx";
 import { Readings } from "./readings.tsx";
 import { useRefusal } from "./refusal.ts";
 import { Shadow } from "./shadow.tsx";
@@ -47,6 +48,7 @@ export function Device({ id }: { readonly id: string }) {
       <Consumption device={device} />
       <BoardHealth device={device} />
       <Histograms id={id} />
+      {device.board === device.app && <RawMessages id={id} />}
       <div class="columns">
         <Shadow id={id} />
         <Commands device={device} />

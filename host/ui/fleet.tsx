@@ -19,6 +19,7 @@ import { Group } from "./group.tsx";
 import { Icon } from "./icons.tsx";
 import { RATE_MS } from "./model.ts";
 import { Empty } from "./parts.tsx";
+import { UnmatchedTopics } from "./raw-messages.tsx";
 import { setParams, useRoute, withQuery } from "./route.ts";
 import { seriesKeysOf } from "./series.ts";
 import { SiteLine } from "./site.tsx";
@@ -98,6 +99,7 @@ export function Fleet() {
       ) : (
         <FleetTable devices={devices} query={query} />
       )}
+      <UnmatchedTopics />
     </>
   );
 }

@@ -162,6 +162,8 @@ export function fakeService(): FakeService {
       devices.set(id, device);
       return device;
     },
+    rawMessages: () => [],
+    unmatchedTopics: () => [],
     rename: (id, label) => service.note(id, { label }),
     remove: async (id) => {
       take();

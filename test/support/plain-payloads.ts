@@ -3,7 +3,7 @@
  * test/host/gateway/plain-payloads.test.ts, and printed by `npm run generate` into
  * docs/reference/device-families.md.
  */
-import type { Family } from "../../host/gateway/links/plain/families.ts";
+import type { Family } from "../../host/gateway/links/plain/family-names.ts";
 import type { Value } from "../../protocols/messages.generated.ts";
 
 export interface Case {
@@ -50,7 +50,10 @@ const numeric = (property: string, unit: string | undefined, access = 1) => ({
 });
 
 export const PAYLOADS: Readonly<
-  Record<Family, { readonly name: string; readonly manual: string; readonly cases: readonly Case[] }>
+  Record<
+    Exclude<Family, "homeassistant">,
+    { readonly name: string; readonly manual: string; readonly cases: readonly Case[] }
+  >
 > = {
   tasmota: {
     name: "Tasmota",
@@ -429,10 +432,10 @@ export const PAYLOADS: Readonly<
     cases: [
       { of: "birth", topic: "livingroom/status", payload: "online", presence: "online" },
       {
-        of: "sensor, its unit by its name",
+        of: "sensor without a discovery message, which has no unit",
         topic: "livingroom/sensor/bme280_temperature/state",
         payload: "21.7",
-        metrics: { "bme280-temperature": [21.7, "Cel"] },
+        metrics: { "bme280-temperature": [21.7, ""] },
       },
       {
         of: "sensor, its unit as Home Assistant is told",
@@ -543,6 +546,7 @@ export const PAYLOADS: Readonly<
       },
       {
         of: "climate sensor",
+        before: [exposes("bath", numeric("pressure", "hPa"), numeric("voltage", "mV"))],
         topic: "zigbee2mqtt/bath",
         payload: {
           temperature: 27.34,
@@ -660,7 +664,7 @@ export const PAYLOADS: Readonly<
         of: "blind",
         topic: "zigbee2mqtt/blind",
         payload: { state: "OPEN", position: 100 },
-        states: { state: true, position: 100 },
+        states: { state: "OPEN", position: 100 },
         set: [["position", 30, "zigbee2mqtt/blind/set", '{"position":30}']],
       },
     ],

@@ -1,10 +1,14 @@
 /** A gateway that hears all families of plain MQTT devices, and somebody who publishes what they do. */
-import { decoderOf, FAMILIES } from "../../host/gateway/links/plain/families.ts";
+import { decodersOf } from "../../host/gateway/links/plain/families.ts";
+import { FAMILIES } from "../../host/gateway/links/plain/family-names.ts";
 import { PlainSource } from "../../host/gateway/links/plain/plain-source.ts";
+import { openTemplates } from "../../host/io/templates.ts";
 import type { SimulatedClient } from "../../host/world/broker.ts";
 import { GatewayWorld } from "./gateway-world.ts";
 
-export const plainSources = () => [new PlainSource(FAMILIES.map(decoderOf))];
+const templates = openTemplates();
+
+export const plainSources = () => [new PlainSource(decodersOf(FAMILIES, { templates }))];
 
 export interface PlainWorld {
   readonly world: GatewayWorld;

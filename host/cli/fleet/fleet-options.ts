@@ -53,7 +53,7 @@ function addDevice(program: Command): void {
   const commands = () => import("./device-commands.ts");
   const device = program
     .command("device")
-    .description("label, tag and remove devices, and manage their passwords");
+    .description("label, tag, inspect and remove devices, and manage their passwords");
   fleet(
     device
       .command("rename <id> [label]")
@@ -68,6 +68,15 @@ function addDevice(program: Command): void {
       .command("remove <id>")
       .description("remove a device from all lists; it reappears if it sends another message"),
   ).action(async (id, options) => (await commands()).deviceRemoveCommand(id, withPassword(options)));
+  fleet(
+    device
+      .command("inspect [id]")
+      .description(
+        "show a third-party device's last raw messages and what became of each field; without an id, show the MQTT topics that nothing matched",
+      ),
+  ).action(async (id, options) =>
+    (await import("./inspect-command.ts")).inspectDeviceCommand(id, withPassword(options)),
+  );
   fleet(
     device
       .command("tag <tag> <devices...>")

@@ -42,6 +42,7 @@ export const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   backup: ["file to write, such as today.tar.gz"],
   restore: ["backup file, or the folder into which it was unpacked"],
   "device rename": [DEVICE, "its new label"],
+  "device inspect": [DEVICE],
   "device remove": [DEVICE],
   "device tag": ["tag to add", "ids of the devices"],
   "device untag": ["tag to remove", "ids of the devices"],

@@ -1,6 +1,7 @@
 /** The section `plain` of tardigrade.yaml, which describes third-party devices. */
 import { Type } from "typebox";
-import { FAMILIES } from "../../gateway/links/plain/families.ts";
+import { METRIC_KINDS } from "../../gateway/device-model.ts";
+import { DEFAULT_TOPICS, FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
 import { closed, oneOf, section, text, whole } from "../../io/yaml/schema-parts.ts";
 
 const shortText = (description: string) => text(description, { pattern: "^[^\\u0000-\\u001f]{1,128}$" });
@@ -14,11 +15,31 @@ const PlainField = Type.Object(
     metric: Type.Optional(
       shortText("Store the value as a reading of this metric; {1} stands for what the wildcard matched"),
     ),
-    unit: Type.Optional(text("Unit of the reading, in UCUM notation", { pattern: "^[!-~]{1,8}$" })),
+    unit: Type.Optional(text("Unit of the reading, in UCUM notation", { pattern: "^[!-~]{1,32}$" })),
     scale: Type.Optional(
       Type.Number({ description: "Factor by which the value is multiplied", minimum: -1e12, maximum: 1e12 }),
     ),
     state: Type.Optional(shortText("Store the value as this reported state instead of as a metric")),
+    event: Type.Optional(
+      shortText("Record each value as an event of this name, such as the press of a button"),
+    ),
+    kind: Type.Optional(
+      oneOf(METRIC_KINDS, {
+        description: "What sort of metric it is (default: measurement, or counter for energy)",
+      }),
+    ),
+    class: Type.Optional(
+      text("What the value is about, as a device class of Home Assistant, such as water, smoke or moisture", {
+        pattern: "^[a-z0-9_]{1,48}$",
+      }),
+    ),
+    wrapsAt: Type.Optional(
+      Type.Number({
+        description: "Value at which a counter starts again at 0, after scale",
+        exclusiveMinimum: 0,
+      }),
+    ),
+    timeZone: Type.Optional(shortText("Time zone of a time that names none, such as Europe/Berlin or UTC")),
     time: Type.Optional(
       Type.Literal(true, {
         description: "Use the value as the time of measurement: ISO 8601, or seconds or ms since 1970",
@@ -37,7 +58,7 @@ const PlainRule = Type.Object(
       pattern: PLAIN_TOPIC,
     }),
     fields: Type.Array(PlainField, {
-      maxItems: 64,
+      maxItems: 512,
       default: [],
       description: "Values to extract from the payload",
     }),
@@ -101,6 +122,41 @@ const PlainPlugin = Type.Object(
   closed,
 );
 
+const LEVEL = "[^#+/\\s{}%]+";
+const PREFIX = `^(?!tardi(?:/|$))(?!\\$)${LEVEL}(?:/${LEVEL})*/?$`;
+const WITH_DEVICE = `^(?!tardi/)(?!\\$)(?:${LEVEL}/)*\\{device\\}(?:/${LEVEL})*/?$`;
+const FULL_TOPIC = `^(?!tardi/)(?!\\$)(?=.*%prefix%)(?=.*%topic%)(?:(?:%prefix%|%topic%|${LEVEL})(?:/|$))+$`;
+
+const layouts = (family: Family, description: string, pattern: string) =>
+  Type.Optional(
+    Type.Array(text(description, { pattern }), {
+      minItems: 1,
+      maxItems: 16,
+      description: `${description} (default: ${DEFAULT_TOPICS[family].map((one) => `\`${one}\``).join(", ")})`,
+    }),
+  );
+
+const PlainTopics = Type.Object(
+  {
+    tasmota: layouts(
+      "tasmota",
+      "Tasmota's FullTopic settings, with %prefix% and %topic% as levels",
+      FULL_TOPIC,
+    ),
+    shelly: layouts(
+      "shelly",
+      "Topic prefixes of Shelly Gen2 and later, with {device} as one level",
+      WITH_DEVICE,
+    ),
+    esphome: layouts("esphome", "ESPHome's topic prefixes, with {device} as one level", WITH_DEVICE),
+    zigbee2mqtt: layouts("zigbee2mqtt", "Base topics of the Zigbee2MQTT bridges", PREFIX),
+    homie: layouts("homie", "Homie's base topics", PREFIX),
+    rtl433: layouts("rtl433", "Topic filters of rtl_433's events", PLUGIN_FILTER),
+    homeassistant: layouts("homeassistant", "Home Assistant's discovery prefixes", PREFIX),
+  },
+  { ...closed, description: "Topics of the families, where they differ from the defaults" },
+);
+
 export const Plain = section(
   {
     families: Type.Array(
@@ -111,6 +167,7 @@ export const Plain = section(
         description: "Built-in families of third-party devices to accept",
       },
     ),
+    topics: Type.Optional(PlainTopics),
     rules: Type.Array(PlainRule, {
       maxItems: 100,
       default: [],

@@ -11,6 +11,7 @@ import { nextAdapterBoot } from "../ingest/adapter-boots.ts";
 import type { Ingest } from "../ingest/ingest.ts";
 import type { LogAppender } from "../ingest/log-appender.ts";
 import type { ErrorReports, Ownership, PresenceSink } from "../ports.ts";
+import type { InspectedMessage, UnmatchedTopic } from "../raw-messages.ts";
 import type { Storing } from "../storing/storing.ts";
 import type { DeviceLinks } from "./device-links.ts";
 import { ProxyDevice } from "./proxy-device.ts";
@@ -92,6 +93,14 @@ export class Proxies {
   /** Some reading is not on the disk yet. */
   get isBehind(): boolean {
     return [...this.#devices.values()].some(({ device }) => device.isBehind);
+  }
+
+  inspect(id: string): readonly InspectedMessage[] {
+    return this.#sources.flatMap((source) => source.inspect?.(id) ?? []);
+  }
+
+  unmatched(): readonly UnmatchedTopic[] {
+    return this.#sources.flatMap((source) => source.unmatched?.() ?? []);
   }
 
   isOwned(id: string): boolean {

@@ -10,6 +10,7 @@ import type { HistoryQuery, RawPoint } from "../../store/history/history.ts";
 import type { DeviceModel } from "../device-model.ts";
 import type { Supervisor } from "../features/recovery/types.ts";
 import type { ErrorReports } from "../ports.ts";
+import type { InspectedMessage, UnmatchedTopic } from "../raw-messages.ts";
 import type { Discards } from "../storing/discards.ts";
 import type { Storing } from "../storing/storing.ts";
 
@@ -139,5 +140,8 @@ export interface ProxySource {
    */
   listen?(host: ProxyHost): void | Promise<void>;
   open(host: ProxyHost): void | Promise<void>;
+  /** Returns a device's last messages, the newest first, or undefined if the device is not this source's. */
+  inspect?(id: string): readonly InspectedMessage[] | undefined;
+  unmatched?(): readonly UnmatchedTopic[];
   close(): void | Promise<void>;
 }

@@ -8,12 +8,12 @@
  * repeats.
  */
 import { connect, type IClientOptions, type MqttClient } from "mqtt";
-import { topicMatches } from "../../../protocols/topic-filter.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Broker, Delivery, Dispose, Logger, Meter } from "../seams.ts";
 import { type LoginProblem, loginProblem } from "./connect-errors.ts";
 import { sendAtOnce, sendTogether } from "./no-delay.ts";
 import { reconnectWithBackoff } from "./reconnect.ts";
+import { SubscriptionTable } from "./subscription-table.ts";
 
 export interface ExternalBrokerOptions {
   /** mqtt:// or mqtts://, without credentials. */
@@ -61,11 +61,9 @@ export function openExternalBroker(options: ExternalBrokerOptions): ExternalBrok
 class ExternalBroker implements ExternalBrokerLink {
   readonly #options: ExternalBrokerOptions;
   readonly #client: MqttClient;
-  readonly #subscriptions = new Set<{
-    readonly filter: string;
-    readonly isTemporary: boolean;
-    readonly handler: (delivery: Delivery) => void;
-  }>();
+  readonly #subscriptions = new SubscriptionTable(() =>
+    this.#options.meter.count("tardigrade_broker_dropped_total"),
+  );
   readonly #stateListeners = new Set<(up: boolean) => void>();
   #up = false;
   #inFlight = 0;
@@ -119,8 +117,7 @@ class ExternalBroker implements ExternalBrokerLink {
         retain: packet.retain,
         isLate: performance.now() < this.#lateUntilMs,
       };
-      for (const { filter, handler } of this.#subscriptions)
-        if (topicMatches(filter, topic)) handler(delivery);
+      this.#subscriptions.deliver(delivery);
     });
   }
 
@@ -170,7 +167,7 @@ class ExternalBroker implements ExternalBrokerLink {
     { isRepeated = false, isTemporary = false }: Parameters<Broker["subscribe"]>[2] = {},
   ): Promise<Dispose> {
     const subscription = { filter, isTemporary, handler };
-    const sharing = () => [...this.#subscriptions].filter((other) => other.filter === filter);
+    const sharing = () => this.#subscriptions.sharing(filter);
     // A second subscription replaces the first at the broker, so it must not lower a lasting one's QoS.
     const qos = isRepeated || (isTemporary && sharing().every((other) => other.isTemporary)) ? 0 : 1;
     this.#subscriptions.add(subscription);

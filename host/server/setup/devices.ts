@@ -26,13 +26,14 @@ export async function sourcesOf(
   if (firmata.length > 0) sources.push(await firmataSource(firmata, parts.core));
   if (modbus !== undefined)
     sources.push(await (await import("./modbus.ts")).modbusSource(modbus, parts.isReplicated === true));
-  const { families, rules, controls, plugins } = plain;
+  const { families, topics = {}, rules, controls, plugins } = plain;
   if (families.length + rules.length + plugins.length === 0) return sources;
-  const { decoderOf } = await import("../../gateway/links/plain/families.ts");
+  const { decodersOf } = await import("../../gateway/links/plain/families.ts");
   const { PlainSource } = await import("../../gateway/links/plain/plain-source.ts");
   const { ruleDecoder } = await import("../../gateway/links/plain/rule.ts");
   const own = rules.length === 0 ? [] : [ruleDecoder({ rules, controls } as RuleSet)];
-  const known = families.map(decoderOf);
+  const engine = families.includes("homeassistant") ? await import("../../io/templates.ts") : undefined;
+  const known = decodersOf(families, { topics, ...(engine && { templates: engine.openTemplates() }) });
   const opened =
     plugins.length === 0 ? undefined : await (await import("./plugins.ts")).openPlugins(plugins, parts);
   if (opened !== undefined) parts.closers.unshift(opened.close);

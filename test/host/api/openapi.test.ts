@@ -30,6 +30,8 @@ const ROUTES = [
   "GET /api/events followEvents",
   "GET /api/health getHealth",
   "GET /api/health/history getHealthHistory",
+  "POST /api/devices/{id}/inspect inspectDevice",
+  "POST /api/topics/inspect inspectTopics",
   "GET /api/histograms listHistograms",
   "GET /api/info getInfo",
   "GET /api/logs searchLogs",

@@ -114,7 +114,7 @@ describe("the example in JavaScript", () => {
         { metric: "humidity", unit: "%", value: 48 },
         { metric: "pressure", unit: "hPa", value: 1013.2 },
       ],
-      states: { sky: "fair" },
+      states: [{ name: "sky", value: "fair" }],
     });
     const publish = publishOf(encode("Roof", "interval", { tag: "number", val: 60 }), ["station/+/set"]);
     expect(publish?.topic).toBe("station/Roof/set");

@@ -12,7 +12,7 @@ test("a burst for a slow decoder is stored whole, and what waits at the gateway'
     decode: async (_, payload) => {
       await new Promise<void>((resolve) => world.clock.alarm(1, resolve));
       const readings = [{ metric: "n", unit: "1", value: Number(new TextDecoder().decode(payload)) }];
-      return { device: "slow-a", name: "a", board: "slow", app: "slow", readings, states: {} };
+      return { device: "slow-a", name: "a", board: "slow", app: "slow", readings, states: [] };
     },
   };
   const gateway = await world.open({ sources: [new PlainSource([slow])] });

@@ -15,9 +15,9 @@ test("what a device does not take is told ever more rarely, and never more often
       board: "lora",
       app: "lora",
       readings: [],
-      states: { open: false },
+      states: [{ name: "open", value: false }],
     }),
-    encode: (_, state, value) => ({ topic: "down", payload: `${state}=${value}` }),
+    encode: ({ state }, value) => ({ topic: "down", payload: `${state}=${value}` }),
   };
   const world = new GatewayWorld();
   const gateway = await world.open({ sources: [new PlainSource([valve])] });

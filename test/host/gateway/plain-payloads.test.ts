@@ -3,12 +3,11 @@
  * one.
  */
 import { describe, expect, test } from "vitest";
-import { FAMILIES } from "../../../host/gateway/links/plain/families.ts";
 import { PAYLOADS } from "../../support/plain-payloads.ts";
 import { openedPlain } from "../../support/plain-world.ts";
 
-describe.each(FAMILIES)("%s", (family) => {
-  test.each(PAYLOADS[family].cases.map((one) => [one.of, one] as const))("%s", async (_, one) => {
+describe.each(Object.entries(PAYLOADS))("%s", (_family, { cases }) => {
+  test.each(cases.map((one) => [one.of, one] as const))("%s", async (_, one) => {
     const { world, client, say, metrics } = await openedPlain();
     for (const [topic, payload] of one.before ?? []) await say(topic, payload, { retain: true });
     // A last will alone makes no device.

@@ -4,9 +4,11 @@
  */
 import { encode } from "cbor-x";
 import { describe, expect, test, vi } from "vitest";
+import { MODEL_VALUES_MAX } from "../../../host/gateway/device-model.ts";
 import { deviceIdOf } from "../../../host/gateway/links/plain/decoder.ts";
 import { DeviceNames } from "../../../host/gateway/links/plain/names.ts";
 import { readPayload } from "../../../host/gateway/links/plain/payload.ts";
+import { PAYLOAD_BYTES_MAX } from "../../../host/gateway/links/plain/plain-source.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
 import { openedPlain, plainSources } from "../../support/plain-world.ts";
 
@@ -17,6 +19,7 @@ describe("Homie", () => {
     await say("homie/super-car/$name", "Super car", { retain: true });
     await say("homie/super-car/$fw/version", "1.0", { retain: true });
     await say("homie/super-car/engine/$name", "Car engine", { retain: true });
+    await say("homie/super-car/engine/temperature/$unit", "°C", { retain: true });
     await say("homie/super-car/engine/temperature", "21.5", { retain: true });
     await say("homie/super-car/lights/on", "true", { retain: true });
     await say("homie/super-car/$state", "ready", { retain: true });
@@ -222,8 +225,8 @@ describe("ESPHome", () => {
     await say("livingroom/switch/fan/state", "OFF");
     await say("livingroom/light/lamp/state", { state: "ON", brightness: 155, color_mode: "brightness" });
     expect(metrics("esphome-livingroom")).toEqual({
-      "bme280-temperature": [21.7, "Cel"],
-      "bme280-humidity": [48.2, "%"],
+      "bme280-temperature": [21.7, ""],
+      "bme280-humidity": [48.2, ""],
     });
     expect(world.gateway.shadow("esphome-livingroom").reported).toEqual({
       motion: true,
@@ -259,9 +262,9 @@ describe("Zigbee2MQTT", () => {
     expect(metrics("zigbee2mqtt-bath-room")).toEqual({
       temperature: [27.34, "Cel"],
       humidity: [44.72, "%"],
-      pressure: [993, "hPa"],
+      pressure: [993, ""],
       battery: [100, "%"],
-      voltage: [2995, "mV"],
+      voltage: [2995, ""],
       "link-quality": [96, "1"],
     });
     const heard: string[] = [];
@@ -285,12 +288,12 @@ describe("what comes from anybody", () => {
     const { world, say } = await openedPlain();
     await say("zigbee2mqtt/a", "{not json");
     await say("zigbee2mqtt/a", "[1,2,3]");
-    await say("zigbee2mqtt/a", '{"temperature":{"deep":{"er":1}},"humidity":null,"battery":"1e999"}');
+    await say("zigbee2mqtt/a", '{"temperature":{},"humidity":null,"battery":"1e999"}');
     await say("zigbee2mqtt/---", { temperature: 1 });
     await say("tele//SENSOR", { ENERGY: { Power: 1 } });
     await say("tele/gone/LWT", "Offline");
     await say("zigbee2mqtt/__proto__", { state_: "ON" });
-    await say("zigbee2mqtt/big", JSON.stringify({ temperature: 1, fill: "x".repeat(17_000) }));
+    await say("zigbee2mqtt/big", JSON.stringify({ temperature: 1, fill: "x".repeat(PAYLOAD_BYTES_MAX) }));
     expect(world.gateway.devices().filter(({ id }) => id !== "zigbee2mqtt-proto")).toEqual([]);
     expect(world.gateway.errors().map(({ code }) => code)).toEqual([
       "PAYLOAD_OVERSIZE",
@@ -299,15 +302,15 @@ describe("what comes from anybody", () => {
     ]);
   });
 
-  test("more metrics than a hello has room for are left out, the others are kept", async () => {
+  test("metrics beyond the limit are left out and counted, and the others are kept", async () => {
     const { world, say, metrics } = await openedPlain();
     const many = Object.fromEntries(
-      Array.from({ length: 60 }, (_, at) => [`DS18B20-${at + 10}`, { Temperature: at }]),
+      Array.from({ length: MODEL_VALUES_MAX + 10 }, (_, at) => [`DS18B20-${at + 10}`, { Temperature: at }]),
     );
     await say("tele/many/SENSOR", many);
     const kept = Object.keys(metrics("tasmota-many")).length;
-    expect(kept).toBeGreaterThan(25);
-    expect(world.meter.counts.get("tardigrade_plain_metrics_left_out_total")).toBe(60 - kept);
+    expect(kept).toBe(MODEL_VALUES_MAX);
+    expect(world.meter.counts.get("tardigrade_plain_metrics_left_out_total")).toBe(10);
   });
 
   test("a retained reading is not stored again when the gateway starts anew", async () => {
@@ -362,13 +365,16 @@ describe("names", () => {
     await world.crash("kill", { sources: plainSources() });
     for (const name of ["Lamp-1", "lamp 1"]) await say(name);
     expect(world.gateway.devices().map(({ id }) => id)).toEqual(ids);
-    const known = (label: string) => (id: string) =>
-      id === "zigbee2mqtt-1" ? { label, metrics: [] } : undefined;
     const plain = "zigbee2mqtt-1";
-    expect(new DeviceNames(known("")).idOf("zigbee2mqtt", { name: "Лампа 1", plain })).toBe(plain);
-    expect(new DeviceNames(known("Датчик 1")).idOf("zigbee2mqtt", { name: "Лампа 1", plain })).toBe(
-      "zigbee2mqtt-lampa-1",
-    );
+    const idBeside = (label: string) => {
+      const known = (id: string) => (id === plain ? { label, metrics: [] } : undefined);
+      return new DeviceNames("zigbee2mqtt", { known, knownOf: () => [plain] }).idOf({
+        name: "Лампа 1",
+        plain,
+      });
+    };
+    expect(idBeside("")).toBe(plain);
+    expect(idBeside("Датчик 1")).toBe("zigbee2mqtt-lampa-1");
   });
 });
 

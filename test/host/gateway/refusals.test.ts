@@ -5,9 +5,10 @@
 import { afterEach, expect, test } from "vitest";
 import type { EmbeddedBroker } from "../../../host/broker/embedded-broker.ts";
 import type { BrokerStorage } from "../../../host/broker/restore.ts";
+import { MODEL_VALUES_MAX } from "../../../host/gateway/device-model.ts";
 import { isAdapterBoot, nextAdapterBoot, SLOTS } from "../../../host/gateway/ingest/adapter-boots.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
-import { LEAVES_MAX, ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
+import { ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
 import { QUEUE_MAX } from "../../../host/gateway/links/proxy-device.ts";
 import type { GatewayOptions } from "../../../host/gateway/options.ts";
 import { DISCARD_ALERT_MS } from "../../../host/gateway/storing/discards.ts";
@@ -79,7 +80,7 @@ test("a burst at QoS 0 that outruns the disk is cut, and an alert names the devi
 test("metrics beyond the limit are counted in an alert, which ends when its cause has ended", async () => {
   await open();
   const client = await join();
-  const values = Array.from({ length: LEAVES_MAX + 8 }, (_, at) => [`k${at}`, at]);
+  const values = Array.from({ length: MODEL_VALUES_MAX + 8 }, (_, at) => [`k${at}`, at]);
   client.publish("meter/wide", JSON.stringify(Object.fromEntries(values)), { qos: 1 });
   await passUntil(() => discardAlerts().length > 0);
   const kept = world.gateway.device("meter-wide")?.metrics.length ?? 0;

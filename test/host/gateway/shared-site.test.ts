@@ -4,7 +4,7 @@
  */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Gateway, openGateway } from "../../../host/gateway/gateway.ts";
-import { decoderOf } from "../../../host/gateway/links/plain/families.ts";
+import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { memoryState } from "../../../host/store/memory-state.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
@@ -230,7 +230,7 @@ describe("what one gateway knows and another does not", () => {
   });
 
   test("a plain device is let go of, and heard anew when it comes back", async () => {
-    const sources = () => [new PlainSource([decoderOf("tasmota")])];
+    const sources = () => [new PlainSource(decodersOf(["tasmota"]))];
     await world.settle(attic.close());
     await world.settle(barn.close());
     const open = (gateway: string, disk: SimulatedDisk) =>

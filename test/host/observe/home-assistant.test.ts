@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { MetricModel } from "../../../host/gateway/device-model.ts";
-import { decoderOf } from "../../../host/gateway/links/plain/families.ts";
+import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { meaningOf } from "../../../host/gateway/state/metric-meaning.ts";
 import { openHomeAssistant } from "../../../host/observe/home-assistant.ts";
@@ -10,7 +10,7 @@ import { ModelledDevices } from "../../support/modelled-devices.ts";
 
 async function opened(exclude: readonly string[] = []) {
   const world = new GatewayWorld();
-  const gateway = await world.open({ sources: [new PlainSource([decoderOf("tasmota")])] });
+  const gateway = await world.open({ sources: [new PlainSource(decodersOf(["tasmota"]))] });
   const close = await openHomeAssistant({
     ...{ site: SITE, broker: world.broker, service: gateway, clock: world.clock },
     prefix: "homeassistant",
@@ -132,7 +132,7 @@ describe("said again", () => {
       ...before,
       components: { ...before.components, metric_gone: { platform: "sensor", name: "gone" } },
     };
-    await world.crash("kill", { sources: [new PlainSource([decoderOf("tasmota")])] });
+    await world.crash("kill", { sources: [new PlainSource(decodersOf(["tasmota"]))] });
     await world.broker
       .connect({ clientId: "earlier" })
       .publish(TOPIC, JSON.stringify(old), { qos: 1, retain: true });
@@ -164,7 +164,7 @@ test("a device can be given a name, and be removed until it speaks again", async
   await expect(world.settle(gateway.remove("tasmota-plug"))).rejects.toMatchObject({
     code: "DEVICE_UNKNOWN",
   });
-  await world.crash("kill", { sources: [new PlainSource([decoderOf("tasmota")])] });
+  await world.crash("kill", { sources: [new PlainSource(decodersOf(["tasmota"]))] });
   await world.clock.advance(3000);
   expect(world.gateway.devices()).toEqual([]);
   const plug = world.broker.connect({ clientId: "plug" });

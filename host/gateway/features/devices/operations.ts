@@ -4,6 +4,7 @@ import { operation } from "../../operations/operation.ts";
 import { fields, NoFields, Nothing, OfDevice, TAG_CHARS_MAX, Word } from "../../operations/schema-parts.ts";
 import { tagOf } from "../../tags.ts";
 import { HISTORY_OPERATIONS } from "./history-operations.ts";
+import { INSPECTION_OPERATIONS } from "./inspection-operations.ts";
 import { knownDevice } from "./known-device.ts";
 import { Device, DevicePatch, Devices } from "./schemas.ts";
 import type { DeviceSummary } from "./types.ts";
@@ -85,6 +86,7 @@ export const OPERATIONS = [
     handle: ({ device }, { service }) => service.remove(device).then(() => ({})),
   }),
   ...HISTORY_OPERATIONS,
+  ...INSPECTION_OPERATIONS,
 ] as const;
 
 function pageOf(

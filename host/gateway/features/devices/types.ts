@@ -2,6 +2,7 @@
 
 import type { DeviceModel, MetricMeaning } from "../../device-model.ts";
 import type { LogQuery, LogResults } from "../../log-search.ts";
+import type { InspectedMessage, UnmatchedTopic } from "../../raw-messages.ts";
 import type { DeviceResources } from "../health/types.ts";
 import type { DeviceFirmware } from "../updates/types.ts";
 
@@ -165,6 +166,12 @@ export interface DeviceService {
    * change is on disk. Rejects with DEVICE_UNKNOWN or REQUEST_INVALID.
    */
   note(id: string, notes: DeviceNotes): Promise<DeviceSummary>;
+  /**
+   * Returns the last messages of a third-party MQTT device, the newest first, and what became of each field.
+   */
+  rawMessages(id: string): readonly InspectedMessage[];
+  /** Returns the topics whose messages no family, rule or plugin could use, the newest first. */
+  unmatchedTopics(): readonly UnmatchedTopic[];
   /** Works like note(), but changes only the label. */
   rename(id: string, label: string): Promise<DeviceSummary>;
   /**

@@ -1,6 +1,6 @@
 /** Describes a Modbus unit to the gateway: which of its registers are metrics, and which are states. */
 import type { MetricModel, StateModel } from "../../device-model.ts";
-import { measuredIn } from "../plain/units.ts";
+import { ucumOf } from "../plain/units.ts";
 import type { ProxyDescription } from "../proxy-port.ts";
 import { isQuantity, type Register } from "./register-map.ts";
 import type { UnitBinding } from "./unit.ts";
@@ -28,7 +28,7 @@ function metricOf(register: Register): MetricModel {
   const wraps = kind === "counter" && /^uint(16|32)$/.test(type) && offset === 0 && scale > 0;
   return {
     name,
-    unit: ucumOf(entry.unit),
+    unit: ucumOf(entry.unit ?? ""),
     kind,
     ...(entry.class !== undefined && { class: entry.class }),
     ...(wraps && register.exponentStart === undefined && { wrapsAt: 2 ** (16 * count) * scale }),
@@ -41,12 +41,6 @@ function stateOf({ name, entry, type }: Register): StateModel {
     kind: type === "string" ? "text" : "state",
     isReadOnly: entry.writable !== true,
     ...(entry.class !== undefined && { class: entry.class }),
-    ...(entry.unit !== undefined && { unit: ucumOf(entry.unit) }),
+    ...(entry.unit !== undefined && { unit: ucumOf(entry.unit ?? "") }),
   };
-}
-
-/** Only the spelling changes. Values are not converted, because they are also written. */
-function ucumOf(written = ""): string {
-  const { value, unit } = measuredIn(1, written);
-  return value === 1 ? unit : written;
 }

@@ -2,7 +2,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { ProxyHost } from "../proxy-port.ts";
-import type { Control, Decoder } from "./decoder.ts";
+import type { Control, Decoder, Publish } from "./decoder.ts";
 import type { Downlinks } from "./downlinks.ts";
 
 /** The most commands of one device that may wait for their state. */
@@ -13,11 +13,15 @@ const WITHIN_MS_MAX = 600_000;
 export interface ControlledDevice {
   readonly id: string;
   readonly name: string;
+  readonly app: string;
+  readonly address: string | undefined;
   readonly decoder: Decoder;
   /** The states that the device has declared to be settable. */
   readonly controls: Map<string, Control>;
   readonly downlinks: Downlinks;
-  states: Record<string, Value>;
+  readonly states: Record<string, Value>;
+  /** Returns the field of a state that the device has reported. */
+  fieldOf(state: string): string | undefined;
   /** Commands that are done when the device reports their state. */
   readonly waiting: { readonly state: string; readonly value: Value; readonly resolve: () => void }[];
 }
@@ -75,7 +79,11 @@ export async function runCommand(
       const stop = host.clock.alarm(Math.min(withinMs, WITHIN_MS_MAX), forget, { background: true });
       try {
         const isWaiting = () => device.waiting.includes(waiting);
-        if (!(await publish(host, device, { state, value, qos: 0 }, isWaiting))) {
+        const packet = await publish(host, device, { state, value, qos: 0 }, isWaiting);
+        if (packet?.isUnconfirmed) {
+          forget();
+          done.resolve();
+        } else if (packet === undefined) {
           throw new TardigradeError(
             "ARGUMENT",
             `${device.id} has no control "${state}" that accepts ${String(value)}.`,
@@ -98,10 +106,18 @@ async function publish(
   device: ControlledDevice,
   { state, value, qos }: { readonly state: string; readonly value: Value; readonly qos: 0 | 1 },
   isWanted: () => boolean = () => true,
-): Promise<boolean> {
+): Promise<Publish | undefined> {
   const control = device.controls.get(state);
-  const packet = control ? control(value) : await device.decoder.encode?.(device.name, state, value);
-  if (packet === undefined) return false;
+  const { app: family, name, address } = device;
+  const target = { family, name, address, state, field: device.fieldOf(state) };
+  const packet = control ? control(value) : await device.decoder.encode?.(target, value);
+  if (packet === undefined) return undefined;
+  // A desired value is repeated until the device reports it, and would press a button for ever.
+  if (packet.isUnconfirmed && qos === 1)
+    throw new TardigradeError(
+      "SHADOW_INVALID",
+      `${device.id} never reports "${state}", so it cannot be a desired value. Use the command \`set\` instead.`,
+    );
   const waitMs = device.downlinks.take(host.clock.monotonicMs());
   if (waitMs > 0) {
     const message =
@@ -111,5 +127,5 @@ async function publish(
   }
   // A plugin may have taken its time.
   if (isWanted()) host.broker.publish(packet.topic, packet.payload, { qos });
-  return true;
+  return packet;
 }

@@ -1,81 +1,211 @@
-/**
- * What turns the topics and payloads of a device that speaks no Tardigrade into readings and states, and
- * back.
- */
+/** A decoder turns the messages of a third-party device into readings, states and events, and back. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
+import type { Clock } from "../../../io/seams.ts";
+import type { MetricMeaning } from "../../device-model.ts";
 import type { Supervisor } from "../../features/recovery/types.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
-export interface DecodedReading {
-  readonly metric: string;
-  /** UCUM. */
-  readonly unit: string;
-  readonly value: number;
-  /** When it was measured, where it is told of this one. */
-  readonly timeMs?: number;
+/** Where in a device's messages a value comes from. */
+export interface Source {
+  /** Two values with different fields never share a series. The default is the value's name. */
+  readonly field?: string;
+  /** The place in this payload, if it is not the field. Only `tardi device inspect` uses it. */
+  readonly path?: string;
 }
 
-/** What one message says. */
+/** Names may have any characters and length. device-values.ts makes the stored names from them. */
+export interface DecodedReading extends Source, MetricMeaning {
+  readonly metric: string;
+  /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
+  readonly unit: string;
+  readonly value: number;
+  /** When it was measured, if the payload gives this reading a time of its own. */
+  readonly timeMs?: number;
+  /** The device's description has not arrived, so the number may turn out to be a setting. */
+  readonly isUndeclared?: boolean;
+}
+
+export interface StateMeaning {
+  readonly kind?: "state" | "text";
+  readonly class?: string;
+  readonly unit?: string;
+  readonly isInverted?: boolean;
+  /** The decoder's encode() can change the state. If this is absent, that is not known. */
+  readonly isSettable?: boolean;
+  readonly control?: Control;
+  /** The device's description has not arrived, so what is stored about the state still holds. */
+  readonly isUndeclared?: boolean;
+}
+
+export interface DecodedState extends Source, StateMeaning {
+  readonly name: string;
+  /** The name is valid as it is, and is stored unchanged. */
+  readonly isNamed?: boolean;
+  readonly value: Value;
+}
+
+export interface DecodedEvent extends Source {
+  readonly name: string;
+  readonly value?: Value;
+  readonly class?: string;
+  /** The device repeats its last event. It is new only if the state of this field has changed. */
+  readonly countedBy?: string;
+}
+
+/** A field that gave no value, or that served another purpose, such as the time. */
+export interface FieldNote {
+  readonly path: string;
+  readonly isIgnored: boolean;
+  readonly note: string;
+}
+
+/** What one message says about one device. */
 export interface Decoded {
-  /**
-   * Id of the device in the fleet, as its name alone makes it; names.ts says what becomes of it where two
-   * names make one.
-   */
+  /** The id that the name alone gives. names.ts decides what becomes of it if two names give the same. */
   readonly device: string;
-  /** Its name in its own topics. */
+  /** The device's name in its own topics. */
   readonly name: string;
   /** Shown as the device's board and app. */
   readonly board: string;
   readonly app: string;
   readonly version?: string;
+  readonly address?: string;
+  /** The name of the bridge, in the same family, that connects the device. */
+  readonly via?: string;
+  /** It comes from Home Assistant's discovery, where several devices may have the same name. */
+  readonly isDiscovered?: boolean;
   readonly readings: readonly DecodedReading[];
-  readonly states: Readonly<Record<string, Value>>;
-  /** How to change a state, of those that the device lets be changed; absent: encode() knows. */
-  readonly controls?: Readonly<Record<string, Control>>;
+  readonly states: readonly DecodedState[];
+  readonly events?: readonly DecodedEvent[];
+  /** Events that the device declares, whether or not this message has one. */
+  readonly possibleEvents?: readonly DecodedEvent[];
+  readonly notes?: readonly FieldNote[];
   readonly presence?: "online" | "offline";
-  /** When it was measured, where the payload tells. */
+  /** When the values were measured, if the payload says so. */
   readonly time?: PayloadTime;
-  /** How many values of the payload were beyond the decoder's limit. */
-  readonly unread?: number;
+  /**
+   * A bridge may be sending its cache. "timed" means that `time` is when it last heard the device. "likely"
+   * means that the bridge does so at about this moment.
+   */
+  readonly cached?: "timed" | "likely";
 }
 
-/** A bridge speaks for many devices; when it has gone, nobody hears them. */
-export interface BridgeGone {
-  /** The `app` of all of them. */
-  readonly bridge: string;
-}
+/** An empty list means that the message is the decoder's but holds nothing to store. */
+export type DecodeResult = Decoded | readonly Decoded[] | undefined;
 
 export interface Publish {
   readonly topic: string;
   readonly payload: string | Uint8Array;
+  /** The device never reports the result, as with a button. */
+  readonly isUnconfirmed?: boolean;
 }
 
-/** What to publish for a value; undefined for one that the device does not take. */
+/** Returns what to publish for a value, or undefined for one that the device does not accept. */
 export type Control = (value: Value) => Publish | undefined;
 
+export interface DeviceAddress {
+  readonly name: string;
+  readonly address: string;
+}
+
+/** The device and the state that a value is meant for. */
+export interface Target {
+  readonly family: string;
+  /** The device's name in its own topics. */
+  readonly name: string;
+  readonly address?: string | undefined;
+  readonly state: string;
+  /** The state's field, if the device has reported the state. */
+  readonly field?: string | undefined;
+}
+
+export interface DecodeOptions {
+  readonly isRetained?: boolean;
+  /** The message was decoded before. The decoder must not learn anything from it again. */
+  readonly isReplay?: boolean;
+}
+
+export type Decode = (
+  topic: string,
+  payload: Uint8Array,
+  options?: DecodeOptions,
+) => DecodeResult | Promise<DecodeResult>;
+
+/** What a decoder can ask of the gateway. */
+export interface DecoderContext {
+  readonly supervisor: Supervisor;
+  readonly clock: Clock;
+  /** Also decodes the messages of this filter, with the decoder's decode() unless another is given. */
+  subscribe(filter: string, decode?: Decode): void;
+  publish(topic: string, payload: string): void;
+  /** Returns whether another decoder reads this topic. */
+  isReadByOther(topic: string): boolean;
+  /**
+   * Gives devices their hardware addresses. With `isCertain` false, a name may be one that the device had
+   * before. `isListed` marks a complete list: stored devices that it accepts and that are missing are
+   * removed.
+   */
+  identify(family: string, devices: readonly DeviceAddress[], options?: IdentifyOptions): void;
+  /** The device's description has changed, so its last messages are decoded again. */
+  redeclared(family: string, device: { readonly name: string; readonly address?: string }): void;
+  remove(family: string, device: { readonly name: string; readonly address?: string }): void;
+  /** A bridge is gone, and with it the devices whose names this accepts. */
+  bridgeGone(family: string, isBehind: (name: string) => boolean): void;
+  /** Lists a topic among those that the gateway does not use. `reason` is a whole sentence. */
+  skipped(topic: string, reason: string): void;
+  /** Reports something in a device's description that the gateway cannot use. */
+  problem(topic: string, message: string): void;
+}
+
+export interface IdentifyOptions {
+  readonly isCertain?: boolean;
+  readonly isListed?: (name: string) => boolean;
+}
+
 export interface Decoder {
-  /** What errors are reported of; "plain" when absent. */
+  /** The component in its error reports. The default is "plain". */
   readonly component?: string;
-  /** Its decode() takes its time and gives promises: messages wait for it in their order. */
+  /** Its decode() returns promises, and messages wait for it in their order. */
   readonly isSlow?: true;
-  /** Messages that its network carries to a device in a day; as many as there are when absent. */
+  /** How many messages its network carries to a device in a day. The default is no limit. */
   readonly publishPerDay?: number;
-  /** Called before the first message, for one that can fail and start again. */
-  open?(supervisor: Supervisor): void;
-  /** MQTT filters to subscribe. */
+  /** It is called before the first message. */
+  open?(context: DecoderContext): void;
+  /** It is called when the gateway serves devices. */
+  started?(): void;
+  /** MQTT filters to subscribe to. */
   readonly filters: readonly string[];
+  /** Returns whether it reads values from this topic. The default is whether one of its filters matches. */
+  reads?(topic: string): boolean;
   /**
-   * Undefined when the message is none of its. Throws PAYLOAD_INVALID for one that is and cannot be read, and
-   * else never for what it is given; a promise may reject with a code.
+   * Gets each message first, even while the gateway starts, so that it can subscribe to further topics in
+   * time. Returns true for a description of a device, which is then not decoded.
    */
-  decode(topic: string, payload: Uint8Array): Decoded | BridgeGone | undefined | Promise<Decoded | undefined>;
+  learn?(topic: string, payload: Uint8Array, isRetained: boolean): boolean;
   /**
-   * What to publish to make the state so, where no message told of a control; undefined when the device has
-   * none.
+   * Returns undefined for a message that is not the decoder's. Throws PAYLOAD_UNREADABLE for one that is but
+   * cannot be read. A promise may reject with any code.
    */
-  encode?(name: string, state: string, value: Value): Publish | undefined | Promise<Publish | undefined>;
-  /** Bytes that a payload on this topic may have; PAYLOAD_BYTES_MAX when absent. 0: it is not read at all. */
+  readonly decode: Decode;
+  /**
+   * Returns what to publish for a state that has no control, or undefined if the device has no such state.
+   */
+  encode?(target: Target, value: Value): Publish | undefined | Promise<Publish | undefined>;
+  /**
+   * Returns how many bytes a payload on this topic may have, if not PAYLOAD_BYTES_MAX. With 0 it is skipped.
+   */
   bytesMax?(topic: string): number | undefined;
+}
+
+export function listOf(result: DecodeResult): readonly Decoded[] {
+  if (result === undefined) return [];
+  return "device" in result ? [result] : result;
+}
+
+/** Returns whether a message says nothing that could be stored. */
+export function isEmpty({ readings, states, events = [], presence, version }: Decoded): boolean {
+  const count = readings.length + states.length + events.length;
+  return count === 0 && presence === undefined && version === undefined;
 }
 
 /**

@@ -1,38 +1,37 @@
-/**
- * The families of devices that are recognised by their topics; each file names the manual that it follows.
- */
+/** The families of devices that the gateway recognises by their topics. */
+import type { Templates } from "../../../io/seams.ts";
 import type { Decoder } from "./decoder.ts";
+import { discovery } from "./discovery/discovery.ts";
 import { esphome } from "./families/esphome.ts";
 import { homie } from "./families/homie.ts";
 import { rtl433 } from "./families/rtl433.ts";
-import { SHELLY_GEN1 } from "./families/shelly-gen1.ts";
-import { SHELLY_GEN2 } from "./families/shelly-gen2.ts";
+import { shelly } from "./families/shelly.ts";
 import { tasmota } from "./families/tasmota.ts";
 import { zigbee2mqtt } from "./families/zigbee2mqtt.ts";
-import { familyDecoder } from "./reading.ts";
+import { DEFAULT_TOPICS, FAMILIES, type Family } from "./family-names.ts";
 
-export const FAMILIES = ["tasmota", "shelly", "esphome", "zigbee2mqtt", "homie", "rtl433"] as const;
-export type Family = (typeof FAMILIES)[number];
-
-const DECODERS: Readonly<Record<Family, () => Decoder>> = {
-  tasmota: () => tasmota,
-  shelly,
-  esphome,
-  zigbee2mqtt,
-  homie,
-  rtl433: () => rtl433,
-};
-
-/** A decoder of its own: some remember what devices told of themselves. */
-export function decoderOf(family: Family): Decoder {
-  return DECODERS[family]();
+export interface FamilyOptions {
+  /** Each family's topics, in the form that its own settings use. */
+  readonly topics?: Partial<Readonly<Record<Family, readonly string[]>>>;
+  /** The family homeassistant needs them. */
+  readonly templates?: Templates;
 }
 
-function shelly(): Decoder {
-  const gen1 = familyDecoder("shelly", SHELLY_GEN1);
-  const gen2 = familyDecoder("shelly", SHELLY_GEN2, { isDevice: (name) => name.startsWith("shelly") });
-  return {
-    filters: [...gen1.filters, ...gen2.filters],
-    decode: (topic, payload) => (topic.startsWith("shellies/") ? gen1 : gen2).decode(topic, payload),
+/** Returns new decoders, because some remember what devices have said about themselves. */
+export function decodersOf(families: readonly Family[], { topics = {}, templates }: FamilyOptions = {}): Decoder[] {
+  const of = (family: Family): readonly string[] =>
+    [...new Set((topics[family] ?? DEFAULT_TOPICS[family]).map((topic) => topic.replace(/\/+$/, "")))];
+  const makers: Readonly<Record<Family, () => readonly Decoder[]>> = {
+    tasmota: () => [tasmota(of("tasmota"))],
+    shelly: () => [shelly(of("shelly"))],
+    esphome: () => [esphome(of("esphome"), of("homeassistant"))],
+    zigbee2mqtt: () => zigbee2mqtt(of("zigbee2mqtt"), of("homeassistant")),
+    homie: () => of("homie").map(homie),
+    rtl433: () => [rtl433(of("rtl433"))],
+    homeassistant: () => {
+      if (templates === undefined) throw new TypeError("The family homeassistant needs a template engine.");
+      return [discovery(of("homeassistant"), templates)];
+    },
   };
+  return FAMILIES.filter((family) => families.includes(family)).flatMap((family) => makers[family]());
 }

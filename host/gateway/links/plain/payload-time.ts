@@ -5,6 +5,10 @@ export interface PayloadTime {
   readonly ms: number;
   /** False when the text names no zone: then it is the device's own, whatever that is, read here as UTC. */
   readonly hasZone: boolean;
+  /** The device keeps no old values, so a time long ago comes from a wrong clock. */
+  readonly isOfSending?: boolean;
+  /** How a user can say which zone it is. */
+  readonly remedy?: string;
 }
 
 const LOCAL = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?$/;

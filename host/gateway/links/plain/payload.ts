@@ -93,3 +93,25 @@ export function numberOf(value: Json | undefined): number | undefined {
 export function isRecord(value: Json | undefined): value is { readonly [key: string]: Json } {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
+
+/** Returns the keys and values of an object, and none of anything else. */
+export function fieldsOf(value: Json | undefined): Readonly<Record<string, Json>> {
+  return isRecord(value) ? value : {};
+}
+
+/** No device nests its values deeper than this. */
+const DEPTH_MAX = 32;
+
+/** Returns all scalars by their paths, in which dots join the keys. A payload that is a scalar has the path "". */
+export function leavesOf(payload: Json): Map<string, boolean | number | string> {
+  const leaves = new Map<string, boolean | number | string>();
+  const collect = (value: Json, path: string, depth: number): void => {
+    if (value === null) return;
+    if (typeof value !== "object") leaves.set(path, value);
+    else if (depth < DEPTH_MAX)
+      for (const [key, inner] of Object.entries(value) as [string, Json][])
+        collect(inner, path === "" ? key : `${path}.${key}`, depth + 1);
+  };
+  collect(payload, "", 0);
+  return leaves;
+}

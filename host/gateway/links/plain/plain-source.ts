@@ -1,36 +1,34 @@
 /**
- * Plain MQTT devices: whatever a decoder recognises becomes a device of the fleet when it is first heard. Its
- * metrics are described as they appear, its states are the reported shadow, and what is desired is published
- * on its own topics until it reports it.
- *
- * A retained message tells what was, not when: its states count, its readings do not, or every restart of the
- * gateway would store the last reading again with a new time.
+ * Receives the messages of third-party MQTT devices. It subscribes for the decoders, has each message decoded
+ * in its order, and reports what cannot be read. plain-devices.ts stores the results.
  */
 import { isTardigradeError, TardigradeError } from "../../../../protocols/error.ts";
-import type { Value } from "../../../../protocols/messages.generated.ts";
-import { type ErrorCode, LIMITS } from "../../../../protocols/table.ts";
+import type { ErrorCode } from "../../../../protocols/table.ts";
+import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import { isStoredLater } from "../../../io/mqtt/reason-codes.ts";
 import type { Delivery } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
-import type { ProxyHandlers, ProxyHost, ProxyPort, ProxySource } from "../proxy-port.ts";
-import { type ControlledDevice, publishDesired, runCommand } from "./controls.ts";
+import type { InspectedMessage, UnmatchedTopic } from "../../raw-messages.ts";
+import type { ProxyHost, ProxySource } from "../proxy-port.ts";
 import { DecodeQueue } from "./decode-queue.ts";
-import type { BridgeGone, Decoded, Decoder } from "./decoder.ts";
-import { Downlinks } from "./downlinks.ts";
-import { DeviceNames, labelOf, ShortNames } from "./names.ts";
-import { Reserve, type TimedValue } from "./reserve.ts";
+import {
+  type Decode,
+  type DecodeResult,
+  type Decoder,
+  type DecoderContext,
+  isEmpty,
+  listOf,
+} from "./decoder.ts";
+import { inspectedMessage } from "./inspection.ts";
+import { PlainDevices, type Received } from "./plain-devices.ts";
+import { UnmatchedTopics } from "./unmatched-topics.ts";
 
-export const PAYLOAD_BYTES_MAX = 16_384;
-/**
- * Devices that were refused and topics that could not be read are remembered, so that each is reported once.
- */
+export const PAYLOAD_BYTES_MAX = 262_144;
+/** Devices that were refused and topics that could not be read are remembered, to report each once. */
 const REFUSED_MAX = 256;
-/** Bytes of metrics' names and units in a hello, which has room for some forty. */
-const METRICS_BYTES_MAX = 960;
-/** What CBOR adds to a metric. */
-const METRIC_HEAD_BYTES = 7;
-const GONE_MAX = 10_000;
-/** What waits for a decoder at the gateway's end is given so long. */
+/** Topics that descriptions of devices can add. */
+const FILTERS_MAX = 250_000;
+/** When the gateway shuts down, the messages that wait for a decoder get this long. */
 const END_MS = 5000;
 /** These recur with every message on a topic. */
 const REPORTED_ONCE: readonly ErrorCode[] = [
@@ -41,38 +39,25 @@ const REPORTED_ONCE: readonly ErrorCode[] = [
   "CONFIG_INVALID",
   "DISK_FULL",
 ];
+const NO_DECODER = "No family, rule or plugin matches this topic.";
+const NO_VALUES = "A family or rule matches this topic, but it found no value in the payload.";
 
-interface Timed {
-  readonly readings: readonly (Omit<TimedValue, "timeMs"> & { readonly timeMs: number | undefined })[];
-  /** How many of them were sent at an unknown earlier time. */
-  readonly lateCount: number;
-}
-
-interface PlainDevice extends ControlledDevice {
-  /** It has sent more metrics than a device may have, and that was reported. */
-  hasOverflowed?: boolean;
-  /** What to add to its times without a zone. */
-  zoneMs?: number;
-  readonly app: string;
-  readonly port: ProxyPort;
-  readonly metrics: Map<string, string>;
-  readonly names: ShortNames;
-  readonly readOnly: Set<string>;
-  version: string;
-}
+type Heard = Omit<Received, "waitedMs">;
 
 export class PlainSource implements ProxySource {
   readonly #decoders: readonly Decoder[];
-  readonly #devices = new Map<string, PlainDevice>();
   readonly #refused = new Set<string>();
-  /** Whose last will was heard before the device: a broker tells what it retains in any order. */
-  readonly #gone = new Set<string>();
-  #life: "starting" | "open" | "closed" = "starting";
-  readonly #opened = Promise.withResolvers<void>();
-  #reserve: Reserve | undefined;
-  #host!: ProxyHost;
-  #names!: DeviceNames;
+  readonly #unmatched = new UnmatchedTopics();
   readonly #queues = new Map<Decoder, DecodeQueue>();
+  readonly #opened = Promise.withResolvers<void>();
+  /** What decoders have asked for while the gateway starts, and the stored devices are not known yet. */
+  readonly #whenOpen: (() => void)[] = [];
+  #life: "starting" | "open" | "closed" = "starting";
+  #filterCount = 0;
+  /** Several decoders may get the same message. This is the last one that a decoder could use. */
+  #usedPayload: Uint8Array | undefined;
+  #host!: ProxyHost;
+  #devices: PlainDevices | undefined;
 
   constructor(decoders: readonly Decoder[]) {
     this.#decoders = decoders;
@@ -80,39 +65,100 @@ export class PlainSource implements ProxySource {
 
   async listen(host: ProxyHost): Promise<void> {
     this.#host = host;
-    this.#names = new DeviceNames((id) => host.known(id));
-    this.#reserve = new Reserve(host);
+    const devices = new PlainDevices(host, (decoder, error) => this.#caught(decoder, error));
+    this.#devices = devices;
+    host.broker.onUnheard?.((delivery) => this.#notMatched(delivery, NO_DECODER));
     for (const decoder of this.#decoders) {
-      decoder.open?.(host.supervisor);
+      decoder.open?.(this.#contextOf(decoder, devices));
       // The subscriptions outlive close(): without them the broker would acknowledge what nobody stores.
-      for (const filter of decoder.filters)
-        await host.broker.subscribe(filter, (delivery) => this.#heard(decoder, delivery));
+      for (const filter of decoder.filters) await this.#subscribe(filter, decoder, decoder.decode);
     }
   }
 
   open(): void {
     this.#life = "open";
+    for (const call of this.#whenOpen.splice(0)) call();
     this.#opened.resolve();
+    for (const decoder of this.#decoders) decoder.started?.();
   }
 
   async close(): Promise<void> {
-    if (this.#life === "closed" || this.#reserve === undefined) return;
+    if (this.#life === "closed" || this.#devices === undefined) return;
     this.#life = "closed";
     this.#opened.resolve();
-    this.#reserve.close();
+    this.#devices.close();
     const over = Promise.withResolvers<void>();
     const stop = this.#host.clock.alarm(END_MS, over.resolve);
     await Promise.race([over.promise, Promise.all([...this.#queues.values()].map((queue) => queue.idle()))]);
     stop();
   }
 
-  #heard(decoder: Decoder, delivery: Delivery): void {
-    const { topic, payload } = delivery;
+  inspect(id: string): readonly InspectedMessage[] | undefined {
+    const devices = this.#devices;
+    const device = devices?.get(id);
+    if (devices === undefined || device === undefined) return undefined;
+    return device.messages.newestFirst.map((message) =>
+      inspectedMessage(device, message, devices.decodedAgain(device, message)),
+    );
+  }
+
+  unmatched(): readonly UnmatchedTopic[] {
+    return this.#unmatched.newestFirst;
+  }
+
+  #contextOf(decoder: Decoder, devices: PlainDevices): DecoderContext {
+    const { supervisor, clock, broker } = this.#host;
+    const added = new Set<string>();
+    const whenOpen = (call: () => void): void => {
+      if (this.#life === "starting") this.#whenOpen.push(call);
+      else call();
+    };
+    const skipped = (topic: string, reason: string): void =>
+      this.#unmatched.add({ topic, payload: new Uint8Array(0) }, { reason, timeMs: clock.wallMs() });
+    const problem = (topic: string, message: string): void => {
+      skipped(topic, message);
+      this.#refuse(topic, "PAYLOAD_UNREADABLE", `The description on "${topic.slice(0, 120)}": ${message}`);
+    };
+    return {
+      supervisor,
+      clock,
+      skipped,
+      problem,
+      subscribe: (filter, decode) => {
+        const isCovered = decode === undefined && decoder.filters.some((one) => topicMatches(one, filter));
+        if (isCovered || added.has(filter)) return;
+        if (this.#filterCount >= FILTERS_MAX)
+          return problem(filter, `Devices have already described ${FILTERS_MAX} topics, which is the limit.`);
+        added.add(filter);
+        this.#filterCount += 1;
+        this.#unmatched.delete(filter);
+        this.#subscribe(filter, decoder, decode ?? decoder.decode).catch((error) =>
+          this.#caught(decoder, error),
+        );
+      },
+      publish: (topic, payload) => broker.publish(topic, payload, { isRelayed: true }),
+      isReadByOther: (topic) => this.#decoders.some((other) => other !== decoder && reads(other, topic)),
+      identify: (family, list, options) => whenOpen(() => devices.identify(family, list, options)),
+      redeclared: (family, device) => {
+        if (this.#life === "open") devices.redeclared(family, device);
+      },
+      remove: (family, device) => whenOpen(() => devices.remove(family, device)),
+      bridgeGone: (family, isBehind) => devices.bridgeGone(family, isBehind),
+    };
+  }
+
+  async #subscribe(filter: string, decoder: Decoder, decode: Decode): Promise<void> {
+    await this.#host.broker.subscribe(filter, (delivery) => this.#heard({ decoder, decode, delivery }));
+  }
+
+  #heard(heard: Heard): void {
+    const { decoder, decode, delivery } = heard;
+    const { topic, payload, retain } = delivery;
     if (topic.startsWith("tardi/")) return;
     const bytesMax = decoder.bytesMax?.(topic) ?? PAYLOAD_BYTES_MAX;
     if (bytesMax === 0) return;
     const hold = delivery.storeAt === "elsewhere" ? undefined : delivery.hold;
-    let stored: Promise<void> | undefined;
+    let stored: Promise<unknown> | undefined;
     try {
       if (this.#life === "closed") {
         if (hold === undefined) return;
@@ -122,38 +168,65 @@ export class PlainSource implements ProxySource {
         const message = `A payload on "${topic.slice(0, 80)}" has ${payload.length} bytes, but the limit is ${bytesMax}.`;
         throw new TardigradeError("PAYLOAD_OVERSIZE", message);
       }
+      if (decode === decoder.decode && decoder.learn?.(topic, payload, retain)) return this.#used(delivery);
       const mustWait = this.#life === "starting" || this.#queues.get(decoder)?.isIdle === false;
-      if (decoder.isSlow === true || mustWait) stored = this.#takeLater(decoder, delivery);
-      else {
-        const decoded = decoder.decode(topic, payload) as Decoded | BridgeGone | undefined;
-        stored = this.#take(decoder, decoded, delivery);
-      }
+      if (decoder.isSlow === true || mustWait) stored = this.#takeLater(heard);
+      else stored = this.#take(decode(topic, payload, { isRetained: retain }) as DecodeResult, heard, 0);
     } catch (error) {
       this.#notTaken(decoder, delivery, error);
       stored = Promise.reject(error);
     }
     if (stored === undefined) return;
     stored.catch(() => undefined);
-    hold?.(stored);
+    hold?.(stored as Promise<void>);
   }
 
   /** Throws QUEUE_FULL. */
-  #takeLater(decoder: Decoder, delivery: Delivery): Promise<void> {
+  #takeLater(heard: Heard): Promise<unknown> {
+    const { decoder, decode, delivery } = heard;
     const { clock } = this.#host;
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const arrivedMs = this.#life === "starting" ? clock.monotonicMs() : undefined;
-    this.#queueOf(decoder).push(delivery.payload.length, async () => {
+    const queue = this.#queues.get(decoder) ?? new DecodeQueue();
+    this.#queues.set(decoder, queue);
+    queue.push(delivery.payload.length, async () => {
       try {
         await this.#opened.promise;
-        const decoded = await decoder.decode(delivery.topic, delivery.payload);
-        const waitedMs = arrivedMs === undefined ? 0 : clock.monotonicMs() - arrivedMs;
-        resolve(this.#take(decoder, decoded, delivery, waitedMs));
+        const result = await decode(delivery.topic, delivery.payload, { isRetained: delivery.retain });
+        resolve(this.#take(result, heard, arrivedMs === undefined ? 0 : clock.monotonicMs() - arrivedMs));
       } catch (error) {
         this.#notTaken(decoder, delivery, error);
         reject(error);
       }
     });
     return promise;
+  }
+
+  /** Returns a promise that the message is on the disk, if its sender waits for that. */
+  #take(result: DecodeResult, heard: Heard, waitedMs: number): Promise<unknown> | undefined {
+    const all = listOf(result);
+    const isUnused =
+      all.length > 0 && all.every((one) => isEmpty(one) && !this.#devices?.knownId(one.app, one));
+    if (result === undefined || isUnused) this.#notMatched(heard.delivery, isUnused ? NO_VALUES : NO_DECODER);
+    else this.#used(heard.delivery);
+    const stored: Promise<void>[] = [];
+    for (const decoded of all) {
+      const one = this.#devices?.take(decoded, { ...heard, waitedMs });
+      // The next device may throw before anybody waits for this one.
+      if (one !== undefined && all.length > 1) one.catch(() => undefined);
+      if (one !== undefined) stored.push(one);
+    }
+    return stored.length > 1 ? Promise.all(stored) : stored[0];
+  }
+
+  #used({ topic, payload }: Delivery): void {
+    this.#usedPayload = payload;
+    this.#unmatched.deleteUnread(topic, [NO_DECODER, NO_VALUES]);
+  }
+
+  #notMatched(delivery: Delivery, reason: string): void {
+    if (delivery.payload === this.#usedPayload || /^(?:tardi\/|\$)/.test(delivery.topic)) return;
+    this.#unmatched.add(delivery, { reason, timeMs: this.#host.clock.wallMs() });
   }
 
   /** Reports why a message was not stored. It is lost, unless its sender is made to send it again. */
@@ -163,7 +236,9 @@ export class PlainSource implements ProxySource {
     const text = error instanceof Error ? error.message : String(error);
     const message = code === "PAYLOAD_UNREADABLE" ? `A payload on "${topic.slice(0, 80)}" ${text}.` : text;
     const isRepeated = hold !== undefined && isStoredLater(code);
-    if (isRepeated || storeAt === "elsewhere") return;
+    if (isRepeated) return;
+    this.#unmatched.add(delivery, { reason: message, timeMs: this.#host.clock.wallMs() });
+    if (storeAt === "elsewhere") return;
     if (code === "QUEUE_FULL") this.#host.meter.count("tardigrade_plain_left_out_total");
     if (REPORTED_ONCE.includes(code)) this.#refuse(topic, code, message);
     else this.#caught(decoder, error);
@@ -173,243 +248,18 @@ export class PlainSource implements ProxySource {
     if (!retain) this.#host.discards.add({ sender, count: 1, unit: "message", reason: message, plugin });
   }
 
-  #queueOf(decoder: Decoder): DecodeQueue {
-    const queue = this.#queues.get(decoder) ?? new DecodeQueue();
-    this.#queues.set(decoder, queue);
-    return queue;
-  }
-
-  /**
-   * Returns the promise that the message's readings are on the disk, if the sender waits for that. Throws if
-   * this node should store them and cannot. `waitedMs` is how long ago the message arrived.
-   */
-  #take(
-    decoder: Decoder,
-    decoded: Decoded | BridgeGone | undefined,
-    delivery: Delivery,
-    waitedMs = 0,
-  ): Promise<void> | undefined {
-    if (decoded === undefined) return undefined;
-    if ("bridge" in decoded) {
-      this.#bridgeGone(decoded.bridge);
-      return undefined;
-    }
-    const { retain, isLate = false, isRedelivered = false, storeAt, served, hold } = delivery;
-    const id = this.#names.idOf(decoded.app, { name: decoded.name, plain: decoded.device });
-    const hasReadings = !retain && decoded.readings.length > 0;
-    if (id === "") {
-      if (!hasReadings) return undefined;
-      throw new TardigradeError(
-        "DEVICE_ID_INVALID",
-        "The device's name has no letter or digit. Rename the device.",
-      );
-    }
-    const isAttended = this.#host.storing.attendsTo(id, delivery);
-    // While the message waited for this node to start, the device's previous owner may have stored it.
-    const isOwn = isAttended && !this.#host.storing.hasGainedWithin(waitedMs);
-    const isStoredHere = hasReadings && (storeAt === undefined ? isOwn : storeAt === "here");
-    if (hasReadings) served?.(isStoredHere);
-    if (isStoredHere && this.#host.storing.isShedding) {
-      // A sender that waits is disconnected in its turn, after the acknowledgements that it is due.
-      if (hold === undefined) delivery.shed?.();
-      const message = "This node cannot store readings. Connect the device to another node.";
-      throw new TardigradeError("DISK_FULL", message, { context: { component: "plain", device: id } });
-    }
-    // A linked broker offers a message of QoS 1 or 2 again if no node has stored it. Nobody repeats the rest.
-    const isOfferedOnce = served === undefined || (isAttended && hold === undefined);
-    if (hasReadings && !isStoredHere && storeAt === undefined && isOfferedOnce)
-      this.#keepInReserve(decoder, decoded, { id, isLate, waitedMs });
-    if (!isAttended && !isStoredHere) return undefined;
-    const device = this.#present(decoder, decoded, { id, retain });
-    if (device === undefined) return undefined;
-    const isAwaited = isStoredHere && hold !== undefined;
-    if (isAwaited) device.port.reserve();
-    if (isStoredHere) this.#measured(device, this.#timed(device, decoded, { isLate, waitedMs }));
-    if (isStoredHere && decoded.unread !== undefined) {
-      const reason = "A payload has more values than a rule can read. Send them in several messages.";
-      this.#host.discards.add({ sender: { device: id }, count: decoded.unread, unit: "reading", reason });
-    }
-    if (isAttended && !isRedelivered) this.#reported(device, decoded);
-    return isAwaited ? device.port.stored() : undefined;
-  }
-
-  /**
-   * Notes what a message says of the device's presence. Returns undefined if it says that the device is gone.
-   */
-  #present(
-    decoder: Decoder,
-    decoded: Decoded,
-    { id, retain }: { readonly id: string; readonly retain: boolean },
-  ): PlainDevice | undefined {
-    const { presence } = decoded;
-    const isLastWill = presence === "offline" && (retain || decoded.readings.length === 0);
-    // The last will of a device that is gone makes no device.
-    if (isLastWill && !this.#devices.has(id)) {
-      if (this.#gone.size < GONE_MAX) this.#gone.add(id);
-      return undefined;
-    }
-    const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
-    this.#describe(device, decoded);
-    const wasGone = this.#gone.delete(id) && retain && presence === undefined;
-    if (presence !== undefined || wasGone) device.port.hasLastWill();
-    if (presence === "offline" || wasGone) device.port.offline();
-    else if (!retain) device.port.heard();
-    return isLastWill ? undefined : device;
-  }
-
-  #keepInReserve(
-    decoder: Decoder,
-    decoded: Decoded,
-    { id, isLate, waitedMs }: { readonly id: string; readonly isLate: boolean; readonly waitedMs: number },
-  ): void {
-    const arrivedMs = this.#host.clock.wallMs() - waitedMs;
-    const names = this.#devices.get(id)?.names ?? new ShortNames(this.#host.known(id)?.metrics);
-    const timed = this.#timed({ names }, decoded, { isLate, waitedMs });
-    const readings = timed.readings.map((one) => ({ ...one, timeMs: one.timeMs ?? arrivedMs }));
-    const store = (missing: readonly TimedValue[]): void => {
-      if (missing.length === 0) return;
-      try {
-        const device = this.#devices.get(id) ?? this.#welcome(decoder, decoded, id);
-        this.#describe(device, decoded);
-        this.#measured(device, { ...timed, readings: missing }, true);
-      } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error);
-        this.#host.discards.add({ sender: { device: id }, count: missing.length, unit: "reading", reason });
-      }
-    };
-    this.#reserve?.add({ device: id, isLate, readings, store });
-  }
-
-  #reported(device: PlainDevice, decoded: Decoded): void {
-    for (const [state, control] of Object.entries(decoded.controls ?? {}))
-      device.controls.set(device.names.of(state), control);
-    if (decoded.controls !== undefined)
-      for (const state of Object.keys(decoded.states).map((one) => device.names.of(one)))
-        if (!device.controls.has(state)) device.readOnly.add(state);
-    const states = Object.entries(decoded.states).map(([state, value]) => [device.names.of(state), value]);
-    if (states.length === 0) return;
-    device.states = { ...device.states, ...(Object.fromEntries(states) as Record<string, Value>) };
-    device.port.report(device.states, [...device.readOnly]);
-    for (const one of device.waiting.filter(({ state, value }) => device.states[state] === value)) {
-      device.waiting.splice(device.waiting.indexOf(one), 1);
-      one.resolve();
-    }
-  }
-
-  /** Gives the readings their stored names, and a time unless it is now. */
-  #timed(
-    device: Pick<PlainDevice, "names" | "zoneMs">,
-    { readings, time }: Decoded,
-    { isLate, waitedMs }: { readonly isLate: boolean; readonly waitedMs: number },
-  ): Timed {
-    const nowMs = this.#host.clock.wallMs() - waitedMs;
-    // Live, the time is now, and tells how far the device's own clock and zone are off.
-    if (!isLate && time?.hasZone === false) device.zoneMs = nowMs - time.ms;
-    const zoneMs =
-      time?.hasZone === false ? (device.zoneMs ?? new Date(time.ms).getTimezoneOffset() * 60_000) : 0;
-    const statedMs = isLate && time !== undefined ? Math.min(time.ms + zoneMs, nowMs) : undefined;
-    const timeMs = statedMs ?? (waitedMs > 0 ? nowMs : undefined);
-    const isTimeless = isLate && statedMs === undefined;
-    return {
-      readings: readings.map(({ metric, value, timeMs: ownMs }) => ({
-        metric: device.names.of(metric),
-        value,
-        timeMs: ownMs === undefined ? timeMs : Math.min(ownMs, nowMs),
-      })),
-      lateCount: isTimeless ? readings.filter(({ timeMs: ownMs }) => ownMs === undefined).length : 0,
-    };
-  }
-
-  /** `isBulk`: many messages come at once, from the reserve, and none may be dropped for that. */
-  #measured(device: PlainDevice, { readings, lateCount }: Timed, isBulk = false): void {
-    const { id, port, metrics } = device;
-    if (isBulk) port.reserve();
-    const leftOut: string[] = [];
-    for (const { metric, value, timeMs } of readings) {
-      if (metrics.has(metric)) port.reading(metric, value, timeMs);
-      else leftOut.push(metric);
-    }
-    if (lateCount > 0) port.cameLate?.(lateCount);
-    if (isBulk) port.stored().catch(() => undefined);
-    if (leftOut.length === 0) return;
-    const reason =
-      `The device already has the maximum of ${metrics.size} metrics, so these are not stored: ` +
-      `${leftOut.slice(0, 3).join(", ")}${leftOut.length > 3 ? " and others" : ""}. Choose the metrics ` +
-      "to keep with a rule under plain.rules.";
-    this.#host.meter.count("tardigrade_plain_metrics_left_out_total", undefined, leftOut.length);
-    this.#host.discards.add({ sender: { device: id }, count: leftOut.length, unit: "reading", reason });
-    if (device.hasOverflowed) return;
-    device.hasOverflowed = true;
-    this.#host.monitor.report("READINGS_DISCARDED", { component: "plain", device: id, message: reason });
-  }
-
-  /** Nobody hears its devices. */
-  #bridgeGone(app: string): void {
-    for (const device of this.#devices.values()) if (device.app === app) device.port.offline();
-  }
-
-  /** Adds a device that was never heard. Throws DEVICE_LIMIT, or CONFIG_INVALID if its id is taken. */
-  #welcome(decoder: Decoder, { name, app }: Decoded, id: string): PlainDevice {
-    const handlers: ProxyHandlers = {
-      onDesired: (entries) =>
-        publishDesired(this.#host, device, entries, (error) => this.#caught(decoder, error)),
-      onCommand: (command, args, withinMs) => runCommand(this.#host, device, { command, args, withinMs }),
-      onReleased: () => this.#devices.delete(id),
-    };
-    const device: PlainDevice = {
-      id,
-      name,
-      app,
-      decoder,
-      port: this.#host.device(id, handlers, { isFree: true }),
-      names: new ShortNames(this.#host.known(id)?.metrics),
-      metrics: new Map(),
-      controls: new Map(),
-      readOnly: new Set(),
-      downlinks: new Downlinks(decoder.publishPerDay),
-      version: "",
-      states: {},
-      waiting: [],
-    };
-    this.#devices.set(id, device);
-    return device;
-  }
-
-  #describe(device: PlainDevice, { readings, board, app, version }: Decoded): void {
-    for (const { metric, unit } of readings) {
-      const name = device.names.of(metric);
-      // What it is told later, a unit may be better known.
-      const isWanted = device.metrics.has(name) ? unit !== "" : hasRoom(device.metrics, name, unit);
-      if (isWanted) device.metrics.set(name, unit);
-    }
-    if (version !== undefined) device.version = version;
-    const metrics = [...device.metrics].map(([name, unit]) => ({ name, unit }));
-    const label = labelOf(device.name);
-    device.port.describe({ board, app, version: device.version, label, metrics, commands: ["set"] });
-  }
-
   #refuse(key: string, code: ErrorCode, message: string): void {
     if (this.#refused.has(key)) return;
     if (this.#refused.size < REFUSED_MAX) this.#refused.add(key);
-    this.#report(code, message);
+    this.#host.monitor.report(code, { component: "plain", message });
   }
 
-  #caught(decoder: Decoder, error: unknown): void {
-    this.#report(
-      isTardigradeError(error) ? error.code : "INTERNAL",
-      error instanceof Error ? error.message : String(error),
-      decoder.component,
-    );
-  }
-
-  #report(code: ErrorCode, message: string, component = "plain"): void {
-    this.#host.monitor.report(code, { component, message });
+  #caught({ component = "plain" }: Decoder, error: unknown): void {
+    const message = error instanceof Error ? error.message : String(error);
+    this.#host.monitor.report(isTardigradeError(error) ? error.code : "INTERNAL", { component, message });
   }
 }
 
-/** In a hello, with those that are there. */
-function hasRoom(metrics: ReadonlyMap<string, string>, name: string, unit: string): boolean {
-  let bytes = name.length + unit.length + METRIC_HEAD_BYTES;
-  for (const [other, otherUnit] of metrics) bytes += other.length + otherUnit.length + METRIC_HEAD_BYTES;
-  return metrics.size < LIMITS.PROXY_METRICS_MAX && bytes <= METRICS_BYTES_MAX;
+function reads(decoder: Decoder, topic: string): boolean {
+  return decoder.reads?.(topic) ?? decoder.filters.some((filter) => topicMatches(filter, topic));
 }

@@ -68,10 +68,10 @@ export function pluginDecoder(options: PluginDecoderOptions): Decoder {
     isSlow: true,
     ...(publishPerDay === undefined ? {} : { publishPerDay }),
     filters,
-    open: (supervisor) => calls.open(supervisor),
+    open: ({ supervisor }) => calls.open(supervisor),
     decode: (topic, payload) =>
       calls.run({ kind: "decode", topic, payload }, (answer) => decodedOf(answer, family)),
-    encode: (device, state, value) =>
+    encode: ({ name: device, state }, value) =>
       calls.run({ kind: "encode", device, state, value }, (answer) => publishOf(answer, publish)),
   };
 }

@@ -4,11 +4,10 @@
  * thing wrong refuses the whole answer with PLUGIN_OUTPUT.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
-import type { Value } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import { problemOf } from "../../outside-values.ts";
-import { type Decoded, type DecodedReading, deviceIdOf, type Publish } from "./decoder.ts";
+import { type Decoded, type DecodedReading, type DecodedState, deviceIdOf, type Publish } from "./decoder.ts";
 
 export const DEVICE_CHARS_MAX = 64;
 export const TOPIC_CHARS_MAX = 256;
@@ -40,7 +39,7 @@ export function decodedOf(answer: unknown, family: string): Decoded | undefined 
     board: family,
     app: family,
     readings: timed(listOf(readings, LIMITS.READINGS_MAX, "readings").map(readingOf)),
-    states: Object.fromEntries(listOf(states, LIMITS.SHADOW_ENTRIES_MAX, "states").map(stateOf)),
+    states: listOf(states, LIMITS.SHADOW_ENTRIES_MAX, "states").map(stateOf),
     ...(version === undefined ? {} : { version }),
     ...(presence === undefined ? {} : { presence: presence ? "online" : "offline" }),
   };
@@ -97,7 +96,7 @@ function readingOf(item: unknown): DecodedReading {
   return { metric, unit, value };
 }
 
-function stateOf(item: unknown): [string, Value] {
+function stateOf(item: unknown): DecodedState {
   const { key, value } = fieldsOf(item, "state");
   const { val } = fieldsOf(value, "state's value");
   if (
@@ -108,7 +107,7 @@ function stateOf(item: unknown): [string, Value] {
   const problem = problemOf(key, val);
   if (problem !== undefined || (typeof val === "string" && !val.isWellFormed()))
     throw wrong("a state has a key or value that a shadow cannot hold", key);
-  return [key, val];
+  return { name: key, value: val, isNamed: true };
 }
 
 function listOf(list: unknown, countMax: number, what: string): readonly unknown[] {

@@ -1,39 +1,57 @@
-/** A family's decoder: a topic, and what is read of its payload. */
+/** Builds a family's decoder from its topics and from the functions that read their payloads. */
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import type { Decoder } from "./decoder.ts";
 import { type Json, readPayload } from "./payload.ts";
 import { Said } from "./said.ts";
 import { type Captured, filterOf, topicPattern } from "./topic-pattern.ts";
 
-/** Gathers what the payload says. `names` has the topic's, `device` among them. */
-export type Read = (said: Said, payload: Json, names: Captured & { readonly device: string }) => void;
+export interface TopicNames extends Captured {
+  readonly device: string;
+  /** The part of the topic that the layout covers, such as `shellies/plug`. */
+  readonly base: string;
+}
 
+/** Collects what the payload says. */
+export type Read = (said: Said, payload: Json, names: TopicNames) => void;
+
+export type Topics = readonly (readonly [topic: string, read: Read])[];
+
+/** Each topic follows each layout, such as `shellies/{device}`. */
 export function familyDecoder(
   family: string,
-  topics: readonly (readonly [topic: string, read: Read])[],
-  options: Partial<Decoder> & {
-    /** Whether a device may be called so. */
-    readonly isDevice?: (name: string) => boolean;
-  } = {},
-): Decoder {
-  const { isDevice = () => true, ...more } = options;
-  const compiled = topics.map(([topic, read]) => ({ match: topicPattern(topic), read }));
-  return {
-    filters: [...new Set(topics.map(([topic]) => filterOf(topic)))],
-    decode: (topic, payload) => {
-      for (const { match, read } of compiled) {
-        const names = match(topic);
-        if (names === undefined) continue;
-        const { device = "" } = names;
-        if (!isDevice(device)) return undefined;
-        const said = new Said(family, device);
-        read(said, payloadOf(payload), { ...names, device });
-        return said.decoded();
-      }
-      return undefined;
-    },
-    ...more,
+  { layouts, topics }: { readonly layouts: readonly string[]; readonly topics: Topics },
+  isDevice: (name: string) => boolean = () => true,
+): Decoder & Required<Pick<Decoder, "reads">> {
+  const compiled = layouts.flatMap((layout) =>
+    topics.map(([rest, read]) => ({ layout, topic: `${layout}/${rest}`, match: topicPattern(`${layout}/${rest}`), read })),
+  );
+  const find = (topic: string): { readonly read: Read; readonly names: TopicNames } | undefined => {
+    for (const { layout, match, read } of compiled) {
+      const names = match(topic);
+      const { device = "" } = names ?? {};
+      if (names !== undefined && isDevice(device))
+        return { read, names: { ...names, device, base: layout.replace("{device}", () => device) } };
+    }
+    return undefined;
   };
+  return {
+    filters: distinctFilters(compiled.map(({ topic }) => filterOf(topic))),
+    reads: (topic) => find(topic) !== undefined,
+    decode: (topic, payload) => {
+      const found = find(topic);
+      if (found === undefined) return undefined;
+      const said = new Said(family, found.names.device);
+      found.read(said, payloadOf(payload), found.names);
+      return said.decoded();
+    },
+  };
+}
+
+/** Leaves out the filters that another one covers, because a message would come once for each. */
+export function distinctFilters(filters: readonly string[]): readonly string[] {
+  const all = [...new Set(filters)];
+  return all.filter((filter) => !all.some((other) => other !== filter && topicMatches(other, filter)));
 }
 
 /** Throws PAYLOAD_UNREADABLE. */

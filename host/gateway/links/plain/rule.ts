@@ -1,63 +1,56 @@
 /**
- * Rules: a topic with names in it, and what stands at which place of the payload. The built-in families and
- * the rules of tardigrade.yaml are the same kind of data.
+ * The rules of tardigrade.yaml. A rule has a topic with names in it, and says what each place in the payload
+ * holds.
  *
  *   topic  tele/{device}/SENSOR       fields  ENERGY.Power        -> metric power, W
  *   topic  stat/{device}/RESULT               *.Temperature       -> metric {1}-temperature, Cel
  *                                             POWER*              -> state power{1}
  *   control  power{1} -> publish ON or OFF on cmnd/{device}/POWER{1}
  *
- * `{device}` names the device, other names in braces capture a level of the topic, `*` in a path captures
- * within one key or a place in a list, counted from 0. What was captured is put where `{name}` or `{1}`
- * stands, lower case, with what is no letter or digit as a hyphen.
+ * `{device}` names the device, and other names in braces capture a level of the topic. `*` in a path captures
+ * within one key, or a place in a list, counted from 0. What was captured replaces `{name}`, or `{1}` to `{9}`.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
-import { type Decoded, type Decoder, type Publish, slugOf } from "./decoder.ts";
-import type { Json } from "./payload.ts";
-import { payloadOf } from "./reading.ts";
+import { timeOfLocal } from "../../../core/time-zone.ts";
+import type { MetricMeaning } from "../../device-model.ts";
+import type { Decoder, Publish } from "./decoder.ts";
+import { slugOf } from "./decoder.ts";
+import { type Json, leavesOf } from "./payload.ts";
+import { type PayloadTime, payloadTimeOf } from "./payload-time.ts";
+import { distinctFilters, payloadOf } from "./reading.ts";
 import { Said, stateOf } from "./said.ts";
 import { type Captured, escaped, filterOf, topicPattern } from "./topic-pattern.ts";
 
-/** Values looked at in one payload, and how deep they may stand. */
-export const LEAVES_MAX = 512;
-const DEPTH_MAX = 5;
-
-export interface Field {
-  /** Path in a JSON payload, keys joined by dots; absent: the payload itself, or what is at no other path. */
+export interface Field extends MetricMeaning {
+  /** The path in a JSON payload, in which dots join the keys. Without it, the field is the whole payload. */
   readonly path?: string;
-  /** A reading of this name where it is a number; else a state. With both, what is no number is the state. */
+  /** A number becomes a reading of this name. With `state` too, anything else becomes that state. */
   readonly metric?: string;
   readonly unit?: string;
   readonly scale?: number;
   readonly state?: string;
-  /** A text that tells the firmware's version. */
-  readonly version?: true;
-  /** When it was measured: ISO 8601, or seconds or milliseconds since 1970. */
+  readonly event?: string;
+  /** The value says when the others were measured: ISO 8601, or seconds or milliseconds since 1970. */
   readonly time?: true;
+  /** The zone of a time that names none. */
+  readonly timeZone?: string;
 }
 
 export interface Rule {
-  /** First part of the device's id, shown as its app. */
+  /** The first part of the device's id, which is also shown as its app. */
   readonly family: string;
   readonly topic: string;
-  /** The device's name must begin so: where topics alone do not tell. */
-  readonly startsWith?: string;
-  /** Names that are no devices, such as `bridge`. */
-  readonly except?: readonly string[];
   readonly fields?: readonly Field[];
-  /** The payload, or its `state`, says whether the device is there. */
-  readonly presence?: { readonly online: Words; readonly offline: Words };
+  /** The payload, or its `state`, says whether the device is online. Case does not matter. */
+  readonly presence?: { readonly online: string; readonly offline: string };
 }
-
-/** One word, or all that mean the same; upper or lower case. */
-export type Words = string | readonly string[];
 
 export interface Control {
   readonly family: string;
-  /** With `{1}` for what varies, as in a field's state. */
+  /** `{1}` stands for the part that varies, as in a field's state. */
   readonly state: string;
   readonly topic: string;
-  /** For true and false; else `payload` with `{value}`. */
+  /** The payloads for true and false. Other values replace `{value}` in `payload`. */
   readonly on?: string;
   readonly off?: string;
   readonly payload?: string;
@@ -68,25 +61,58 @@ export interface RuleSet {
   readonly controls: readonly Control[];
 }
 
+interface CompiledField extends Field {
+  readonly match: RegExp;
+}
+
+interface CompiledControl extends Control {
+  readonly match: RegExp;
+}
+
+/** A value of the payload that a field matches. */
+interface Found {
+  readonly path: string;
+  readonly value: Value;
+  readonly field: CompiledField;
+  readonly captures: readonly string[];
+}
+
 export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
-  const compiled = rules.map((rule) => ({ rule, match: topicPattern(rule.topic), fields: fieldsOf(rule) }));
+  const compiled = rules.map((rule) => ({
+    rule,
+    match: topicPattern(rule.topic),
+    fields: (rule.fields ?? []).map((field) => ({
+      ...field,
+      match: new RegExp(`^${(field.path ?? "").split("*").map(escaped).join("([^.]*)")}$`),
+    })),
+  }));
+  const setters = controls.map((control) => ({
+    ...control,
+    match: new RegExp(`^${escaped(control.state).replace("\\{1\\}", "(.*)")}$`),
+  }));
   return {
-    filters: [...new Set(rules.map(({ topic }) => filterOf(topic)))],
-    decode: (topic, payload) => {
-      let found: Decoded | undefined;
+    filters: distinctFilters(rules.map(({ topic }) => filterOf(topic))),
+    decode: (topic, bytes) => {
+      const byDevice = new Map<string, Said>();
+      let payload: Json | undefined;
       for (const { rule, match, fields } of compiled) {
         const captured = match(topic);
         if (captured === undefined) continue;
-        const decoded = apply({ rule, fields, controls }, captured, payload);
-        if (decoded !== undefined) found = found === undefined ? decoded : merged(found, decoded);
+        const { device = "" } = captured;
+        const key = `${rule.family} ${device}`;
+        const said = byDevice.get(key) ?? new Said(rule.family, device);
+        byDevice.set(key, said);
+        payload ??= payloadOf(bytes);
+        if (rule.presence !== undefined) said.presence(payload, rule.presence);
+        else apply(said, matches(fields, payload), { captured, setters });
       }
-      return found;
+      return byDevice.size === 0 ? undefined : [...byDevice.values()].flatMap((said) => said.decoded());
     },
-    encode: (name, state, value) => {
-      for (const control of controls) {
-        const varies = new RegExp(`^${escaped(control.state).replace("\\{1\\}", "(.*)")}$`).exec(state);
-        if (varies === null) continue;
-        const publish = publishOf(control, { device: name, "1": varies[1] ?? "" }, value);
+    encode: ({ name, state, family }, value) => {
+      // Another family's control counts too, but only after the device's own.
+      for (const control of setters.toSorted((a, b) => Number(b.family === family) - Number(a.family === family))) {
+        const varies = control.match.exec(state);
+        const publish = varies === null ? undefined : publishOf(control, { device: name, "1": varies[1] ?? "" }, value);
         if (publish !== undefined) return publish;
       }
       return undefined;
@@ -95,130 +121,85 @@ export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
 }
 
 function publishOf(control: Control, names: Captured, value: Value): Publish | undefined {
-  const topic = filled(control.topic, names, (text) => text);
-  if (control.payload !== undefined && typeof value !== "boolean") {
+  const topic = filled(control.topic, names);
+  if (control.payload !== undefined && typeof value !== "boolean")
     return { topic, payload: control.payload.replace("{value}", () => JSON.stringify(value)) };
-  }
   const word = value === true ? control.on : value === false ? control.off : undefined;
   return word === undefined ? undefined : { topic, payload: word };
 }
 
-interface CompiledField extends Field {
-  readonly match: RegExp | undefined;
-}
-
-function fieldsOf(rule: Rule): readonly CompiledField[] {
-  return (rule.fields ?? []).map((field) => ({
-    ...field,
-    match:
-      field.path === undefined
-        ? undefined
-        : new RegExp(`^${field.path.split("*").map(escaped).join("([^.]*)")}$`),
-  }));
-}
-
-function apply(
-  {
-    rule,
-    fields,
-    controls,
-  }: {
-    readonly rule: Rule;
-    readonly fields: readonly CompiledField[];
-    readonly controls: readonly Control[];
-  },
-  captured: Captured,
-  payload: Uint8Array,
-): Decoded | undefined {
-  const { device: name = "" } = captured;
-  if (rule.except?.includes(name) === true) return undefined;
-  if (rule.startsWith !== undefined && !name.startsWith(rule.startsWith)) return undefined;
-  const value = payloadOf(payload);
-  const said = new Said(rule.family, name);
-  if (rule.presence !== undefined) {
-    const leaf = leavesOf(value).leaves;
-    const word = String(leaf.get("") ?? leaf.get("state") ?? "").toLowerCase();
-    const says = (words: Words): boolean => [words].flat().some((it) => it.toLowerCase() === word);
-    const isOnline = says(rule.presence.online);
-    if (!isOnline && !says(rule.presence.offline)) return undefined;
-    said.presence(isOnline ? "online" : "offline", { online: "online", offline: "offline" });
-    return said.decoded();
-  }
-  const { leaves, unread } = leavesOf(value);
-  for (const [path, leaf] of leaves) {
-    const found = fieldFor(fields, path);
-    if (found === undefined) continue;
-    const { field } = found;
-    const names = { ...captured, "1": found.captured };
-    if (field.time) said.time(leaf);
-    else if (field.version) said.version(String(leaf));
-    else if (
-      field.metric === undefined ||
-      !said.measure(filled(field.metric, names, slugOf), leaf, field.unit, field.scale)
-    ) {
-      if (field.state !== undefined) stated(said, filled(field.state, names, slugOf), { leaf, controls });
+/** Each value goes to the first field that matches it. */
+function matches(fields: readonly CompiledField[], payload: Json): Found[] {
+  const found: Found[] = [];
+  for (const [path, value] of leavesOf(payload))
+    for (const field of fields) {
+      const match = field.match.exec(path);
+      if (match === null) continue;
+      found.push({ path, value, field, captures: match.slice(1) });
+      break;
     }
-  }
-  const { controls: _, ...decoded } = said.decoded() ?? { controls: {} };
-  return "device" in decoded ? { ...decoded, ...(unread > 0 ? { unread } : {}) } : undefined;
-}
-
-/** A word that a control of the state publishes for on is on, `1` too; another number stays one. */
-function stated(
-  said: Said,
-  name: string,
-  { leaf, controls }: { readonly leaf: Value; readonly controls: readonly Control[] },
-): void {
-  const control = controls.find(({ state }) =>
-    new RegExp(`^${escaped(state).replace("\\{1\\}", ".*")}$`).test(name),
-  );
-  const word = String(leaf);
-  said.state(name, word === control?.on ? true : word === control?.off ? false : stateOf(leaf));
-}
-
-function fieldFor(
-  fields: readonly CompiledField[],
-  path: string,
-): { readonly field: CompiledField; readonly captured: string } | undefined {
-  for (const field of fields) {
-    if (field.match === undefined) {
-      if (path === "") return { field, captured: "" };
-      continue;
-    }
-    const match = field.match.exec(path);
-    if (match !== null) return { field, captured: match[1] ?? "" };
-  }
-  return undefined;
-}
-
-/** Scalars by their path; the path of a payload that is one is empty. */
-function leavesOf(payload: Json): Leaves {
-  const found = { leaves: new Map<string, Value>(), unread: 0 };
-  collect(payload, "", DEPTH_MAX, found);
   return found;
 }
 
-interface Leaves {
-  readonly leaves: Map<string, Value>;
-  /** How many were beyond LEAVES_MAX. */
-  unread: number;
-}
-
-function collect(value: Json, path: string, depth: number, into: Leaves): void {
-  if (value === null) return;
-  if (typeof value !== "object") {
-    if (into.leaves.size < LEAVES_MAX) into.leaves.set(path, value);
-    else into.unread += 1;
-  } else if (depth > 0) {
-    for (const [key, inner] of Object.entries(value) as [string, Json][])
-      collect(inner, path === "" ? key : `${path}.${key}`, depth - 1, into);
+function apply(
+  said: Said,
+  found: readonly Found[],
+  { captured, setters }: { readonly captured: Captured; readonly setters: readonly CompiledControl[] },
+): void {
+  const ownTimes = readTimes(said, found);
+  const taken = new Set<string>();
+  for (const { path, value, field, captures } of found) {
+    const { metric, state, event, unit, scale, kind, class: named, wrapsAt } = field;
+    if (field.time) continue;
+    const names = { ...captured, ...Object.fromEntries(captures.map((text, at) => [at + 1, text])) };
+    const timeMs = ownTimes.get(captures[0] ?? "");
+    /** A second value of the same name at the same time is another field, and gets its path as a suffix. */
+    const nameOf = (template: string, sort: string): string => {
+      const name = filled(template, names);
+      const key = `${sort} ${timeMs} ${name}`;
+      return taken.size === taken.add(key).size ? `${name}-${captures.join("-") || path}` : name;
+    };
+    const about = { path, ...(named && { class: named }) };
+    if (event !== undefined) said.event(filled(event, names), value, about);
+    const meaning = { ...(kind && { kind }), ...(wrapsAt && { wrapsAt }), ...(unit && { unit }) };
+    const measuring = { ...about, ...meaning, ...(scale === undefined ? {} : { scale }), ...(timeMs && { timeMs }) };
+    if (metric !== undefined && said.measure(nameOf(metric, "metric"), value, measuring)) continue;
+    if (state !== undefined) {
+      const name = nameOf(state, "state");
+      const control = setters.find(({ match }) => match.test(slugOf(name)));
+      const word = String(value);
+      // The word that a control publishes for on means on, even if it is a number.
+      const truth = word === control?.on ? true : word === control?.off ? false : stateOf(value);
+      said.state(name, truth, { ...about, ...(unit && { unit }) });
+    } else if (metric !== undefined && event === undefined) said.ignore(path, "The rule wants a number here.");
   }
 }
 
-function merged(a: Decoded, b: Decoded): Decoded {
-  return { ...a, ...b, readings: [...a.readings, ...b.readings], states: { ...a.states, ...b.states } };
+/**
+ * Sets the message's time. A time with a wildcard, such as `samples.*.time`, belongs to the values whose first
+ * wildcard matched the same. Those times are returned.
+ */
+function readTimes(said: Said, found: readonly Found[]): ReadonlyMap<string, number> {
+  const own = new Map<string, number>();
+  const times = found.filter(({ field }) => field.time);
+  const keys = new Set(found.filter(({ field }) => !field.time).map(({ captures }) => captures[0]));
+  for (const { path, value, field, captures: [key] } of times) {
+    const read = (given: Value): PayloadTime | undefined => {
+      const time = payloadTimeOf(given);
+      if (time?.hasZone !== false) return time;
+      if (field.timeZone === undefined) return { ...time, remedy: "Give the rule's time field a timeZone." };
+      return { ms: timeOfLocal(field.timeZone, time.ms), hasZone: true };
+    };
+    const time = read(value);
+    if (key === undefined || !keys.has(key) || time?.hasZone !== true) said.time(path, value, read);
+    else {
+      own.set(key, time.ms);
+      said.use(path, "This is the time of the values beside it.");
+    }
+  }
+  return own;
 }
 
-function filled(template: string, names: Captured, put: (text: string) => string): string {
-  return template.replace(/\{([a-z]+|1)\}/g, (_, name: string) => put(names[name] ?? ""));
+function filled(template: string, names: Captured): string {
+  return template.replace(/\{([a-z]+|[1-9])\}/g, (_, name: string) => names[name] ?? "");
 }

@@ -1,98 +1,170 @@
-/** Gathers what one message says, for the families' decoders. */
+/** Collects what one message says about one device, for the families' decoders. */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
+import { type MetricMeaning, MODEL_UNIT_BYTES_MAX, STATE_TEXT_BYTES_MAX } from "../../device-model.ts";
 import {
   type Control,
   type Decoded,
+  type DecodedEvent,
   type DecodedReading,
+  type DecodedState,
   deviceIdOf,
+  type FieldNote,
   type Publish,
-  slugOf,
+  type StateMeaning,
 } from "./decoder.ts";
 import { isRecord, type Json, numberOf } from "./payload.ts";
 import { type PayloadTime, payloadTimeOf } from "./payload-time.ts";
-import { measuredIn, rounded, unitOfName } from "./units.ts";
+import { rounded, ucumOf } from "./units.ts";
 
 const ON = new Set(["on", "true", "online", "open"]);
 const OFF = new Set(["off", "false", "offline", "closed"]);
+const NO_VALUE = "The device sent no value.";
+const encoder = new TextEncoder();
+
+interface Naming {
+  /** The name to store the value under. The default is its field. */
+  readonly name?: string;
+  readonly path?: string;
+}
+
+export interface Measuring extends Naming, MetricMeaning {
+  /** The unit as the device or its source code writes it. Without it the reading has no unit. */
+  readonly unit?: string;
+  readonly scale?: number;
+  readonly timeMs?: number;
+  readonly isUndeclared?: boolean;
+}
+
+export type Stating = Naming & StateMeaning;
+
+type About = Pick<Decoded, "address" | "via" | "isDiscovered" | "cached" | "possibleEvents">;
 
 export class Said {
   readonly #family: string;
   readonly #name: string;
+  readonly #about: About;
   readonly #readings: DecodedReading[] = [];
-  readonly #states: Record<string, Value> = {};
-  readonly #controls: Record<string, Control> = {};
+  readonly #states: DecodedState[] = [];
+  readonly #events: DecodedEvent[] = [];
+  readonly #notes: FieldNote[] = [];
+  readonly #children: Said[] = [];
   #version: string | undefined;
   #time: PayloadTime | undefined;
   #presence: "online" | "offline" | undefined;
 
-  constructor(family: string, name: string) {
+  constructor(family: string, name: string, about: About = {}) {
     this.#family = family;
     this.#name = name;
+    this.#about = about;
   }
 
-  /**
-   * A reading, when the value is a number or spells one. `unit` is as the device's manual writes it; absent:
-   * what the name tells.
-   */
-  measure(name: string, value: Json | undefined, unit?: string, scale = 1): boolean {
+  /** Adds a reading if the value is a number or spells one, and returns whether it did. */
+  measure(field: string, value: Json | undefined, measuring: Measuring = {}): boolean {
     const number = numberOf(value);
-    const metric = slugOf(name);
-    if (number === undefined || metric === "") return false;
+    if (number === undefined) {
+      if (value === null || isNoNumber(value)) this.ignore(measuring.path ?? field, NO_VALUE);
+      return false;
+    }
+    const { name = field, unit = "", scale = 1, ...meaning } = measuring;
     const scaled = scale === 1 ? number : rounded(number * scale);
-    const told = unit === undefined ? { value: scaled, unit: unitOfName(metric) } : measuredIn(scaled, unit);
-    this.#readings.push({ metric, ...told, unit: told.unit.slice(0, LIMITS.UNIT_BYTES_MAX) });
+    const code = shortText(ucumOf(unit), MODEL_UNIT_BYTES_MAX);
+    this.#readings.push({ field, metric: name, unit: code, value: scaled, ...meaning });
     return true;
   }
 
-  /** A state: words for on and off are booleans, a number stays one whatever its value. */
-  state(name: string, value: Json | undefined, control?: Control): void {
-    const state = slugOf(name);
-    if (state === "" || value === undefined || value === null || typeof value === "object") return;
-    if (isNoNumber(value)) return;
-    this.#states[state] = stateOf(value);
-    if (control !== undefined) this.#controls[state] = control;
+  /** Adds a state. Words for on and off become booleans, and a number stays one whatever its value. */
+  state(field: string, value: Json | undefined, stating: Stating = {}): void {
+    if (typeof value === "object" || value === undefined || isNoNumber(value)) {
+      if (value === null || isNoNumber(value)) this.ignore(stating.path ?? field, NO_VALUE);
+    } else this.exactly(field, stateOf(value), stating);
   }
 
-  /** A word that stays one: `open` of a blind that also says `opening` is no boolean. */
-  text(name: string, value: Json | undefined, control?: Control): void {
-    const state = slugOf(name);
-    if (state === "" || typeof value === "object" || value === undefined) return;
-    this.#states[state] = shortText(String(value), LIMITS.TEXT_VALUE_BYTES_MAX);
-    if (control !== undefined) this.#controls[state] = control;
+  /** Adds a word that stays one. The `open` of a blind that also says `opening` is no boolean. */
+  text(field: string, value: Json | undefined, stating: Stating = {}): void {
+    if (value === null) this.ignore(stating.path ?? field, NO_VALUE);
+    else if (value !== undefined)
+      this.exactly(field, typeof value === "object" ? JSON.stringify(value) : String(value), stating);
   }
 
-  version(value: Json | undefined): void {
-    if (typeof value === "string") this.#version = shortText(value, LIMITS.NAME_BYTES_MAX);
+  /** Adds a state with exactly this value. */
+  exactly(field: string, value: Value, { name = field, unit, ...meaning }: Stating = {}): void {
+    const kept =
+      typeof value === "string" ? this.#cut(meaning.path ?? field, value, STATE_TEXT_BYTES_MAX) : value;
+    this.#states.push({ field, name, value: kept, ...meaning, ...(unit ? { unit: ucumOf(unit) } : {}) });
   }
 
-  time(value: Json | undefined): void {
-    if (typeof value === "string" || typeof value === "number") this.#time = payloadTimeOf(value);
+  event(field: string, value: Json | undefined, more: Omit<Partial<DecodedEvent>, "value"> = {}): void {
+    if (value === undefined || value === null || value === "") return;
+    const scalar = typeof value === "object" ? JSON.stringify(value) : value;
+    const bytesMax = LIMITS.TEXT_VALUE_BYTES_MAX;
+    const kept = typeof scalar === "string" ? this.#cut(more.path ?? field, scalar, bytesMax) : scalar;
+    this.#events.push({ field, name: field, value: kept, ...more });
   }
 
-  /** The payload or its `state` says whether the device is there; other words say nothing. */
+  /** `reason` is a whole sentence. It covers everything below the path too. */
+  ignore(path: string, reason: string): void {
+    this.#notes.push({ path, isIgnored: true, note: reason });
+  }
+
+  /** Notes that a field served a purpose other than being stored. */
+  use(path: string, note: string): void {
+    this.#notes.push({ path, isIgnored: false, note });
+  }
+
+  version(path: string, value: Json | undefined): void {
+    if (typeof value !== "string") return;
+    this.#version = shortVersion(value);
+    this.use(path, "This is the version of the device's firmware.");
+  }
+
+  time(path: string, value: Json | undefined, read = payloadTimeOf): void {
+    if (typeof value !== "string" && typeof value !== "number") return;
+    this.#time = read(value);
+    if (this.#time === undefined) this.ignore(path, "This is no valid time, so the time of arrival counts.");
+    else this.use(path, "This is the time of the message.");
+  }
+
+  /** The payload or its `state` says whether the device is online. Other words say nothing. */
   presence(value: Json | undefined, words: { readonly online: string; readonly offline: string }): void {
     const word = String(isRecord(value) ? value.state : value).toLowerCase();
     if (word === words.online.toLowerCase()) this.#presence = "online";
     else if (word === words.offline.toLowerCase()) this.#presence = "offline";
+    else return;
+    this.use(isRecord(value) ? "state" : "", `This says that the device is ${this.#presence}.`);
   }
 
-  /** Undefined when nothing was said. */
-  decoded(): Decoded | undefined {
-    const isEmpty = this.#readings.length === 0 && Object.keys(this.#states).length === 0;
-    if (isEmpty && this.#presence === undefined && this.#version === undefined) return undefined;
-    return {
+  /** Returns the collector for a device that is connected through this one. */
+  child(name: string, address: string): Said {
+    const child = new Said(this.#family, name, { address, via: this.#name });
+    this.#children.push(child);
+    return child;
+  }
+
+  /** Returns what was said about this device, and then about its children. */
+  decoded(): readonly Decoded[] {
+    const own: Decoded = {
       device: deviceIdOf(this.#family, this.#name),
       name: this.#name,
       board: this.#family,
       app: this.#family,
+      ...this.#about,
       readings: this.#readings,
       states: this.#states,
-      controls: this.#controls,
+      events: this.#events,
+      notes: this.#notes,
       ...(this.#version === undefined ? {} : { version: this.#version }),
       ...(this.#time === undefined ? {} : { time: this.#time }),
       ...(this.#presence === undefined ? {} : { presence: this.#presence }),
     };
+    return [own, ...this.#children.flatMap((child) => child.decoded())];
+  }
+
+  #cut(path: string, text: string, bytesMax: number): string {
+    const short = shortText(text, bytesMax);
+    if (short.length === text.length) return short;
+    this.use(path, `The text is longer than ${bytesMax} bytes, so only its beginning is stored.`);
+    return short;
   }
 }
 
@@ -104,21 +176,27 @@ export function stateOf(value: Value): Value {
   const number = numberOf(value);
   // Digits beyond 2^53 stay what they are.
   if (number !== undefined && (Number.isSafeInteger(number) || !Number.isInteger(number))) return number;
-  return shortText(value, LIMITS.TEXT_VALUE_BYTES_MAX);
+  return value;
 }
 
-/** What a sensor says that has no value, and a number beyond all measure. */
-function isNoNumber(value: Value): boolean {
+/** Returns whether a sensor says that it has no value, or gives a number beyond all measure. */
+export function isNoNumber(value: Json | undefined): boolean {
+  if (typeof value === "number") return !Number.isFinite(value);
   return typeof value === "string" && /^[+-]?(?:nan|inf(?:inity)?|\d+(?:\.\d+)?e\d{3,})$/i.test(value.trim());
 }
 
-/** Cut between two characters. */
-function shortText(text: string, bytesMax: number): string {
-  const { read } = new TextEncoder().encodeInto(text.toWellFormed(), new Uint8Array(bytesMax));
-  return text.toWellFormed().slice(0, read);
+export function shortVersion(version: string): string {
+  return shortText(version, LIMITS.NAME_BYTES_MAX);
 }
 
-/** Publishes a word for true and one for false. */
+/** Cuts between two characters. */
+function shortText(text: string, bytesMax: number): string {
+  const whole = text.toWellFormed();
+  if (whole.length * 3 <= bytesMax) return whole;
+  return whole.slice(0, encoder.encodeInto(whole, new Uint8Array(bytesMax)).read);
+}
+
+/** Publishes one word for true and another for false. */
 export function switched(topic: string, on: string, off: string): Control {
   return (value) => (typeof value === "boolean" ? { topic, payload: value ? on : off } : undefined);
 }

@@ -1,149 +1,155 @@
 /**
- * ESPHome (esphome.io: MQTT Client Component). Payloads hold bare values; units stand in what the node tells
- * Home Assistant, which is read for them alone.
+ * ESPHome's MQTT client. Its payloads are bare values. Their units and classes are in the discovery messages
+ * that the node sends to Home Assistant, and so are its topic prefix and its MAC address.
  */
-import type { Decoder } from "../decoder.ts";
-import { isRecord, type Json } from "../payload.ts";
-import { familyDecoder, payloadOf, type Read } from "../reading.ts";
-import { asJson, type Said, switched, written } from "../said.ts";
+import type { Control, Decoder, DecoderContext } from "../decoder.ts";
+import { classOf, entityConfigs, metricMeaningOf } from "../discovery/configs.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
+import { familyDecoder, payloadOf, type TopicNames } from "../reading.ts";
+import { asJson, type Measuring, Said, switched, written } from "../said.ts";
 
-/** Sensors whose unit is remembered. */
-const UNITS_MAX = 4096;
-/** Topics of others that look like a node's. */
-const NO_NODE = new Set([
-  "homeassistant",
-  "tardi",
-  "zigbee2mqtt",
-  "shellies",
-  "tele",
-  "stat",
-  "cmnd",
-  "homie",
+const FAMILY = "esphome";
+const TOPICS_MAX = 250_000;
+/** The first levels of others' topics that look like a node's. */
+const NO_NODE = new Set(["homeassistant", "tardi", "zigbee2mqtt", "shellies", "tele", "stat", "cmnd", "homie"]);
+const KINDS =
+  "sensor|binary_sensor|text_sensor|switch|fan|lock|number|light|cover|valve|select|text|alarm_control_panel|climate|event";
+/** The prefix, the kind of component, its name, and the part of it that has a topic of its own. */
+const STATE_TOPIC = new RegExp(`^(.+?)/(${KINDS})/([^/]+)(?:/([^/]+))?/state$`);
+/** The payloads that switch a component on and off. */
+const SWITCHES: ReadonlyMap<string, readonly [string, string]> = new Map([
+  ["switch", ["ON", "OFF"]],
+  ["fan", ["ON", "OFF"]],
+  ["lock", ["LOCK", "UNLOCK"]],
 ]);
+const SETTABLE_NUMBER = /^(?:position|tilt|speed_level|target_temperature(?:_low|_high)?|target_humidity)$/;
 
-/** What a component's own state is: words, and what a command takes. */
-const SWITCHES: Readonly<Record<string, readonly [string, string]>> = {
-  switch: ["ON", "OFF"],
-  fan: ["ON", "OFF"],
-  lock: ["LOCK", "UNLOCK"],
-};
-/** States of a cover, a fan or a climate device that have a topic of their own. */
-const SETTABLE = new Set([
-  "position",
-  "tilt",
-  "speed_level",
-  "target_temperature",
-  "target_temperature_low",
-  "target_temperature_high",
-  "target_humidity",
-]);
-
-export function esphome(): Decoder {
+/** `layouts` are topic prefixes, such as `home/{device}`. */
+export function esphome(layouts: readonly string[], discoveryPrefixes: readonly string[]): Decoder {
   /** By the topic of the state. */
-  const units = new Map<string, string>();
-  const read: Read = (said, payload, { device, kind = "", item = "" }) =>
-    component(said, payload, { kind, item, base: `${device}/${kind}/${item}`, units });
-  const decoder = familyDecoder(
-    "esphome",
-    [
-      [
-        "{device}/status",
-        (said, payload) => said.presence(payload, { online: "online", offline: "offline" }),
-      ],
-      ["{device}/{kind}/{item}/state", read],
-      ["{device}/{kind}/{item}/{part}/state", part],
-    ],
-    { isDevice: (name) => !NO_NODE.has(name) },
-  );
+  const declared = new Map<string, Measuring>();
+  /** The nodes whose prefix only their discovery messages have shown. They are named by the whole prefix. */
+  const prefixes = new Set<string>();
+  /** The prefix of each node that has spoken. */
+  const bases = new Map<string, string>();
+  let context: DecoderContext | undefined;
+  const read = (said: Said, payload: Json, names: TopicNames): void => {
+    const { base, kind, item = "", part } = names;
+    if (bases.size < TOPICS_MAX) bases.set(names.device, base);
+    if (kind === undefined) return said.presence(payload, { online: "online", offline: "offline" });
+    const topic = `${base}/${kind}/${item}`;
+    if (part === undefined) readComponent(said, payload, { kind, item, topic, declared: declared.get(`${topic}/state`) });
+    else readPart(said, payload, { kind, item, topic, part });
+  };
+  const topics = ["status", "{kind}/{item}/state", "{kind}/{item}/{part}/state"].map((one) => [one, read] as const);
+  const laidOut = familyDecoder(FAMILY, { layouts, topics }, (name) => !NO_NODE.has(name));
+  const learned = (topic: string): TopicNames | undefined => {
+    const [, base = topic.replace(/\/status$/, ""), kind, item, part] = STATE_TOPIC.exec(topic) ?? [];
+    if (!prefixes.has(base)) return undefined;
+    return { device: base, base, ...(kind && item && { kind, item }), ...(part && { part }) };
+  };
+  const learnEntity = (config: Readonly<Record<string, Json>>): void => {
+    const own = Object.entries(config).flatMap(([key, topic]) =>
+      key.endsWith("_topic") && typeof topic === "string" && STATE_TOPIC.test(topic) && !/[#+]/.test(topic) ? [topic] : [],
+    );
+    const base = STATE_TOPIC.exec(own[0] ?? "")?.[1];
+    if (base === undefined || declared.size >= TOPICS_MAX) return;
+    const [known] = [laidOut.decode(`${base}/status`, new Uint8Array(0))].flat() as ({ name: string } | undefined)[];
+    const { sw_version: version, identifiers } = fieldsOf(config.device);
+    if (known === undefined && config.availability_topic !== `${base}/status` && !/esphome/i.test(String(version))) return;
+    const name = known?.name ?? base;
+    const { unit_of_measurement: unit, state_topic: topic } = config;
+    const meaning = { ...classOf(config), ...metricMeaningOf(config), ...(typeof unit === "string" && { unit }) };
+    if (typeof topic === "string") declared.set(topic, meaning);
+    if (typeof identifiers === "string" && /^[0-9a-f]{12}$/.test(identifiers))
+      context?.identify(FAMILY, [{ name, address: identifiers }], { isCertain: false });
+    if (known === undefined) {
+      prefixes.add(base);
+      for (const one of [`${base}/status`, ...own]) context?.subscribe(one);
+    }
+    context?.redeclared(FAMILY, { name });
+  };
+  const isDiscovery = (topic: string): boolean => discoveryPrefixes.some((prefix) => topic.startsWith(`${prefix}/`));
   return {
-    ...decoder,
-    filters: [...decoder.filters, "homeassistant/+/+/+/config"],
+    filters: [...laidOut.filters, ...discoveryPrefixes.map((prefix) => `${prefix}/+/+/+/config`)],
+    open: (given) => {
+      context = given;
+    },
+    reads: (topic) =>
+      learned(topic) !== undefined || (laidOut.reads(topic) && (STATE_TOPIC.test(topic) || bases.has(topic.split("/").at(-2) ?? ""))),
+    learn: (topic, payload) => {
+      if (!isDiscovery(topic)) return false;
+      if (topic.endsWith("/config") && payload.length > 0) for (const { config } of entityConfigs("sensor", payloadOf(payload))) learnEntity(config);
+      return topic.endsWith("/config");
+    },
     decode: (topic, payload) => {
-      if (!topic.startsWith("homeassistant/")) return decoder.decode(topic, payload);
-      if (topic.endsWith("/config") && payload.length > 0) learn(units, payloadOf(payload));
-      return undefined;
+      const names = learned(topic);
+      if (names === undefined) return isDiscovery(topic) ? [] : laidOut.decode(topic, payload);
+      const said = new Said(FAMILY, names.device);
+      read(said, payloadOf(payload), names);
+      return said.decoded();
     },
-    // A node that was heard before the gateway's start may be told before it speaks.
-    encode: (device, state, value) => {
-      if (typeof value === "boolean")
-        return {
-          topic: `${device}/switch/${state.replaceAll("-", "_")}/command`,
-          payload: value ? "ON" : "OFF",
-        };
-      return undefined;
-    },
+    // After a restart of the gateway, a switch may be set before it has spoken again.
+    encode: ({ name, state, field = `switch/${state.replaceAll("-", "_")}` }, value) =>
+      field.startsWith("switch/") ? switched(`${bases.get(name) ?? name}/${field}/command`, "ON", "OFF")(value) : undefined,
   };
 }
 
-/** Home Assistant's discovery, whose keys may be shortened (home-assistant.io: MQTT, Discovery payload). */
-function learn(units: Map<string, string>, payload: Json): void {
-  if (!isRecord(payload)) return;
-  const base = typeof payload["~"] === "string" ? payload["~"] : "";
-  const topic = payload.stat_t ?? payload.state_topic;
-  const unit = payload.unit_of_meas ?? payload.unit_of_measurement;
-  if (typeof topic !== "string" || typeof unit !== "string" || units.size >= UNITS_MAX) return;
-  units.set(topic.replace(/^~|~$/, base), unit);
+interface Component {
+  readonly kind: string;
+  readonly item: string;
+  /** The topic below which it has its state and takes commands. */
+  readonly topic: string;
 }
 
-function component(
-  said: Said,
-  payload: Json,
-  {
-    kind,
-    item,
-    base,
-    units,
-  }: {
-    readonly kind: string;
-    readonly item: string;
-    readonly base: string;
-    readonly units: ReadonlyMap<string, string>;
-  },
-): void {
-  const command = `${base}/command`;
-  const words = SWITCHES[kind];
+function readComponent(said: Said, payload: Json, { kind, item: name, topic, declared }: Component & { readonly declared: Measuring | undefined }): void {
+  const [field, command] = [`${kind}/${name}`, `${topic}/command`];
+  const isUndeclared = declared === undefined;
+  const words = SWITCHES.get(kind);
   if (words !== undefined) {
-    const isLock = kind === "lock" && typeof payload === "string";
-    const value = isLock ? ({ LOCKED: true, UNLOCKED: false } as Record<string, boolean>)[payload] : payload;
-    return said.state(item, value ?? payload, switched(command, ...words));
+    const value = kind === "lock" && /^(?:UN)?LOCKED$/.test(String(payload)) ? payload === "LOCKED" : payload;
+    return said.state(field, value, { name, control: switched(command, ...words) });
   }
   switch (kind) {
     case "sensor":
-      return void said.measure(item, payload, units.get(`${base}/state`));
+      // A text sensor publishes below sensor too.
+      if (said.measure(field, payload, { name, isUndeclared, ...declared }) || /^(?:nan|None)?$/.test(String(payload))) return;
+      return said.text(field, payload, { name, kind: "text", isSettable: false });
     case "binary_sensor":
-      return said.state(item, payload);
+      return said.state(field, payload, { name, isUndeclared, isSettable: false, ...(declared?.class && { class: declared.class }) });
     case "number":
-      return said.state(item, payload, written(command));
-    case "light": {
-      if (!isRecord(payload)) return;
-      said.state(item, payload.state, (value) =>
-        typeof value === "boolean" ? asJson(command, { state: value ? "ON" : "OFF" }) : undefined,
-      );
-      return said.state(`${item}-level`, payload.brightness, (value) =>
-        typeof value === "number" ? asJson(command, { state: "ON", brightness: value }) : undefined,
-      );
-    }
+      return said.state(field, payload, { name, control: written(command), ...(declared?.unit && { unit: declared.unit }) });
+    case "light":
+      return readLight(said, payload, { field, name, command });
     case "cover":
     case "valve":
     case "select":
     case "text":
     case "alarm_control_panel":
-      return said.text(item, payload, written(command));
+      return said.text(field, payload, { name, control: written(command) });
     case "text_sensor":
-      return said.text(item, payload);
+      return said.text(field, payload, { name, kind: "text", isSettable: false });
+    case "event":
+      return said.event(field, fieldsOf(payload).event_type, { name, path: "event_type", ...(declared?.class && { class: declared.class }) });
     default:
   }
 }
 
-/**
- * A state beside a component's own, such as `cover/blind/position/state` and
- * `climate/hall/current_temperature/state`.
- */
-const part: Read = (said, payload, { device, kind = "", item = "", part: name = "" }) => {
+function readLight(said: Said, payload: Json, { field, name, command }: Readonly<Record<"field" | "name" | "command", string>>): void {
+  if (!isRecord(payload)) return;
+  const power: Control = (value) => (typeof value === "boolean" ? asJson(command, { state: value ? "ON" : "OFF" }) : undefined);
+  const level: Control = (value) => (typeof value === "number" ? asJson(command, { state: "ON", brightness: value }) : undefined);
+  said.state(`${field}.state`, payload.state, { name, control: power });
+  said.state(`${field}.brightness`, payload.brightness, { name: `${name}-level`, control: level });
+}
+
+/** Reads a topic such as `cover/blind/position/state` or `climate/hall/current_temperature/state`. */
+function readPart(said: Said, payload: Json, { kind, item, topic, part }: Component & { readonly part: string }): void {
   if (!/^(?:cover|valve|fan|climate)$/.test(kind)) return;
-  const control = written(`${device}/${kind}/${item}/${name}/command`);
-  const state = `${item}-${name}`;
-  if (name.startsWith("current_")) said.measure(state, payload);
-  else if (SETTABLE.has(name)) said.state(state, payload, control);
-  else said.text(state, payload, control);
-};
+  const [field, name] = [`${kind}/${item}/${part}`, `${item}-${part}`];
+  const control = written(`${topic}/${part}/command`);
+  // ESPHome's climate component always works in degrees Celsius.
+  if (part.startsWith("current_")) said.measure(field, payload, { name, unit: part === "current_humidity" ? "%" : "C" });
+  else if (SETTABLE_NUMBER.test(part)) said.state(field, payload, { name, control });
+  else said.text(field, payload, { name, ...(part === "action" ? { isSettable: false } : { control }) });
+}

@@ -1,16 +1,15 @@
 /**
  * The Homie convention 3, 4 and 5 (homieiot.github.io). A device describes its properties: version 5 in one
- * document, the earlier ones in a retained topic for each attribute. So what a value is, and whether it can
- * be set, is known from the device itself.
+ * document, and the earlier ones in a retained topic for each attribute.
  */
-import type { Control, Decoded, Decoder } from "../decoder.ts";
-import { isRecord, type Json } from "../payload.ts";
+import type { Control, DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
-import { Said, written } from "../said.ts";
+import { Said } from "../said.ts";
 
-/** Properties that are remembered, of all devices. */
-const PROPERTIES_MAX = 20_000;
-const DESCRIPTION_BYTES_MAX = 262_144;
+const FAMILY = "homie";
+/** The properties that are remembered, of all devices together. */
+const PROPERTIES_MAX = 250_000;
 const HERE = new Set(["ready", "alert", "init"]);
 const AWAY = new Set(["disconnected", "lost", "sleeping"]);
 
@@ -18,85 +17,100 @@ interface Property {
   unit?: string;
   datatype?: string;
   settable?: boolean;
+  /** A property that is not retained is an event. */
+  retained?: boolean;
 }
 
-export function homie(): Decoder {
+export function homie(root: string): Decoder {
   /** By the property's topic. */
   const properties = new Map<string, Property>();
+  let context: DecoderContext | undefined;
   const property = (topic: string): Property => {
     const known = properties.get(topic) ?? {};
     if (properties.size < PROPERTIES_MAX) properties.set(topic, known);
     return known;
   };
   return {
-    filters: ["homie/#"],
-    bytesMax: (topic) => (topic.endsWith("/$description") ? DESCRIPTION_BYTES_MAX : undefined),
-    decode: (topic, payload) => {
-      const levels = topic.split("/").slice(1);
-      const base = levels[0] === "5" ? ["homie", levels.shift()].join("/") : "homie";
+    filters: [`${root}/#`],
+    open: (given) => {
+      context = given;
+    },
+    decode: (topic, payload): DecodeResult => {
+      const levels = topic.slice(root.length + 1).split("/");
+      const base = levels[0] === "5" ? [root, levels.shift()].join("/") : root;
       const [device = "", node = "", name = "", attribute] = levels;
-      // Homie's words for all devices, and what was removed.
-      if (device === "" || device.startsWith("$") || payload.length === 0) return undefined;
-      if (node === "$state" && name === "") return presence(device, payloadOf(payload));
-      if (node === "$description") describe(`${base}/${device}`, payloadOf(payload), property);
-      if (node === "" || name === "" || node.startsWith("$") || name.startsWith("$")) return undefined;
+      if (device === "" || device.startsWith("$")) return [];
+      if (payload.length === 0) {
+        if (node === "$state") context?.remove(FAMILY, { name: device });
+        return [];
+      }
+      const said = new Said(FAMILY, device);
       const at = `${base}/${device}/${node}/${name}`;
-      if (attribute === "$unit") property(at).unit = String(payloadOf(payload));
-      else if (attribute === "$datatype") property(at).datatype = String(payloadOf(payload));
-      else if (attribute === "$settable") property(at).settable = payloadOf(payload) === "true";
-      if (attribute !== undefined) return undefined;
-      return value(new Said("homie", device), payloadOf(payload), {
-        name: `${node}-${name}`,
-        property: properties.get(at) ?? {},
-        set: `${at}/set`,
-      });
+      if (node === "$state") {
+        const word = String(payloadOf(payload)).toLowerCase();
+        if (HERE.has(word) || AWAY.has(word)) said.presence(HERE.has(word) ? "online" : "offline", { online: "online", offline: "offline" });
+        return said.decoded();
+      }
+      if (node === "$mac") context?.identify(FAMILY, [{ name: device, address: String(payloadOf(payload)) }], { isCertain: false });
+      else if (node === "$description") describe(`${base}/${device}`, payloadOf(payload), property);
+      else if (node === "" || name === "" || node.startsWith("$") || name.startsWith("$")) return [];
+      else if (attribute === undefined) {
+        readValue(said, payload, { field: `${node}/${name}`, property: properties.get(at), set: `${at}/set` });
+        return said.decoded();
+      } else if (!setAttribute(property(at), attribute, payload)) return [];
+      context?.redeclared(FAMILY, { name: device });
+      return [];
     },
   };
 }
 
-function presence(device: string, payload: Json): Decoded | undefined {
-  const said = new Said("homie", device);
-  const word = String(payload).toLowerCase();
-  if (!HERE.has(word) && !AWAY.has(word)) return undefined;
-  said.presence(HERE.has(word) ? "online" : "offline", { online: "online", offline: "offline" });
-  return said.decoded();
+/** Returns whether it is an attribute that bears on the value's meaning. */
+function setAttribute(property: Property, attribute: string, payload: Uint8Array): boolean {
+  if (attribute === "$unit") property.unit = String(payloadOf(payload));
+  else if (attribute === "$datatype") property.datatype = String(payloadOf(payload));
+  else if (attribute === "$settable") property.settable = payloadOf(payload) === "true";
+  else if (attribute === "$retained") property.retained = payloadOf(payload) !== "false";
+  else return false;
+  return true;
 }
 
-/** Nodes and properties stand by their ids, or as a list in which each has its `id`. */
 function describe(device: string, payload: Json, property: (topic: string) => Property): void {
-  for (const [node, { properties }] of entriesOf(isRecord(payload) ? payload.nodes : null)) {
-    for (const [name, { unit, datatype, settable }] of entriesOf(properties)) {
+  for (const [node, { properties }] of entriesOf(fieldsOf(payload).nodes)) {
+    for (const [name, { unit, datatype, settable, retained }] of entriesOf(properties)) {
       const known = property(`${device}/${node}/${name}`);
       if (typeof unit === "string") known.unit = unit;
       if (typeof datatype === "string") known.datatype = datatype;
       known.settable = settable === true;
+      known.retained = retained !== false;
     }
   }
 }
 
+/** Nodes and properties are listed by their ids, or in a list in which each has its `id`. */
 function entriesOf(value: Json | undefined): (readonly [string, Readonly<Record<string, Json>>])[] {
   const entries = Array.isArray(value)
-    ? value.map((one: Json) => [isRecord(one) ? String(one.id) : "", one] as const)
-    : Object.entries(isRecord(value) ? value : {});
+    ? value.map((one: Json) => [String(fieldsOf(one).id), one] as const)
+    : Object.entries(fieldsOf(value));
   return entries.filter((entry): entry is [string, Readonly<Record<string, Json>>] => isRecord(entry[1]));
 }
 
-function value(
+function readValue(
   said: Said,
-  payload: Json,
-  {
-    name,
-    property: { unit, datatype, settable },
-    set,
-  }: { readonly name: string; readonly property: Property; readonly set: string },
-): Decoded | undefined {
-  const control: Control | undefined = settable
-    ? (wanted) =>
-        typeof wanted === "boolean" ? { topic: set, payload: String(wanted) } : written(set)(wanted)
-    : undefined;
+  bytes: Uint8Array,
+  { field, property, set }: { readonly field: string; readonly property: Property | undefined; readonly set: string },
+): void {
+  const { unit, datatype, settable, retained } = property ?? {};
+  const control: Control = (wanted) => ({ topic: set, payload: String(wanted) });
+  const isUndeclared = property === undefined;
+  const stating = { isUndeclared, ...(settable ? { control } : { isSettable: false }), ...(unit ? { unit } : {}) };
   const isText = datatype !== undefined && !["integer", "float", "boolean"].includes(datatype);
-  if (isText) said.text(name, payload, control);
-  else if (datatype === "boolean" || control !== undefined) said.state(name, payload, control);
-  else if (!said.measure(name, payload, unit)) said.state(name, payload);
-  return said.decoded();
+  // A text may look like broken JSON. Homie 5 sends an empty text as one zero byte.
+  const payload = isText ? new TextDecoder().decode(bytes).replace(/^\0$/, "") : payloadOf(bytes);
+  if (retained === false && datatype !== "integer" && datatype !== "float") said.event(field, payload);
+  if (isText) said.text(field, payload, { ...stating, kind: datatype === "enum" ? "state" : "text" });
+  else if (datatype === "boolean" || settable) said.state(field, payload, stating);
+  else if (said.measure(field, payload, { isUndeclared, ...(unit ? { unit } : {}) })) return;
+  // Only Homie's own words for a boolean are one. `open` may belong to an enumeration.
+  else if (payload === "true" || payload === "false") said.state(field, payload, stating);
+  else if (!/^nan$/i.test(String(payload))) said.text(field, payload, stating);
 }

@@ -1,16 +1,17 @@
 /**
- * Sensors at 433, 868 and 915 MHz, heard by rtl_433 (its manual: Data format): weather stations,
- * thermometers, soil probes, contacts. Each transmission is an object in which a field's name ends in its
- * unit. A device is known by model, channel and id; many choose another id when their battery is changed, and
- * are new then.
+ * Sensors at 433, 868 and 915 MHz that rtl_433 hears: weather stations, thermometers, meters and contacts.
+ * Each transmission is an object, in which a field's name ends in its unit. A device is known by its model,
+ * channel and id. Many choose another id when their battery is changed, and are new devices then.
  */
+import type { MetricMeaning } from "../../../device-model.ts";
 import type { Decoder } from "../decoder.ts";
-import { isRecord } from "../payload.ts";
+import { isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { Said } from "../said.ts";
 
-/** Ends of names: the longest first, since `rain_rate_mm_h` is no `rain_rate_mm` in hours. */
+/** The ends of names. Longer ones are first, so that `rain_rate_mm_h` is not read as hours. */
 const UNITS: readonly (readonly [end: string, unit: string, scale?: number])[] = [
+  ["_ug_m3", "ug/m3"],
   ["_mm_h", "mm/h"],
   ["_in_h", "mm/h", 25.4],
   ["_km_h", "km/h"],
@@ -32,37 +33,55 @@ const UNITS: readonly (readonly [end: string, unit: string, scale?: number])[] =
   ["_W", "W"],
   ["_A", "A"],
 ];
+/** The same for ends that stay part of the metric's name. */
+const KEPT_ENDS: readonly (readonly [end: string, unit: string])[] = [
+  ["_PSI", "psi"],
+  ["_ppm", "ppm"],
+  ["_pct", "%"],
+  ["_cm", "cm"],
+  ["_m3", "m3"],
+  ["_gal", "gal"],
+];
+const MEANINGS: ReadonlyMap<string, MetricMeaning> = new Map([
+  ["wind_dir", { kind: "angle" }],
+  ["rain", { kind: "counter", class: "precipitation" }],
+  ["strike_count", { kind: "counter" }],
+  ["volume_m3", { kind: "counter" }],
+  ["volume_gal", { kind: "counter" }],
+  ["humidity", { class: "humidity" }],
+  ["moisture", { class: "moisture" }],
+  ["battery_pct", { class: "battery" }],
+]);
 const PERCENT = new Set(["humidity", "moisture"]);
-/** Who sent it and how it was received. */
-const ABOUT = new Set(
-  ["time", "type", "model", "subtype", "id", "channel", "mic", "mod", "protocol", "sequence_num"].concat([
-    "freq",
-    "freq1",
-    "freq2",
-    "rssi",
-    "snr",
-    "noise",
-  ]),
-);
+const LEAKS = new Set(["leaking", "detect_wet", "water"]);
+const EVENTS = new Set(["button", "event", "command"]);
+const ABOUT = /^(?:type|model|subtype|id|channel|mic|mod|protocol|sequence_num|freq[12]?|rssi|snr|noise)$/;
 
-export const rtl433: Decoder = {
-  filters: ["rtl_433/+/events"],
-  decode: (_topic, payload) => {
-    const event = payloadOf(payload);
-    if (!isRecord(event) || typeof event.model !== "string") return undefined;
-    const who = [event.model, event.subtype, event.channel, event.id];
-    const said = new Said("rtl433", who.filter((part) => part !== undefined && part !== "").join(" "));
-    said.time(event.time);
-    for (const [field, value] of Object.entries(event)) {
-      if (ABOUT.has(field)) continue;
-      if (field === "battery_ok") said.measure("battery", value, "%", 100);
-      else if (PERCENT.has(field)) said.measure(field, value, "%");
-      else if (typeof value === "string") said.state(field, value);
-      else {
-        const [end = "", unit, scale] = UNITS.find(([one]) => field.endsWith(one)) ?? [];
-        said.measure(field.slice(0, field.length - end.length), value, unit, scale);
-      }
-    }
-    return said.decoded();
-  },
-};
+export function rtl433(filters: readonly string[]): Decoder {
+  return {
+    filters,
+    decode: (_topic, payload) => {
+      const event = payloadOf(payload);
+      if (!isRecord(event) || typeof event.model !== "string") return undefined;
+      const who = [event.model, event.subtype, event.channel, event.id];
+      const said = new Said("rtl433", who.filter((part) => part !== undefined && part !== "").join(" "));
+      for (const [field, value] of Object.entries(event)) read(said, field, value);
+      return said.decoded();
+    },
+  };
+}
+
+function read(said: Said, path: string, value: Json): void {
+  if (path === "time") return said.time(path, value);
+  if (ABOUT.test(path)) return said.use(path, "This says who sent the message, or how it was received.");
+  if (path === "battery_ok") return void said.measure(path, value, { name: "battery", unit: "%", scale: 100, class: "battery" });
+  if (EVENTS.has(path) && value !== 0) said.event(path, value);
+  if (LEAKS.has(path) && (value === 0 || value === 1)) said.state(path, value === 1, { class: "moisture", isSettable: false });
+  if (typeof value === "string" && !PERCENT.has(path)) return said.state(path, value, { isSettable: false });
+  const [end = "", unit = PERCENT.has(path) ? "%" : KEPT_ENDS.find(([one]) => path.endsWith(one))?.[1], scale] =
+    UNITS.find(([one]) => path.endsWith(one)) ?? [];
+  const stem = end === "_ug_m3" ? path : path.slice(0, path.length - end.length);
+  // The unit is no part of the field, because an option of rtl_433 changes it.
+  const field = stem === "battery" && end !== "" ? "battery-voltage" : stem;
+  said.measure(field, value, { path, ...(unit && { unit }), ...(scale && { scale }), ...MEANINGS.get(stem) });
+}

@@ -1,135 +1,147 @@
-/** Shelly's first generation (shelly-api-docs.shelly.cloud/gen1: MQTT of each device): a topic a value. */
+/** Shelly's first generation (shelly-api-docs.shelly.cloud/gen1), which has a topic for each value. */
 import type { Control } from "../decoder.ts";
-import { isRecord, type Json } from "../payload.ts";
-import type { Read } from "../reading.ts";
-import { asJson, type Said, switched, written } from "../said.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
+import type { TopicNames, Topics } from "../reading.ts";
+import { asJson, type Measuring, type Said, switched, written } from "../said.ts";
 
-const WATT_MINUTES_IN_KWH = 1 / 60_000;
-const WH_IN_KWH = 1 / 1000;
+const FROM_WATT_MINUTES = { unit: "kWh", scale: 1 / 60_000, kind: "counter" } as const;
+const FROM_WATT_HOURS = { unit: "kWh", scale: 1 / 1000, kind: "counter" } as const;
+const READ_ONLY = { isSettable: false };
 
-/** Values of a relay, roller, lamp or meter: name, unit, scale. */
-const MEASURED: Readonly<Record<string, readonly [string, string, number?]>> = {
-  power: ["power", "W"],
-  energy: ["energy", "kWh", WATT_MINUTES_IN_KWH],
-  returned_energy: ["energy-returned-now", "kWh", WATT_MINUTES_IN_KWH],
-  total: ["energy", "kWh", WH_IN_KWH],
-  total_returned: ["energy-returned", "kWh", WH_IN_KWH],
-  reactive_power: ["reactive-power", "var"],
-  pf: ["power-factor", "1"],
-  current: ["current", "A"],
-  voltage: ["voltage", "V"],
-};
-/** What battery devices tell. */
-const SENSORS: Readonly<Record<string, string>> = {
-  temperature: "C",
-  humidity: "%",
-  battery: "%",
-  lux: "lx",
-  tilt: "°",
-  concentration: "ppm",
-};
-/** States that the device sends either as 0 and 1 or as true and false. */
-const ALARMS = new Set(["flood", "smoke", "motion", "vibration", "charger", "ext_power", "overtemperature"]);
+/** The values of a relay, roller, lamp or meter. */
+const MEASURED: ReadonlyMap<string, Measuring> = new Map(
+  Object.entries({
+    power: { name: "power", unit: "W" },
+    energy: { name: "energy", ...FROM_WATT_MINUTES },
+    returned_energy: { name: "energy-returned-now", ...FROM_WATT_MINUTES, kind: "measurement" },
+    total: { name: "energy", ...FROM_WATT_HOURS },
+    total_returned: { name: "energy-returned", ...FROM_WATT_HOURS },
+    reactive_power: { name: "reactive-power", unit: "var" },
+    pf: { name: "power-factor", unit: "1" },
+    current: { name: "current", unit: "A" },
+    voltage: { name: "voltage", unit: "V" },
+  } as const),
+);
+/** The values of battery devices. */
+const SENSORS: ReadonlyMap<string, Measuring> = new Map(
+  Object.entries({
+    temperature: { unit: "C" },
+    humidity: { unit: "%", class: "humidity" },
+    battery: { unit: "%", class: "battery" },
+    lux: { unit: "lx" },
+    tilt: { unit: "°" },
+    concentration: { unit: "ppm" },
+  }),
+);
+/** States that the device sends either as 0 and 1 or as true and false, with their classes. */
+const ALARMS: ReadonlyMap<string, string> = new Map([
+  ["flood", "moisture"],
+  ["smoke", "smoke"],
+  ["motion", "motion"],
+  ["vibration", "vibration"],
+  ["charger", "plug"],
+  ["ext_power", "plug"],
+  ["overtemperature", "heat"],
+]);
 
-export const SHELLY_GEN1: readonly (readonly [string, Read])[] = [
-  [
-    "shellies/{device}/online",
-    (said, payload) => said.presence(payload, { online: "true", offline: "false" }),
-  ],
-  ["shellies/{device}/announce", (said, payload) => said.version(isRecord(payload) ? payload.fw_ver : null)],
-  ["shellies/{device}/status", thermostat],
-  ["shellies/{device}/{what}", whole],
-  ["shellies/{device}/{part}/{n}", part],
-  ["shellies/{device}/{part}/{n}/{what}", detail],
+export const SHELLY_GEN1: Topics = [
+  ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
+  ["announce", (said, payload) => said.version("fw_ver", fieldsOf(payload).fw_ver)],
+  ["status", thermostat],
+  ["{what}", whole],
+  ["{part}/{n}", part],
+  ["{part}/{n}/{what}", detail],
 ];
 
-function whole(said: Said, payload: Json, { what = "" }: { readonly what?: string }): void {
-  if (what === "temperature") said.measure("temperature", payload, "C");
-  else if (what === "voltage") said.measure("voltage", payload, "V");
-  else if (ALARMS.has(what)) said.state(what, isOn(payload));
+function whole(said: Said, payload: Json, { what = "" }: TopicNames): void {
+  if (what === "temperature") said.measure(what, payload, { unit: "C" });
+  else if (what === "voltage") said.measure(what, payload, { unit: "V" });
+  else alarm(said, { field: what, name: what }, payload);
 }
 
-function part(
-  said: Said,
-  payload: Json,
-  {
-    device,
-    part: kind = "",
-    n = "",
-  }: { readonly device: string; readonly part?: string; readonly n?: string },
-): void {
-  const name = `${kind}-${n}`;
-  const command = `shellies/${device}/${kind}/${n}/command`;
+/** Returns whether the name is that of an alarm. */
+function alarm(said: Said, { field, name }: { readonly field: string; readonly name: string }, payload: Json): boolean {
+  const named = ALARMS.get(name);
+  if (named !== undefined) said.state(field, truthOf(payload), { name, class: named, ...READ_ONLY });
+  return named !== undefined;
+}
+
+function part(said: Said, payload: Json, { base, part: kind = "", n = "" }: TopicNames): void {
+  const field = `${kind}/${n}`;
+  const command = `${base}/${field}/command`;
   switch (kind) {
     case "relay":
     case "light":
     case "color":
     case "white":
-      // `overpower` is off, by itself.
-      return said.state(name, payload === "overpower" ? "off" : payload, switched(command, "on", "off"));
+      // With `overpower`, the relay has switched itself off.
+      return said.state(field, payload === "overpower" ? "off" : payload, { control: switched(command, "on", "off") });
     case "roller":
-      return said.text(name, payload, written(command));
+      return said.text(field, payload, { control: written(command) });
     case "input":
     case "ext_switch":
-      return said.state(name, isOn(payload));
-    case "input_event":
-      return said.text(`input-${n}-event`, isRecord(payload) ? payload.event : null);
+      return said.state(field, truthOf(payload), READ_ONLY);
+    case "input_event": {
+      const { event, event_cnt: count } = fieldsOf(payload);
+      said.text(`${field}.event`, event, { name: `input-${n}-event`, ...READ_ONLY });
+      said.state(`${field}.event_cnt`, count, { name: `input-${n}-count`, ...READ_ONLY });
+      return said.event(`${field}.event`, event, { name: `input-${n}`, class: "button", countedBy: `${field}.event_cnt` });
+    }
     case "adc":
-      return void said.measure(name, payload, "V");
+      return void said.measure(field, payload, { unit: "V" });
     case "ext_temperature":
-      return void said.measure(name, payload, "C");
+      return void said.measure(field, payload, { unit: "C" });
     case "ext_humidity":
-      return void said.measure(name, payload, "%");
+      return void said.measure(field, payload, { unit: "%", class: "humidity" });
     case "sensor":
       return sensor(said, payload, n);
     default:
   }
 }
 
-function sensor(said: Said, payload: Json, what: string): void {
-  if (ALARMS.has(what)) return said.state(what, isOn(payload));
+function sensor(said: Said, payload: Json, name: string): void {
+  const field = `sensor/${name}`;
+  if (alarm(said, { field, name }, payload)) return;
   // A door says `open` and `close`.
-  if (what === "state") return said.state("open", payload === "open");
-  if (!said.measure(what, payload, SENSORS[what])) said.text(what, payload);
+  if (name === "state") return said.state(field, payload === "open", { name: "open", class: "door", ...READ_ONLY });
+  if (name === "gas" && /^(?:none|mild|heavy)$/.test(String(payload)))
+    said.state(`${field} alarm`, payload !== "none", { name: "gas-alarm", class: "gas", ...READ_ONLY });
+  if (!said.measure(field, payload, { name, ...SENSORS.get(name) })) said.text(field, payload, { name, ...READ_ONLY });
 }
 
-function detail(
-  said: Said,
-  payload: Json,
-  names: { readonly device: string; readonly part?: string; readonly n?: string; readonly what?: string },
-): void {
-  const { device, part: kind = "", n = "", what = "" } = names;
-  const name = `${kind}-${n}`;
-  const known = MEASURED[what];
-  // A meter has both: since its last start in watt-minutes, and in all in watt-hours.
-  if (kind === "emeter" && what === "energy") return;
-  if (known !== undefined) return void said.measure(`${name}-${known[0]}`, payload, known[1], known[2]);
-  const base = `shellies/${device}/${kind}/${n}`;
-  if (what === "pos") said.state(`${name}-position`, payload, written(`${base}/command/pos`));
+function detail(said: Said, payload: Json, { base, part: kind = "", n = "", what = "" }: TopicNames): void {
+  const owner = `${kind}/${n}`;
+  const field = `${owner}/${what}`;
+  const known = MEASURED.get(what);
+  if (kind === "emeter" && what === "energy")
+    return said.ignore("", "This counts from the meter's last restart. The gateway stores `total` instead.");
+  if (known !== undefined) return void said.measure(field, payload, { ...known, name: `${owner}-${known.name}` });
+  const topic = `${base}/${owner}`;
+  if (what === "pos") said.state(field, payload, { name: `${owner}-position`, control: written(`${topic}/command/pos`) });
   else if (what === "status" && isRecord(payload)) {
-    const set: Control = (value) =>
-      typeof value === "number" ? asJson(`${base}/set`, { turn: "on", brightness: value }) : undefined;
-    said.state(name, payload.ison, switched(`${base}/command`, "on", "off"));
-    said.state(`${name}-brightness`, payload.brightness ?? payload.gain, set);
+    const control: Control = (value) =>
+      typeof value === "number" ? asJson(`${topic}/set`, { turn: "on", brightness: value }) : undefined;
+    said.state(owner, payload.ison, { path: "ison", control: switched(`${topic}/command`, "on", "off") });
+    const path = payload.brightness === undefined ? "gain" : "brightness";
+    said.state(`${owner}.brightness`, payload[path], { path, control });
   }
 }
 
-/** A radiator valve tells all in one payload. */
-function thermostat(said: Said, payload: Json, { device }: { readonly device: string }): void {
-  if (!isRecord(payload)) return;
-  if (isRecord(payload.bat)) said.measure("battery", payload.bat.value, "%");
-  if (!Array.isArray(payload.thermostats)) return;
-  payload.thermostats.forEach((one: Json, at) => {
-    if (!isRecord(one)) return;
-    const { tmp, target_t: target, pos } = one;
-    if (isRecord(tmp)) said.measure("temperature", tmp.value, String(tmp.units ?? "C"));
-    said.measure("valve", pos, "%");
-    const command = `shellies/${device}/thermostat/${at}/command/target_t`;
-    if (isRecord(target)) said.state("target-temperature", target.value, written(command));
-  });
+/** A radiator valve sends all its values in one payload. */
+function thermostat(said: Said, payload: Json, { base }: TopicNames): void {
+  const { bat, thermostats } = fieldsOf(payload);
+  said.measure("bat.value", fieldsOf(bat).value, { name: "battery", unit: "%", class: "battery" });
+  for (const [at, one] of (Array.isArray(thermostats) ? (thermostats as Json[]) : []).entries()) {
+    const { tmp, target_t: target, pos } = fieldsOf(one);
+    const [path, { value, units = "C" }] = [`thermostats.${at}`, fieldsOf(tmp)];
+    said.measure(`${path}.tmp.value`, value, { name: "temperature", unit: String(units) });
+    said.measure(`${path}.pos`, pos, { name: "valve", unit: "%" });
+    const control = written(`${base}/thermostat/${at}/command/target_t`);
+    said.state(`${path}.target_t.value`, fieldsOf(target).value, { name: "target-temperature", control });
+  }
 }
 
-function isOn(payload: Json): Json {
+function truthOf(payload: Json): Json {
   if (payload === 0 || payload === "0") return false;
   return payload === 1 || payload === "1" ? true : payload;
 }

@@ -1,98 +1,128 @@
 /**
- * Shelly's second generation and later (shelly-api-docs.shelly.cloud/gen2: MQTT, and each component's
- * status). The same status of a component comes in two ways: on `<id>/events/rpc` by default, and on
- * `<id>/status/<component>` where "Generic status update over MQTT" is on.
+ * Shelly's second generation and later (shelly-api-docs.shelly.cloud/gen2). A component's status comes in two
+ * ways: on `<prefix>/events/rpc` by default, and on `<prefix>/status/<component>` if "Generic status update
+ * over MQTT" is on.
  */
 import type { Control } from "../decoder.ts";
-import { isRecord, type Json } from "../payload.ts";
-import type { Read } from "../reading.ts";
-import { asJson, type Said, switched, written } from "../said.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
+import { payloadTimeOf } from "../payload-time.ts";
+import type { TopicNames, Topics } from "../reading.ts";
+import { asJson, type Measuring, type Said, switched, written } from "../said.ts";
 
-const WH_IN_KWH = 1 / 1000;
+const FROM_WATT_HOURS = { unit: "kWh", scale: 1 / 1000, kind: "counter" } as const;
+const READ_ONLY = { isSettable: false };
+
 /**
- * Keys of a component's status: what is added to its name, unit, scale. Those of a three-phase meter come
+ * The keys of a component's status. `name` is added to the component's name. A three-phase meter's keys start
  * with `a_`, `b_`, `c_`, `n_` or `total_`.
  */
-const MEASURED: Readonly<Record<string, readonly [string, string, number?]>> = {
-  apower: ["power", "W"],
-  act_power: ["power", "W"],
-  aprtpower: ["apparent-power", "VA"],
-  aprt_power: ["apparent-power", "VA"],
-  voltage: ["voltage", "V"],
-  current: ["current", "A"],
-  pf: ["power-factor", "1"],
-  freq: ["frequency", "Hz"],
-  total_act_energy: ["energy", "kWh", WH_IN_KWH],
-  total_act_ret_energy: ["energy-returned", "kWh", WH_IN_KWH],
-  total_act: ["energy", "kWh", WH_IN_KWH],
-  total_act_ret: ["energy-returned", "kWh", WH_IN_KWH],
-  tC: ["", "C"],
-  rh: ["", "%"],
-  lux: ["", "lx"],
-  percent: ["", "%"],
-  current_C: ["temperature", "C"],
-  rssi: ["signal", "dBm"],
-};
-/** Values in an object of their own. */
-const INNER: Readonly<Record<string, readonly [string, string, string, number?]>> = {
-  aenergy: ["total", "energy", "kWh", WH_IN_KWH],
-  ret_aenergy: ["total", "energy-returned", "kWh", WH_IN_KWH],
-  temperature: ["tC", "temperature", "C"],
-  counts: ["total", "count", "1"],
-};
+const MEASURED: ReadonlyMap<string, Measuring> = new Map(
+  Object.entries({
+    apower: { name: "power", unit: "W" },
+    act_power: { name: "power", unit: "W" },
+    aprtpower: { name: "apparent-power", unit: "VA" },
+    aprt_power: { name: "apparent-power", unit: "VA" },
+    voltage: { name: "voltage", unit: "V" },
+    current: { name: "current", unit: "A" },
+    pf: { name: "power-factor", unit: "1" },
+    freq: { name: "frequency", unit: "Hz" },
+    total_act_energy: { name: "energy", ...FROM_WATT_HOURS },
+    total_act_ret_energy: { name: "energy-returned", ...FROM_WATT_HOURS },
+    total_act: { name: "energy", ...FROM_WATT_HOURS },
+    total_act_ret: { name: "energy-returned", ...FROM_WATT_HOURS },
+    tC: { unit: "C" },
+    rh: { unit: "%", class: "humidity" },
+    lux: { unit: "lx" },
+    percent: { unit: "%" },
+    current_C: { name: "temperature", unit: "C" },
+    rssi: { name: "signal", unit: "dBm" },
+  } as const),
+);
+/** Values in an object of their own, with their key in it. */
+const INNER: ReadonlyMap<string, readonly [string, Measuring]> = new Map([
+  ["aenergy", ["total", { name: "energy", ...FROM_WATT_HOURS }]],
+  ["ret_aenergy", ["total", { name: "energy-returned", ...FROM_WATT_HOURS }]],
+  ["temperature", ["tC", { name: "temperature", unit: "C" }]],
+  ["counts", ["total", { name: "count", unit: "1", kind: "counter" }]],
+]);
+const ALARM_CLASSES: ReadonlyMap<string, string> = new Map([
+  ["smoke", "smoke"],
+  ["flood", "moisture"],
+]);
 
-export const SHELLY_GEN2: readonly (readonly [string, Read])[] = [
-  ["{device}/online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
-  [
-    "{device}/status/{part}",
-    (said, payload, { device, part = "" }) => component(said, part, { payload, device }),
-  ],
-  [
-    "{device}/events/rpc",
-    (said, payload, { device }) => {
-      const { method, params } = isRecord(payload) ? payload : {};
-      if ((method !== "NotifyStatus" && method !== "NotifyFullStatus") || !isRecord(params)) return;
-      said.time(params.ts);
-      for (const [part, status] of Object.entries(params)) component(said, part, { payload: status, device });
-    },
-  ],
+export const SHELLY_GEN2: Topics = [
+  ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
+  ["status/{part}", (said, payload, { base, part = "" }) => component(said, part, { payload, base })],
+  ["events/rpc", notification],
 ];
+
+function notification(said: Said, payload: Json, { base }: TopicNames): void {
+  const { method, params } = fieldsOf(payload);
+  if (!isRecord(params) || !/^Notify(?:Status|FullStatus|Event)$/.test(String(method))) return;
+  for (const key of ["src", "dst", "method"]) said.use(key, "This is part of the notification's envelope.");
+  said.time("ts", params.ts, (value) => {
+    const time = payloadTimeOf(value);
+    return time && { ...time, isOfSending: true };
+  });
+  if (method !== "NotifyEvent") {
+    for (const [part, status] of Object.entries(params)) component(said, part, { payload: status, base });
+    return;
+  }
+  for (const [at, one] of (Array.isArray(params.events) ? (params.events as Json[]) : []).entries()) {
+    const { component: part, event } = fieldsOf(one);
+    if (typeof part !== "string") continue;
+    said.event(part, event, {
+      path: `events.${at}`,
+      ...(part.startsWith("input:") ? { class: "button" } : {}),
+    });
+  }
+}
 
 function component(
   said: Said,
   part: string,
-  { payload, device }: { readonly payload: Json; readonly device: string },
+  { payload, base }: { readonly payload: Json; readonly base: string },
 ): void {
   if (!isRecord(payload)) return;
   const [kind = "", id = "0"] = part.split(":");
-  if (kind === "wifi") return void said.measure("wifi-signal", payload.rssi, "dBm");
-  if (kind === "sys") return void said.measure("uptime", payload.uptime, "s");
-  if (isRecord(payload.battery)) {
-    said.measure("battery", payload.battery.percent, "%");
-    said.measure("battery-voltage", payload.battery.V, "V");
-  }
+  if (kind === "wifi")
+    return void said.measure("wifi.rssi", payload.rssi, { name: "wifi-signal", unit: "dBm" });
+  if (kind === "sys") return void said.measure("sys.uptime", payload.uptime, { name: "uptime", unit: "s" });
+  const { percent, V: volts } = fieldsOf(payload.battery);
+  said.measure(`${part}.battery.percent`, percent, { name: "battery", unit: "%", class: "battery" });
+  said.measure(`${part}.battery.V`, volts, { name: "battery-voltage", unit: "V" });
   for (const [key, value] of Object.entries(payload)) measure(said, part, { key, value });
-  const command = `${device}/command/${part}`;
+  const command = `${base}/command/${part}`;
   const call = (method: string, key: string): Control => {
-    // The answer goes to a topic named after `src`, where nobody listens: the device's next status is what
-    // counts.
+    // The answer goes to a topic named after `src`, where nobody listens. The device's next status counts.
     const frame = { id: 1, src: "tardigrade-set", method };
     return (value) =>
       typeof value === "number"
-        ? asJson(`${device}/rpc`, { ...frame, params: { id: Number(id), [key]: value } })
+        ? asJson(`${base}/rpc`, { ...frame, params: { id: Number(id), [key]: value } })
         : undefined;
   };
   const { output, state, brightness, current_pos: position, alarm, value, target_C: target } = payload;
-  if (kind !== "thermostat") said.state(part, output, switched(command, "on", "off"));
+  const name = part;
+  if (kind !== "thermostat")
+    said.state(`${part}.output`, output, { name, control: switched(command, "on", "off") });
   const method = `${kind.slice(0, 1).toUpperCase()}${kind.slice(1)}.Set`;
-  said.state(`${part}-brightness`, brightness, call(method, "brightness"));
+  said.state(`${part}.brightness`, brightness, { control: call(method, "brightness") });
   if (kind === "cover") {
-    said.text(part, state, written(command));
-    said.state(`${part}-position`, position, call("Cover.GoToPosition", "pos"));
-  } else said.state(part, state);
-  said.state(part, alarm);
-  if (!said.measure(part, value)) said.state(part, value);
-  said.state(`${part}-target`, target, call("Thermostat.SetConfig", "target_C"));
+    said.text(`${part}.state`, state, { name, control: written(command) });
+    said.state(`${part}.current_pos`, position, {
+      name: `${part}-position`,
+      control: call("Cover.GoToPosition", "pos"),
+    });
+  } else said.state(`${part}.state`, state, { name, ...READ_ONLY });
+  const named = ALARM_CLASSES.get(kind);
+  said.state(`${part}.alarm`, alarm, { name, ...READ_ONLY, ...(named && { class: named }) });
+  if (!said.measure(`${part}.value`, value, { name }) && value !== null)
+    said.state(`${part}.value`, value, { name, ...READ_ONLY });
+  said.state(`${part}.target_C`, target, {
+    name: `${part}-target`,
+    unit: "C",
+    control: call("Thermostat.SetConfig", "target_C"),
+  });
 }
 
 function measure(
@@ -100,15 +130,16 @@ function measure(
   part: string,
   { key, value }: { readonly key: string; readonly value: Json },
 ): void {
-  const inner = INNER[key];
-  if (inner !== undefined && isRecord(value)) {
-    said.measure(`${part}-${inner[1]}`, value[inner[0]], inner[2], inner[3]);
-    return;
-  }
-  const whole = MEASURED[key];
+  const [innerKey, inner] = INNER.get(key) ?? [];
+  if (innerKey !== undefined && isRecord(value))
+    return void said.measure(`${part}.${key}.${innerKey}`, value[innerKey], {
+      ...inner,
+      name: `${part}-${inner?.name}`,
+    });
+  const whole = MEASURED.get(key);
   const phase = whole === undefined ? /^([abcn]|total)_(.+)$/.exec(key) : null;
-  const known = whole ?? MEASURED[phase?.[2] ?? ""];
+  const known = whole ?? MEASURED.get(phase?.[2] ?? "");
   if (known === undefined) return;
-  const name = [part, phase?.[1], known[0]].filter((word) => word !== undefined && word !== "").join("-");
-  said.measure(name, value, known[1], known[2]);
+  const name = [part, phase?.[1], known.name].filter((word) => word !== undefined).join("-");
+  said.measure(`${part}.${key}`, value, { ...known, name });
 }

@@ -1,186 +1,121 @@
 /**
- * Tasmota with its default topics, %prefix%/%topic%/ (tasmota.github.io/docs: MQTT, JSON Status Responses,
- * Sensors). A sensor is an object whose name is the chip's, so one that this file never heard of is read like
- * those it knows.
+ * Tasmota's topics. Their layout is the device's setting FullTopic. A device also announces that layout on
+ * `tasmota/discovery/<MAC>/config`, with its MAC address and its words for on and off.
  */
-import type { Control, Decoder } from "../decoder.ts";
-import { isRecord, type Json, numberOf } from "../payload.ts";
-import { familyDecoder } from "../reading.ts";
-import { type Said, switched, written } from "../said.ts";
+import type { DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
+import { fieldsOf, type Json } from "../payload.ts";
+import { distinctFilters, payloadOf } from "../reading.ts";
+import { Said } from "../said.ts";
+import { filterOf, topicPattern } from "../topic-pattern.ts";
+import { readSensors, readState, type Speaker } from "./tasmota-values.ts";
 
-/** Keys of any sensor, with the unit in which Tasmota tells them. */
-const UNITS: Readonly<Record<string, string>> = {
-  Humidity: "%",
-  Illuminance: "lx",
-  Distance: "cm",
-  CarbonDioxide: "ppm",
-  eCO2: "ppm",
-  TVOC: "ppb",
-  Weight: "kg",
-  Voltage: "V",
-  Current: "A",
-  Power: "W",
-  Energy: "kWh",
-  Gas: "kOhm",
-  SeaPressure: "hPa",
-  CF1: "ug/m3",
-  "CF2.5": "ug/m3",
-  CF10: "ug/m3",
-  PM1: "ug/m3",
-  "PM2.5": "ug/m3",
-  PM10: "ug/m3",
-  UvIndex: "1",
-  Noise: "dB",
-  BatteryPercentage: "%",
-  LinkQuality: "1",
-};
-/** Readings whose unit people can set: where the payload says which it is, and its default. */
-const TOLD: Readonly<Record<string, readonly [string, string]>> = {
-  Temperature: ["TempUnit", "C"],
-  DewPoint: ["TempUnit", "C"],
-  HeatIndex: ["TempUnit", "C"],
-  Pressure: ["PressureUnit", "hPa"],
-  SeaPressure: ["PressureUnit", "hPa"],
-  Speed: ["SpeedUnit", "km/h"],
-};
+const FAMILY = "tasmota";
+const DISCOVERY = /^tasmota\/discovery\/([^/]+)\/config$/;
+const DEVICES_MAX = 50_000;
 
-/** ENERGY's keys: metric and unit. A list has a value for each phase or channel. */
-const ENERGY: Readonly<Record<string, readonly [string, string]>> = {
-  Power: ["power", "W"],
-  ApparentPower: ["apparent-power", "VA"],
-  ReactivePower: ["reactive-power", "var"],
-  Factor: ["power-factor", "1"],
-  Frequency: ["frequency", "Hz"],
-  Voltage: ["voltage", "V"],
-  Current: ["current", "A"],
-  Total: ["energy", "kWh"],
-  Today: ["energy-today", "kWh"],
-  Yesterday: ["energy-yesterday", "kWh"],
-  ExportActive: ["energy-exported", "kWh"],
-  ImportActive: ["energy-imported", "kWh"],
-  ExportReactive: ["reactive-exported", "kvarh"],
-  ImportReactive: ["reactive-imported", "kvarh"],
-};
-/** Numbers that measure nothing. */
-const NO_READING = new Set(["Id", "Address", "Endpoint", "Group", "Device", "Data", "Time"]);
+type Read = (said: Said, payload: Json, speaker: Speaker) => void;
 
-export const tasmota: Decoder = familyDecoder("tasmota", [
-  ["tele/{device}/LWT", (said, payload) => said.presence(payload, { online: "online", offline: "offline" })],
-  ["tele/{device}/STATE", state],
-  ["stat/{device}/RESULT", state],
-  [
-    "stat/{device}/STATUS11",
-    (said, payload, { device }) => state(said, inner(payload, "StatusSTS"), { device }),
-  ],
-  ["tele/{device}/SENSOR", sensors],
-  [
-    "stat/{device}/STATUS10",
-    (said, payload, { device }) => sensors(said, inner(payload, "StatusSNS"), { device }),
-  ],
-  [
-    "stat/{device}/STATUS8",
-    (said, payload, { device }) => sensors(said, inner(payload, "StatusSNS"), { device }),
-  ],
-  [
-    "stat/{device}/STATUS2",
-    (said, payload) => {
-      const { Version: version } = fields(inner(payload, "StatusFWR"));
-      said.version(version);
+const within =
+  (key: string, read: Read): Read =>
+  (said, payload, speaker) =>
+    read(said, fieldsOf(payload)[key] ?? null, speaker);
+
+/** By the last level of the topic. Those after `tele` are sent by themselves, and those after `stat` answer. */
+const READS: Readonly<Record<"tele" | "stat", ReadonlyMap<string, Read>>> = {
+  tele: new Map<string, Read>([
+    ["LWT", (said, payload, { online, offline }) => said.presence(payload, { online, offline })],
+    ["STATE", readState],
+    ["SENSOR", readSensors],
+    ["RESULT", readState],
+  ]),
+  stat: new Map<string, Read>([
+    ["RESULT", readState],
+    ["STATUS11", within("StatusSTS", readState)],
+    ["STATUS10", within("StatusSNS", readSensors)],
+    ["STATUS8", within("StatusSNS", readSensors)],
+    ["STATUS2", within("StatusFWR", (said, payload) => said.version("Version", fieldsOf(payload).Version))],
+  ]),
+};
+const ROLES = ["tele", "stat"] as const;
+const USUAL_WORDS = { on: "ON", off: "OFF", online: "Online", offline: "Offline" };
+
+interface Place {
+  readonly role: (typeof ROLES)[number];
+  readonly speaker: Speaker;
+}
+
+/** `layouts` are written like FullTopic, such as `%prefix%/%topic%`. */
+export function tasmota(layouts: readonly string[]): Decoder {
+  /** By the topic without its last level. */
+  const announced = new Map<string, Place>();
+  const namesByMac = new Map<string, string>();
+  let context: DecoderContext | undefined;
+  const patterns = layouts.flatMap((layout) =>
+    ROLES.map((role) => {
+      const base = layout.replace("%prefix%", role).replace("%topic%", "{device}");
+      return { layout, role, base, match: topicPattern(base) };
+    }),
+  );
+  const placeOf = (base: string): Place | undefined => {
+    const known = announced.get(base);
+    if (known !== undefined) return known;
+    for (const { layout, role, match } of patterns) {
+      const { device } = match(base) ?? {};
+      if (device === undefined) continue;
+      const commands = layout.replace("%prefix%", "cmnd").replace("%topic%", () => device);
+      return { role, speaker: { device, commands, ...USUAL_WORDS } };
+    }
+    return undefined;
+  };
+  const find = (topic: string): { readonly read: Read; readonly speaker: Speaker } | undefined => {
+    const slash = topic.lastIndexOf("/");
+    const place = placeOf(topic.slice(0, slash));
+    const read = place && READS[place.role].get(topic.slice(slash + 1));
+    return place && read && { read, speaker: place.speaker };
+  };
+  const announce = (mac: string, config: Readonly<Record<string, Json>>): void => {
+    const { t: device, ft: layout, tp: prefixes, hn: host = "", state: words, onln, ofln } = config;
+    if (typeof device !== "string" || typeof layout !== "string" || namesByMac.size >= DEVICES_MAX) return;
+    const [cmnd = "cmnd", stat = "stat", tele = "tele"] = Array.isArray(prefixes) ? prefixes.map(String) : [];
+    const [off = "OFF", on = "ON"] = Array.isArray(words) ? words.map(String) : [];
+    const baseOf = (prefix: string): string => {
+      const parts = new Map(Object.entries({ prefix, topic: device, hostname: String(host), id: mac.slice(-6) }));
+      return layout.replace(/%(\w+)%/g, (all, name: string) => parts.get(name) ?? all).replace(/\/+$/, "");
+    };
+    if (/[#+\0]/.test(baseOf(tele) + baseOf(stat))) return;
+    const speaker = { device, commands: baseOf(cmnd), on, off, online: String(onln ?? "Online"), offline: String(ofln ?? "Offline") };
+    namesByMac.set(mac, device);
+    context?.identify(FAMILY, [{ name: device, address: mac }]);
+    for (const [role, base] of [["stat", baseOf(stat)], ["tele", baseOf(tele)]] as const) {
+      announced.set(base, { role, speaker });
+      for (const last of READS[role].keys()) context?.subscribe(`${base}/${last}`);
+    }
+    context?.redeclared(FAMILY, { name: device });
+  };
+  return {
+    filters: distinctFilters([
+      "tasmota/discovery/+/config",
+      ...patterns.flatMap(({ role, base }) => [...READS[role].keys()].map((last) => `${filterOf(base)}/${last}`)),
+    ]),
+    open: (given) => {
+      context = given;
     },
-  ],
-]);
-
-interface Names {
-  readonly device: string;
-}
-
-function state(said: Said, payload: Json, { device }: Names): void {
-  for (const [key, value] of Object.entries(fields(payload))) {
-    const command = `cmnd/${device}/${key}`;
-    if (key === "Time") said.time(value);
-    else if (/^POWER\d*$/.test(key)) said.state(key, value, switched(command, "ON", "OFF"));
-    else if (/^(?:Dimmer\d?|CT|White|FanSpeed|Channel\d+|Color|HSBColor)$/.test(key))
-      said.state(key, value, written(command));
-    else if (/^Shutter\d+$/.test(key)) shutter(said, key, { value, device });
-    else if (key === "Wifi") said.measure("wifi-signal", fields(value).Signal, "dBm");
-    else if (key === "UptimeSec") said.measure("uptime", value, "s");
-    else if (key === "Vcc") said.measure("supply-voltage", value, "V");
-  }
-}
-
-function sensors(said: Said, payload: Json, { device }: Names): void {
-  const all = fields(payload);
-  for (const [key, value] of Object.entries(all)) {
-    if (key === "Time") said.time(value);
-    else if (key === "ENERGY") energy(said, value);
-    else if (/^Switch\d*$/.test(key)) said.state(key, value);
-    else if (/^Shutter\d+$/.test(key)) shutter(said, key, { value, device });
-    else if (key === "Temperature" || key === "Humidity" || key === "Pressure")
-      said.measure(key, value, unitOf(key, all));
-    else if (isRecord(value)) sensor(said, key, { values: value, all });
-  }
-}
-
-function energy(said: Said, payload: Json): void {
-  for (const [key, value] of Object.entries(fields(payload))) {
-    const known = ENERGY[key];
-    if (known === undefined) continue;
-    const [metric, unit] = known;
-    if (!Array.isArray(value)) said.measure(metric, value, unit);
-    else value.forEach((one: Json, at) => void said.measure(`${metric}-${at + 1}`, one, unit));
-  }
-}
-
-/** `depth` as deep as Tasmota nests: ANALOG.CTEnergy1.Power. */
-function sensor(
-  said: Said,
-  name: string,
-  {
-    values,
-    all,
-  }: { readonly values: Readonly<Record<string, Json>>; readonly all: Readonly<Record<string, Json>> },
-  depth = 2,
-): void {
-  for (const [key, value] of Object.entries(values)) {
-    if (NO_READING.has(key)) continue;
-    const metric = `${name}-${key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")}`;
-    if (isRecord(value)) {
-      if (depth > 0) sensor(said, metric, { values: value, all }, depth - 1);
-    } else if (Array.isArray(value))
-      value.forEach((one: Json, at) => void said.measure(`${metric}-${at + 1}`, one, unitOf(key, all)));
-    else if (numberOf(value) !== undefined) said.measure(metric, value, unitOf(key, all));
-    else if (/^(?:on|off|true|false)$/i.test(String(value))) said.state(metric, value);
-  }
-}
-
-function unitOf(key: string, all: Readonly<Record<string, Json>>): string | undefined {
-  const plain = key.replace(/\d+$/, "");
-  const told = TOLD[key] ?? TOLD[plain];
-  if (told !== undefined) {
-    const unit = all[told[0]];
-    return typeof unit === "string" ? unit : told[1];
-  }
-  return UNITS[key] ?? UNITS[plain];
-}
-
-function shutter(
-  said: Said,
-  key: string,
-  { value, device }: { readonly value: Json; readonly device: string },
-): void {
-  const number = key.slice("Shutter".length);
-  const to = (command: string): Control => written(`cmnd/${device}/${command}${number}`);
-  // As a number alone it stands in a RESULT.
-  if (typeof value === "number") return said.state(key, value, to("ShutterPosition"));
-  const { Position: position, Tilt: tilt } = fields(value);
-  said.state(key, position, to("ShutterPosition"));
-  said.state(`${key}-tilt`, tilt, to("ShutterTilt"));
-}
-
-function inner(payload: Json, key: string): Json {
-  return fields(payload)[key] ?? null;
-}
-
-function fields(value: Json | undefined): Readonly<Record<string, Json>> {
-  return isRecord(value) ? value : {};
+    reads: (topic) => find(topic) !== undefined,
+    learn: (topic, payload) => {
+      const mac = DISCOVERY.exec(topic)?.[1];
+      if (mac === undefined) return false;
+      const name = namesByMac.get(mac);
+      // An empty payload is how one deletes a device from Home Assistant, too.
+      if (payload.length > 0) announce(mac, fieldsOf(payloadOf(payload)));
+      else if (name !== undefined) context?.remove(FAMILY, { name, address: mac });
+      return true;
+    },
+    decode: (topic, payload): DecodeResult => {
+      const found = find(topic);
+      if (found === undefined) return undefined;
+      const said = new Said(FAMILY, found.speaker.device);
+      found.read(said, payloadOf(payload), found.speaker);
+      return said.decoded();
+    },
+  };
 }

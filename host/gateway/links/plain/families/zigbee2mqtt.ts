@@ -1,176 +1,201 @@
 /**
- * Zigbee2MQTT with its default base topic (zigbee2mqtt.io: MQTT Topics and Messages, Exposes). The bridge
- * tells in `bridge/devices` what each device has, with units and what can be set; without that (it is
- * retained, so it is the rule) the common names say it.
+ * Zigbee2MQTT's topics. The bridge lists its devices on `bridge/devices`, each with its hardware address and
+ * a description of its properties. A friendly name may have slashes: `kitchen/floor light` is one device.
  *
- * A friendly name may have slashes: `zigbee2mqtt/kitchen/floor light` is one device.
+ * The bridge publishes its whole cache again when it starts, and 30 s after Home Assistant starts. It also
+ * repeats a device's values after a rename. With the bridge's setting `last_seen`, each message says whether
+ * it is new. Without it, a message at such a moment is a repeat if none of its values has changed.
  */
-import type { BridgeGone, Control, Decoded, Decoder } from "../decoder.ts";
-import { isRecord, type Json } from "../payload.ts";
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import type { DecodeOptions, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
+import { shortNameOf } from "../device-values.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
 import { asJson, Said } from "../said.ts";
+import { type Exposed, type Exposes, exposesOf } from "./zigbee2mqtt-exposes.ts";
+import { readValues, settingOf } from "./zigbee2mqtt-values.ts";
 
-const PREFIX = "zigbee2mqtt/";
 const FAMILY = "zigbee2mqtt";
-/** What the bridge tells of several hundred devices. */
-const DEVICES_BYTES_MAX = 8 * 1024 * 1024;
-const DEVICES_MAX = 5000;
-/** Bit 2 of `access`: it can be set. */
-const SET = 2;
+/** A description takes 2 to 40 KB. */
+const LIST_BYTES_MAX = 128 * 1024 * 1024;
+const ACTION = { possibleEvents: [{ name: "action" }] };
+const DEVICES_MAX = 50_000;
+/** When the cache comes: after the bridge has started, and after Home Assistant has. */
+const CACHE_AFTER_START = { fromMs: 0, toMs: 30_000 };
+const CACHE_AFTER_BIRTH = { fromMs: 28_000, toMs: 45_000 };
+const CACHE_AFTER_RENAME_MS = 5000;
 
-interface Exposed {
-  readonly type: string;
-  readonly unit?: string;
-  readonly isSettable: boolean;
-  readonly on?: Json;
-  readonly off?: Json;
-}
-type Exposes = ReadonlyMap<string, Exposed>;
-
-const numeric = (isSettable: boolean, unit?: string): Exposed => ({
-  type: "numeric",
-  isSettable,
-  ...(unit === undefined ? {} : { unit }),
-});
-/** Until the bridge has told: what people's devices have most. */
-const COMMON: Exposes = new Map([
-  ["state", { type: "binary", isSettable: true, on: "ON", off: "OFF" }],
-  ...["brightness", "color_temp", "position", "tilt"].map((name) => [name, numeric(true)] as const),
-  ...["occupied_heating_setpoint", "current_heating_setpoint"].map(
-    (name) => [name, numeric(true, "°C")] as const,
-  ),
-  ["linkquality", numeric(false, "lqi")],
-  ["illuminance_lux", numeric(false, "lx")],
-]);
-/** As they were named from the first. */
-const NAMES: Readonly<Record<string, string>> = {
-  linkquality: "link-quality",
-  illuminance_lux: "illuminance",
-};
-
-export function zigbee2mqtt(): Decoder {
-  /** By friendly name. */
-  let devices = new Map<string, Exposes>();
-  return {
-    filters: [`${PREFIX}#`],
-    bytesMax: (topic) => {
-      if (topic === `${PREFIX}bridge/devices`) return DEVICES_BYTES_MAX;
-      // Words to a device, and the bridge's own.
-      return topic !== `${PREFIX}bridge/state` && /^zigbee2mqtt\/bridge\/|\/(?:set|get)$/.test(topic)
-        ? 0
-        : undefined;
-    },
-    decode: (topic, payload) => {
-      const name = topic.slice(PREFIX.length);
-      if (name === "bridge/devices") {
-        devices = devicesOf(payloadOf(payload));
-        return undefined;
-      }
-      // A device that was removed leaves an empty payload.
-      if (payload.length === 0) return undefined;
-      if (name === "bridge/state") return bridgeState(payloadOf(payload));
-      if (name.endsWith("/availability")) {
-        const said = new Said(FAMILY, name.slice(0, -"/availability".length));
-        said.presence(payloadOf(payload), { online: "online", offline: "offline" });
-        return said.decoded();
-      }
-      return device(name, payloadOf(payload), devices);
-    },
-    encode: (name, state, value) => control(name, state.replaceAll("-", "_"), COMMON.get("state"))(value),
-  };
+interface Listed {
+  readonly address: string | undefined;
+  readonly exposes: Exposes | undefined;
+  /** The description as JSON. Devices of one model share it, and their exposes. */
+  readonly text: string;
+  /** It publishes JSON, so the topics of its single values only repeat that. */
+  hasJson: boolean;
+  /** Its next message may be a repeat until this time. */
+  cacheUntilMs: number;
 }
 
-function bridgeState(payload: Json): BridgeGone | undefined {
-  const state = isRecord(payload) ? payload.state : payload;
-  return state === "offline" ? { bridge: FAMILY } : undefined;
-}
-
-function device(name: string, payload: Json, devices: ReadonlyMap<string, Exposes>): Decoded | undefined {
-  if (isRecord(payload)) return values(new Said(FAMILY, name), { name, payload }, devices.get(name));
-  // With `output: attribute` each value has a topic of its own.
-  const slash = name.lastIndexOf("/");
-  const exposes = devices.get(name.slice(0, slash));
-  if (slash < 0 || exposes === undefined) return undefined;
-  const whole = { name: name.slice(0, slash), payload: { [name.slice(slash + 1)]: payload } };
-  return values(new Said(FAMILY, whole.name), whole, exposes);
-}
-
-function values(
-  said: Said,
-  { name, payload }: { readonly name: string; readonly payload: Readonly<Record<string, Json>> },
-  exposes: Exposes | undefined,
-): Decoded | undefined {
-  for (const [property, value] of Object.entries(payload)) {
-    if (property === "last_seen") said.time(value);
-    else if (property === "update" || property === "update_available") continue;
-    else if (isRecord(value))
-      for (const [inner, one] of Object.entries(value))
-        take(
-          said,
-          { name, property: `${property}_${inner}`, value: one },
-          exposes?.get(`${property}.${inner}`),
-        );
-    else take(said, { name, property, value }, exposes?.get(property) ?? commonly(property, payload));
-  }
-  return said.decoded();
-}
-
-function take(
-  said: Said,
-  { name, property, value }: { readonly name: string; readonly property: string; readonly value: Json },
-  exposed: Exposed | undefined,
-): void {
-  const named = NAMES[property] ?? property;
-  const way = exposed?.isSettable === true ? control(name, property, exposed) : undefined;
-  if (exposed?.type === "binary") {
-    const known = value === exposed.on ? true : value === exposed.off ? false : value;
-    return said.state(named, known, way);
-  }
-  if (exposed?.type === "enum" || exposed?.type === "text") return said.text(named, value, way);
-  if (way !== undefined) return said.state(named, value, way);
-  if (typeof value === "boolean" || !said.measure(named, value, exposed?.unit)) said.state(named, value);
-}
-
-/** Two lamps in one, or a wall switch with two keys: `state_left`, `brightness_l2`. */
-function commonly(property: string, payload: Readonly<Record<string, Json>>): Exposed | undefined {
-  // A battery's is told in millivolts, the mains' in volts.
-  if (property === "voltage" && "battery" in payload) return numeric(false, "mV");
-  return COMMON.get(property) ?? COMMON.get(/^(state|brightness|position)_/.exec(property)?.[1] ?? "");
-}
-
-function control(name: string, property: string, exposed: Exposed | undefined): Control {
-  return (value) => {
-    const said = value === true ? (exposed?.on ?? true) : value === false ? (exposed?.off ?? false) : value;
-    return asJson(`${PREFIX}${name}/set`, { [property]: said });
-  };
-}
-
-function devicesOf(payload: Json): Map<string, Exposes> {
-  const devices = new Map<string, Exposes>();
-  for (const one of Array.isArray(payload) ? payload : []) {
-    if (!isRecord(one) || typeof one.friendly_name !== "string" || devices.size >= DEVICES_MAX) continue;
-    const exposes = new Map<string, Exposed>();
-    if (isRecord(one.definition)) gather(one.definition.exposes, "", exposes);
-    devices.set(one.friendly_name, exposes);
-  }
-  return devices;
-}
-
-function gather(exposes: Json | undefined, prefix: string, into: Map<string, Exposed>): void {
-  for (const one of Array.isArray(exposes) ? exposes : []) {
-    if (!isRecord(one)) continue;
-    const { type, property, features, access, unit } = one;
-    if (Array.isArray(features)) {
-      // A composite's values stand in an object of their own; a light's or a lock's stand beside the others.
-      gather(features, type === "composite" ? `${prefix}${String(property)}.` : prefix, into);
-      continue;
-    }
-    if (typeof property !== "string") continue;
-    into.set(`${prefix}${property}`, {
-      type: String(type),
-      isSettable: prefix === "" && typeof access === "number" && (access & SET) !== 0,
-      ...(typeof unit === "string" ? { unit } : {}),
-      ...(type === "binary" ? { on: one.value_on ?? true, off: one.value_off ?? false } : {}),
+/** Returns a decoder for each bridge. The devices of all but the first have the base topic in their names. */
+export function zigbee2mqtt(bases: readonly string[], discoveryPrefixes: readonly string[]): Decoder[] {
+  const others = bases.slice(1).map((base) => `${base}/`);
+  return bases.map((base, at) => {
+    const own = `${base}/`;
+    const isOwn = (name: string): boolean =>
+      at === 0 ? !others.some((one) => name.startsWith(one)) : name.startsWith(own);
+    return new Bridge({
+      prefix: own,
+      namePrefix: at === 0 ? "" : own,
+      isOwn,
+      inner: bases.map((other) => `${other}/`).filter((other) => other !== own && other.startsWith(own)),
+      statusTopics: discoveryPrefixes.map((prefix) => `${prefix}/status`),
     });
+  });
+}
+
+interface BridgeOptions {
+  readonly prefix: string;
+  readonly namePrefix: string;
+  readonly isOwn: (name: string) => boolean;
+  /** The prefixes of other bridges that lie below this one's. */
+  readonly inner: readonly string[];
+  readonly statusTopics: readonly string[];
+}
+
+class Bridge implements Decoder {
+  readonly filters: readonly string[];
+  readonly #options: BridgeOptions;
+  #context: DecoderContext | undefined;
+  /** By friendly name. */
+  #devices = new Map<string, Listed>();
+  /** By cause, the times between which the bridge sends its cache. */
+  readonly #cacheTimes = new Map<object, { readonly fromMs: number; readonly toMs: number }>();
+
+  constructor(options: BridgeOptions) {
+    this.#options = options;
+    this.filters = [`${options.prefix}#`, ...options.statusTopics];
+  }
+
+  open(context: DecoderContext): void {
+    this.#context = context;
+  }
+
+  bytesMax(topic: string): number | undefined {
+    const { prefix, inner } = this.#options;
+    if (inner.some((other) => topic.startsWith(other))) return 0;
+    const rest = topic.slice(prefix.length);
+    if (rest === "bridge/devices") return LIST_BYTES_MAX;
+    // These are the bridge's own topics, and requests to a device.
+    return rest !== "bridge/state" && /^bridge\/|\/(?:set|get)(?:\/[^/]+)?$/.test(rest) ? 0 : undefined;
+  }
+
+  readonly decode = (topic: string, payload: Uint8Array, options: DecodeOptions = {}): DecodeResult => {
+    const { prefix, namePrefix, statusTopics } = this.#options;
+    // A device that was removed or renamed leaves an empty payload.
+    if (payload.length === 0) return [];
+    const name = topic.slice(prefix.length);
+    const value = payloadOf(payload);
+    if (statusTopics.includes(topic)) this.#started(value, options, CACHE_AFTER_BIRTH);
+    else if (name === "bridge/state") this.#bridgeState(value, options);
+    else if (name === "bridge/devices") this.#list(value);
+    else if (name.endsWith("/availability")) {
+      const said = new Said(FAMILY, namePrefix + name.slice(0, -"/availability".length));
+      said.presence(value, { online: "online", offline: "offline" });
+      return said.decoded();
+    } else return this.#values(name, value, options);
+    return [];
+  };
+
+  encode({ name, state, field }: Target, value: Value): Publish | undefined {
+    const friendly = name.slice(this.#options.namePrefix.length);
+    const exposes = this.#devices.get(friendly)?.exposes;
+    const found: readonly [string, Exposed] | undefined = [...(exposes ?? [])].find(([path]) =>
+      field === undefined ? shortNameOf(path) === state : path === field,
+    );
+    if (found?.[1].isSettable === false) return undefined;
+    const property = found?.[0] ?? field ?? state.replaceAll("-", "_");
+    return asJson(`${this.#options.prefix}${friendly}/set`, { [property]: settingOf(value, found?.[1]) });
+  }
+
+  #nowMs(): number {
+    return this.#context?.clock.monotonicMs() ?? 0;
+  }
+
+  #started(state: Json | undefined, { isRetained }: DecodeOptions, after: typeof CACHE_AFTER_START): void {
+    if (state !== "online" || isRetained) return;
+    this.#cacheTimes.set(after, { fromMs: this.#nowMs() + after.fromMs, toMs: this.#nowMs() + after.toMs });
+  }
+
+  #bridgeState(payload: Json, options: DecodeOptions): void {
+    const state = isRecord(payload) ? payload.state : payload;
+    this.#started(state, options, CACHE_AFTER_START);
+    if (state === "offline") this.#context?.bridgeGone(FAMILY, this.#options.isOwn);
+  }
+
+  #values(name: string, payload: Json, { isReplay }: DecodeOptions): DecodeResult {
+    const whole = this.#devices.get(name);
+    const slash = name.lastIndexOf("/");
+    // With `output: attribute`, each value has a topic of its own.
+    const parent = whole === undefined && slash > 0 ? this.#devices.get(name.slice(0, slash)) : undefined;
+    if (parent?.hasJson && !isReplay && !isRecord(payload)) return [];
+    const isSingle = parent !== undefined && !isRecord(payload);
+    if (!isSingle && !isRecord(payload)) return undefined;
+    const values = isSingle ? { [name.slice(slash + 1)]: payload } : fieldsOf(payload);
+    const listed = isSingle ? parent : whole;
+    const cached = isReplay ? undefined : this.#cached(listed, values, isSingle);
+    const friendly = isSingle ? name.slice(0, slash) : name;
+    const said = new Said(FAMILY, this.#options.namePrefix + friendly, {
+      ...(cached && { cached }),
+      ...(listed?.exposes?.get("action")?.isSettable === false && ACTION),
+    });
+    readValues(said, values, listed?.exposes);
+    return said.decoded();
+  }
+
+  #cached(
+    listed: Listed | undefined,
+    values: Readonly<Record<string, Json>>,
+    isSingle: boolean,
+  ): "timed" | "likely" | undefined {
+    const nowMs = this.#nowMs();
+    const isAfterStart = [...this.#cacheTimes.values()].some(
+      ({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs,
+    );
+    const isLikely = isAfterStart || nowMs < (listed?.cacheUntilMs ?? 0);
+    if (listed !== undefined && !isSingle) listed.hasJson = true;
+    if (values.last_seen !== undefined && !isSingle) return "timed";
+    return isLikely ? "likely" : undefined;
+  }
+
+  #list(payload: Json): void {
+    if (!Array.isArray(payload)) return;
+    const { namePrefix, isOwn } = this.#options;
+    const before = this.#devices;
+    const addresses = new Set([...before.values()].map(({ address }) => address));
+    const shared = new Map<string, Pick<Listed, "text" | "exposes">>();
+    const changed: string[] = [];
+    this.#devices = new Map();
+    for (const one of payload.slice(0, DEVICES_MAX)) {
+      const { friendly_name: name, ieee_address: ieee, definition } = fieldsOf(one);
+      if (typeof name !== "string") continue;
+      const { exposes: list } = fieldsOf(definition);
+      const text = JSON.stringify(list) ?? "";
+      const description = shared.get(text) ?? {
+        text,
+        exposes: Array.isArray(list) ? exposesOf(list) : undefined,
+      };
+      shared.set(text, description);
+      const address = typeof ieee === "string" ? ieee : undefined;
+      const known = before.get(name);
+      const isRenamed = address !== undefined && known?.address !== address && addresses.has(address);
+      const cacheUntilMs = isRenamed ? this.#nowMs() + CACHE_AFTER_RENAME_MS : (known?.cacheUntilMs ?? 0);
+      this.#devices.set(name, { address, ...description, hasJson: known?.hasJson ?? false, cacheUntilMs });
+      if (known?.text !== text && !isRenamed) changed.push(namePrefix + name);
+    }
+    const listed = [...this.#devices].flatMap(([name, { address }]) =>
+      address === undefined ? [] : [{ name: namePrefix + name, address }],
+    );
+    this.#context?.identify(FAMILY, listed, { isListed: isOwn });
+    for (const name of changed) this.#context?.redeclared(FAMILY, { name });
   }
 }

@@ -1,0 +1,321 @@
+/**
+ * Reads the devices that describe themselves through Home Assistant's MQTT discovery. Each discovery message
+ * names the topics of one or more entities, and the gateway subscribes to those. An entity whose topic
+ * another family or a rule reads is left to that one.
+ */
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import type { Templates } from "../../../../io/seams.ts";
+import type { Decode, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
+import { shortNameOf } from "../device-values.ts";
+import { type Json, readPayload } from "../payload.ts";
+import { payloadOf } from "../reading.ts";
+import { Said, shortVersion } from "../said.ts";
+import { entityConfigs } from "./configs.ts";
+import { type Availability, type DiscoveredDevice, DiscoveredDevices, type Entity } from "./entities.ts";
+import { type EntityValue, entityValues, wordOf } from "./entity-values.ts";
+import { pathOf, readValue } from "./read-value.ts";
+
+/** The first part of the ids. It is short, because an id has 31 characters. */
+const FAMILY = "ha";
+const ENTITIES_MAX = 250_000;
+const CONFIG_BYTES_MAX = 1024 * 1024;
+
+type Render = (template: string | undefined) => string | Error;
+
+export function discovery(prefixes: readonly string[], templates: Templates): Decoder {
+  return new Discovery(prefixes, templates);
+}
+
+class Discovery implements Decoder {
+  readonly filters: readonly string[];
+  readonly #prefixes: readonly string[];
+  readonly #templates: Templates;
+  readonly #devices = new DiscoveredDevices();
+  /** The entities of each discovery topic, and its last payload. */
+  readonly #configs = new Map<string, { readonly text: string; readonly entities: readonly Entity[] }>();
+  /** The entities that have a value or their availability on each topic. */
+  readonly #listeners = new Map<string, Set<Entity>>();
+  /** What each source of availability said last. Entities with the same source share it. */
+  readonly #available = new Map<string, boolean>();
+  readonly #paths = new WeakMap<EntityValue, string>();
+  #entityCount = 0;
+  #context!: DecoderContext;
+
+  constructor(prefixes: readonly string[], templates: Templates) {
+    this.#prefixes = prefixes;
+    this.#templates = templates;
+    this.filters = prefixes.flatMap((prefix) => [`${prefix}/+/+/config`, `${prefix}/+/+/+/config`]);
+  }
+
+  open(context: DecoderContext): void {
+    this.#context = context;
+  }
+
+  /** Devices that do not retain their discovery messages send them again when Home Assistant says this. */
+  started(): void {
+    for (const prefix of this.#prefixes) this.#context.publish(`${prefix}/status`, "online");
+  }
+
+  reads(): boolean {
+    return false;
+  }
+
+  bytesMax(topic: string): number | undefined {
+    return topic.endsWith("/config") ? CONFIG_BYTES_MAX : undefined;
+  }
+
+  readonly decode = (): DecodeResult => [];
+
+  learn(topic: string, payload: Uint8Array): boolean {
+    const prefix = this.#prefixes.find((one) => topic.startsWith(`${one}/`)) ?? "";
+    const [platform = "", ...place] = topic
+      .slice(prefix.length + 1)
+      .split("/")
+      .slice(0, -1);
+    const before = this.#configs.get(topic);
+    const text = new TextDecoder().decode(payload);
+    // The same entities are about to come again in a message for the whole device.
+    if (text === before?.text || /"migr(?:ate)?_discovery"/.test(text)) return true;
+    const entities = text === "" ? [] : this.#entitiesOf(topic, payloadOf(payload), { platform, place });
+    for (const entity of before?.entities ?? []) this.#forget(entity);
+    if (entities.length === 0) this.#configs.delete(topic);
+    else this.#configs.set(topic, { text, entities });
+    for (const entity of entities) this.#add(entity);
+    for (const { name, address, entities: left } of new Set(
+      [...(before?.entities ?? []), ...entities].map(({ device }) => device),
+    )) {
+      if (left.size === 0) this.#context.remove(FAMILY, { name, address });
+      else this.#context.redeclared(FAMILY, { name, address });
+    }
+    return true;
+  }
+
+  encode({ address, state, field }: Target, wanted: Value): Publish | undefined {
+    for (const entity of this.#devices.find(address)?.entities ?? [])
+      for (const value of entity.values) {
+        const naming = namingOf(entity, value);
+        if (field === undefined ? shortNameOf(naming.name) !== state : naming.field !== field) continue;
+        const command = value.command?.(wanted);
+        if (command === undefined) continue;
+        const { topic, template, variables = {} } = command;
+        if (!isFilter(topic) || /[#+]|^tardi\//.test(topic)) continue;
+        const payload = template === undefined ? command.payload : this.#templates.with(variables)(template);
+        if (payload instanceof Error) throw payload;
+        return { topic, payload, ...(value.topic === undefined ? { isUnconfirmed: true } : {}) };
+      }
+    return undefined;
+  }
+
+  #entitiesOf(
+    topic: string,
+    payload: Json,
+    { platform, place }: { readonly platform: string; readonly place: readonly string[] },
+  ): Entity[] {
+    const problem = (message: string): [] => {
+      this.#context.problem(topic, message);
+      return [];
+    };
+    if (typeof payload !== "object") return problem("It is no JSON object.");
+    return entityConfigs(platform, payload).flatMap((config) => {
+      const all = entityValues(config);
+      if (all === undefined) {
+        this.#context.skipped(
+          topic,
+          `The gateway does not read entities of the platform "${config.platform.slice(0, 40)}".`,
+        );
+        return [];
+      }
+      // The gateway's own announcements come back to it through an external broker.
+      const isOthers = (one: string | undefined): boolean =>
+        one !== undefined && (one.startsWith("tardi/") || this.#context.isReadByOther(one));
+      if (all.some((value) => isOthers(value.topic))) return [];
+      if (this.#entityCount >= ENTITIES_MAX)
+        return problem(`The gateway has reached its limit of ${ENTITIES_MAX} entities.`);
+      const entity = this.#devices.entityOf(config, place, all);
+      const sources = [...all, ...entity.availability];
+      const wrongTopic = sources.find((one) => one.topic !== undefined && !isFilter(one.topic));
+      if (wrongTopic !== undefined)
+        return problem(`"${wrongTopic.topic?.slice(0, 80)}" is no topic that the gateway can subscribe to.`);
+      const wrong = sources
+        .map(({ template }) => template && this.#templates.problemOf(template))
+        .find(Boolean);
+      return wrong
+        ? problem(`The template of "${entity.name.slice(0, 40)}" cannot be used: ${wrong}.`)
+        : [entity];
+    });
+  }
+
+  #add(entity: Entity): void {
+    entity.device.entities.add(entity);
+    this.#entityCount += 1;
+    for (const filter of topicsOf(entity)) {
+      const listeners = this.#listeners.get(filter) ?? new Set();
+      this.#listeners.set(filter, listeners.add(entity));
+    }
+    // Availability first, so that a retained value is judged by it.
+    for (const filter of topicsOf(entity)) this.#context.subscribe(filter, this.#decoderOf(filter));
+  }
+
+  #forget(entity: Entity): void {
+    entity.device.entities.delete(entity);
+    this.#entityCount -= 1;
+    for (const filter of topicsOf(entity)) this.#listeners.get(filter)?.delete(entity);
+  }
+
+  #decoderOf(filter: string): Decode {
+    return (_topic, payload, { isReplay = false } = {}) => {
+      const render = this.#renderer(payload);
+      const saids = new Map<DiscoveredDevice, Said>();
+      const changed = new Set<DiscoveredDevice>();
+      const saidOf = (device: DiscoveredDevice): Said => {
+        const via = this.#devices.find(device.via)?.address;
+        const about = {
+          address: device.address,
+          isDiscovered: true,
+          ...(via && via !== device.address && { via }),
+        };
+        const said = saids.get(device) ?? new Said(FAMILY, device.name, about);
+        saids.set(device, said);
+        return said;
+      };
+      for (const entity of this.#listeners.get(filter) ?? []) {
+        const isThere = this.#hearAvailability(entity, { filter, render, isReplay, changed });
+        for (const value of entity.values)
+          if (value.topic === filter) this.#read(saidOf(entity.device), { entity, value, render, isThere });
+      }
+      for (const device of changed) {
+        const presence = this.#presenceOf(device);
+        if (presence !== undefined)
+          saidOf(device).presence(presence, { online: "online", offline: "offline" });
+      }
+      return [...saids].flatMap(([{ version }, said]) =>
+        said
+          .decoded()
+          .map((one) =>
+            version && one.readings.length + one.states.length > 0
+              ? { ...one, version: shortVersion(version) }
+              : one,
+          ),
+      );
+    };
+  }
+
+  /** Returns a function that applies templates to this payload. Each result is worked out once. */
+  #renderer(payload: Uint8Array): Render {
+    const value = new TextDecoder().decode(payload);
+    const results = new Map<string, string | Error>();
+    let render: ((template: string) => string | Error) | undefined;
+    return (template) => {
+      if (template === undefined) return value;
+      render ??= this.#templates.with({ value, value_json: jsonOf(payload, value) });
+      const result = results.get(template) ?? render(template);
+      results.set(template, result);
+      return result;
+    };
+  }
+
+  /**
+   * Returns false if this very message says that the entity has no value. Its template gives a dummy then.
+   */
+  #hearAvailability(
+    entity: Entity,
+    {
+      filter,
+      render,
+      isReplay,
+      changed,
+    }: {
+      readonly filter: string;
+      readonly render: Render;
+      readonly isReplay: boolean;
+      readonly changed: Set<DiscoveredDevice>;
+    },
+  ): boolean {
+    let isThere = true;
+    for (const source of entity.availability) {
+      if (source.topic !== filter) continue;
+      const word = wordOf(String(render(source.template)));
+      if (word !== source.online && word !== source.offline) continue;
+      isThere &&= word === source.online;
+      // Such a source speaks about one value, and not about the device.
+      if (entity.values.some(({ topic }) => topic === filter) && source.template !== undefined) continue;
+      if (!isReplay) this.#available.set(keyOf(source), word === source.online);
+      changed.add(entity.device);
+    }
+    return isThere || entity.availability.every(({ template }) => template === undefined);
+  }
+
+  /** A device is online if any of its entities is available. One that has no value to read is no device. */
+  #presenceOf({ entities }: DiscoveredDevice): "online" | "offline" | undefined {
+    const each = [...entities]
+      .filter(({ values }) => values.some(({ topic }) => topic !== undefined))
+      .flatMap(({ availability, needsAll }) => {
+        const known = availability.flatMap((source) => this.#available.get(keyOf(source)) ?? []);
+        return known.length === 0 ? [] : [needsAll ? !known.includes(false) : known.includes(true)];
+      });
+    if (each.length === 0) return undefined;
+    return each.includes(true) ? "online" : "offline";
+  }
+
+  #read(
+    said: Said,
+    {
+      entity,
+      value,
+      render,
+      isThere,
+    }: {
+      readonly entity: Entity;
+      readonly value: EntityValue;
+      readonly render: Render;
+      readonly isThere: boolean;
+    },
+  ): void {
+    const path = this.#paths.get(value) ?? pathOf(value);
+    this.#paths.set(value, path);
+    const naming = { ...namingOf(entity, value), path };
+    if (!isThere) return said.ignore(path, `The message says that "${naming.name}" is not available.`);
+    const text = render(value.template);
+    if (typeof text === "string") readValue(said, value, text, naming);
+    else said.ignore(path, `The template of "${naming.name}" failed: ${text.message}.`);
+  }
+}
+
+function namingOf(
+  { id, name }: Entity,
+  { part }: EntityValue,
+): { readonly field: string; readonly name: string } {
+  return part === "" ? { field: id, name } : { field: `${id} ${part}`, name: `${name} ${part}` };
+}
+
+function topicsOf({ values, availability }: Entity): ReadonlySet<string> {
+  return new Set([...availability, ...values].flatMap(({ topic }) => topic ?? []));
+}
+
+function keyOf({ topic, template = "", online }: Availability): string {
+  return `${topic}\0${template}\0${online}`;
+}
+
+function isFilter(topic: string): boolean {
+  const levels = topic.split("/");
+  const isValid = levels.every(
+    (level, at) => level === "+" || (level === "#" && at === levels.length - 1) || !/[#+\p{Cc}]/u.test(level),
+  );
+  return (
+    isValid &&
+    topic.length <= 1024 &&
+    topic.isWellFormed() &&
+    levels.some((level) => !/^[#+]$/.test(level)) &&
+    !topic.startsWith("$")
+  );
+}
+
+/** Home Assistant also takes a bare number, boolean or quoted text as JSON. */
+function jsonOf(payload: Uint8Array, text: string): Json | undefined {
+  if (/^\s*[[{]/.test(text)) return readPayload(payload);
+  try {
+    return JSON.parse(text) as Json;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * Reads Tasmota's payloads. A sensor is an object that is named after its chip, and Tasmota's drivers share
+ * their keys and units. So a sensor that this file does not know is read like those that it knows.
+ */
+import type { Control } from "../decoder.ts";
+import { fieldsOf, isRecord, type Json } from "../payload.ts";
+import { type Measuring, type Said, switched, written } from "../said.ts";
+import { readZigbee } from "./tasmota-zigbee.ts";
+
+/** The device that sent a message. */
+export interface Speaker {
+  readonly device: string;
+  /** The topic below which it takes commands. */
+  readonly commands: string;
+  readonly on: string;
+  readonly off: string;
+  readonly online: string;
+  readonly offline: string;
+}
+
+type Fields = Readonly<Record<string, Json>>;
+
+/** The keys that any sensor may have. */
+const SENSOR_KEYS: ReadonlyMap<string, Measuring> = new Map(
+  Object.entries({
+    Humidity: { unit: "%", class: "humidity" },
+    Illuminance: { unit: "lx" },
+    Distance: { unit: "cm" },
+    CarbonDioxide: { unit: "ppm", class: "carbon_dioxide" },
+    eCO2: { unit: "ppm" },
+    TVOC: { unit: "ppb" },
+    Weight: { unit: "kg" },
+    Voltage: { unit: "V" },
+    Current: { unit: "A" },
+    Power: { unit: "W" },
+    Energy: { unit: "kWh" },
+    Frequency: { unit: "Hz" },
+    Gas: { unit: "kOhm" },
+    CF1: { unit: "ug/m3" },
+    "CF2.5": { unit: "ug/m3" },
+    CF10: { unit: "ug/m3" },
+    PM1: { unit: "ug/m3", class: "pm1" },
+    "PM2.5": { unit: "ug/m3", class: "pm25" },
+    PM10: { unit: "ug/m3", class: "pm10" },
+    UvIndex: { unit: "1" },
+    Noise: { unit: "dB" },
+    Battery: { unit: "%", class: "battery" },
+    BatteryPercentage: { unit: "%", class: "battery" },
+    LinkQuality: { unit: "1" },
+  }),
+);
+/** Keys whose unit users can choose: the key that names the unit, and its default. */
+const CHOSEN_UNITS: ReadonlyMap<string, readonly [string, string]> = new Map([
+  ["Temperature", ["TempUnit", "C"]],
+  ["DewPoint", ["TempUnit", "C"]],
+  ["HeatIndex", ["TempUnit", "C"]],
+  ["Pressure", ["PressureUnit", "hPa"]],
+  ["SeaPressure", ["PressureUnit", "hPa"]],
+  ["Speed", ["SpeedUnit", "km/h"]],
+]);
+
+/** The keys of ENERGY. A list has a value for each phase, channel or tariff. */
+const ENERGY: ReadonlyMap<string, Measuring & { readonly name: string }> = new Map(
+  Object.entries({
+    Power: { name: "power", unit: "W" },
+    ApparentPower: { name: "apparent-power", unit: "VA" },
+    ReactivePower: { name: "reactive-power", unit: "var" },
+    Factor: { name: "power-factor", unit: "1" },
+    Frequency: { name: "frequency", unit: "Hz" },
+    Voltage: { name: "voltage", unit: "V" },
+    Current: { name: "current", unit: "A" },
+    Total: { name: "energy", unit: "kWh", kind: "counter" },
+    Today: { name: "energy-today", unit: "kWh", kind: "counter" },
+    Yesterday: { name: "energy-yesterday", unit: "kWh", kind: "measurement" },
+    TotalTariff: { name: "energy-tariff", unit: "kWh", kind: "counter" },
+    ExportTariff: { name: "exported-tariff", unit: "kWh", kind: "counter" },
+    ExportActive: { name: "energy-exported", unit: "kWh", kind: "counter" },
+    ImportActive: { name: "energy-imported", unit: "kWh", kind: "counter" },
+    ExportReactive: { name: "reactive-exported", unit: "kvarh", kind: "counter" },
+    ImportReactive: { name: "reactive-imported", unit: "kvarh", kind: "counter" },
+  } as const),
+);
+/** Numbers that measure nothing. */
+const NO_READING = new Set(["Id", "Address", "Endpoint", "Group", "Device", "Data", "Time"]);
+/** Tasmota nests as deep as ANALOG.CTEnergy1.Power. */
+const DEPTH_MAX = 2;
+
+export function readState(said: Said, payload: Json, speaker: Speaker): void {
+  for (const [key, value] of Object.entries(fieldsOf(payload))) {
+    const command = `${speaker.commands}/${key}`;
+    if (key === "Time") said.time(key, value);
+    else if (/^POWER\d*$/.test(key)) said.state(key, truthOf(value, speaker), { control: switched(command, "ON", "OFF") });
+    else if (/^(?:Dimmer\d?|CT|White|FanSpeed|Channel\d+)$/.test(key)) said.state(key, value, { control: written(command) });
+    else if (/^(?:Color|HSBColor)$/.test(key)) said.text(key, value, { control: written(command) });
+    else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
+    else if (/^(?:Button|Switch)\d+$/.test(key)) said.event(`${key}.Action`, fieldsOf(value).Action, { name: key, class: "button" });
+    else if (/^(?:Ir|Rf)Received$/.test(key))
+      said.event(`${key}.Data`, fieldsOf(value).Data, { name: key === "IrReceived" ? "ir-received" : "rf-received" });
+    else if (key === "Wifi") said.measure("Wifi.Signal", fieldsOf(value).Signal, { name: "wifi-signal", unit: "dBm" });
+    else if (key === "UptimeSec") said.measure(key, value, { name: "uptime", unit: "s" });
+    else if (key === "Vcc") said.measure(key, value, { name: "supply-voltage", unit: "V" });
+  }
+}
+
+export function readSensors(said: Said, payload: Json, speaker: Speaker): void {
+  const all = fieldsOf(payload);
+  for (const [key, value] of Object.entries(all)) {
+    if (key === "Time") said.time(key, value);
+    else if (key === "ENERGY") readEnergy(said, value);
+    else if (/^Zb(?:Received|Info)$/.test(key))
+      for (const [child, values] of Object.entries(fieldsOf(value))) readZigbee(said, { path: `${key}.${child}`, values }, speaker);
+    else if (/^0x[0-9A-F]{4}$/i.test(String(fieldsOf(value).Device))) readZigbee(said, { path: key, values: value }, speaker);
+    else if (/^Switch\d*$/.test(key)) said.state(key, truthOf(value, speaker), { isSettable: false });
+    else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
+    else if (/^(?:Temp|Pressure|Speed)Unit$/.test(key)) said.use(key, "This is the unit of other fields.");
+    else if (/^(?:Temperature|Humidity|Pressure)$/.test(key)) said.measure(key, value, meaningOf(key, all));
+    else if (isRecord(value)) readSensor(said, { path: key, name: key, values: value, all }, DEPTH_MAX);
+  }
+}
+
+/** StateText changes the words for on and off. */
+function truthOf(value: Json, { on, off }: Speaker): Json {
+  return String(value) === on ? true : String(value) === off ? false : value;
+}
+
+function readEnergy(said: Said, payload: Json): void {
+  for (const [key, value] of Object.entries(fieldsOf(payload))) {
+    const known = ENERGY.get(key);
+    if (known !== undefined) measureEach(said, `ENERGY.${key}`, value, known);
+  }
+}
+
+function measureEach(said: Said, path: string, value: Json, measuring: Measuring & { readonly name: string }): boolean {
+  if (!Array.isArray(value)) return said.measure(path, value, measuring);
+  for (const [at, one] of value.entries()) said.measure(`${path}.${at}`, one, { ...measuring, name: `${measuring.name}-${at + 1}` });
+  return true;
+}
+
+function readSensor(
+  said: Said,
+  sensor: { readonly path: string; readonly name: string; readonly values: Fields; readonly all: Fields },
+  depth: number,
+): void {
+  const { all } = sensor;
+  for (const [key, value] of Object.entries(sensor.values)) {
+    const path = `${sensor.path}.${key}`;
+    const name = `${sensor.name}-${key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")}`;
+    const meaning = sensor.path === "COUNTER" ? ({ kind: "counter" } as const) : meaningOf(key, all);
+    if (NO_READING.has(key)) said.ignore(path, "This identifies the sensor and measures nothing.");
+    else if (isRecord(value)) {
+      if (depth > 0) readSensor(said, { path, name, values: value, all }, depth - 1);
+    } else if (!measureEach(said, path, value, { name, ...meaning }) && /^(?:on|off|true|false)$/i.test(String(value)))
+      said.state(path, value, { name, isSettable: false });
+  }
+}
+
+function meaningOf(key: string, all: Fields): Measuring {
+  const plain = key.replace(/\d+$/, "");
+  const chosen = CHOSEN_UNITS.get(key) ?? CHOSEN_UNITS.get(plain);
+  if (chosen === undefined) return SENSOR_KEYS.get(key) ?? SENSOR_KEYS.get(plain) ?? {};
+  const unit = all[chosen[0]];
+  return { unit: typeof unit === "string" ? unit : chosen[1] };
+}
+
+function readShutter(said: Said, { key, value }: { readonly key: string; readonly value: Json }, { commands }: Speaker): void {
+  const to = (command: string): Control => written(`${commands}/${command}${key.slice("Shutter".length)}`);
+  // The answer to a command has the position alone.
+  const { Position: position, Tilt: tilt } = typeof value === "number" ? { Position: value, Tilt: undefined } : fieldsOf(value);
+  said.state(`${key}.Position`, position, { name: key, path: typeof value === "number" ? key : `${key}.Position`, control: to("ShutterPosition") });
+  said.state(`${key}.Tilt`, tilt, { control: to("ShutterTilt") });
+}

@@ -1,0 +1,15 @@
+/** The names of the families of third-party devices, and the topics that each uses unless it is set otherwise. */
+
+/** homeassistant is last, because it skips the devices that the other families read. */
+export const FAMILIES = ["tasmota", "shelly", "esphome", "zigbee2mqtt", "homie", "rtl433", "homeassistant"] as const;
+export type Family = (typeof FAMILIES)[number];
+
+export const DEFAULT_TOPICS: Readonly<Record<Family, readonly string[]>> = {
+  tasmota: ["%prefix%/%topic%/", "%topic%/%prefix%/"],
+  shelly: ["{device}"],
+  esphome: ["{device}"],
+  zigbee2mqtt: ["zigbee2mqtt"],
+  homie: ["homie"],
+  rtl433: ["rtl_433/+/events"],
+  homeassistant: ["homeassistant"],
+};

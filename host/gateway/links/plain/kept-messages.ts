@@ -1,0 +1,55 @@
+/**
+ * The last raw messages of a third-party device. They stay in memory, for `tardi device inspect` and to be
+ * decoded again when the device's description changes.
+ */
+import type { Decode, Decoded } from "./decoder.ts";
+
+const OF_TOPIC_MAX = 3;
+const MESSAGES_MAX = 64;
+/** The newest message is kept whatever its size. */
+const BYTES_MAX = 16_384;
+/** A topic's earlier messages are kept only while the device's messages take less than this. */
+const EARLIER_BYTES_MAX = 2048;
+
+export interface KeptMessage {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  readonly timeMs: number;
+  readonly isRetained: boolean;
+  /** How to decode it again, or the result if a plugin decoded it. */
+  readonly decode: Decode | Decoded;
+  /** What applies to the whole message. */
+  readonly note: string | undefined;
+  /** False if its readings and events were not stored, for the reason in `note`. */
+  readonly isStored: boolean;
+}
+
+export class KeptMessages {
+  /** The oldest is first. */
+  readonly #messages: KeptMessage[] = [];
+  #bytes = 0;
+
+  get newestFirst(): readonly KeptMessage[] {
+    return this.#messages.toReversed();
+  }
+
+  /** Returns the last message of each topic, the oldest first. */
+  get lastOfTopics(): readonly KeptMessage[] {
+    return this.#messages.filter(({ topic }, at) => this.#messages.findLastIndex((one) => one.topic === topic) === at);
+  }
+
+  add(message: KeptMessage): void {
+    const messages = this.#messages;
+    // The payload is a view of the socket's whole buffer.
+    messages.push({ ...message, payload: new Uint8Array(message.payload) });
+    this.#bytes += message.payload.length;
+    const ofTopic = messages.reduce((count, { topic }) => count + Number(topic === message.topic), 0);
+    const isTight = this.#bytes > EARLIER_BYTES_MAX || messages.length > MESSAGES_MAX;
+    if (ofTopic > (isTight ? 1 : OF_TOPIC_MAX)) this.#drop(messages.findIndex(({ topic }) => topic === message.topic));
+    while (messages.length > MESSAGES_MAX || (this.#bytes > BYTES_MAX && messages.length > 1)) this.#drop(0);
+  }
+
+  #drop(at: number): void {
+    this.#bytes -= this.#messages.splice(at, 1)[0]?.payload.length ?? 0;
+  }
+}

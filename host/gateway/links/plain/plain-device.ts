@@ -1,0 +1,261 @@
+/** One third-party MQTT device: takes what its messages say, and passes it on to its adapter. */
+import type { Value } from "../../../../protocols/messages.generated.ts";
+import { MODEL_VALUES_MAX } from "../../device-model.ts";
+import { BACKFILL_DAYS, type ProxyHost, type ProxyPort } from "../proxy-port.ts";
+import { type ControlledDevice, publishDesired, runCommand } from "./controls.ts";
+import type { Control, Decoded, DecodedReading, DecodedState, Decoder } from "./decoder.ts";
+import { DeviceValues } from "./device-values.ts";
+import { Downlinks } from "./downlinks.ts";
+import { KeptMessages } from "./kept-messages.ts";
+import { type Arrival, CLOCK_SLACK_MS, type MessageTime, TOO_OLD, timeOfReading } from "./message-time.ts";
+import { labelOf } from "./names.ts";
+
+export const TOO_MANY =
+  `The device already has the maximum of ${MODEL_VALUES_MAX} metrics, states or events. Choose the values ` +
+  "to keep with a rule under plain.rules.";
+/** A stored time is rounded, so it may be this much before the time that the payload gave. */
+const ROUNDING_MS = 2;
+
+export interface PlainDeviceOptions {
+  readonly id: string;
+  readonly host: ProxyHost;
+  readonly decoder: Decoder;
+  readonly onError: (error: unknown) => void;
+  readonly onReleased: () => void;
+}
+
+/** What is known about the device beside its messages. */
+export interface Identity {
+  readonly address: string | undefined;
+  /** The id of its bridge. */
+  readonly via: string | undefined;
+}
+
+export class PlainDevice implements ControlledDevice {
+  readonly id: string;
+  readonly app: string;
+  readonly decoder: Decoder;
+  readonly port: ProxyPort;
+  readonly values: DeviceValues;
+  readonly messages = new KeptMessages();
+  readonly controls = new Map<string, Control>();
+  readonly downlinks: Downlinks;
+  readonly waiting: ControlledDevice["waiting"] = [];
+  readonly states: Record<string, Value> = {};
+  name = "";
+  address: string | undefined;
+  via: string | undefined;
+  zoneMs?: number;
+  readonly #host: ProxyHost;
+  #version = "";
+  #isReported = false;
+  #hasOverflowed = false;
+  #hasDoubted = false;
+  /** When its bridge last heard it, by the bridge's own word. */
+  #bridgeHeardMs: number | undefined;
+
+  /** Throws DEVICE_LIMIT, or CONFIG_INVALID if the id is taken. */
+  constructor({ id, host, decoder, onError, onReleased }: PlainDeviceOptions, { app }: Decoded) {
+    this.id = id;
+    this.app = app;
+    this.decoder = decoder;
+    this.#host = host;
+    this.port = host.device(
+      id,
+      {
+        onDesired: (entries) => publishDesired(host, this, entries, onError),
+        onCommand: (command, args, withinMs) => runCommand(host, this, { command, args, withinMs }),
+        onReleased,
+      },
+      { isFree: true },
+    );
+    const known = host.known(id);
+    this.values = new DeviceValues(known);
+    this.downlinks = new Downlinks(decoder.publishPerDay);
+    // A device that has a topic for each state does not repeat them all when the gateway restarts.
+    for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
+      const value = known?.reported?.[name];
+      if (value !== undefined && typeof value !== "function") this.states[name] = value;
+    }
+  }
+
+  fieldOf(state: string): string | undefined {
+    const found = this.values.model.states.find(({ name }) => name === state);
+    return found && (found.field ?? found.name);
+  }
+
+  /**
+   * Returns the message with the numbers moved to its states that an earlier description declared as such.
+   */
+  sorted(decoded: Decoded): Decoded {
+    if (!decoded.readings.some((reading) => this.values.isState(reading))) return decoded;
+    const states = decoded.readings
+      .filter((reading) => this.values.isState(reading))
+      .map(
+        ({ metric, field = metric, value }): DecodedState => ({
+          name: metric,
+          field,
+          value,
+          isUndeclared: true,
+        }),
+      );
+    const readings = decoded.readings.filter((reading) => !this.values.isState(reading));
+    return { ...decoded, readings, states: [...decoded.states, ...states] };
+  }
+
+  /** Adds the message's values to the model, and describes the device again if anything has changed. */
+  describe(decoded: Decoded, { address, via = this.via }: Identity): void {
+    const { values } = this;
+    const { board, app, name, version = this.#version, isDiscovered } = decoded;
+    for (const reading of decoded.readings) values.place(reading);
+    for (const state of decoded.states) values.state(state);
+    for (const event of decoded.events ?? []) values.event(event);
+    for (const event of decoded.possibleEvents ?? []) values.event(event);
+    const isSame =
+      name === this.name && version === this.#version && address === this.address && via === this.via;
+    if (!values.takeChanged() && isSame) return;
+    [this.name, this.#version, this.address, this.via] = [name, version, address, via];
+    values.absorb(this.#host.known(this.id)?.model);
+    const { metrics, states, events } = values.model;
+    this.port.describe({
+      board,
+      app,
+      version,
+      label: labelOf(name),
+      commands: ["set"],
+      metrics,
+      ...(states.length === 0 ? {} : { states }),
+      ...(events.length === 0 ? {} : { events }),
+      ...(address === undefined ? {} : { address }),
+      ...(via === undefined ? {} : { via }),
+      ...(isDiscovered ? { isDiscovered } : {}),
+    });
+    this.#isReported = false;
+  }
+
+  /**
+   * Returns "repeated" if a bridge is sending values that it has sent before. "old" values are new to the
+   * gateway, but the bridge heard them long ago, so they do not show that the device is alive.
+   */
+  freshnessOf({ cached, time, readings, states, events = [] }: Decoded, arrivedMs: number): Freshness {
+    if (cached === undefined) return "fresh";
+    const stored = (): Readonly<Record<string, { value: number; timeMs: number }>> =>
+      this.#host.known(this.id)?.values ?? {};
+    if (cached === "timed" && time !== undefined) {
+      const newestMs = (): number => Math.max(0, ...Object.values(stored()).map(({ timeMs }) => timeMs));
+      const beforeMs = this.#bridgeHeardMs;
+      this.#bridgeHeardMs = time.ms;
+      if (events.length > 0) return "fresh";
+      if (beforeMs !== undefined) return time.ms === beforeMs ? "repeated" : "fresh";
+      if (time.ms <= Math.max(newestMs() + ROUNDING_MS, arrivedMs - BACKFILL_DAYS * 86_400_000))
+        return "repeated";
+      return time.ms < arrivedMs - CLOCK_SLACK_MS ? "old" : "fresh";
+    }
+    const last = stored();
+    const isSameReading = (reading: DecodedReading): boolean => {
+      const placed = this.values.place(reading);
+      return placed !== undefined && last[placed.metric.name]?.value === placed.value;
+    };
+    const isSameState = (state: DecodedState): boolean =>
+      this.states[this.values.state(state)?.name ?? ""] === state.value;
+    const isSame = events.length === 0 && readings.every(isSameReading) && states.every(isSameState);
+    return isSame ? "repeated" : "fresh";
+  }
+
+  /** Stores the message's readings and events. It must come before report(), which changes the states. */
+  store({ readings, events = [] }: Decoded, { time, arrivedMs, isLate, defaultMs }: Storing): void {
+    const { id, port, values } = this;
+    const [leftOut, counts] = [[] as string[], { late: 0, old: 0 }];
+    const timeOf = (own: MessageTime): number | undefined | "old" => {
+      if (own.isTooOld) counts.old += 1;
+      else if (isLate && own.timeMs === undefined) counts.late += 1;
+      return own.isTooOld ? "old" : (own.timeMs ?? defaultMs);
+    };
+    for (const reading of readings) {
+      const placed = values.place(reading);
+      const timeMs = timeOf(reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs));
+      if (placed === undefined) leftOut.push(reading.metric);
+      else if (timeMs !== "old") port.reading(placed.metric.name, placed.value, timeMs);
+    }
+    for (const event of events) {
+      const name = values.event(event)?.name;
+      const timeMs = timeOf(time);
+      if (name === undefined) leftOut.push(event.name);
+      else if (timeMs !== "old") port.event(name, event.value, timeMs);
+    }
+    if (time.isDoubtful && !this.#hasDoubted) {
+      this.#hasDoubted = true;
+      this.#host.monitor.report("CLOCK_DRIFT", {
+        component: "plain",
+        device: id,
+        message: `${id}: ${time.note}`,
+      });
+    }
+    if (counts.late > 0) port.cameLate?.(counts.late);
+    if (counts.old > 0)
+      this.#host.discards.add({
+        sender: { device: id },
+        count: counts.old,
+        unit: "reading",
+        reason: TOO_OLD,
+      });
+    this.#leftOut(leftOut);
+  }
+
+  /** Returns the message without the events that it only repeats. */
+  withNewEvents(decoded: Decoded): Decoded {
+    if (!decoded.events?.some(({ countedBy }) => countedBy !== undefined)) return decoded;
+    const events = decoded.events.filter(({ countedBy }) => {
+      const count = decoded.states.find(({ field }) => field === countedBy);
+      return count === undefined || this.states[this.values.state(count)?.name ?? ""] !== count.value;
+    });
+    return { ...decoded, events };
+  }
+
+  report({ states }: Decoded): void {
+    const leftOut: string[] = [];
+    for (const state of states) {
+      const name = this.values.state(state)?.name;
+      if (name === undefined) {
+        leftOut.push(state.name);
+        continue;
+      }
+      if (state.control !== undefined) this.controls.set(name, state.control);
+      if (this.states[name] !== state.value) this.#isReported = false;
+      this.states[name] = state.value;
+    }
+    this.#leftOut(leftOut);
+    if (states.length === 0) return;
+    if (!this.#isReported) {
+      const readOnly = this.values.model.states
+        .filter(({ isReadOnly }) => isReadOnly)
+        .map(({ name }) => name);
+      this.port.report(this.states, readOnly);
+      this.#isReported = true;
+    }
+    for (const one of this.waiting.filter(({ state, value }) => this.states[state] === value)) {
+      this.waiting.splice(this.waiting.indexOf(one), 1);
+      one.resolve();
+    }
+  }
+
+  #leftOut(names: readonly string[]): void {
+    if (names.length === 0) return;
+    const { meter, discards, monitor } = this.#host;
+    const listed = `${names.slice(0, 3).join(", ")}${names.length > 3 ? " and others" : ""}`;
+    const reason = `These values are not stored: ${listed}. ${TOO_MANY}`;
+    meter.count("tardigrade_plain_metrics_left_out_total", undefined, names.length);
+    discards.add({ sender: { device: this.id }, count: names.length, unit: "reading", reason });
+    if (!this.#hasOverflowed)
+      monitor.report("READINGS_DISCARDED", { component: "plain", device: this.id, message: reason });
+    this.#hasOverflowed = true;
+  }
+}
+
+export type Freshness = "fresh" | "old" | "repeated";
+
+export interface Storing extends Arrival {
+  readonly time: MessageTime;
+  /** The time of values that have none. It is undefined for now. */
+  readonly defaultMs: number | undefined;
+}

@@ -1,0 +1,122 @@
+/**
+ * Runs the Jinja templates of Home Assistant's discovery messages. They come from devices, so they run in
+ * MiniJinja, which is compiled to WebAssembly and can reach nothing but its variables. Its memory and its
+ * number of steps are limited. A template that exceeds the memory is never run again.
+ */
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname } from "node:path";
+import { compileFunction } from "node:vm";
+import type { Environment } from "minijinja-js";
+import { TardigradeError } from "../../protocols/error.ts";
+import { limitModule } from "./plugins/wasm-limits.ts";
+import type { Templates } from "./seams.ts";
+import { FILTERS, FUNCTIONS } from "./template-filters.ts";
+
+const LIMITS = { memoryPagesMax: 512, tableEntriesMax: 100_000 };
+const STEPS_MAX = 2000;
+const SOURCE_CHARS_MAX = 16_384;
+/** Beyond this many, the compiled templates are forgotten, so that they fit into the memory. */
+const COMPILED_MAX = 2000;
+const TOO_LARGE = "it needs more than 32 MB of memory";
+
+export function openTemplates(): Templates {
+  return new Engine();
+}
+
+class Engine implements Templates {
+  #environment: Environment | undefined;
+  /** The name of each compiled template. */
+  readonly #names = new Map<string, string>();
+  readonly #refused = new Set<string>();
+  #variables: Readonly<Record<string, unknown>> = {};
+  /** Why a filter failed. It must not throw, because that would leave the engine locked. */
+  #failure: string | undefined;
+
+  problemOf(template: string): string | undefined {
+    const result = this.#guarded(template, () => this.#nameOf(template));
+    return result instanceof Error ? result.message : undefined;
+  }
+
+  with(variables: Readonly<Record<string, unknown>>): (template: string) => string | Error {
+    return (template) =>
+      this.#guarded(template, () => {
+        const name = this.#nameOf(template);
+        const environment = this.#open();
+        // Converting a payload costs more than running a template, so many templates share it.
+        if (this.#variables !== variables) {
+          for (const key of Object.keys(this.#variables)) environment.removeGlobal(key);
+          for (const [key, value] of Object.entries(variables)) if (value !== undefined) environment.addGlobal(key, value);
+          this.#variables = variables;
+        }
+        this.#failure = undefined;
+        const text = environment.renderTemplate(name, {});
+        if (this.#failure !== undefined) throw new Error(this.#failure);
+        return text.trim();
+      });
+  }
+
+  #guarded(template: string, run: () => string): string | Error {
+    const failed = (message: string): Error => new TardigradeError("ARGUMENT", message);
+    if (this.#refused.has(template)) return failed(TOO_LARGE);
+    if (template.length > SOURCE_CHARS_MAX) return failed(`it has more than ${SOURCE_CHARS_MAX} characters`);
+    try {
+      return run();
+    } catch (error) {
+      if (!(error instanceof WebAssembly.RuntimeError || error instanceof RangeError))
+        return failed(String((error as Error).message).replace(/ \(in .*|\n.*/s, ""));
+      // The instance is unusable after a trap.
+      this.#environment = undefined;
+      this.#variables = {};
+      this.#names.clear();
+      if (this.#refused.size < COMPILED_MAX) this.#refused.add(template);
+      return failed(TOO_LARGE);
+    }
+  }
+
+  #nameOf(template: string): string {
+    const known = this.#names.get(template);
+    if (known !== undefined) return known;
+    const environment = this.#open();
+    if (this.#names.size >= COMPILED_MAX) {
+      environment.clearTemplates();
+      this.#names.clear();
+    }
+    const name = `template${this.#names.size}`;
+    environment.addTemplate(name, template);
+    this.#names.set(template, name);
+    return name;
+  }
+
+  #open(): Environment {
+    if (this.#environment !== undefined) return this.#environment;
+    const environment = new (loadEngine().Environment)();
+    environment.enablePyCompat();
+    environment.fuel = STEPS_MAX;
+    const safely =
+      (call: (...args: unknown[]) => unknown) =>
+      (...args: unknown[]): unknown => {
+        try {
+          return call(...args);
+        } catch (error) {
+          this.#failure ??= (error as Error).message;
+          return 0;
+        }
+      };
+    for (const [name, call] of Object.entries(FILTERS)) environment.addFilter(name, safely(call));
+    for (const [name, call] of Object.entries(FUNCTIONS)) environment.addGlobal(name, safely(call));
+    this.#environment = environment;
+    return environment;
+  }
+}
+
+/** Runs the package's own loader, but gives it a module whose memory has a maximum. Each call is a new instance. */
+function loadEngine(): { readonly Environment: new () => Environment } {
+  const require = createRequire(import.meta.url);
+  const path = require.resolve("minijinja-js");
+  const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
+  const module = { exports: {} };
+  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname"], { filename: path });
+  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path));
+  return module.exports as ReturnType<typeof loadEngine>;
+}
