@@ -11,14 +11,20 @@ function withNamed(args: readonly unknown[], names: readonly string[]): unknown[
 }
 
 function numberIn(value: unknown): number | undefined {
-  if (typeof value === "number" || typeof value === "boolean" || typeof value === "bigint") return Number(value);
-  const isDecimal = typeof value === "string" && /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(value);
+  if (typeof value === "number" || typeof value === "boolean" || typeof value === "bigint")
+    return Number(value);
+  const isDecimal =
+    typeof value === "string" && /^\s*[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(value);
   return isDecimal ? Number(value) : undefined;
 }
 
 /** Home Assistant fails where a value is no number and the template names no default. */
-function orDefault(result: unknown, { value, usual }: { readonly value: unknown; readonly usual: unknown }): unknown {
-  if (result === undefined && usual === undefined) throw new Error(`"${String(value ?? "").slice(0, 40)}" is no number`);
+function orDefault(
+  result: unknown,
+  { value, usual }: { readonly value: unknown; readonly usual: unknown },
+): unknown {
+  if (result === undefined && usual === undefined)
+    throw new Error(`"${String(value ?? "").slice(0, 40)}" is no number`);
   return result ?? usual;
 }
 
@@ -29,12 +35,21 @@ const float: Call = (...args) => {
 
 const int: Call = (...args) => {
   const [value, usual, base = 10] = withNamed(args, ["value", "default", "base"]);
-  const number = base === 10 || typeof value !== "string" ? numberIn(value) : Number.parseInt(value, Number(base));
-  return orDefault(number === undefined || Number.isNaN(number) ? undefined : Math.trunc(number), { value, usual });
+  const number =
+    base === 10 || typeof value !== "string" ? numberIn(value) : Number.parseInt(value, Number(base));
+  return orDefault(number === undefined || Number.isNaN(number) ? undefined : Math.trunc(number), {
+    value,
+    usual,
+  });
 };
 
 const round: Call = (...args) => {
-  const [value, precision = 0, method = "common", usual] = withNamed(args, ["value", "precision", "method", "default"]);
+  const [value, precision = 0, method = "common", usual] = withNamed(args, [
+    "value",
+    "precision",
+    "method",
+    "default",
+  ]);
   const number = numberIn(value);
   if (number === undefined) return orDefault(undefined, { value, usual });
   const factor = 10 ** Number(precision);
@@ -69,7 +84,9 @@ const iif: Call = (value, ifTrue = true, ifFalse = false) => (value ? ifTrue : i
 const isNumber: Call = (value) => Number.isFinite(numberIn(value));
 
 const toJson: Call = (value) =>
-  JSON.stringify(value ?? null, (_key, inner: unknown) => (inner instanceof Map ? Object.fromEntries(inner) : inner));
+  JSON.stringify(value ?? null, (_key, inner: unknown) =>
+    inner instanceof Map ? Object.fromEntries(inner) : inner,
+  );
 
 export const FUNCTIONS: Readonly<Record<string, Call>> = { float, int, bool, iif, is_number: isNumber };
 

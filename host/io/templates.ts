@@ -46,7 +46,8 @@ class Engine implements Templates {
         // Converting a payload costs more than running a template, so many templates share it.
         if (this.#variables !== variables) {
           for (const key of Object.keys(this.#variables)) environment.removeGlobal(key);
-          for (const [key, value] of Object.entries(variables)) if (value !== undefined) environment.addGlobal(key, value);
+          for (const [key, value] of Object.entries(variables))
+            if (value !== undefined) environment.addGlobal(key, value);
           this.#variables = variables;
         }
         this.#failure = undefined;
@@ -110,13 +111,18 @@ class Engine implements Templates {
   }
 }
 
-/** Runs the package's own loader, but gives it a module whose memory has a maximum. Each call is a new instance. */
+/**
+ * Runs the package's own loader, but gives it a module whose memory has a maximum. Each call is a new
+ * instance.
+ */
 function loadEngine(): { readonly Environment: new () => Environment } {
   const require = createRequire(import.meta.url);
   const path = require.resolve("minijinja-js");
   const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
   const module = { exports: {} };
-  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname"], { filename: path });
+  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname"], {
+    filename: path,
+  });
   run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path));
   return module.exports as ReturnType<typeof loadEngine>;
 }

@@ -18,9 +18,13 @@ export interface FamilyOptions {
 }
 
 /** Returns new decoders, because some remember what devices have said about themselves. */
-export function decodersOf(families: readonly Family[], { topics = {}, templates }: FamilyOptions = {}): Decoder[] {
-  const of = (family: Family): readonly string[] =>
-    [...new Set((topics[family] ?? DEFAULT_TOPICS[family]).map((topic) => topic.replace(/\/+$/, "")))];
+export function decodersOf(
+  families: readonly Family[],
+  { topics = {}, templates }: FamilyOptions = {},
+): Decoder[] {
+  const of = (family: Family): readonly string[] => [
+    ...new Set((topics[family] ?? DEFAULT_TOPICS[family]).map((topic) => topic.replace(/\/+$/, ""))),
+  ];
   const makers: Readonly<Record<Family, () => readonly Decoder[]>> = {
     tasmota: () => [tasmota(of("tasmota"))],
     shelly: () => [shelly(of("shelly"))],

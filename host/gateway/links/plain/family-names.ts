@@ -1,7 +1,17 @@
-/** The names of the families of third-party devices, and the topics that each uses unless it is set otherwise. */
+/**
+ * The names of the families of third-party devices, and the topics that each uses unless it is set otherwise.
+ */
 
 /** homeassistant is last, because it skips the devices that the other families read. */
-export const FAMILIES = ["tasmota", "shelly", "esphome", "zigbee2mqtt", "homie", "rtl433", "homeassistant"] as const;
+export const FAMILIES = [
+  "tasmota",
+  "shelly",
+  "esphome",
+  "zigbee2mqtt",
+  "homie",
+  "rtl433",
+  "homeassistant",
+] as const;
 export type Family = (typeof FAMILIES)[number];
 
 export const DEFAULT_TOPICS: Readonly<Record<Family, readonly string[]>> = {

@@ -35,7 +35,9 @@ export class KeptMessages {
 
   /** Returns the last message of each topic, the oldest first. */
   get lastOfTopics(): readonly KeptMessage[] {
-    return this.#messages.filter(({ topic }, at) => this.#messages.findLastIndex((one) => one.topic === topic) === at);
+    return this.#messages.filter(
+      ({ topic }, at) => this.#messages.findLastIndex((one) => one.topic === topic) === at,
+    );
   }
 
   add(message: KeptMessage): void {
@@ -45,7 +47,8 @@ export class KeptMessages {
     this.#bytes += message.payload.length;
     const ofTopic = messages.reduce((count, { topic }) => count + Number(topic === message.topic), 0);
     const isTight = this.#bytes > EARLIER_BYTES_MAX || messages.length > MESSAGES_MAX;
-    if (ofTopic > (isTight ? 1 : OF_TOPIC_MAX)) this.#drop(messages.findIndex(({ topic }) => topic === message.topic));
+    if (ofTopic > (isTight ? 1 : OF_TOPIC_MAX))
+      this.#drop(messages.findIndex(({ topic }) => topic === message.topic));
     while (messages.length > MESSAGES_MAX || (this.#bytes > BYTES_MAX && messages.length > 1)) this.#drop(0);
   }
 

@@ -102,7 +102,10 @@ export function fieldsOf(value: Json | undefined): Readonly<Record<string, Json>
 /** No device nests its values deeper than this. */
 const DEPTH_MAX = 32;
 
-/** Returns all scalars by their paths, in which dots join the keys. A payload that is a scalar has the path "". */
+/**
+ * Returns all scalars by their paths, in which dots join the keys. A payload that is a scalar has the path
+ * "".
+ */
 export function leavesOf(payload: Json): Map<string, boolean | number | string> {
   const leaves = new Map<string, boolean | number | string>();
   const collect = (value: Json, path: string, depth: number): void => {

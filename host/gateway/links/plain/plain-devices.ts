@@ -51,7 +51,9 @@ export class PlainDevices {
   readonly #names = new Map<string, DeviceNames>();
   /** The ids of each bridge's devices. */
   readonly #children = new Map<string, Set<string>>();
-  /** Devices whose last will came before their first message. A broker sends retained messages in any order. */
+  /**
+   * Devices whose last will came before their first message. A broker sends retained messages in any order.
+   */
   readonly #gone = new Set<string>();
   readonly #redeclared = new Set<PlainDevice>();
   readonly #reserve: Reserve;
@@ -87,7 +89,8 @@ export class PlainDevices {
   }
 
   bridgeGone(family: string, isBehind: (name: string) => boolean): void {
-    for (const { app, name, port } of this.#devices.values()) if (app === family && isBehind(name)) port.offline();
+    for (const { app, name, port } of this.#devices.values())
+      if (app === family && isBehind(name)) port.offline();
   }
 
   redeclared(family: string, named: Named): void {
@@ -149,7 +152,8 @@ export class PlainDevices {
     const isStored = isStoredHere && freshness !== "repeated";
     const isAwaited = isStored && hold !== undefined;
     if (isAwaited) device.port.reserve();
-    if (isStored) device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
+    if (isStored)
+      device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
     if (isAttended && !isRedelivered) device.report(decoded);
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, { ...how, delivery, waitedMs }, { unstored, time });
@@ -165,7 +169,10 @@ export class PlainDevices {
     const id = names.idOf({ name, plain, address, isNameShared: isDiscovered });
     if (id === "") {
       if (!hasValues) return undefined;
-      throw new TardigradeError("DEVICE_ID_INVALID", "The device's name has no letter or digit. Rename the device.");
+      throw new TardigradeError(
+        "DEVICE_ID_INVALID",
+        "The device's name has no letter or digit. Rename the device.",
+      );
     }
     // The broker still retains what the device published under its former name.
     if (retain && address === undefined && names.isFormer(id, name)) return undefined;
@@ -179,7 +186,8 @@ export class PlainDevices {
     const names = this.#namesOf(app);
     let via: string | undefined;
     if (bridge !== undefined && isDiscovered) via = names.knownId({ name: "", address: bridge });
-    else if (bridge !== undefined) via = names.idOf({ name: bridge, plain: deviceIdOf(app, bridge) }) || undefined;
+    else if (bridge !== undefined)
+      via = names.idOf({ name: bridge, plain: deviceIdOf(app, bridge) }) || undefined;
     if (via !== undefined && via !== device.via)
       this.#children.set(via, (this.#children.get(via) ?? new Set()).add(device.id));
     const decoded = device.sorted(message);
@@ -243,7 +251,11 @@ export class PlainDevices {
   /** Returns what a kept message says about the device, by its current description. */
   decodedAgain(
     device: PlainDevice,
-    { topic, payload, decode }: { readonly topic: string; readonly payload: Uint8Array; readonly decode: Decode | Decoded },
+    {
+      topic,
+      payload,
+      decode,
+    }: { readonly topic: string; readonly payload: Uint8Array; readonly decode: Decode | Decoded },
   ): Decoded | undefined {
     if (typeof decode !== "function") return decode;
     const result = decode(topic, payload, { isReplay: true });
@@ -259,7 +271,9 @@ export class PlainDevices {
     const readings = decoded.readings.flatMap((reading) => {
       const placed = values.isState(reading) ? undefined : values.place(reading);
       const timeMs = reading.timeMs ?? time.timeMs ?? arrivedMs;
-      return placed === undefined ? [] : [{ metric: placed.metric.name, value: placed.value, timeMs, reading }];
+      return placed === undefined
+        ? []
+        : [{ metric: placed.metric.name, value: placed.value, timeMs, reading }];
     });
     const store = (missing: readonly TimedValue[]): void => {
       // The history cannot tell whether an event is stored, unless readings came with it.

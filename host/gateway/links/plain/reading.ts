@@ -24,7 +24,12 @@ export function familyDecoder(
   isDevice: (name: string) => boolean = () => true,
 ): Decoder & Required<Pick<Decoder, "reads">> {
   const compiled = layouts.flatMap((layout) =>
-    topics.map(([rest, read]) => ({ layout, topic: `${layout}/${rest}`, match: topicPattern(`${layout}/${rest}`), read })),
+    topics.map(([rest, read]) => ({
+      layout,
+      topic: `${layout}/${rest}`,
+      match: topicPattern(`${layout}/${rest}`),
+      read,
+    })),
   );
   const find = (topic: string): { readonly read: Read; readonly names: TopicNames } | undefined => {
     for (const { layout, match, read } of compiled) {

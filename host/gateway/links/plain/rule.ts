@@ -8,7 +8,8 @@
  *   control  power{1} -> publish ON or OFF on cmnd/{device}/POWER{1}
  *
  * `{device}` names the device, and other names in braces capture a level of the topic. `*` in a path captures
- * within one key, or a place in a list, counted from 0. What was captured replaces `{name}`, or `{1}` to `{9}`.
+ * within one key, or a place in a list, counted from 0. What was captured replaces `{name}`, or `{1}` to
+ * `{9}`.
  */
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { timeOfLocal } from "../../../core/time-zone.ts";
@@ -110,9 +111,12 @@ export function ruleDecoder({ rules, controls }: RuleSet): Decoder {
     },
     encode: ({ name, state, family }, value) => {
       // Another family's control counts too, but only after the device's own.
-      for (const control of setters.toSorted((a, b) => Number(b.family === family) - Number(a.family === family))) {
+      for (const control of setters.toSorted(
+        (a, b) => Number(b.family === family) - Number(a.family === family),
+      )) {
         const varies = control.match.exec(state);
-        const publish = varies === null ? undefined : publishOf(control, { device: name, "1": varies[1] ?? "" }, value);
+        const publish =
+          varies === null ? undefined : publishOf(control, { device: name, "1": varies[1] ?? "" }, value);
         if (publish !== undefined) return publish;
       }
       return undefined;
@@ -162,7 +166,12 @@ function apply(
     const about = { path, ...(named && { class: named }) };
     if (event !== undefined) said.event(filled(event, names), value, about);
     const meaning = { ...(kind && { kind }), ...(wrapsAt && { wrapsAt }), ...(unit && { unit }) };
-    const measuring = { ...about, ...meaning, ...(scale === undefined ? {} : { scale }), ...(timeMs && { timeMs }) };
+    const measuring = {
+      ...about,
+      ...meaning,
+      ...(scale === undefined ? {} : { scale }),
+      ...(timeMs && { timeMs }),
+    };
     if (metric !== undefined && said.measure(nameOf(metric, "metric"), value, measuring)) continue;
     if (state !== undefined) {
       const name = nameOf(state, "state");
@@ -171,19 +180,25 @@ function apply(
       // The word that a control publishes for on means on, even if it is a number.
       const truth = word === control?.on ? true : word === control?.off ? false : stateOf(value);
       said.state(name, truth, { ...about, ...(unit && { unit }) });
-    } else if (metric !== undefined && event === undefined) said.ignore(path, "The rule wants a number here.");
+    } else if (metric !== undefined && event === undefined)
+      said.ignore(path, "The rule wants a number here.");
   }
 }
 
 /**
- * Sets the message's time. A time with a wildcard, such as `samples.*.time`, belongs to the values whose first
- * wildcard matched the same. Those times are returned.
+ * Sets the message's time. A time with a wildcard, such as `samples.*.time`, belongs to the values whose
+ * first wildcard matched the same. Those times are returned.
  */
 function readTimes(said: Said, found: readonly Found[]): ReadonlyMap<string, number> {
   const own = new Map<string, number>();
   const times = found.filter(({ field }) => field.time);
   const keys = new Set(found.filter(({ field }) => !field.time).map(({ captures }) => captures[0]));
-  for (const { path, value, field, captures: [key] } of times) {
+  for (const {
+    path,
+    value,
+    field,
+    captures: [key],
+  } of times) {
     const read = (given: Value): PayloadTime | undefined => {
       const time = payloadTimeOf(given);
       if (time?.hasZone !== false) return time;

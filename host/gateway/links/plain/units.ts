@@ -65,7 +65,23 @@ interface Scale {
 }
 
 const PREFIXES = { u: 1e-6, m: 1e-3, c: 1e-2, "": 1, h: 1e2, k: 1e3, M: 1e6, G: 1e9 };
-const PREFIXED = ["W", "V", "A", "W.h", "V.A", "V.A.h", "var", "var.h", "Pa", "m", "g", "s", "Hz", "L", "g/m3"];
+const PREFIXED = [
+  "W",
+  "V",
+  "A",
+  "W.h",
+  "V.A",
+  "V.A.h",
+  "var",
+  "var.h",
+  "Pa",
+  "m",
+  "g",
+  "s",
+  "Hz",
+  "L",
+  "g/m3",
+];
 
 const SCALES = new Map<string, Scale>([
   ...PREFIXED.flatMap((base) =>

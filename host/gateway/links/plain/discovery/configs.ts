@@ -62,6 +62,8 @@ const KINDS: ReadonlyMap<string | undefined, MetricKind> = new Map([
 ]);
 
 export function metricMeaningOf(config: Config): MetricMeaning {
-  const kind = KINDS.get(textOf(config, "state_class")) ?? (config.device_class === "wind_direction" ? "angle" : undefined);
+  const kind =
+    KINDS.get(textOf(config, "state_class")) ??
+    (config.device_class === "wind_direction" ? "angle" : undefined);
   return kind === undefined ? {} : { kind };
 }

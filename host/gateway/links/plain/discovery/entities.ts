@@ -40,7 +40,11 @@ export class DiscoveredDevices {
   }
 
   /** `place` has the levels of the discovery topic between the platform and `config`. */
-  entityOf({ key, platform, config }: EntityConfig, place: readonly string[], values: readonly EntityValue[]): Entity {
+  entityOf(
+    { key, platform, config }: EntityConfig,
+    place: readonly string[],
+    values: readonly EntityValue[],
+  ): Entity {
     const device = this.#deviceOf(config, place);
     const objectId = key || (place.at(-1) ?? platform);
     return {
@@ -57,9 +61,14 @@ export class DiscoveredDevices {
   #deviceOf(config: Config, [node = ""]: readonly string[]): DiscoveredDevice {
     const about = fieldsOf(config.device);
     const connections = Array.isArray(about.connections) ? (about.connections as Json[]) : [];
-    const given = [...[about.identifiers ?? []].flat().map(String), ...connections.map((one) => [one].flat().join(" "))];
+    const given = [
+      ...[about.identifiers ?? []].flat().map(String),
+      ...connections.map((one) => [one].flat().join(" ")),
+    ];
     const [address = `topic ${node}`] = given;
-    const device = [...given, address].map((one) => this.#devices.get(one)).find((one) => one !== undefined) ?? {
+    const device = [...given, address]
+      .map((one) => this.#devices.get(one))
+      .find((one) => one !== undefined) ?? {
       address,
       name: given[0] ?? node,
       version: undefined,
@@ -75,21 +84,32 @@ export class DiscoveredDevices {
   }
 }
 
-function nameOf(config: Config, { platform, device, objectId }: Readonly<Record<"platform" | "device" | "objectId", string>>): string {
+function nameOf(
+  config: Config,
+  { platform, device, objectId }: Readonly<Record<"platform" | "device" | "objectId", string>>,
+): string {
   if (platform === "device_automation") return textOf(config, "type") ?? objectId;
   const given = textOf(config, "name");
   // An entity without a name of its own is the device's main one.
   if (given === undefined) return textOf(config, "device_class") ?? ("name" in config ? platform : objectId);
-  const isPrefixed = given.toLowerCase().startsWith(device.toLowerCase()) && /^[\s_-]./.test(given.slice(device.length));
+  const isPrefixed =
+    given.toLowerCase().startsWith(device.toLowerCase()) && /^[\s_-]./.test(given.slice(device.length));
   return isPrefixed ? given.slice(device.length + 1) : given;
 }
 
 function availabilityOf(config: Config): Availability[] {
-  const single = { ...config, topic: config.availability_topic ?? null, value_template: config.availability_template ?? null };
+  const single = {
+    ...config,
+    topic: config.availability_topic ?? null,
+    value_template: config.availability_template ?? null,
+  };
   return [single, ...[config.availability ?? []].flat().map(fieldsOf)].flatMap((one: Config) => {
     const topic = textOf(one, "topic");
     if (topic === undefined) return [];
-    const [online, offline] = [wordOf(one.payload_available ?? "online"), wordOf(one.payload_not_available ?? "offline")];
+    const [online, offline] = [
+      wordOf(one.payload_available ?? "online"),
+      wordOf(one.payload_not_available ?? "offline"),
+    ];
     return [{ topic, template: textOf(one, "value_template"), online, offline }];
   });
 }

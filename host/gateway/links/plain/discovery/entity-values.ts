@@ -1,7 +1,7 @@
 /**
- * Turns one entity of Home Assistant into values. A sensor has one value. A light or a thermostat has several,
- * each with topics and templates of its own. The keys and their defaults are those of Home Assistant's MQTT
- * integration.
+ * Turns one entity of Home Assistant into values. A sensor has one value. A light or a thermostat has
+ * several, each with topics and templates of its own. The keys and their defaults are those of Home
+ * Assistant's MQTT integration.
  */
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Json } from "../payload.ts";
@@ -29,7 +29,9 @@ export interface EntityValue {
   readonly template?: string | undefined;
   /** The key of the JSON object that holds the value, after any template. */
   readonly key?: string;
-  /** What the payloads stand for. A word or an event that is not listed stays as it is, unless `isOnlyListed`. */
+  /**
+   * What the payloads stand for. A word or an event that is not listed stays as it is, unless `isOnlyListed`.
+   */
   readonly words?: ReadonlyMap<string, Value>;
   readonly isOnlyListed?: boolean;
   readonly meaning?: Measuring;
@@ -44,7 +46,9 @@ export function wordOf(value: Json | undefined): string {
 
 /** Returns undefined for a platform that the gateway does not read. */
 export function entityValues({ platform, config }: EntityConfig): readonly EntityValue[] | undefined {
-  return PLATFORMS.get(platform)?.(new Entity(config)).filter((one) => one.topic !== undefined || one.command !== undefined);
+  return PLATFORMS.get(platform)?.(new Entity(config)).filter(
+    (one) => one.topic !== undefined || one.command !== undefined,
+  );
 }
 
 class Entity {
@@ -71,27 +75,42 @@ class Entity {
 
   /** The topic and template of the entity's main value. */
   get state(): Pick<EntityValue, "part" | "topic" | "template"> {
-    return { part: "", topic: this.text("state_topic"), template: this.text("state_value_template", "value_template") };
+    return {
+      part: "",
+      topic: this.text("state_topic"),
+      template: this.text("state_value_template", "value_template"),
+    };
   }
 
-  /** Returns a command that publishes what `payloadOf` gives, through the command's template if it has one. */
+  /**
+   * Returns a command that publishes what `payloadOf` gives, through the command's template if it has one.
+   */
   command(prefix: string, payloadOf: (value: Value) => Value | undefined): EntityValue["command"] {
     const topic = this.text(`${prefix}command_topic`);
     if (topic === undefined) return undefined;
     const template = this.text(`${prefix}command_template`);
     return (wanted) => {
       const value = payloadOf(wanted);
-      return value === undefined ? undefined : { topic, payload: String(value), template, variables: { value } };
+      return value === undefined
+        ? undefined
+        : { topic, payload: String(value), template, variables: { value } };
     };
   }
 
   /** Returns a boolean. `keys` name the payloads that switch it, and `reported` those that it reports. */
-  switched(keys: Pair, usual: Pair, reported: Pair = [this.payload(keys[0], usual[0]), this.payload(keys[1], usual[1])]): EntityValue {
+  switched(
+    keys: Pair,
+    usual: Pair,
+    reported: Pair = [this.payload(keys[0], usual[0]), this.payload(keys[1], usual[1])],
+  ): EntityValue {
     const [on, off] = [this.payload(keys[0], usual[0]), this.payload(keys[1], usual[1])];
     return {
       ...this.state,
       sort: "boolean",
-      words: new Map([[wordOf(reported[1]), false], [wordOf(reported[0]), true]]),
+      words: new Map([
+        [wordOf(reported[1]), false],
+        [wordOf(reported[0]), true],
+      ]),
       meaning: classOf(this.config),
       command: this.command("", (value) => (typeof value === "boolean" ? (value ? on : off) : undefined)),
     };
@@ -101,12 +120,25 @@ class Entity {
   part(part: string, prefix: string, sort: "setting" | "word", meaning: Measuring = {}): EntityValue {
     const topic = this.text(`${prefix}_state_topic`);
     const template = this.text(`${prefix}_state_template`, `${prefix}_value_template`, "value_template");
-    return { part, sort, topic, template, meaning, command: this.command(`${prefix}_`, sort === "word" ? asText : asNumber) };
+    return {
+      part,
+      sort,
+      topic,
+      template,
+      meaning,
+      command: this.command(`${prefix}_`, sort === "word" ? asText : asNumber),
+    };
   }
 
   /** Returns a value that cannot be set, whose keys are `<prefix>_topic` and `<prefix>_template`. */
   shown(part: string, prefix: string, sort: EntityValue["sort"], meaning: Measuring = {}): EntityValue {
-    return { part, sort, meaning, topic: this.text(`${prefix}_topic`), template: this.text(`${prefix}_template`, "value_template") };
+    return {
+      part,
+      sort,
+      meaning,
+      topic: this.text(`${prefix}_topic`),
+      template: this.text(`${prefix}_template`, "value_template"),
+    };
   }
 }
 
@@ -119,45 +151,85 @@ const asText = (value: Value): Value | undefined => (typeof value === "boolean" 
 
 function sensor(entity: Entity): EntityValue[] {
   const meaning = { ...entity.meaning, ...metricMeaningOf(entity.config) };
-  if (/^(?:enum|date|timestamp)$/.test(meaning.class ?? "")) return [{ ...entity.state, sort: meaning.class === "enum" ? "word" : "text", meaning }];
+  if (/^(?:enum|date|timestamp)$/.test(meaning.class ?? ""))
+    return [{ ...entity.state, sort: meaning.class === "enum" ? "word" : "text", meaning }];
   return [{ ...entity.state, sort: Object.keys(meaning).length > 0 ? "number" : "sensor", meaning }];
 }
 
 function toggle(entity: Entity): EntityValue[] {
-  const reported = (key: string, at: 0 | 1): string => entity.payload(key, entity.payload(ON_OFF_KEYS[at], ON_OFF[at]));
+  const reported = (key: string, at: 0 | 1): string =>
+    entity.payload(key, entity.payload(ON_OFF_KEYS[at], ON_OFF[at]));
   return [entity.switched(ON_OFF_KEYS, ON_OFF, [reported("state_on", 0), reported("state_off", 1)])];
 }
 
 function lock(entity: Entity): EntityValue[] {
-  const reported: Pair = [entity.payload("state_locked", "LOCKED"), entity.payload("state_unlocked", "UNLOCKED")];
+  const reported: Pair = [
+    entity.payload("state_locked", "LOCKED"),
+    entity.payload("state_unlocked", "UNLOCKED"),
+  ];
   // A lock that is moving or jammed keeps that word.
-  return [{ ...entity.switched(["payload_lock", "payload_unlock"], ["LOCK", "UNLOCK"], reported), sort: "word" }];
+  return [
+    { ...entity.switched(["payload_lock", "payload_unlock"], ["LOCK", "UNLOCK"], reported), sort: "word" },
+  ];
 }
 
 function light(entity: Entity): EntityValue[] {
-  const [schema, topic, command] = [entity.text("schema"), entity.text("state_topic"), entity.text("command_topic")];
+  const [schema, topic, command] = [
+    entity.text("schema"),
+    entity.text("state_topic"),
+    entity.text("command_topic"),
+  ];
   const send = (payload: string, more: Partial<Command> = {}): Command | undefined =>
     command === undefined ? undefined : { topic: command, payload, ...more };
-  const words = new Map([["ON", true], ["OFF", false], ["on", true], ["off", false]]);
+  const words = new Map([
+    ["ON", true],
+    ["OFF", false],
+    ["on", true],
+    ["off", false],
+  ]);
   if (schema === "template") {
     const on = (variables: Readonly<Record<string, Json>>): Command | undefined =>
       send("", { template: entity.text("command_on_template"), variables: { state: "on", ...variables } });
     const off = send("", { template: entity.text("command_off_template"), variables: { state: "off" } });
     const template = entity.text("brightness_template");
-    const level: EntityValue = { part: "brightness", sort: "setting", topic, template, command: (value) => (typeof value === "number" ? on({ brightness: value }) : undefined) };
+    const level: EntityValue = {
+      part: "brightness",
+      sort: "setting",
+      topic,
+      template,
+      command: (value) => (typeof value === "number" ? on({ brightness: value }) : undefined),
+    };
     return [
-      { part: "", sort: "boolean", topic, template: entity.text("state_template"), words, command: (value) => (value === true ? on({}) : value === false ? off : undefined) },
+      {
+        part: "",
+        sort: "boolean",
+        topic,
+        template: entity.text("state_template"),
+        words,
+        command: (value) => (value === true ? on({}) : value === false ? off : undefined),
+      },
       ...(template === undefined ? [] : [level]),
     ];
   }
   if (schema !== "json")
-    return [entity.switched(ON_OFF_KEYS, ON_OFF), entity.part("brightness", "brightness", "setting"), entity.part("color-temp", "color_temp", "setting"), entity.part("color", "rgb", "word")];
+    return [
+      entity.switched(ON_OFF_KEYS, ON_OFF),
+      entity.part("brightness", "brightness", "setting"),
+      entity.part("color-temp", "color_temp", "setting"),
+      entity.part("color", "rgb", "word"),
+    ];
   const number = (key: string): EntityValue => ({
     ...{ part: key, sort: "setting", topic, key },
-    command: (value) => (typeof value === "number" ? send(JSON.stringify({ state: "ON", [key]: value })) : undefined),
+    command: (value) =>
+      typeof value === "number" ? send(JSON.stringify({ state: "ON", [key]: value })) : undefined,
   });
-  const power = (value: Value): Command | undefined => (typeof value === "boolean" ? send(JSON.stringify({ state: value ? "ON" : "OFF" })) : undefined);
-  return [{ part: "", sort: "boolean", topic, key: "state", words, command: power }, number("brightness"), number("color_temp")];
+  const power = (value: Value): Command | undefined =>
+    typeof value === "boolean" ? send(JSON.stringify({ state: value ? "ON" : "OFF" })) : undefined;
+  return [
+    { part: "", sort: "boolean", topic, key: "state", words, command: power },
+    number("brightness"),
+    number("color_temp"),
+  ];
 }
 
 function cover(entity: Entity): EntityValue[] {
@@ -171,11 +243,27 @@ function cover(entity: Entity): EntityValue[] {
   const topic = entity.text("set_position_topic");
   const template = entity.text("set_position_template");
   const moveTo = (position: Value): Command | undefined =>
-    topic === undefined || typeof position !== "number" ? undefined : { topic, payload: String(position), template, variables: { position } };
+    topic === undefined || typeof position !== "number"
+      ? undefined
+      : { topic, payload: String(position), template, variables: { position } };
   return [
-    { ...entity.state, sort: "word", words, meaning: classOf(entity.config), command: entity.command("", (value) => payloads.get(String(value))) },
-    { ...entity.shown("position", "position", "setting"), template: entity.text("position_template"), command: topic === undefined ? undefined : moveTo },
-    { ...entity.shown("tilt", "tilt_status", "setting"), template: entity.text("tilt_status_template"), command: entity.command("tilt_", asNumber) },
+    {
+      ...entity.state,
+      sort: "word",
+      words,
+      meaning: classOf(entity.config),
+      command: entity.command("", (value) => payloads.get(String(value))),
+    },
+    {
+      ...entity.shown("position", "position", "setting"),
+      template: entity.text("position_template"),
+      command: topic === undefined ? undefined : moveTo,
+    },
+    {
+      ...entity.shown("tilt", "tilt_status", "setting"),
+      template: entity.text("tilt_status_template"),
+      command: entity.command("tilt_", asNumber),
+    },
   ];
 }
 
@@ -183,7 +271,10 @@ function climate(entity: Entity): EntityValue[] {
   const unit = entity.text("temperature_unit");
   const degrees = unit === undefined ? {} : { unit };
   return [
-    entity.shown("current-temperature", "current_temperature", "number", { ...degrees, class: "temperature" }),
+    entity.shown("current-temperature", "current_temperature", "number", {
+      ...degrees,
+      class: "temperature",
+    }),
     entity.shown("current-humidity", "current_humidity", "number", { unit: "%", class: "humidity" }),
     entity.shown("action", "action", "word"),
     entity.part("target-temperature", "temperature", "setting", degrees),
@@ -199,18 +290,42 @@ function climate(entity: Entity): EntityValue[] {
 
 function trigger(entity: Entity): EntityValue[] {
   const { payload } = entity.config;
-  const happened = [entity.text("type"), entity.text("subtype")].filter((word) => word !== undefined).join(" ");
-  const only = payload === undefined ? {} : { words: new Map([[wordOf(payload), happened]]), isOnlyListed: true };
-  return [{ part: "", sort: "event", topic: entity.text("topic"), template: entity.text("value_template"), ...only }];
+  const happened = [entity.text("type"), entity.text("subtype")]
+    .filter((word) => word !== undefined)
+    .join(" ");
+  const only =
+    payload === undefined ? {} : { words: new Map([[wordOf(payload), happened]]), isOnlyListed: true };
+  return [
+    {
+      part: "",
+      sort: "event",
+      topic: entity.text("topic"),
+      template: entity.text("value_template"),
+      ...only,
+    },
+  ];
 }
 
-const settable = (sort: "setting" | "word" | "text") => (entity: Entity): EntityValue[] => [
-  { ...entity.state, sort, meaning: entity.meaning, command: entity.command("", sort === "setting" ? asNumber : asText) },
-];
+const settable =
+  (sort: "setting" | "word" | "text") =>
+  (entity: Entity): EntityValue[] => [
+    {
+      ...entity.state,
+      sort,
+      meaning: entity.meaning,
+      command: entity.command("", sort === "setting" ? asNumber : asText),
+    },
+  ];
 
-const pressed = (key: string, usual: string) => (entity: Entity): EntityValue[] => [
-  { part: "", sort: "boolean", command: entity.command("", (value) => (value === true ? entity.payload(key, usual) : undefined)) },
-];
+const pressed =
+  (key: string, usual: string) =>
+  (entity: Entity): EntityValue[] => [
+    {
+      part: "",
+      sort: "boolean",
+      command: entity.command("", (value) => (value === true ? entity.payload(key, usual) : undefined)),
+    },
+  ];
 
 const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ["sensor", sensor],
@@ -218,7 +333,14 @@ const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ["switch", toggle],
   ["lock", lock],
   ["light", light],
-  ["fan", (entity) => [entity.switched(ON_OFF_KEYS, ON_OFF), entity.part("speed", "percentage", "setting"), entity.part("preset", "preset_mode", "word")]],
+  [
+    "fan",
+    (entity) => [
+      entity.switched(ON_OFF_KEYS, ON_OFF),
+      entity.part("speed", "percentage", "setting"),
+      entity.part("preset", "preset_mode", "word"),
+    ],
+  ],
   ["humidifier", (entity) => [entity.switched(ON_OFF_KEYS, ON_OFF), ...climate(entity)]],
   ["cover", cover],
   ["valve", cover],
@@ -231,6 +353,9 @@ const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ["text", settable("text")],
   ["button", pressed("payload_press", "PRESS")],
   ["scene", pressed("payload_on", "ON")],
-  ["event", (entity) => [{ ...entity.state, sort: "event", key: "event_type", meaning: classOf(entity.config) }]],
+  [
+    "event",
+    (entity) => [{ ...entity.state, sort: "event", key: "event_type", meaning: classOf(entity.config) }],
+  ],
   ["device_automation", trigger],
 ]);

@@ -13,9 +13,15 @@ interface Naming {
   readonly path: string;
 }
 
-export function readValue(said: Said, value: EntityValue, rendered: string, { field, name, path }: Naming): void {
+export function readValue(
+  said: Said,
+  value: EntityValue,
+  rendered: string,
+  { field, name, path }: Naming,
+): void {
   const { sort, key, words, meaning = {}, command } = value;
-  const inner: Json | undefined = key === undefined ? rendered : fieldsOf(readPayload(new TextEncoder().encode(rendered)))[key];
+  const inner: Json | undefined =
+    key === undefined ? rendered : fieldsOf(readPayload(new TextEncoder().encode(rendered)))[key];
   if (inner === undefined) return;
   const text = String(inner).trim();
   const listed = words?.get(wordOf(text));
@@ -25,14 +31,16 @@ export function readValue(said: Said, value: EntityValue, rendered: string, { fi
   const { class: named, unit } = meaning;
   const about = { name, path, ...(named && { class: named }) };
   const stating = { ...about, isSettable: command !== undefined, ...(unit && { unit }) };
-  const unusable = (wanted: string): void => said.ignore(path, `"${name}" must be ${wanted}, but it is "${text.slice(0, 40)}".`);
+  const unusable = (wanted: string): void =>
+    said.ignore(path, `"${name}" must be ${wanted}, but it is "${text.slice(0, 40)}".`);
   switch (sort) {
     case "event":
       return said.event(field, listed ?? text, about);
     case "number":
     case "sensor":
       // Digits with a leading zero, or too many for a number, are a serial number or a code.
-      if (sort === "sensor" && /^(?:0\d+|\d{16,})$/.test(text)) return said.text(field, text, { ...stating, kind: "text" });
+      if (sort === "sensor" && /^(?:0\d+|\d{16,})$/.test(text))
+        return said.text(field, text, { ...stating, kind: "text" });
       if (said.measure(field, text, { ...meaning, name, path })) return;
       return sort === "number" ? unusable("a number") : said.text(field, text, { ...stating, kind: "text" });
     case "setting": {
@@ -40,7 +48,9 @@ export function readValue(said: Said, value: EntityValue, rendered: string, { fi
       return number === undefined ? unusable("a number") : said.exactly(field, number, stating);
     }
     case "boolean":
-      return listed === undefined ? unusable([...(words?.keys() ?? [])].join(" or ")) : said.exactly(field, listed, stating);
+      return listed === undefined
+        ? unusable([...(words?.keys() ?? [])].join(" or "))
+        : said.exactly(field, listed, stating);
     default:
       return said.exactly(field, listed ?? text, { ...stating, kind: sort === "text" ? "text" : "state" });
   }
@@ -48,7 +58,10 @@ export function readValue(said: Said, value: EntityValue, rendered: string, { fi
 
 /** Returns the first place in `value_json` that a template names, such as `a.b` for `value_json.a['b']`. */
 export function pathOf({ template = "", key = "" }: EntityValue): string {
-  const [, steps = ""] = /value_json((?:\.\w+(?![\w(])|\[\s*(?:'[^']*'|"[^"]*"|\d+)\s*\])+)/.exec(template) ?? [];
-  const keys = [...steps.matchAll(/\.(\w+)|\[\s*['"]?(.*?)['"]?\s*\]/g)].map(([, dotted, quoted]) => dotted ?? quoted);
+  const [, steps = ""] =
+    /value_json((?:\.\w+(?![\w(])|\[\s*(?:'[^']*'|"[^"]*"|\d+)\s*\])+)/.exec(template) ?? [];
+  const keys = [...steps.matchAll(/\.(\w+)|\[\s*['"]?(.*?)['"]?\s*\]/g)].map(
+    ([, dotted, quoted]) => dotted ?? quoted,
+  );
   return keys.join(".") || key;
 }

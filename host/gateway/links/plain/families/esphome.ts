@@ -11,7 +11,16 @@ import { asJson, type Measuring, Said, switched, written } from "../said.ts";
 const FAMILY = "esphome";
 const TOPICS_MAX = 250_000;
 /** The first levels of others' topics that look like a node's. */
-const NO_NODE = new Set(["homeassistant", "tardi", "zigbee2mqtt", "shellies", "tele", "stat", "cmnd", "homie"]);
+const NO_NODE = new Set([
+  "homeassistant",
+  "tardi",
+  "zigbee2mqtt",
+  "shellies",
+  "tele",
+  "stat",
+  "cmnd",
+  "homie",
+]);
 const KINDS =
   "sensor|binary_sensor|text_sensor|switch|fan|lock|number|light|cover|valve|select|text|alarm_control_panel|climate|event";
 /** The prefix, the kind of component, its name, and the part of it that has a topic of its own. */
@@ -38,10 +47,13 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
     if (bases.size < TOPICS_MAX) bases.set(names.device, base);
     if (kind === undefined) return said.presence(payload, { online: "online", offline: "offline" });
     const topic = `${base}/${kind}/${item}`;
-    if (part === undefined) readComponent(said, payload, { kind, item, topic, declared: declared.get(`${topic}/state`) });
+    if (part === undefined)
+      readComponent(said, payload, { kind, item, topic, declared: declared.get(`${topic}/state`) });
     else readPart(said, payload, { kind, item, topic, part });
   };
-  const topics = ["status", "{kind}/{item}/state", "{kind}/{item}/{part}/state"].map((one) => [one, read] as const);
+  const topics = ["status", "{kind}/{item}/state", "{kind}/{item}/{part}/state"].map(
+    (one) => [one, read] as const,
+  );
   const laidOut = familyDecoder(FAMILY, { layouts, topics }, (name) => !NO_NODE.has(name));
   const learned = (topic: string): TopicNames | undefined => {
     const [, base = topic.replace(/\/status$/, ""), kind, item, part] = STATE_TOPIC.exec(topic) ?? [];
@@ -50,16 +62,30 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
   };
   const learnEntity = (config: Readonly<Record<string, Json>>): void => {
     const own = Object.entries(config).flatMap(([key, topic]) =>
-      key.endsWith("_topic") && typeof topic === "string" && STATE_TOPIC.test(topic) && !/[#+]/.test(topic) ? [topic] : [],
+      key.endsWith("_topic") && typeof topic === "string" && STATE_TOPIC.test(topic) && !/[#+]/.test(topic)
+        ? [topic]
+        : [],
     );
     const base = STATE_TOPIC.exec(own[0] ?? "")?.[1];
     if (base === undefined || declared.size >= TOPICS_MAX) return;
-    const [known] = [laidOut.decode(`${base}/status`, new Uint8Array(0))].flat() as ({ name: string } | undefined)[];
+    const [known] = [laidOut.decode(`${base}/status`, new Uint8Array(0))].flat() as (
+      | { name: string }
+      | undefined
+    )[];
     const { sw_version: version, identifiers } = fieldsOf(config.device);
-    if (known === undefined && config.availability_topic !== `${base}/status` && !/esphome/i.test(String(version))) return;
+    if (
+      known === undefined &&
+      config.availability_topic !== `${base}/status` &&
+      !/esphome/i.test(String(version))
+    )
+      return;
     const name = known?.name ?? base;
     const { unit_of_measurement: unit, state_topic: topic } = config;
-    const meaning = { ...classOf(config), ...metricMeaningOf(config), ...(typeof unit === "string" && { unit }) };
+    const meaning = {
+      ...classOf(config),
+      ...metricMeaningOf(config),
+      ...(typeof unit === "string" && { unit }),
+    };
     if (typeof topic === "string") declared.set(topic, meaning);
     if (typeof identifiers === "string" && /^[0-9a-f]{12}$/.test(identifiers))
       context?.identify(FAMILY, [{ name, address: identifiers }], { isCertain: false });
@@ -69,17 +95,20 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
     }
     context?.redeclared(FAMILY, { name });
   };
-  const isDiscovery = (topic: string): boolean => discoveryPrefixes.some((prefix) => topic.startsWith(`${prefix}/`));
+  const isDiscovery = (topic: string): boolean =>
+    discoveryPrefixes.some((prefix) => topic.startsWith(`${prefix}/`));
   return {
     filters: [...laidOut.filters, ...discoveryPrefixes.map((prefix) => `${prefix}/+/+/+/config`)],
     open: (given) => {
       context = given;
     },
     reads: (topic) =>
-      learned(topic) !== undefined || (laidOut.reads(topic) && (STATE_TOPIC.test(topic) || bases.has(topic.split("/").at(-2) ?? ""))),
+      learned(topic) !== undefined ||
+      (laidOut.reads(topic) && (STATE_TOPIC.test(topic) || bases.has(topic.split("/").at(-2) ?? ""))),
     learn: (topic, payload) => {
       if (!isDiscovery(topic)) return false;
-      if (topic.endsWith("/config") && payload.length > 0) for (const { config } of entityConfigs("sensor", payloadOf(payload))) learnEntity(config);
+      if (topic.endsWith("/config") && payload.length > 0)
+        for (const { config } of entityConfigs("sensor", payloadOf(payload))) learnEntity(config);
       return topic.endsWith("/config");
     },
     decode: (topic, payload) => {
@@ -91,7 +120,9 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
     },
     // After a restart of the gateway, a switch may be set before it has spoken again.
     encode: ({ name, state, field = `switch/${state.replaceAll("-", "_")}` }, value) =>
-      field.startsWith("switch/") ? switched(`${bases.get(name) ?? name}/${field}/command`, "ON", "OFF")(value) : undefined,
+      field.startsWith("switch/")
+        ? switched(`${bases.get(name) ?? name}/${field}/command`, "ON", "OFF")(value)
+        : undefined,
   };
 }
 
@@ -102,7 +133,11 @@ interface Component {
   readonly topic: string;
 }
 
-function readComponent(said: Said, payload: Json, { kind, item: name, topic, declared }: Component & { readonly declared: Measuring | undefined }): void {
+function readComponent(
+  said: Said,
+  payload: Json,
+  { kind, item: name, topic, declared }: Component & { readonly declared: Measuring | undefined },
+): void {
   const [field, command] = [`${kind}/${name}`, `${topic}/command`];
   const isUndeclared = declared === undefined;
   const words = SWITCHES.get(kind);
@@ -113,12 +148,25 @@ function readComponent(said: Said, payload: Json, { kind, item: name, topic, dec
   switch (kind) {
     case "sensor":
       // A text sensor publishes below sensor too.
-      if (said.measure(field, payload, { name, isUndeclared, ...declared }) || /^(?:nan|None)?$/.test(String(payload))) return;
+      if (
+        said.measure(field, payload, { name, isUndeclared, ...declared }) ||
+        /^(?:nan|None)?$/.test(String(payload))
+      )
+        return;
       return said.text(field, payload, { name, kind: "text", isSettable: false });
     case "binary_sensor":
-      return said.state(field, payload, { name, isUndeclared, isSettable: false, ...(declared?.class && { class: declared.class }) });
+      return said.state(field, payload, {
+        name,
+        isUndeclared,
+        isSettable: false,
+        ...(declared?.class && { class: declared.class }),
+      });
     case "number":
-      return said.state(field, payload, { name, control: written(command), ...(declared?.unit && { unit: declared.unit }) });
+      return said.state(field, payload, {
+        name,
+        control: written(command),
+        ...(declared?.unit && { unit: declared.unit }),
+      });
     case "light":
       return readLight(said, payload, { field, name, command });
     case "cover":
@@ -130,26 +178,41 @@ function readComponent(said: Said, payload: Json, { kind, item: name, topic, dec
     case "text_sensor":
       return said.text(field, payload, { name, kind: "text", isSettable: false });
     case "event":
-      return said.event(field, fieldsOf(payload).event_type, { name, path: "event_type", ...(declared?.class && { class: declared.class }) });
+      return said.event(field, fieldsOf(payload).event_type, {
+        name,
+        path: "event_type",
+        ...(declared?.class && { class: declared.class }),
+      });
     default:
   }
 }
 
-function readLight(said: Said, payload: Json, { field, name, command }: Readonly<Record<"field" | "name" | "command", string>>): void {
+function readLight(
+  said: Said,
+  payload: Json,
+  { field, name, command }: Readonly<Record<"field" | "name" | "command", string>>,
+): void {
   if (!isRecord(payload)) return;
-  const power: Control = (value) => (typeof value === "boolean" ? asJson(command, { state: value ? "ON" : "OFF" }) : undefined);
-  const level: Control = (value) => (typeof value === "number" ? asJson(command, { state: "ON", brightness: value }) : undefined);
+  const power: Control = (value) =>
+    typeof value === "boolean" ? asJson(command, { state: value ? "ON" : "OFF" }) : undefined;
+  const level: Control = (value) =>
+    typeof value === "number" ? asJson(command, { state: "ON", brightness: value }) : undefined;
   said.state(`${field}.state`, payload.state, { name, control: power });
   said.state(`${field}.brightness`, payload.brightness, { name: `${name}-level`, control: level });
 }
 
 /** Reads a topic such as `cover/blind/position/state` or `climate/hall/current_temperature/state`. */
-function readPart(said: Said, payload: Json, { kind, item, topic, part }: Component & { readonly part: string }): void {
+function readPart(
+  said: Said,
+  payload: Json,
+  { kind, item, topic, part }: Component & { readonly part: string },
+): void {
   if (!/^(?:cover|valve|fan|climate)$/.test(kind)) return;
   const [field, name] = [`${kind}/${item}/${part}`, `${item}-${part}`];
   const control = written(`${topic}/${part}/command`);
   // ESPHome's climate component always works in degrees Celsius.
-  if (part.startsWith("current_")) said.measure(field, payload, { name, unit: part === "current_humidity" ? "%" : "C" });
+  if (part.startsWith("current_"))
+    said.measure(field, payload, { name, unit: part === "current_humidity" ? "%" : "C" });
   else if (SETTABLE_NUMBER.test(part)) said.state(field, payload, { name, control });
   else said.text(field, payload, { name, ...(part === "action" ? { isSettable: false } : { control }) });
 }

@@ -48,14 +48,22 @@ export function homie(root: string): Decoder {
       const at = `${base}/${device}/${node}/${name}`;
       if (node === "$state") {
         const word = String(payloadOf(payload)).toLowerCase();
-        if (HERE.has(word) || AWAY.has(word)) said.presence(HERE.has(word) ? "online" : "offline", { online: "online", offline: "offline" });
+        if (HERE.has(word) || AWAY.has(word))
+          said.presence(HERE.has(word) ? "online" : "offline", { online: "online", offline: "offline" });
         return said.decoded();
       }
-      if (node === "$mac") context?.identify(FAMILY, [{ name: device, address: String(payloadOf(payload)) }], { isCertain: false });
+      if (node === "$mac")
+        context?.identify(FAMILY, [{ name: device, address: String(payloadOf(payload)) }], {
+          isCertain: false,
+        });
       else if (node === "$description") describe(`${base}/${device}`, payloadOf(payload), property);
       else if (node === "" || name === "" || node.startsWith("$") || name.startsWith("$")) return [];
       else if (attribute === undefined) {
-        readValue(said, payload, { field: `${node}/${name}`, property: properties.get(at), set: `${at}/set` });
+        readValue(said, payload, {
+          field: `${node}/${name}`,
+          property: properties.get(at),
+          set: `${at}/set`,
+        });
         return said.decoded();
       } else if (!setAttribute(property(at), attribute, payload)) return [];
       context?.redeclared(FAMILY, { name: device });
@@ -97,12 +105,20 @@ function entriesOf(value: Json | undefined): (readonly [string, Readonly<Record<
 function readValue(
   said: Said,
   bytes: Uint8Array,
-  { field, property, set }: { readonly field: string; readonly property: Property | undefined; readonly set: string },
+  {
+    field,
+    property,
+    set,
+  }: { readonly field: string; readonly property: Property | undefined; readonly set: string },
 ): void {
   const { unit, datatype, settable, retained } = property ?? {};
   const control: Control = (wanted) => ({ topic: set, payload: String(wanted) });
   const isUndeclared = property === undefined;
-  const stating = { isUndeclared, ...(settable ? { control } : { isSettable: false }), ...(unit ? { unit } : {}) };
+  const stating = {
+    isUndeclared,
+    ...(settable ? { control } : { isSettable: false }),
+    ...(unit ? { unit } : {}),
+  };
   const isText = datatype !== undefined && !["integer", "float", "boolean"].includes(datatype);
   // A text may look like broken JSON. Homie 5 sends an empty text as one zero byte.
   const payload = isText ? new TextDecoder().decode(bytes).replace(/^\0$/, "") : payloadOf(bytes);

@@ -74,12 +74,17 @@ export function rtl433(filters: readonly string[]): Decoder {
 function read(said: Said, path: string, value: Json): void {
   if (path === "time") return said.time(path, value);
   if (ABOUT.test(path)) return said.use(path, "This says who sent the message, or how it was received.");
-  if (path === "battery_ok") return void said.measure(path, value, { name: "battery", unit: "%", scale: 100, class: "battery" });
+  if (path === "battery_ok")
+    return void said.measure(path, value, { name: "battery", unit: "%", scale: 100, class: "battery" });
   if (EVENTS.has(path) && value !== 0) said.event(path, value);
-  if (LEAKS.has(path) && (value === 0 || value === 1)) said.state(path, value === 1, { class: "moisture", isSettable: false });
+  if (LEAKS.has(path) && (value === 0 || value === 1))
+    said.state(path, value === 1, { class: "moisture", isSettable: false });
   if (typeof value === "string" && !PERCENT.has(path)) return said.state(path, value, { isSettable: false });
-  const [end = "", unit = PERCENT.has(path) ? "%" : KEPT_ENDS.find(([one]) => path.endsWith(one))?.[1], scale] =
-    UNITS.find(([one]) => path.endsWith(one)) ?? [];
+  const [
+    end = "",
+    unit = PERCENT.has(path) ? "%" : KEPT_ENDS.find(([one]) => path.endsWith(one))?.[1],
+    scale,
+  ] = UNITS.find(([one]) => path.endsWith(one)) ?? [];
   const stem = end === "_ug_m3" ? path : path.slice(0, path.length - end.length);
   // The unit is no part of the field, because an option of rtl_433 changes it.
   const field = stem === "battery" && end !== "" ? "battery-voltage" : stem;

@@ -60,7 +60,11 @@ function whole(said: Said, payload: Json, { what = "" }: TopicNames): void {
 }
 
 /** Returns whether the name is that of an alarm. */
-function alarm(said: Said, { field, name }: { readonly field: string; readonly name: string }, payload: Json): boolean {
+function alarm(
+  said: Said,
+  { field, name }: { readonly field: string; readonly name: string },
+  payload: Json,
+): boolean {
   const named = ALARMS.get(name);
   if (named !== undefined) said.state(field, truthOf(payload), { name, class: named, ...READ_ONLY });
   return named !== undefined;
@@ -75,7 +79,9 @@ function part(said: Said, payload: Json, { base, part: kind = "", n = "" }: Topi
     case "color":
     case "white":
       // With `overpower`, the relay has switched itself off.
-      return said.state(field, payload === "overpower" ? "off" : payload, { control: switched(command, "on", "off") });
+      return said.state(field, payload === "overpower" ? "off" : payload, {
+        control: switched(command, "on", "off"),
+      });
     case "roller":
       return said.text(field, payload, { control: written(command) });
     case "input":
@@ -85,7 +91,11 @@ function part(said: Said, payload: Json, { base, part: kind = "", n = "" }: Topi
       const { event, event_cnt: count } = fieldsOf(payload);
       said.text(`${field}.event`, event, { name: `input-${n}-event`, ...READ_ONLY });
       said.state(`${field}.event_cnt`, count, { name: `input-${n}-count`, ...READ_ONLY });
-      return said.event(`${field}.event`, event, { name: `input-${n}`, class: "button", countedBy: `${field}.event_cnt` });
+      return said.event(`${field}.event`, event, {
+        name: `input-${n}`,
+        class: "button",
+        countedBy: `${field}.event_cnt`,
+      });
     }
     case "adc":
       return void said.measure(field, payload, { unit: "V" });
@@ -103,10 +113,12 @@ function sensor(said: Said, payload: Json, name: string): void {
   const field = `sensor/${name}`;
   if (alarm(said, { field, name }, payload)) return;
   // A door says `open` and `close`.
-  if (name === "state") return said.state(field, payload === "open", { name: "open", class: "door", ...READ_ONLY });
+  if (name === "state")
+    return said.state(field, payload === "open", { name: "open", class: "door", ...READ_ONLY });
   if (name === "gas" && /^(?:none|mild|heavy)$/.test(String(payload)))
     said.state(`${field} alarm`, payload !== "none", { name: "gas-alarm", class: "gas", ...READ_ONLY });
-  if (!said.measure(field, payload, { name, ...SENSORS.get(name) })) said.text(field, payload, { name, ...READ_ONLY });
+  if (!said.measure(field, payload, { name, ...SENSORS.get(name) }))
+    said.text(field, payload, { name, ...READ_ONLY });
 }
 
 function detail(said: Said, payload: Json, { base, part: kind = "", n = "", what = "" }: TopicNames): void {
@@ -115,9 +127,11 @@ function detail(said: Said, payload: Json, { base, part: kind = "", n = "", what
   const known = MEASURED.get(what);
   if (kind === "emeter" && what === "energy")
     return said.ignore("", "This counts from the meter's last restart. The gateway stores `total` instead.");
-  if (known !== undefined) return void said.measure(field, payload, { ...known, name: `${owner}-${known.name}` });
+  if (known !== undefined)
+    return void said.measure(field, payload, { ...known, name: `${owner}-${known.name}` });
   const topic = `${base}/${owner}`;
-  if (what === "pos") said.state(field, payload, { name: `${owner}-position`, control: written(`${topic}/command/pos`) });
+  if (what === "pos")
+    said.state(field, payload, { name: `${owner}-position`, control: written(`${topic}/command/pos`) });
   else if (what === "status" && isRecord(payload)) {
     const control: Control = (value) =>
       typeof value === "number" ? asJson(`${topic}/set`, { turn: "on", brightness: value }) : undefined;

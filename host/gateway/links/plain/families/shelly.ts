@@ -1,4 +1,7 @@
-/** Shelly's topics. The first generation publishes below `shellies/`, and later ones below a prefix of their own. */
+/**
+ * Shelly's topics. The first generation publishes below `shellies/`, and later ones below a prefix of their
+ * own.
+ */
 import type { Decoder, DecoderContext } from "../decoder.ts";
 import { fieldsOf } from "../payload.ts";
 import { familyDecoder, payloadOf } from "../reading.ts";
@@ -21,7 +24,10 @@ export function shelly(layouts: readonly string[]): Decoder {
     { layouts: isBare ? ["{device}"] : [], topics: SHELLY_GEN2 },
     (name) => /^shelly(?!$)/i.test(name) || renamed.has(name),
   );
-  const below = familyDecoder(FAMILY, { layouts: layouts.filter((one) => one !== "{device}"), topics: SHELLY_GEN2 });
+  const below = familyDecoder(FAMILY, {
+    layouts: layouts.filter((one) => one !== "{device}"),
+    topics: SHELLY_GEN2,
+  });
   const identified = new Set<string>();
   const of = (topic: string): Decoder | undefined => [gen1, below, bare].find((one) => one.reads(topic));
   return {

@@ -89,14 +89,20 @@ export function readState(said: Said, payload: Json, speaker: Speaker): void {
   for (const [key, value] of Object.entries(fieldsOf(payload))) {
     const command = `${speaker.commands}/${key}`;
     if (key === "Time") said.time(key, value);
-    else if (/^POWER\d*$/.test(key)) said.state(key, truthOf(value, speaker), { control: switched(command, "ON", "OFF") });
-    else if (/^(?:Dimmer\d?|CT|White|FanSpeed|Channel\d+)$/.test(key)) said.state(key, value, { control: written(command) });
+    else if (/^POWER\d*$/.test(key))
+      said.state(key, truthOf(value, speaker), { control: switched(command, "ON", "OFF") });
+    else if (/^(?:Dimmer\d?|CT|White|FanSpeed|Channel\d+)$/.test(key))
+      said.state(key, value, { control: written(command) });
     else if (/^(?:Color|HSBColor)$/.test(key)) said.text(key, value, { control: written(command) });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
-    else if (/^(?:Button|Switch)\d+$/.test(key)) said.event(`${key}.Action`, fieldsOf(value).Action, { name: key, class: "button" });
+    else if (/^(?:Button|Switch)\d+$/.test(key))
+      said.event(`${key}.Action`, fieldsOf(value).Action, { name: key, class: "button" });
     else if (/^(?:Ir|Rf)Received$/.test(key))
-      said.event(`${key}.Data`, fieldsOf(value).Data, { name: key === "IrReceived" ? "ir-received" : "rf-received" });
-    else if (key === "Wifi") said.measure("Wifi.Signal", fieldsOf(value).Signal, { name: "wifi-signal", unit: "dBm" });
+      said.event(`${key}.Data`, fieldsOf(value).Data, {
+        name: key === "IrReceived" ? "ir-received" : "rf-received",
+      });
+    else if (key === "Wifi")
+      said.measure("Wifi.Signal", fieldsOf(value).Signal, { name: "wifi-signal", unit: "dBm" });
     else if (key === "UptimeSec") said.measure(key, value, { name: "uptime", unit: "s" });
     else if (key === "Vcc") said.measure(key, value, { name: "supply-voltage", unit: "V" });
   }
@@ -108,8 +114,10 @@ export function readSensors(said: Said, payload: Json, speaker: Speaker): void {
     if (key === "Time") said.time(key, value);
     else if (key === "ENERGY") readEnergy(said, value);
     else if (/^Zb(?:Received|Info)$/.test(key))
-      for (const [child, values] of Object.entries(fieldsOf(value))) readZigbee(said, { path: `${key}.${child}`, values }, speaker);
-    else if (/^0x[0-9A-F]{4}$/i.test(String(fieldsOf(value).Device))) readZigbee(said, { path: key, values: value }, speaker);
+      for (const [child, values] of Object.entries(fieldsOf(value)))
+        readZigbee(said, { path: `${key}.${child}`, values }, speaker);
+    else if (/^0x[0-9A-F]{4}$/i.test(String(fieldsOf(value).Device)))
+      readZigbee(said, { path: key, values: value }, speaker);
     else if (/^Switch\d*$/.test(key)) said.state(key, truthOf(value, speaker), { isSettable: false });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
     else if (/^(?:Temp|Pressure|Speed)Unit$/.test(key)) said.use(key, "This is the unit of other fields.");
@@ -130,9 +138,15 @@ function readEnergy(said: Said, payload: Json): void {
   }
 }
 
-function measureEach(said: Said, path: string, value: Json, measuring: Measuring & { readonly name: string }): boolean {
+function measureEach(
+  said: Said,
+  path: string,
+  value: Json,
+  measuring: Measuring & { readonly name: string },
+): boolean {
   if (!Array.isArray(value)) return said.measure(path, value, measuring);
-  for (const [at, one] of value.entries()) said.measure(`${path}.${at}`, one, { ...measuring, name: `${measuring.name}-${at + 1}` });
+  for (const [at, one] of value.entries())
+    said.measure(`${path}.${at}`, one, { ...measuring, name: `${measuring.name}-${at + 1}` });
   return true;
 }
 
@@ -149,7 +163,10 @@ function readSensor(
     if (NO_READING.has(key)) said.ignore(path, "This identifies the sensor and measures nothing.");
     else if (isRecord(value)) {
       if (depth > 0) readSensor(said, { path, name, values: value, all }, depth - 1);
-    } else if (!measureEach(said, path, value, { name, ...meaning }) && /^(?:on|off|true|false)$/i.test(String(value)))
+    } else if (
+      !measureEach(said, path, value, { name, ...meaning }) &&
+      /^(?:on|off|true|false)$/i.test(String(value))
+    )
       said.state(path, value, { name, isSettable: false });
   }
 }
@@ -162,10 +179,19 @@ function meaningOf(key: string, all: Fields): Measuring {
   return { unit: typeof unit === "string" ? unit : chosen[1] };
 }
 
-function readShutter(said: Said, { key, value }: { readonly key: string; readonly value: Json }, { commands }: Speaker): void {
+function readShutter(
+  said: Said,
+  { key, value }: { readonly key: string; readonly value: Json },
+  { commands }: Speaker,
+): void {
   const to = (command: string): Control => written(`${commands}/${command}${key.slice("Shutter".length)}`);
   // The answer to a command has the position alone.
-  const { Position: position, Tilt: tilt } = typeof value === "number" ? { Position: value, Tilt: undefined } : fieldsOf(value);
-  said.state(`${key}.Position`, position, { name: key, path: typeof value === "number" ? key : `${key}.Position`, control: to("ShutterPosition") });
+  const { Position: position, Tilt: tilt } =
+    typeof value === "number" ? { Position: value, Tilt: undefined } : fieldsOf(value);
+  said.state(`${key}.Position`, position, {
+    name: key,
+    path: typeof value === "number" ? key : `${key}.Position`,
+    control: to("ShutterPosition"),
+  });
   said.state(`${key}.Tilt`, tilt, { control: to("ShutterTilt") });
 }

@@ -38,7 +38,11 @@ const SETTABLE = new Set(["Power", "Dimmer", "CT", "Hue", "Sat"]);
 const OF_DEVICE = /^(?:Battery|LinkQuality)/;
 const ABOUT = new Set(["Device", "Name", "Endpoint", "Group", "IEEEAddr", "ModelId", "Manufacturer"]);
 
-export function readZigbee(bridge: Said, { path, values }: { readonly path: string; readonly values: Json }, { device, commands }: Bridge): void {
+export function readZigbee(
+  bridge: Said,
+  { path, values }: { readonly path: string; readonly values: Json },
+  { device, commands }: Bridge,
+): void {
   const fields = fieldsOf(values);
   const { Device: short, Name: given, Endpoint: endpoint = 1 } = fields;
   if (typeof short !== "string") return;
@@ -47,17 +51,28 @@ export function readZigbee(bridge: Said, { path, values }: { readonly path: stri
   for (const [key, value] of Object.entries(fields)) {
     const suffix = endpoint === 1 || OF_DEVICE.test(key) ? "" : `-${endpoint}`;
     const [field, known] = [key + suffix, MEASURED.get(key)];
-    const naming = { name: (known?.name ?? key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")) + suffix, path: `${path}.${key}` };
+    const naming = {
+      name: (known?.name ?? key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")) + suffix,
+      path: `${path}.${key}`,
+    };
     const control: Control = (wanted) =>
-      asJson(`${commands}/ZbSend`, { Device: short, Endpoint: endpoint, Send: { [key]: typeof wanted === "boolean" ? Number(wanted) : wanted } });
+      asJson(`${commands}/ZbSend`, {
+        Device: short,
+        Endpoint: endpoint,
+        Send: { [key]: typeof wanted === "boolean" ? Number(wanted) : wanted },
+      });
     const alarm = ALARMS.get(key);
     if (ABOUT.has(key)) said.use(naming.path, "This identifies the device.");
     // A key such as 0006!02 is a command that the device has sent, as a button does.
-    else if (/^[0-9A-F]{4}[!<]/i.test(key)) said.event(`command${suffix}`, `${key} ${String(value)}`.trim(), { path: naming.path });
+    else if (/^[0-9A-F]{4}[!<]/i.test(key))
+      said.event(`command${suffix}`, `${key} ${String(value)}`.trim(), { path: naming.path });
     else if (/^(?:click|action)$/i.test(key)) said.event(field, value, { ...naming, class: "button" });
-    else if (alarm !== undefined) said.state(field, truthOf(value), { ...naming, class: alarm, isSettable: false });
-    else if (SETTABLE.has(key)) said.state(field, key === "Power" ? truthOf(value) : value, { ...naming, control });
-    else if (!said.measure(field, value, { ...known, ...naming })) said.text(field, value, { ...naming, isSettable: false });
+    else if (alarm !== undefined)
+      said.state(field, truthOf(value), { ...naming, class: alarm, isSettable: false });
+    else if (SETTABLE.has(key))
+      said.state(field, key === "Power" ? truthOf(value) : value, { ...naming, control });
+    else if (!said.measure(field, value, { ...known, ...naming }))
+      said.text(field, value, { ...naming, isSettable: false });
   }
 }
 

@@ -20,7 +20,9 @@ const within =
   (said, payload, speaker) =>
     read(said, fieldsOf(payload)[key] ?? null, speaker);
 
-/** By the last level of the topic. Those after `tele` are sent by themselves, and those after `stat` answer. */
+/**
+ * By the last level of the topic. Those after `tele` are sent by themselves, and those after `stat` answer.
+ */
 const READS: Readonly<Record<"tele" | "stat", ReadonlyMap<string, Read>>> = {
   tele: new Map<string, Read>([
     ["LWT", (said, payload, { online, offline }) => said.presence(payload, { online, offline })],
@@ -79,14 +81,26 @@ export function tasmota(layouts: readonly string[]): Decoder {
     const [cmnd = "cmnd", stat = "stat", tele = "tele"] = Array.isArray(prefixes) ? prefixes.map(String) : [];
     const [off = "OFF", on = "ON"] = Array.isArray(words) ? words.map(String) : [];
     const baseOf = (prefix: string): string => {
-      const parts = new Map(Object.entries({ prefix, topic: device, hostname: String(host), id: mac.slice(-6) }));
+      const parts = new Map(
+        Object.entries({ prefix, topic: device, hostname: String(host), id: mac.slice(-6) }),
+      );
       return layout.replace(/%(\w+)%/g, (all, name: string) => parts.get(name) ?? all).replace(/\/+$/, "");
     };
     if (/[#+\0]/.test(baseOf(tele) + baseOf(stat))) return;
-    const speaker = { device, commands: baseOf(cmnd), on, off, online: String(onln ?? "Online"), offline: String(ofln ?? "Offline") };
+    const speaker = {
+      device,
+      commands: baseOf(cmnd),
+      on,
+      off,
+      online: String(onln ?? "Online"),
+      offline: String(ofln ?? "Offline"),
+    };
     namesByMac.set(mac, device);
     context?.identify(FAMILY, [{ name: device, address: mac }]);
-    for (const [role, base] of [["stat", baseOf(stat)], ["tele", baseOf(tele)]] as const) {
+    for (const [role, base] of [
+      ["stat", baseOf(stat)],
+      ["tele", baseOf(tele)],
+    ] as const) {
       announced.set(base, { role, speaker });
       for (const last of READS[role].keys()) context?.subscribe(`${base}/${last}`);
     }
@@ -95,7 +109,9 @@ export function tasmota(layouts: readonly string[]): Decoder {
   return {
     filters: distinctFilters([
       "tasmota/discovery/+/config",
-      ...patterns.flatMap(({ role, base }) => [...READS[role].keys()].map((last) => `${filterOf(base)}/${last}`)),
+      ...patterns.flatMap(({ role, base }) =>
+        [...READS[role].keys()].map((last) => `${filterOf(base)}/${last}`),
+      ),
     ]),
     open: (given) => {
       context = given;

@@ -20,7 +20,9 @@ export interface Exposed {
 /** By the property's path in the payload. */
 export type Exposes = ReadonlyMap<string, Exposed>;
 
-/** The units of the properties that have the same one in every converter. They count without a description. */
+/**
+ * The units of the properties that have the same one in every converter. They count without a description.
+ */
 export const STANDARD_UNITS: ReadonlyMap<string, string> = new Map([
   ["temperature", "°C"],
   ["local_temperature", "°C"],

@@ -57,16 +57,27 @@ function readValue(
     said.event(path, value);
     return said.text(path, value, stating);
   }
-  if (typeof value === "object" || exposed?.type === "text") return said.text(path, value, { ...stating, kind: "text" });
+  if (typeof value === "object" || exposed?.type === "text")
+    return said.text(path, value, { ...stating, kind: "text" });
   if (exposed?.type === "enum") return said.text(path, value, stating);
   const truth = truthOf(value, exposed);
   if (truth !== undefined) {
     const named = isSettable ? undefined : stateClassOf(path);
     const isInverted = exposed === undefined ? path === "contact" : literalTruth(exposed.on) === false;
-    return said.exactly(path, truth, { ...stating, ...(named && { class: named }), ...(isInverted && { isInverted }) });
+    return said.exactly(path, truth, {
+      ...stating,
+      ...(named && { class: named }),
+      ...(isInverted && { isInverted }),
+    });
   }
   const field = path === "illuminance_lux" ? "illuminance" : name === "illuminance-raw" ? name : path;
-  const measuring = { name, path, isUndeclared, ...(unit === undefined ? {} : { unit }), ...metricMeaningOf(path) };
+  const measuring = {
+    name,
+    path,
+    isUndeclared,
+    ...(unit === undefined ? {} : { unit }),
+    ...metricMeaningOf(path),
+  };
   if (!isSettable && exposed?.type !== "binary" && said.measure(field, value, measuring)) return;
   // Words such as OPEN stay words. Only a description can say which of two words means true.
   const isWord = typeof value === "string" && !/^\s*[+-]?(?:[\d.]|nan|inf)/i.test(value);
@@ -81,7 +92,9 @@ function readValue(
  */
 function truthOf(value: Value, exposed: Exposed | undefined): boolean | undefined {
   if (exposed?.type !== "binary")
-    return typeof value === "boolean" || /^(?:ON|OFF|true|false)$/.test(String(value)) ? literalTruth(value) : undefined;
+    return typeof value === "boolean" || /^(?:ON|OFF|true|false)$/.test(String(value))
+      ? literalTruth(value)
+      : undefined;
   const literal = literalTruth(value);
   if (literal !== undefined && literalTruth(exposed.on) !== undefined) return literal;
   const word = String(value);
