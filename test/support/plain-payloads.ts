@@ -187,6 +187,23 @@ export const PAYLOADS: Readonly<
         states: { switch1: false },
       },
       {
+        of: "lightning, gas resistance, and a smart meter's script, which declares no units",
+        topic: "tele/roof/SENSOR",
+        payload: { AS3935: { Distance: 12, Energy: 58622 }, BME680: { Gas: 91.5 }, SML: { Gas: 1204.5 } },
+        metrics: {
+          "as3935-distance": [12, "km"],
+          "as3935-energy": [58622, ""],
+          "bme680-gas": [91.5, "kOhm"],
+          "sml-gas": [1204.5, ""],
+        },
+      },
+      {
+        of: "anemometer",
+        topic: "tele/mast/SENSOR",
+        payload: { TX23: { Speed: { Act: 4.1 }, Dir: { Deg: 247.5 } }, SpeedUnit: "m/s" },
+        metrics: { "tx23-speed-act": [4.1, "m/s"], "tx23-dir-deg": [247.5, "deg"] },
+      },
+      {
         of: "blinds",
         topic: "tele/blind/SENSOR",
         payload: { Shutter1: { Position: 50, Direction: 0, Target: 50, Tilt: 0 } },
@@ -263,6 +280,28 @@ export const PAYLOADS: Readonly<
             '{"turn":"on","brightness":80}',
           ],
         ],
+      },
+      {
+        of: "Gen1: color lamp",
+        topic: "shellies/shellyrgbw2-D0E7E6/color/0/status",
+        payload: { ison: true, mode: "color", gain: 30 },
+        states: { "color-0": true, "color-0-brightness": 30 },
+        set: [
+          ["color-0-brightness", 80, "shellies/shellyrgbw2-D0E7E6/color/0/set", '{"turn":"on","gain":80}'],
+        ],
+      },
+      {
+        of: "Gen1: motion",
+        topic: "shellies/shellymotionsensor-60A423/status",
+        payload: { motion: true, vibration: false, lux: 52, bat: 87 },
+        metrics: { battery: [87, "%"], lux: [52, "lx"] },
+        states: { motion: true, vibration: false },
+      },
+      {
+        of: "Gen1: temperature. The topic names no unit, so the device must be set to °C",
+        topic: "shellies/shellyht-1A2B3C/sensor/temperature",
+        payload: "21.5",
+        metrics: { temperature: [21.5, "Cel"] },
       },
       {
         of: "Gen1: input",
@@ -347,6 +386,7 @@ export const PAYLOADS: Readonly<
         metrics: { "cover-0-power": [0, "W"] },
         states: { "cover-0": "open", "cover-0-position": 1 },
         set: [
+          ["cover-0", "closed", `${PLUS}/command/cover:0`, "close"],
           ["cover-0", "close", `${PLUS}/command/cover:0`, "close"],
           [
             "cover-0-position",
@@ -367,6 +407,21 @@ export const PAYLOADS: Readonly<
             10,
             "shellyprodm1pm-34987a/rpc",
             '{"id":1,"src":"tardigrade-set","method":"Light.Set","params":{"id":0,"brightness":10}}',
+          ],
+        ],
+      },
+      {
+        of: "Gen2 and later: thermostat",
+        topic: "shellywall-0008/status/thermostat:0",
+        payload: { id: 0, target_C: 21, current_C: 19.5 },
+        metrics: { "thermostat-0-temperature": [19.5, "Cel"] },
+        states: { "thermostat-0-target": 21 },
+        set: [
+          [
+            "thermostat-0-target",
+            18,
+            "shellywall-0008/rpc",
+            '{"id":1,"src":"tardigrade-set","method":"Thermostat.SetConfig","params":{"id":0,"config":{"target_C":18}}}',
           ],
         ],
       },
@@ -503,7 +558,10 @@ export const PAYLOADS: Readonly<
         topic: "livingroom/cover/blind/state",
         payload: "open",
         states: { blind: "open" },
-        set: [["blind", "CLOSE", "livingroom/cover/blind/command", "CLOSE"]],
+        set: [
+          ["blind", "CLOSE", "livingroom/cover/blind/command", "CLOSE"],
+          ["blind", "closed", "livingroom/cover/blind/command", "CLOSE"],
+        ],
       },
       {
         of: "cover's place",

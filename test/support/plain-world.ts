@@ -18,9 +18,9 @@ export interface PlainWorld {
   metrics(device: string): Record<string, [number | undefined, string]>;
 }
 
-export async function openedPlain(): Promise<PlainWorld> {
+export async function openedPlain(sources = plainSources): Promise<PlainWorld> {
   const world = new GatewayWorld();
-  await world.open({ sources: plainSources() });
+  await world.open({ sources: sources() });
   const client = world.broker.connect({ clientId: "anything" });
   return {
     world,

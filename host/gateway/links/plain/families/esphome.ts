@@ -41,6 +41,8 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
   const prefixes = new Set<string>();
   /** The prefix of each node that has spoken. */
   const bases = new Map<string, string>();
+  /** The topics of other firmwares that look like a node's. ESPHome's own values need no template. */
+  const foreign = new Set<string>();
   let context: DecoderContext | undefined;
   const read = (said: Said, payload: Json, names: TopicNames): void => {
     const { base, kind, item = "", part } = names;
@@ -68,6 +70,10 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
     );
     const base = STATE_TOPIC.exec(own[0] ?? "")?.[1];
     if (base === undefined || declared.size >= TOPICS_MAX) return;
+    if (config.value_template !== undefined) {
+      if (foreign.size < TOPICS_MAX) for (const one of own) foreign.add(one);
+      return;
+    }
     const [known] = [laidOut.decode(`${base}/status`, new Uint8Array(0))].flat() as (
       | { name: string }
       | undefined
@@ -104,7 +110,9 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
     },
     reads: (topic) =>
       learned(topic) !== undefined ||
-      (laidOut.reads(topic) && (STATE_TOPIC.test(topic) || bases.has(topic.split("/").at(-2) ?? ""))),
+      (!foreign.has(topic) &&
+        laidOut.reads(topic) &&
+        (STATE_TOPIC.test(topic) || bases.has(topic.split("/").at(-2) ?? ""))),
     learn: (topic, payload) => {
       if (!isDiscovery(topic)) return false;
       if (topic.endsWith("/config") && payload.length > 0)
@@ -112,6 +120,7 @@ export function esphome(layouts: readonly string[], discoveryPrefixes: readonly 
       return topic.endsWith("/config");
     },
     decode: (topic, payload) => {
+      if (foreign.has(topic)) return undefined;
       const names = learned(topic);
       if (names === undefined) return isDiscovery(topic) ? [] : laidOut.decode(topic, payload);
       const said = new Said(FAMILY, names.device);
@@ -171,6 +180,11 @@ function readComponent(
       return readLight(said, payload, { field, name, command });
     case "cover":
     case "valve":
+      // It reports `closed`, but takes only CLOSE.
+      return said.text(field, payload, {
+        name,
+        control: (word) => written(command)(word === "closed" ? "CLOSE" : word),
+      });
     case "select":
     case "text":
     case "alarm_control_panel":

@@ -5,13 +5,26 @@
 import type { Control, DecodeResult, Decoder, DecoderContext } from "../decoder.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { payloadOf } from "../reading.ts";
-import { Said } from "../said.ts";
+import { type Measuring, Said } from "../said.ts";
 
 const FAMILY = "homie";
 /** The properties that are remembered, of all devices together. */
 const PROPERTIES_MAX = 250_000;
 const HERE = new Set(["ready", "alert", "init"]);
 const AWAY = new Set(["disconnected", "lost", "sleeping"]);
+
+/** The statistics of version 3, which version 4 has as an extension. */
+const STATS: ReadonlyMap<string, Measuring> = new Map(
+  Object.entries({
+    uptime: { unit: "s" },
+    signal: { unit: "%" },
+    cputemp: { unit: "°C" },
+    cpuload: { unit: "%" },
+    battery: { unit: "%", class: "battery" },
+    freeheap: { unit: "By" },
+    supply: { unit: "V" },
+  }),
+);
 
 interface Property {
   unit?: string;
@@ -52,6 +65,14 @@ export function homie(root: string): Decoder {
           said.presence(HERE.has(word) ? "online" : "offline", { online: "online", offline: "offline" });
         return said.decoded();
       }
+      if (node === "$stats" && STATS.has(name)) {
+        said.measure(`$stats/${name}`, payloadOf(payload), { name, ...STATS.get(name) });
+        return said.decoded();
+      }
+      if (node === "$alert") {
+        said.event(`$alert/${name}`, new TextDecoder().decode(payload), { name: `alert-${name}` });
+        return said.decoded();
+      }
       if (node === "$mac")
         context?.identify(FAMILY, [{ name: device, address: String(payloadOf(payload)) }], {
           isCertain: false,
@@ -61,7 +82,9 @@ export function homie(root: string): Decoder {
       else if (attribute === undefined) {
         readValue(said, payload, {
           field: `${node}/${name}`,
-          property: properties.get(at),
+          // In version 3, the nodes of an array, such as lights_0, share the description of lights.
+          property:
+            properties.get(at) ?? properties.get(`${base}/${device}/${node.replace(/_\d+$/, "")}/${name}`),
           set: `${at}/set`,
         });
         return said.decoded();
@@ -87,6 +110,7 @@ function describe(device: string, payload: Json, property: (topic: string) => Pr
     for (const [name, { unit, datatype, settable, retained }] of entriesOf(properties)) {
       const known = property(`${device}/${node}/${name}`);
       if (typeof unit === "string") known.unit = unit;
+      else delete known.unit;
       if (typeof datatype === "string") known.datatype = datatype;
       known.settable = settable === true;
       known.retained = retained !== false;

@@ -7,6 +7,7 @@ import { asJson, type Measuring, type Said, switched, written } from "../said.ts
 const FROM_WATT_MINUTES = { unit: "kWh", scale: 1 / 60_000, kind: "counter" } as const;
 const FROM_WATT_HOURS = { unit: "kWh", scale: 1 / 1000, kind: "counter" } as const;
 const READ_ONLY = { isSettable: false };
+const NO_VALUE = "The device sends this number when it has no value.";
 
 /** The values of a relay, roller, lamp or meter. */
 const MEASURED: ReadonlyMap<string, Measuring> = new Map(
@@ -47,7 +48,7 @@ const ALARMS: ReadonlyMap<string, string> = new Map([
 export const SHELLY_GEN1: Topics = [
   ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
   ["announce", (said, payload) => said.version("fw_ver", fieldsOf(payload).fw_ver)],
-  ["status", thermostat],
+  ["status", status],
   ["{what}", whole],
   ["{part}/{n}", part],
   ["{part}/{n}/{what}", detail],
@@ -100,8 +101,10 @@ function part(said: Said, payload: Json, { base, part: kind = "", n = "" }: Topi
     case "adc":
       return void said.measure(field, payload, { unit: "V" });
     case "ext_temperature":
+      if (Number(payload) === 999) return said.ignore("", NO_VALUE);
       return void said.measure(field, payload, { unit: "C" });
     case "ext_humidity":
+      if (Number(payload) === 999) return said.ignore("", NO_VALUE);
       return void said.measure(field, payload, { unit: "%", class: "humidity" });
     case "sensor":
       return sensor(said, payload, n);
@@ -111,8 +114,11 @@ function part(said: Said, payload: Json, { base, part: kind = "", n = "" }: Topi
 
 function sensor(said: Said, payload: Json, name: string): void {
   const field = `sensor/${name}`;
+  if (/^(?:tilt|vibration)$/.test(name) && payload === "-1") return said.ignore("", NO_VALUE);
   if (alarm(said, { field, name }, payload)) return;
   // A door says `open` and `close`.
+  if (name === "state" && payload !== "open" && payload !== "close")
+    return said.ignore("", "This is neither open nor close.");
   if (name === "state")
     return said.state(field, payload === "open", { name: "open", class: "door", ...READ_ONLY });
   if (name === "gas" && /^(?:none|mild|heavy)$/.test(String(payload)))
@@ -130,25 +136,34 @@ function detail(said: Said, payload: Json, { base, part: kind = "", n = "", what
   if (known !== undefined)
     return void said.measure(field, payload, { ...known, name: `${owner}-${known.name}` });
   const topic = `${base}/${owner}`;
-  if (what === "pos")
+  // A roller that is not calibrated has no position.
+  if (what === "pos" && payload === "-1") said.ignore("", NO_VALUE);
+  else if (what === "pos")
     said.state(field, payload, { name: `${owner}-position`, control: written(`${topic}/command/pos`) });
   else if (what === "status" && isRecord(payload)) {
+    const isColor = payload.brightness === undefined || (payload.mode === "color" && "gain" in payload);
+    const path = isColor ? "gain" : "brightness";
     const control: Control = (value) =>
-      typeof value === "number" ? asJson(`${topic}/set`, { turn: "on", brightness: value }) : undefined;
+      typeof value === "number" ? asJson(`${topic}/set`, { turn: "on", [path]: value }) : undefined;
     said.state(owner, payload.ison, { path: "ison", control: switched(`${topic}/command`, "on", "off") });
-    const path = payload.brightness === undefined ? "gain" : "brightness";
     said.state(`${owner}.brightness`, payload[path], { path, control });
   }
 }
 
-/** A radiator valve sends all its values in one payload. */
-function thermostat(said: Said, payload: Json, { base }: TopicNames): void {
-  const { bat, thermostats } = fieldsOf(payload);
-  said.measure("bat.value", fieldsOf(bat).value, { name: "battery", unit: "%", class: "battery" });
+/** A radiator valve or a motion sensor sends all its values in one payload. */
+function status(said: Said, payload: Json, { base }: TopicNames): void {
+  const { bat, thermostats, lux, motion, vibration } = fieldsOf(payload);
+  const battery = { name: "battery", unit: "%", class: "battery" };
+  if (isRecord(bat)) said.measure("bat.value", bat.value, battery);
+  else said.measure("bat", bat, battery);
+  said.measure("lux", lux, { unit: "lx" });
+  said.state("motion", motion, { class: "motion", ...READ_ONLY });
+  said.state("vibration", vibration, { class: "vibration", ...READ_ONLY });
   for (const [at, one] of (Array.isArray(thermostats) ? (thermostats as Json[]) : []).entries()) {
     const { tmp, target_t: target, pos } = fieldsOf(one);
-    const [path, { value, units = "C" }] = [`thermostats.${at}`, fieldsOf(tmp)];
-    said.measure(`${path}.tmp.value`, value, { name: "temperature", unit: String(units) });
+    const [path, { value, units = "C", is_valid: isValid }] = [`thermostats.${at}`, fieldsOf(tmp)];
+    if (isValid === false) said.ignore(`${path}.tmp`, "The device says that this temperature is not valid.");
+    else said.measure(`${path}.tmp.value`, value, { name: "temperature", unit: String(units) });
     said.measure(`${path}.pos`, pos, { name: "valve", unit: "%" });
     const control = written(`${base}/thermostat/${at}/command/target_t`);
     said.state(`${path}.target_t.value`, fieldsOf(target).value, { name: "target-temperature", control });

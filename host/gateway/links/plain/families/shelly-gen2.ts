@@ -50,6 +50,12 @@ const ALARM_CLASSES: ReadonlyMap<string, string> = new Map([
   ["flood", "moisture"],
 ]);
 
+/** A cover takes other words than it reports. */
+const COVER_COMMANDS: ReadonlyMap<unknown, string> = new Map([
+  ["closed", "close"],
+  ["stopped", "stop"],
+]);
+
 export const SHELLY_GEN2: Topics = [
   ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
   ["status/{part}", (said, payload, { base, part = "" }) => component(said, part, { payload, base })],
@@ -91,27 +97,36 @@ function component(
   const { percent, V: volts } = fieldsOf(payload.battery);
   said.measure(`${part}.battery.percent`, percent, { name: "battery", unit: "%", class: "battery" });
   said.measure(`${part}.battery.V`, volts, { name: "battery-voltage", unit: "V" });
+  if (kind === "bthomedevice")
+    said.measure(`${part}.battery`, payload.battery, {
+      name: `${part}-battery`,
+      unit: "%",
+      class: "battery",
+    });
   for (const [key, value] of Object.entries(payload)) measure(said, part, { key, value });
   const command = `${base}/command/${part}`;
-  const call = (method: string, key: string): Control => {
+  const call = (method: string, paramsOf: (value: number) => object): Control => {
     // The answer goes to a topic named after `src`, where nobody listens. The device's next status counts.
     const frame = { id: 1, src: "tardigrade-set", method };
     return (value) =>
       typeof value === "number"
-        ? asJson(`${base}/rpc`, { ...frame, params: { id: Number(id), [key]: value } })
+        ? asJson(`${base}/rpc`, { ...frame, params: { id: Number(id), ...paramsOf(value) } })
         : undefined;
   };
   const { output, state, brightness, current_pos: position, alarm, value, target_C: target } = payload;
   const name = part;
   if (kind !== "thermostat")
     said.state(`${part}.output`, output, { name, control: switched(command, "on", "off") });
-  const method = `${kind.slice(0, 1).toUpperCase()}${kind.slice(1)}.Set`;
-  said.state(`${part}.brightness`, brightness, { control: call(method, "brightness") });
+  const method = kind === "light" ? "Light.Set" : `${kind.toUpperCase()}.Set`;
+  said.state(`${part}.brightness`, brightness, { control: call(method, (level) => ({ brightness: level })) });
   if (kind === "cover") {
-    said.text(`${part}.state`, state, { name, control: written(command) });
+    said.text(`${part}.state`, state, {
+      name,
+      control: (word) => written(command)(COVER_COMMANDS.get(word) ?? word),
+    });
     said.state(`${part}.current_pos`, position, {
       name: `${part}-position`,
-      control: call("Cover.GoToPosition", "pos"),
+      control: call("Cover.GoToPosition", (pos) => ({ pos })),
     });
   } else said.state(`${part}.state`, state, { name, ...READ_ONLY });
   const named = ALARM_CLASSES.get(kind);
@@ -121,7 +136,9 @@ function component(
   said.state(`${part}.target_C`, target, {
     name: `${part}-target`,
     unit: "C",
-    control: call("Thermostat.SetConfig", "target_C"),
+    ...(kind === "thermostat"
+      ? { control: call("Thermostat.SetConfig", (degrees) => ({ config: { target_C: degrees } })) }
+      : READ_ONLY),
   });
 }
 

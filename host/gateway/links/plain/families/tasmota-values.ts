@@ -5,7 +5,7 @@
 import type { Control } from "../decoder.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
 import { type Measuring, type Said, switched, written } from "../said.ts";
-import { readZigbee } from "./tasmota-zigbee.ts";
+import { isZigbee, readZigbee } from "./tasmota-zigbee.ts";
 
 /** The device that sent a message. */
 export interface Speaker {
@@ -29,13 +29,11 @@ const SENSOR_KEYS: ReadonlyMap<string, Measuring> = new Map(
     CarbonDioxide: { unit: "ppm", class: "carbon_dioxide" },
     eCO2: { unit: "ppm" },
     TVOC: { unit: "ppb" },
-    Weight: { unit: "kg" },
+    Moisture: { unit: "%", class: "moisture" },
     Voltage: { unit: "V" },
     Current: { unit: "A" },
     Power: { unit: "W" },
-    Energy: { unit: "kWh" },
     Frequency: { unit: "Hz" },
-    Gas: { unit: "kOhm" },
     CF1: { unit: "ug/m3" },
     "CF2.5": { unit: "ug/m3" },
     CF10: { unit: "ug/m3" },
@@ -49,6 +47,14 @@ const SENSOR_KEYS: ReadonlyMap<string, Measuring> = new Map(
     LinkQuality: { unit: "1" },
   }),
 );
+/** Keys whose meaning depends on the driver, by their paths. The scripts of smart meters use them too. */
+const DRIVER_KEYS: readonly (readonly [RegExp, Measuring])[] = [
+  [/^AS3935\.Distance$/, { unit: "km" }],
+  [/^BME68[^.]*\.Gas$/, { unit: "kOhm" }],
+  [/^HX711\.Weight$/, { unit: "kg" }],
+  [/^ANALOG\.(?:CTEnergy\d*\.)?Energy$/, { unit: "kWh", kind: "counter" }],
+  [/^TX2\d\.Dir\.(?:Deg|Avg|Min|Max)$/, { unit: "°", kind: "angle" }],
+];
 /** Keys whose unit users can choose: the key that names the unit, and its default. */
 const CHOSEN_UNITS: ReadonlyMap<string, readonly [string, string]> = new Map([
   ["Temperature", ["TempUnit", "C"]],
@@ -72,6 +78,8 @@ const ENERGY: ReadonlyMap<string, Measuring & { readonly name: string }> = new M
     Total: { name: "energy", unit: "kWh", kind: "counter" },
     Today: { name: "energy-today", unit: "kWh", kind: "counter" },
     Yesterday: { name: "energy-yesterday", unit: "kWh", kind: "measurement" },
+    TodaySumImport: { name: "imported-today", unit: "kWh", kind: "counter" },
+    TodaySumExport: { name: "exported-today", unit: "kWh", kind: "counter" },
     TotalTariff: { name: "energy-tariff", unit: "kWh", kind: "counter" },
     ExportTariff: { name: "exported-tariff", unit: "kWh", kind: "counter" },
     ExportActive: { name: "energy-exported", unit: "kWh", kind: "counter" },
@@ -84,6 +92,17 @@ const ENERGY: ReadonlyMap<string, Measuring & { readonly name: string }> = new M
 const NO_READING = new Set(["Id", "Address", "Endpoint", "Group", "Device", "Data", "Time"]);
 /** Tasmota nests as deep as ANALOG.CTEnergy1.Power. */
 const DEPTH_MAX = 2;
+const TEXT = new TextDecoder();
+
+/**
+ * A counter in timer mode gives the seconds between two pulses. Only its decimal point shows that, and the
+ * number 0.000000 would lose it, so such a value becomes a text.
+ */
+export function withTimersQuoted(payload: Uint8Array): Uint8Array {
+  const text = TEXT.decode(payload);
+  if (!text.includes('"COUNTER"')) return payload;
+  return new TextEncoder().encode(text.replace(/("C\d+":)(\d+\.\d+)(?=[,}])/g, '$1"$2"'));
+}
 
 export function readState(said: Said, payload: Json, speaker: Speaker): void {
   for (const [key, value] of Object.entries(fieldsOf(payload))) {
@@ -95,8 +114,7 @@ export function readState(said: Said, payload: Json, speaker: Speaker): void {
       said.state(key, value, { control: written(command) });
     else if (/^(?:Color|HSBColor)$/.test(key)) said.text(key, value, { control: written(command) });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
-    else if (/^(?:Button|Switch)\d+$/.test(key))
-      said.event(`${key}.Action`, fieldsOf(value).Action, { name: key, class: "button" });
+    else if (/^(?:Button|Switch)\d+$/.test(key)) readAction(said, { key, value }, speaker);
     else if (/^(?:Ir|Rf)Received$/.test(key))
       said.event(`${key}.Data`, fieldsOf(value).Data, {
         name: key === "IrReceived" ? "ir-received" : "rf-received",
@@ -108,16 +126,25 @@ export function readState(said: Said, payload: Json, speaker: Speaker): void {
   }
 }
 
+/** Reads a button or a switch that is detached from its relay. */
+function readAction(
+  said: Said,
+  { key, value }: { readonly key: string; readonly value: Json },
+  speaker: Speaker,
+): void {
+  const [path, { Action: action = null }] = [`${key}.Action`, fieldsOf(value)];
+  said.event(path, action, { name: key, class: "button" });
+  const truth = truthOf(action, speaker);
+  if (key.startsWith("Switch") && typeof truth === "boolean")
+    said.state(key, truth, { path, isSettable: false });
+}
+
 export function readSensors(said: Said, payload: Json, speaker: Speaker): void {
+  if (isZigbee(payload)) return readZigbee(said, payload, speaker);
   const all = fieldsOf(payload);
   for (const [key, value] of Object.entries(all)) {
     if (key === "Time") said.time(key, value);
     else if (key === "ENERGY") readEnergy(said, value);
-    else if (/^Zb(?:Received|Info)$/.test(key))
-      for (const [child, values] of Object.entries(fieldsOf(value)))
-        readZigbee(said, { path: `${key}.${child}`, values }, speaker);
-    else if (/^0x[0-9A-F]{4}$/i.test(String(fieldsOf(value).Device)))
-      readZigbee(said, { path: key, values: value }, speaker);
     else if (/^Switch\d*$/.test(key)) said.state(key, truthOf(value, speaker), { isSettable: false });
     else if (/^Shutter\d+$/.test(key)) readShutter(said, { key, value }, speaker);
     else if (/^(?:Temp|Pressure|Speed)Unit$/.test(key)) said.use(key, "This is the unit of other fields.");
@@ -159,7 +186,7 @@ function readSensor(
   for (const [key, value] of Object.entries(sensor.values)) {
     const path = `${sensor.path}.${key}`;
     const name = `${sensor.name}-${key.replace(/([a-z]{2})([A-Z])/g, "$1-$2")}`;
-    const meaning = sensor.path === "COUNTER" ? ({ kind: "counter" } as const) : meaningOf(key, all);
+    const meaning = sensor.path === "COUNTER" ? counterOf(value) : meaningOf(path, all);
     if (NO_READING.has(key)) said.ignore(path, "This identifies the sensor and measures nothing.");
     else if (isRecord(value)) {
       if (depth > 0) readSensor(said, { path, name, values: value, all }, depth - 1);
@@ -171,7 +198,17 @@ function readSensor(
   }
 }
 
-function meaningOf(key: string, all: Fields): Measuring {
+function counterOf(value: Json): Measuring {
+  return typeof value === "string" ? { unit: "s", kind: "measurement" } : { kind: "counter" };
+}
+
+function meaningOf(path: string, all: Fields): Measuring {
+  const ofDriver = DRIVER_KEYS.find(([paths]) => paths.test(path));
+  if (ofDriver !== undefined) return ofDriver[1];
+  // An anemometer has several speeds, and the key of a particle size may have a dot in it.
+  const key = /\.Speed\.(?:Act|Avg|Min|Max)$/.test(path)
+    ? "Speed"
+    : (/[^.]*(?:\.\d)?$/.exec(path)?.[0] ?? "");
   const plain = key.replace(/\d+$/, "");
   const chosen = CHOSEN_UNITS.get(key) ?? CHOSEN_UNITS.get(plain);
   if (chosen === undefined) return SENSOR_KEYS.get(key) ?? SENSOR_KEYS.get(plain) ?? {};

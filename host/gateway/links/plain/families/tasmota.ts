@@ -7,11 +7,12 @@ import { fieldsOf, type Json } from "../payload.ts";
 import { distinctFilters, payloadOf } from "../reading.ts";
 import { Said } from "../said.ts";
 import { filterOf, topicPattern } from "../topic-pattern.ts";
-import { readSensors, readState, type Speaker } from "./tasmota-values.ts";
+import { readSensors, readState, type Speaker, withTimersQuoted } from "./tasmota-values.ts";
+import { readZigbee } from "./tasmota-zigbee.ts";
 
 const FAMILY = "tasmota";
 const DISCOVERY = /^tasmota\/discovery\/([^/]+)\/config$/;
-const DEVICES_MAX = 50_000;
+const TOPICS_MAX = 500_000;
 
 type Read = (said: Said, payload: Json, speaker: Speaker) => void;
 
@@ -41,97 +42,119 @@ const READS: Readonly<Record<"tele" | "stat", ReadonlyMap<string, Read>>> = {
 const ROLES = ["tele", "stat"] as const;
 const USUAL_WORDS = { on: "ON", off: "OFF", online: "Online", offline: "Offline" };
 
+/** With SetOption89, a bridge adds a level for each Zigbee device to its topic. */
+const ZIGBEE_READS = new Map<string, Read>([
+  ["SENSOR", readZigbee],
+  ["ZbReceived", readZigbee],
+]);
+
 interface Place {
-  readonly role: (typeof ROLES)[number];
+  readonly read: Read;
   readonly speaker: Speaker;
 }
 
 /** `layouts` are written like FullTopic, such as `%prefix%/%topic%`. */
 export function tasmota(layouts: readonly string[]): Decoder {
-  /** By the topic without its last level. */
+  /** By topic. */
   const announced = new Map<string, Place>();
-  const namesByMac = new Map<string, string>();
+  const speakersByMac = new Map<string, Speaker>();
+  /** The topic below which the device of each name takes commands. */
+  const commandsByName = new Map<string, string>();
+  const topicsByMac = new Map<string, readonly string[]>();
+  /** The announced topics that their device has left. */
+  const former = new Set<string>();
   let context: DecoderContext | undefined;
-  const patterns = layouts.flatMap((layout) =>
-    ROLES.map((role) => {
-      const base = layout.replace("%prefix%", role).replace("%topic%", "{device}");
-      return { layout, role, base, match: topicPattern(base) };
-    }),
-  );
-  const placeOf = (base: string): Place | undefined => {
-    const known = announced.get(base);
-    if (known !== undefined) return known;
-    for (const { layout, role, match } of patterns) {
-      const { device } = match(base) ?? {};
-      if (device === undefined) continue;
+  const patternsOf = (prefix: string, topic: string, reads: ReadonlyMap<string, Read>) =>
+    layouts.map((layout) => {
+      const base = layout.replace("%prefix%", prefix).replace("%topic%", topic);
+      return { layout, reads, base, match: topicPattern(base) };
+    });
+  const own = ROLES.flatMap((role) => patternsOf(role, "{device}", READS[role]));
+  const patterns = [...own, ...patternsOf("tele", "{device}/{child}", ZIGBEE_READS)];
+  const laidOut = (topic: string, among: typeof patterns): Place | undefined => {
+    const slash = topic.lastIndexOf("/");
+    for (const { layout, reads, match } of among) {
+      const read = reads.get(topic.slice(slash + 1));
+      const device = read && match(topic.slice(0, slash))?.device;
+      if (read === undefined || device === undefined) continue;
       const commands = layout.replace("%prefix%", "cmnd").replace("%topic%", () => device);
-      return { role, speaker: { device, commands, ...USUAL_WORDS } };
+      return { read, speaker: { device, commands, ...USUAL_WORDS } };
     }
     return undefined;
   };
-  const find = (topic: string): { readonly read: Read; readonly speaker: Speaker } | undefined => {
-    const slash = topic.lastIndexOf("/");
-    const place = placeOf(topic.slice(0, slash));
-    const read = place && READS[place.role].get(topic.slice(slash + 1));
-    return place && read && { read, speaker: place.speaker };
-  };
   const announce = (mac: string, config: Readonly<Record<string, Json>>): void => {
-    const { t: device, ft: layout, tp: prefixes, hn: host = "", state: words, onln, ofln } = config;
-    if (typeof device !== "string" || typeof layout !== "string" || namesByMac.size >= DEVICES_MAX) return;
+    const { t: topic, ft: layout, tp: prefixes, hn: host = "", state: words, onln, ofln } = config;
+    if (typeof topic !== "string" || typeof layout !== "string" || announced.size >= TOPICS_MAX) return;
     const [cmnd = "cmnd", stat = "stat", tele = "tele"] = Array.isArray(prefixes) ? prefixes.map(String) : [];
     const [off = "OFF", on = "ON"] = Array.isArray(words) ? words.map(String) : [];
-    const baseOf = (prefix: string): string => {
-      const parts = new Map(
-        Object.entries({ prefix, topic: device, hostname: String(host), id: mac.slice(-6) }),
-      );
-      return layout.replace(/%(\w+)%/g, (all, name: string) => parts.get(name) ?? all).replace(/\/+$/, "");
+    const baseOf = (prefix: string, full = layout): string => {
+      const parts = new Map(Object.entries({ prefix, topic, hostname: String(host), id: mac }));
+      const filled = full.replace(/%(\w+)%/g, (all, name: string) => parts.get(name) ?? all);
+      return filled.replaceAll("//", "/").replace(/\/+$/, "");
     };
-    if (/[#+\0]/.test(baseOf(tele) + baseOf(stat))) return;
-    const speaker = {
-      device,
-      commands: baseOf(cmnd),
-      on,
-      off,
-      online: String(onln ?? "Online"),
-      offline: String(ofln ?? "Offline"),
-    };
-    namesByMac.set(mac, device);
+    // Commands always have a prefix, or the device would hear its own answers.
+    const commands = baseOf(cmnd, layout.includes("%prefix%") ? layout : `${layout}/%prefix%`);
+    if (/[#+\0]/.test(baseOf(tele) + baseOf(stat) + commands)) return;
+    // A device keeps the name that it has without its announcement.
+    const wanted = laidOut(`${baseOf(tele)}/LWT`, own)?.speaker.device ?? topic;
+    // Devices may share their Topic if the rest of their FullTopic differs.
+    const isTaken =
+      speakersByMac.get(mac)?.device !== wanted && (commandsByName.get(wanted) ?? commands) !== commands;
+    const device = isTaken ? `${wanted} ${mac.slice(-6)}` : wanted;
+    const [online, offline] = [String(onln ?? "Online"), String(ofln ?? "Offline")];
+    const before = speakersByMac.get(mac);
+    commandsByName.delete(before?.device ?? "");
+    // The messages on its former topics are read again, and they must give its current name and commands.
+    const speaker = Object.assign(before ?? {}, { device, commands, on, off, online, offline });
+    for (const whole of topicsByMac.get(mac) ?? []) former.add(whole);
+    const topics: string[] = [];
+    topicsByMac.set(mac, topics);
+    commandsByName.set(device, commands);
+    speakersByMac.set(mac, speaker);
     context?.identify(FAMILY, [{ name: device, address: mac }]);
-    for (const [role, base] of [
-      ["stat", baseOf(stat)],
-      ["tele", baseOf(tele)],
-    ] as const) {
-      announced.set(base, { role, speaker });
-      for (const last of READS[role].keys()) context?.subscribe(`${base}/${last}`);
-    }
+    for (const role of ROLES)
+      for (const [last, read] of READS[role]) {
+        const whole = `${baseOf(role === "tele" ? tele : stat)}/${last}`;
+        announced.set(whole, { read, speaker });
+        former.delete(whole);
+        topics.push(whole);
+        context?.subscribe(whole);
+      }
     context?.redeclared(FAMILY, { name: device });
   };
   return {
     filters: distinctFilters([
       "tasmota/discovery/+/config",
-      ...patterns.flatMap(({ role, base }) =>
-        [...READS[role].keys()].map((last) => `${filterOf(base)}/${last}`),
-      ),
+      ...patterns.flatMap(({ reads, base }) => [...reads.keys()].map((last) => `${filterOf(base)}/${last}`)),
     ]),
     open: (given) => {
       context = given;
     },
-    reads: (topic) => find(topic) !== undefined,
+    reads: (topic) => announced.has(topic) || laidOut(topic, own) !== undefined,
     learn: (topic, payload) => {
       const mac = DISCOVERY.exec(topic)?.[1];
       if (mac === undefined) return false;
-      const name = namesByMac.get(mac);
+      const name = speakersByMac.get(mac)?.device;
       // An empty payload is how one deletes a device from Home Assistant, too.
       if (payload.length > 0) announce(mac, fieldsOf(payloadOf(payload)));
-      else if (name !== undefined) context?.remove(FAMILY, { name, address: mac });
+      else if (name !== undefined) {
+        // A device whose discovery is turned off sends it at each connection, and that must not count again.
+        speakersByMac.delete(mac);
+        topicsByMac.delete(mac);
+        commandsByName.delete(name);
+        context?.remove(FAMILY, { name, address: mac });
+      }
       return true;
     },
-    decode: (topic, payload): DecodeResult => {
-      const found = find(topic);
+    decode: (topic, payload, { isReplay = false } = {}): DecodeResult => {
+      const known = isReplay || !former.has(topic) ? announced.get(topic) : undefined;
+      const found = known ?? laidOut(topic, patterns);
       if (found === undefined) return undefined;
       const said = new Said(FAMILY, found.speaker.device);
-      found.read(said, payloadOf(payload), found.speaker);
-      return said.decoded();
+      found.read(said, payloadOf(withTimersQuoted(payload)), found.speaker);
+      const all = said.decoded();
+      // A topic with one more level may also belong to a device whose layout is not known.
+      return found.read === readZigbee && all.length === 1 ? undefined : all;
     },
   };
 }
