@@ -35,6 +35,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./virtual.ts")).footprintSuite,
   },
+  "third-party": {
+    about:
+      "time and memory for 5,000 third-party devices with 40 values each, beside ten times those for 500",
+    rounds: 3,
+    load: async () => (await import("./third-party.ts")).thirdPartySuite,
+  },
   cost: {
     about:
       "memory, processor and network with nothing on, full monitoring, and tracing (npm run build first)",

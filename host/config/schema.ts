@@ -315,8 +315,8 @@ const Limits = section(
     mqttClients: whole("Maximum number of MQTT connections", { minimum: 1, maximum: 100_000, default: 5000 }),
     mqttPacketBytes: whole("Maximum size of an MQTT packet, in bytes", {
       minimum: 2048,
-      maximum: 1_048_576,
-      default: 1_048_576,
+      maximum: 4_194_304,
+      default: 4_194_304,
     }),
     pendingMb: whole("Maximum megabytes of messages that are received but not yet on disk", {
       minimum: 1,

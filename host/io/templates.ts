@@ -18,6 +18,8 @@ const STEPS_MAX = 2000;
 const SOURCE_CHARS_MAX = 16_384;
 /** Beyond this many, the compiled templates are forgotten, so that they fit into the memory. */
 const COMPILED_MAX = 2000;
+/** The engine would print a stack trace before each trap. */
+const SILENT = { error: (): void => undefined };
 const TOO_LARGE = "it needs more than 32 MB of memory";
 
 export function openTemplates(): Templates {
@@ -32,6 +34,7 @@ class Engine implements Templates {
   #variables: Readonly<Record<string, unknown>> = {};
   /** Why a filter failed. It must not throw, because that would leave the engine locked. */
   #failure: string | undefined;
+  #isConverting = false;
 
   problemOf(template: string): string | undefined {
     const result = this.#guarded(template, () => this.#nameOf(template));
@@ -46,8 +49,11 @@ class Engine implements Templates {
         // Converting a payload costs more than running a template, so many templates share it.
         if (this.#variables !== variables) {
           for (const key of Object.keys(this.#variables)) environment.removeGlobal(key);
+          // A trap here is the payload's fault, and not the template's.
+          this.#isConverting = true;
           for (const [key, value] of Object.entries(variables))
             if (value !== undefined) environment.addGlobal(key, value);
+          this.#isConverting = false;
           this.#variables = variables;
         }
         this.#failure = undefined;
@@ -70,8 +76,11 @@ class Engine implements Templates {
       this.#environment = undefined;
       this.#variables = {};
       this.#names.clear();
+      if (this.#isConverting) return failed("the payload is nested too deeply");
       if (this.#refused.size < COMPILED_MAX) this.#refused.add(template);
       return failed(TOO_LARGE);
+    } finally {
+      this.#isConverting = false;
     }
   }
 
@@ -84,7 +93,8 @@ class Engine implements Templates {
       this.#names.clear();
     }
     const name = `template${this.#names.size}`;
-    environment.addTemplate(name, template);
+    // MiniJinja's get() takes no default.
+    environment.addTemplate(name, template.replace(/\.get\(\s*('[^']*'|"[^"]*")\s*,/g, "[$1]|default("));
     this.#names.set(template, name);
     return name;
   }
@@ -120,9 +130,9 @@ function loadEngine(): { readonly Environment: new () => Environment } {
   const path = require.resolve("minijinja-js");
   const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
   const module = { exports: {} };
-  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname"], {
+  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname", "console"], {
     filename: path,
   });
-  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path));
+  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path), SILENT);
   return module.exports as ReturnType<typeof loadEngine>;
 }

@@ -19,6 +19,7 @@ import { raftSuite } from "../../bench/raft.ts";
 import { benchRow, formatRows } from "../../bench/rows.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
+import { thirdPartySuite } from "../../bench/third-party.ts";
 import { commitRows } from "../../bench/transactions/transactions.ts";
 import { virtualSuite } from "../../bench/virtual.ts";
 import { worldSuite } from "../../bench/world.ts";
@@ -51,6 +52,10 @@ describe("suites, small", () => {
     expectRows(rows);
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
+  });
+
+  long("third-party: all readings of both workloads are stored", async () => {
+    expect(await thirdPartySuite(options)).toHaveLength(6);
   });
 
   long("cost: each level with few boards and more", async () => {

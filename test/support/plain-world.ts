@@ -21,13 +21,20 @@ export interface PlainWorld {
 export async function openedPlain(sources = plainSources): Promise<PlainWorld> {
   const world = new GatewayWorld();
   await world.open({ sources: sources() });
-  const client = world.broker.connect({ clientId: "anything" });
+  let { broker } = world;
+  let client = broker.connect({ clientId: "anything" });
+  /** A crash of the gateway replaces the broker. */
+  const connected = (): SimulatedClient => {
+    if (broker !== world.broker) client = world.broker.connect({ clientId: "anything" });
+    broker = world.broker;
+    return client;
+  };
   return {
     world,
     client,
     say: async (topic, payload, options = {}) => {
       const bytes = typeof payload === "string" || payload instanceof Uint8Array;
-      await client.publish(topic, bytes ? payload : JSON.stringify(payload), { qos: 1, ...options });
+      await connected().publish(topic, bytes ? payload : JSON.stringify(payload), { qos: 1, ...options });
       await world.clock.advance(150);
     },
     metrics: (device) =>

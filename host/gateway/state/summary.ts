@@ -66,9 +66,13 @@ function statesOf(row: DeviceRow, meanings: Meanings): Pick<DeviceSummary, "stat
 function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
   const listed = row.boots.find((boot) => boot.boot === row.helloBoot)?.metrics ?? [];
   const names = new Set(listed.map((metric) => metric.name));
+  const fields = new Map(
+    row.model?.metrics.map(({ name, field }) => [name, field === undefined ? {} : { field }]),
+  );
   const summary = (name: string, unit: string): MetricSummary => ({
     name,
     unit,
+    ...fields.get(name),
     ...meanings.ofMetric(row, name, unit),
     ...newest(row, name),
   });

@@ -74,17 +74,19 @@ export class SubscriptionTable {
     }
     // A wildcard's handler may have added it, and the broker then sends the retained message again.
     for (const { handler } of exact ?? []) handler(delivery);
-    if (!isHeard && !delivery.retain && !topic.startsWith("tardi/")) this.#keep(delivery);
+    // Another family's wildcard may match a topic that is not that family's.
+    const isUnclaimed = exact === undefined && (!isHeard || delivery.isLate === true);
+    if (isUnclaimed && !delivery.retain && !topic.startsWith("tardi/")) this.#keep(delivery, isHeard);
   }
 
-  #keep(delivery: Delivery): void {
+  #keep(delivery: Delivery, isHeard: boolean): void {
     if (this.#unclaimedBytes === 0)
       setTimeout(() => {
         this.#unclaimed.clear();
         this.#unclaimedBytes = 0;
       }, UNCLAIMED_MS).unref();
     this.#unclaimedBytes += delivery.payload.length + OVERHEAD_BYTES;
-    if (this.#unclaimedBytes > UNCLAIMED_BYTES_MAX) return this.#onDropped();
+    if (this.#unclaimedBytes > UNCLAIMED_BYTES_MAX) return isHeard ? undefined : this.#onDropped();
     const waiting = this.#unclaimed.get(delivery.topic) ?? [];
     waiting.push({ ...delivery, payload: new Uint8Array(delivery.payload) });
     this.#unclaimed.set(delivery.topic, waiting);

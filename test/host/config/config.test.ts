@@ -24,7 +24,7 @@ const DEFAULTS: Config = {
   serial: [],
   firmata: [],
   plain: { families: [], rules: [], controls: [], plugins: [] },
-  limits: { devices: 5000, mqttClients: 5000, mqttPacketBytes: 1_048_576, pendingMb: 16 },
+  limits: { devices: 5000, mqttClients: 5000, mqttPacketBytes: 4_194_304, pendingMb: 16 },
   alerts: {
     receivers: [],
     rules: [],

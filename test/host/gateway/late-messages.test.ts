@@ -33,7 +33,7 @@ afterAll(async () => {
 const started = (): Promise<RunningGateway> =>
   runGateway(
     loadConfig(
-      `data: ${folder}/data\nmqtt: { mode: external, url: "mqtt://127.0.0.1:${broker.port}" }\nhttp: { port: 0 }\nplain: { families: [tasmota, esphome] }\nlog: { level: error }\n`,
+      `data: ${folder}/data\nmqtt: { mode: external, url: "mqtt://127.0.0.1:${broker.port}" }\nhttp: { port: 0 }\nplain: { families: [tasmota, esphome, homeassistant] }\nlog: { level: error }\n`,
       "tardigrade.yaml",
     ),
   );
@@ -85,6 +85,23 @@ test("readings that waited stand at their own time, others are told of, and live
   await client.publishAsync("tank/sensor/level/state", "8", { qos: 1 });
   await until("the live one", () => pointsOf(second, "esphome-tank", "level").length === 2);
   expect(events.filter((event) => event.type === "event" && event.name === "came-late")).toHaveLength(1);
+  await second.close();
+});
+
+test("a reading that waited on a discovered topic is stored, although it comes before its description", async () => {
+  const config = { stat_t: "well/depth", name: "depth", unit_of_meas: "m", dev: { ids: "well" } };
+  await client.publishAsync("homeassistant/sensor/well/depth/config", JSON.stringify(config), {
+    qos: 1,
+    retain: true,
+  });
+  await client.publishAsync("well/depth", "1", { qos: 1, retain: true });
+  const first = await started();
+  await until("the subscription", () => first.gateway.device("ha-well") !== undefined);
+  await first.close();
+  await client.publishAsync("well/depth", "2", { qos: 1 });
+  const second = await started();
+  await until("the reading", () => pointsOf(second, "ha-well", "depth").length > 0);
+  expect(pointsOf(second, "ha-well", "depth").map(({ value }) => value)).toEqual([2]);
   await second.close();
 });
 

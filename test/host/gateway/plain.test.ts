@@ -355,9 +355,10 @@ describe("names", () => {
   test("keep their ids whoever speaks first after a restart, and an id of an earlier version stays", async () => {
     const world = new GatewayWorld();
     await world.open({ sources: plainSources() });
-    const client = world.broker.connect({ clientId: "z2m" });
     const say = async (name: string) => {
-      await client.publish(`zigbee2mqtt/${name}`, '{"temperature":20}', { qos: 1 });
+      await world.broker
+        .connect({ clientId: name })
+        .publish(`zigbee2mqtt/${name}`, '{"temperature":20}', { qos: 1 });
       await world.clock.advance(150);
     };
     for (const name of ["lamp 1", "Lamp-1"]) await say(name);

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Decoder } from "../../../host/gateway/links/plain/decoder.ts";
+import { prefixedIdOf } from "../../../host/gateway/links/plain/decoder.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import {
   FAILURES_MAX,
@@ -14,7 +15,7 @@ import {
   pluginDecoder,
   QUEUE_MAX,
 } from "../../../host/gateway/links/plain/plugin-decoder.ts";
-import { decodedOf, pluginDeviceId, publishOf } from "../../../host/gateway/links/plain/plugin-output.ts";
+import { decodedOf, publishOf } from "../../../host/gateway/links/plain/plugin-output.ts";
 import { ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
 import { systemClock } from "../../../host/io/clock.ts";
 import type { PluginCall, PluginRunner } from "../../../host/io/seams.ts";
@@ -402,5 +403,5 @@ describe("what an answer may be", () => {
     ["lora", "lora-a1", "lora-a1"],
     ["tas", "tasmota-plug", "tas-tasmota-plug"],
     ["lora", "///", ""],
-  ])("the id of %s's %s is %s", (family, name, id) => expect(pluginDeviceId(family, name)).toBe(id));
+  ])("the id of %s's %s is %s", (family, name, id) => expect(prefixedIdOf(family, name)).toBe(id));
 });

@@ -52,6 +52,7 @@ const Metric = Type.Object({
   unit: Type.String(),
   kind: Type.Optional(oneOf(METRIC_KINDS)),
   class: ValueClass,
+  field: SourceField,
   wrapsAt: Type.Optional(Type.Number({ description: "The value at which a counter starts again at 0" })),
   value: Type.Optional(Type.Number()),
   timeMs: Type.Optional(TimeMs("Time of the newest reading")),

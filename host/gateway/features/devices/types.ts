@@ -10,6 +10,8 @@ export type DeviceState = "online" | "offline" | "unknown";
 
 export interface MetricSummary extends MetricMeaning {
   readonly name: string;
+  /** The field of a third-party device's messages, if it has another name there. */
+  readonly field?: string;
   readonly unit: string;
   /** Newest reading, absent until the first. */
   readonly value?: number;

@@ -220,6 +220,12 @@ export function deviceIdOf(family: string, name: string): string {
   return id.slice(0, 31).replace(/-+$/, "");
 }
 
+/** The same, but always with the family and a hyphen, so that the plugin `tas` makes no `tasmota-plug`. */
+export function prefixedIdOf(family: string, name: string): string {
+  const id = deviceIdOf(family, name);
+  return id === "" || id.startsWith(`${family}-`) ? id : deviceIdOf(family, `${family}-${name}`);
+}
+
 /** Lower case, with a hyphen for what is no letter or digit. */
 export function slugOf(text: string): string {
   return text

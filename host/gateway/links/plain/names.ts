@@ -101,6 +101,10 @@ export class DeviceNames {
       if (this.#addressesByName.size < NAMES_MAX) this.#addressesByName.set(name, address);
       const id = this.#idsByAddress.get(address);
       if (id === undefined || !isCertain) continue;
+      // Another device may take the former name before it says who it is.
+      const former = this.#owners.get(id) ?? name;
+      if (former !== name && this.#addressesByName.get(former) === address)
+        this.#addressesByName.delete(former);
       // A new device joins under its address. If it is then named like one that is gone, it replaces that
       // one.
       const replaced = this.#ids.get(name);

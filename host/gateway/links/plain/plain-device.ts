@@ -146,10 +146,11 @@ export class PlainDevice implements ControlledDevice {
       const beforeMs = this.#bridgeHeardMs;
       this.#bridgeHeardMs = time.ms;
       if (events.length > 0) return "fresh";
-      if (beforeMs !== undefined) return time.ms === beforeMs ? "repeated" : "fresh";
-      if (time.ms <= Math.max(newestMs() + ROUNDING_MS, arrivedMs - BACKFILL_DAYS * 86_400_000))
-        return "repeated";
-      return time.ms < arrivedMs - CLOCK_SLACK_MS ? "old" : "fresh";
+      if (beforeMs !== undefined && time.ms !== beforeMs) return "fresh";
+      if (time.ms <= arrivedMs - BACKFILL_DAYS * 86_400_000) return "repeated";
+      if (beforeMs === undefined && time.ms > newestMs() + ROUNDING_MS)
+        return time.ms < arrivedMs - CLOCK_SLACK_MS ? "old" : "fresh";
+      // The time may be in whole seconds, and a sensor sends its values in several messages.
     }
     const last = stored();
     const isSameReading = (reading: DecodedReading): boolean => {

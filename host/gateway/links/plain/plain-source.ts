@@ -10,15 +10,9 @@ import type { Delivery } from "../../../io/seams.ts";
 import { codeOf } from "../../ports.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../raw-messages.ts";
 import type { ProxyHost, ProxySource } from "../proxy-port.ts";
+import { AddedFilter } from "./added-filter.ts";
 import { DecodeQueue } from "./decode-queue.ts";
-import {
-  type Decode,
-  type DecodeResult,
-  type Decoder,
-  type DecoderContext,
-  isEmpty,
-  listOf,
-} from "./decoder.ts";
+import { type DecodeResult, type Decoder, type DecoderContext, isEmpty, listOf } from "./decoder.ts";
 import { inspectedMessage } from "./inspection.ts";
 import { PlainDevices, type Received } from "./plain-devices.ts";
 import { UnmatchedTopics } from "./unmatched-topics.ts";
@@ -71,7 +65,10 @@ export class PlainSource implements ProxySource {
     for (const decoder of this.#decoders) {
       decoder.open?.(this.#contextOf(decoder, devices));
       // The subscriptions outlive close(): without them the broker would acknowledge what nobody stores.
-      for (const filter of decoder.filters) await this.#subscribe(filter, decoder, decoder.decode);
+      for (const filter of decoder.filters)
+        await host.broker.subscribe(filter, (delivery) =>
+          this.#heard({ decoder, decode: decoder.decode, delivery }),
+        );
     }
   }
 
@@ -108,7 +105,7 @@ export class PlainSource implements ProxySource {
 
   #contextOf(decoder: Decoder, devices: PlainDevices): DecoderContext {
     const { supervisor, clock, broker } = this.#host;
-    const added = new Set<string>();
+    const added = new Map<string, AddedFilter>();
     const whenOpen = (call: () => void): void => {
       if (this.#life === "starting") this.#whenOpen.push(call);
       else call();
@@ -126,15 +123,20 @@ export class PlainSource implements ProxySource {
       problem,
       subscribe: (filter, decode) => {
         const isCovered = decode === undefined && decoder.filters.some((one) => topicMatches(one, filter));
-        if (isCovered || added.has(filter)) return;
+        if (isCovered) return;
+        if (added.has(filter))
+          return this.#life === "open" && decode ? added.get(filter)?.repeat() : undefined;
         if (this.#filterCount >= FILTERS_MAX)
           return problem(filter, `Devices have already described ${FILTERS_MAX} topics, which is the limit.`);
-        added.add(filter);
+        const one = new AddedFilter(clock, (delivery) =>
+          this.#heard({ decoder, decode: decode ?? decoder.decode, delivery }),
+        );
+        added.set(filter, one);
         this.#filterCount += 1;
         this.#unmatched.delete(filter);
-        this.#subscribe(filter, decoder, decode ?? decoder.decode).catch((error) =>
-          this.#caught(decoder, error),
-        );
+        broker
+          .subscribe(filter, (delivery) => one.hear(delivery))
+          .catch((error) => this.#caught(decoder, error));
       },
       publish: (topic, payload) => broker.publish(topic, payload, { isRelayed: true }),
       isReadByOther: (topic) => this.#decoders.some((other) => other !== decoder && reads(other, topic)),
@@ -145,10 +147,6 @@ export class PlainSource implements ProxySource {
       remove: (family, device) => whenOpen(() => devices.remove(family, device)),
       bridgeGone: (family, isBehind) => devices.bridgeGone(family, isBehind),
     };
-  }
-
-  async #subscribe(filter: string, decoder: Decoder, decode: Decode): Promise<void> {
-    await this.#host.broker.subscribe(filter, (delivery) => this.#heard({ decoder, decode, delivery }));
   }
 
   #heard(heard: Heard): void {

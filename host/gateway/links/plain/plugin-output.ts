@@ -7,7 +7,13 @@ import { TardigradeError } from "../../../../protocols/error.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { topicMatches } from "../../../../protocols/topic-filter.ts";
 import { problemOf } from "../../outside-values.ts";
-import { type Decoded, type DecodedReading, type DecodedState, deviceIdOf, type Publish } from "./decoder.ts";
+import {
+  type Decoded,
+  type DecodedReading,
+  type DecodedState,
+  type Publish,
+  prefixedIdOf,
+} from "./decoder.ts";
 
 export const DEVICE_CHARS_MAX = 64;
 export const TOPIC_CHARS_MAX = 256;
@@ -24,7 +30,7 @@ export function decodedOf(answer: unknown, family: string): Decoded | undefined 
   if (answer === undefined || answer === null) return undefined;
   const { device: name, version, readings, states, presence } = fieldsOf(answer, "answer");
   if (!isText(name, DEVICE_CHARS_MAX)) throw wrong("it returned a device without a printable name", name);
-  const device = pluginDeviceId(family, name);
+  const device = prefixedIdOf(family, name);
   if (device === "") throw wrong("it returned a device name without any letter or digit", name);
   if (
     version !== undefined &&
@@ -59,15 +65,6 @@ export function publishOf(answer: unknown, allowed: readonly string[]): Publish 
   if (payload.length > PUBLISH_BYTES_MAX)
     throw wrong(`it tried to publish more than ${PUBLISH_BYTES_MAX} bytes`, payload.length);
   return { topic, payload };
-}
-
-/**
- * Always below the plugin's own family, so that it speaks for no device of another: `tas` makes no
- * `tasmota-plug`.
- */
-export function pluginDeviceId(family: string, name: string): string {
-  const id = deviceIdOf(family, name);
-  return id === "" || id.startsWith(`${family}-`) ? id : deviceIdOf(family, `${family}-${name}`);
 }
 
 /** The metric that tells when those behind it were measured: ms since 1970. */

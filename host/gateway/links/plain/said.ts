@@ -11,6 +11,7 @@ import {
   deviceIdOf,
   type FieldNote,
   type Publish,
+  prefixedIdOf,
   type StateMeaning,
 } from "./decoder.ts";
 import { isRecord, type Json, numberOf } from "./payload.ts";
@@ -144,7 +145,7 @@ export class Said {
   /** Returns what was said about this device, and then about its children. */
   decoded(): readonly Decoded[] {
     const own: Decoded = {
-      device: deviceIdOf(this.#family, this.#name),
+      device: (this.#about.isDiscovered ? prefixedIdOf : deviceIdOf)(this.#family, this.#name),
       name: this.#name,
       board: this.#family,
       app: this.#family,

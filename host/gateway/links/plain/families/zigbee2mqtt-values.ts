@@ -59,7 +59,8 @@ function readValue(
   }
   if (typeof value === "object" || exposed?.type === "text")
     return said.text(path, value, { ...stating, kind: "text" });
-  if (exposed?.type === "enum") return said.text(path, value, stating);
+  const isCode = exposed === undefined && typeof value === "string" && /^0\d/.test(value);
+  if (exposed?.type === "enum" || isCode) return said.text(path, value, stating);
   const truth = truthOf(value, exposed);
   if (truth !== undefined) {
     const named = isSettable ? undefined : stateClassOf(path);

@@ -1,0 +1,36 @@
+/**
+ * A subscription that a device's description has asked for. Several devices may share its topic, and the
+ * broker sends a retained message only for the first. So the last message is repeated for those that follow.
+ */
+import type { Clock, Delivery } from "../../../io/seams.ts";
+
+/** Descriptions come in bursts, and one repeat serves them all. */
+const REPEAT_MS = 50;
+
+export class AddedFilter {
+  readonly #clock: Clock;
+  readonly #handler: (delivery: Delivery) => void;
+  #last: Delivery | undefined;
+  #isDue = false;
+
+  constructor(clock: Clock, handler: (delivery: Delivery) => void) {
+    this.#clock = clock;
+    this.#handler = handler;
+  }
+
+  hear(delivery: Delivery): void {
+    // Only a topic that is retained holds a state. Any other message is gone for a later subscriber.
+    if (delivery.retain || this.#last !== undefined)
+      this.#last = { topic: delivery.topic, payload: new Uint8Array(delivery.payload), retain: true };
+    this.#handler(delivery);
+  }
+
+  repeat(): void {
+    if (this.#isDue || this.#last === undefined) return;
+    this.#isDue = true;
+    this.#clock.alarm(REPEAT_MS, () => {
+      this.#isDue = false;
+      if (this.#last !== undefined) this.#handler(this.#last);
+    });
+  }
+}
