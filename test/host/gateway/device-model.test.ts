@@ -71,6 +71,17 @@ describe("meaning", () => {
     }
   });
 
+  test("a position that turns out to be read-only leaves no stale state", async () => {
+    const { say, metrics, reported } = await opened();
+    await say("zigbee2mqtt/valve", { position: 1 });
+    await say(LIST, [listed("valve", "0x1", numeric("position", "%"))]);
+    await say("zigbee2mqtt/valve", { position: 2 });
+    expect([metrics("zigbee2mqtt-valve"), reported("zigbee2mqtt-valve")]).toEqual([
+      { position: [2, "%"] },
+      {},
+    ]);
+  });
+
   test("what was declared holds after a restart, while the description is missing", async () => {
     const { say, restart, metrics, reported } = await opened();
     await say(LIST, [listed("a", "0x1", numeric("probe", "°F"), numeric("delay", "s", 7))]);
@@ -172,6 +183,17 @@ describe("limits", () => {
     await say("x/a", { s0: "new" });
     expect(metrics("x-a")).toEqual(many("m", (at) => [at, ""]));
     expect(reported("x-a")).toEqual({ ...states, s0: "new" });
+  });
+
+  test("a message that the topics of two rules match is stored once for each", async () => {
+    const rules = ["home/{device}/{what}", "{site}/{device}/bell"].map((topic, at) => ({
+      family: `r${at}`,
+      topic,
+      fields: [{ metric: "n" }],
+    }));
+    const { say, points } = await opened(() => [new PlainSource([ruleDecoder({ rules, controls: [] })])]);
+    await say("home/x/bell", "1");
+    expect([points("r0-x", "n").length, points("r1-x", "n").length]).toEqual([1, 1]);
   });
 
   test("a wanted field is found at the end of a long payload", async () => {
@@ -298,6 +320,29 @@ describe("time", () => {
       ],
     });
     expect(agesOf(points("x-a", "t"), nowMs)).toEqual([90, 45]);
+  });
+
+  test("an old message does not replace the current state, also after a restart", async () => {
+    const { world, say, reported, restart } = await withRule(
+      { path: "t", metric: "t" },
+      { path: "door", state: "door" },
+      { path: "at", time: true },
+    );
+    const old = { t: 2, door: "open", at: world.clock.wallMs() - 60 * MINUTE_MS };
+    await say("x/a", { t: 1, door: "closed", at: world.clock.wallMs() });
+    await say("x/a", old);
+    await restart();
+    await say("x/a", old);
+    expect(reported("x-a")).toEqual({ door: false });
+  });
+
+  test("samples whose times cannot be used stay one metric", async () => {
+    const { say, metrics } = await withRule({ path: "*.t", metric: "t" }, { path: "*.at", time: true });
+    await say("x/a", [
+      { t: 1, at: "noon" },
+      { t: 2, at: "later" },
+    ]);
+    expect(metrics("x-a")).toEqual({ t: [2, ""] });
   });
 
   test("an old time without a zone is reported with its remedy", async () => {

@@ -437,6 +437,13 @@ describe("a message for a whole device", () => {
   });
 });
 
+test("a motion sensor that only says ON gives events, and no state that stays on", async () => {
+  const { say, announce, events, reported } = await opened();
+  await announce("binary_sensor/pir/motion", { stat_t: "pir", off_delay: 5 });
+  for (const payload of ["ON", "ON"]) await say("pir", payload);
+  expect([events("ha-pir"), reported("ha-pir")]).toEqual([["motion true", "motion true"], {}]);
+});
+
 test("a description that cannot be used is reported, and none can reach the gateway's own topics", async () => {
   const { world, say, announce, set, ids } = await opened();
   await announce("sensor/a/b", { stat_t: "a/b", val_tpl: "{{ value" });

@@ -53,7 +53,9 @@ function truthOf({ value_on }: Expose, sent: unknown): boolean {
 
 function payloadOf({ exposes }: Definition, isOn: boolean) {
   const payload: Record<string, unknown> = {};
-  const sent = [...leaves(exposes)].map(([path, expose], at) => {
+  // A few descriptions list a property twice, and a payload has it once.
+  const byField = new Map([...leaves(exposes)].map((leaf) => [leaf[0].join("."), leaf]));
+  const sent = [...byField.values()].map(([path, expose], at) => {
     const value = sampleOf(expose, at, isOn);
     const parent = path.slice(0, -1).reduce((outer, key) => {
       outer[key] ??= {};

@@ -33,6 +33,8 @@ export interface StateMeaning {
   /** The decoder's encode() can change the state. If this is absent, that is not known. */
   readonly isSettable?: boolean;
   readonly control?: Control;
+  /** When it was true, if the payload gives this state a time of its own. */
+  readonly timeMs?: number;
   /** The device's description has not arrived, so what is stored about the state still holds. */
   readonly isUndeclared?: boolean;
 }
@@ -48,6 +50,7 @@ export interface DecodedEvent extends Source {
   readonly name: string;
   readonly value?: Value;
   readonly class?: string;
+  readonly timeMs?: number;
   /** The device repeats its last event. It is new only if the state of this field has changed. */
   readonly countedBy?: string;
 }

@@ -44,6 +44,7 @@ class Entries<Entry extends Named> {
   readonly #names = new Set<string>();
   /** Names with a history. Early versions cut long names, and those stay. */
   readonly #stored: readonly string[];
+  readonly #deleted = new Set<string>();
   isChanged = false;
 
   constructor(stored: readonly string[]) {
@@ -63,6 +64,7 @@ class Entries<Entry extends Named> {
     for (const entry of entries) {
       const field = entry.field ?? entry.name;
       if (this.#byField.has(field) || this.#names.has(entry.name) || this.#isFull) continue;
+      if (this.#deleted.has(field)) continue;
       this.#byField.set(field, entry);
       this.#names.add(entry.name);
     }
@@ -79,6 +81,13 @@ class Entries<Entry extends Named> {
     this.#names.add(name);
     this.isChanged = true;
     return entry;
+  }
+
+  delete(field: string): void {
+    this.#names.delete(this.#byField.get(field)?.name ?? "");
+    this.#byField.delete(field);
+    this.#deleted.add(field);
+    this.isChanged = true;
   }
 
   get #isFull(): boolean {
@@ -147,8 +156,12 @@ export class DeviceValues {
     return { metrics: this.#metrics.all, states: this.#states.all, events: this.#events.all };
   }
 
-  stateOfField(field: string): StateModel | undefined {
-    return this.#states.of(field);
+  /** Forgets a setting that the device's description has shown to be a reading, and returns its name. */
+  dropSetting({ isUndeclared, metric, field = metric }: DecodedReading): string | undefined {
+    const state = isUndeclared === false ? this.#states.of(field) : undefined;
+    if (state?.isReadOnly !== false) return undefined;
+    this.#states.delete(field);
+    return state.name;
   }
 
   /** Returns whether a number without a description is a state, because an earlier description said so. */

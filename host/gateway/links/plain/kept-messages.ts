@@ -16,6 +16,8 @@ export interface KeptMessage {
   readonly payload: Uint8Array;
   readonly timeMs: number;
   readonly isRetained: boolean;
+  /** When its states were true, or undefined if they do not count. */
+  readonly statesMs: number | undefined;
   /** How to decode it again, or the result if a plugin decoded it. */
   readonly decode: Decode | Decoded;
   /** What applies to the whole message. */

@@ -47,6 +47,8 @@ export class PlainDevice implements ControlledDevice {
   via: string | undefined;
   zoneMs?: number;
   readonly #host: ProxyHost;
+  /** When each state was true. After a restart, the time of the newest reading stands in for that. */
+  readonly #stateTimes = new Map<string, number>();
   #version = "";
   #isReported = false;
   #hasOverflowed = false;
@@ -72,10 +74,13 @@ export class PlainDevice implements ControlledDevice {
     const known = host.known(id);
     this.values = new DeviceValues(known);
     this.downlinks = new Downlinks(decoder.publishPerDay);
+    const newestMs = Math.max(0, ...Object.values(known?.values ?? {}).map(({ timeMs }) => timeMs));
     // A device that has a topic for each state does not repeat them all when the gateway restarts.
     for (const { name } of known?.isRemoved ? [] : (known?.model?.states ?? [])) {
       const value = known?.reported?.[name];
-      if (value !== undefined && typeof value !== "function") this.states[name] = value;
+      if (value === undefined || typeof value === "function") continue;
+      this.states[name] = value;
+      this.#stateTimes.set(name, newestMs);
     }
   }
 
@@ -107,6 +112,8 @@ export class PlainDevice implements ControlledDevice {
   describe(decoded: Decoded, { address, via = this.via }: Identity): void {
     const { values } = this;
     const { board, app, name, version = this.#version, isDiscovered } = decoded;
+    const dropped = decoded.readings.flatMap((reading) => values.dropSetting(reading) ?? []);
+    for (const state of dropped) delete this.states[state];
     for (const reading of decoded.readings) values.place(reading);
     for (const state of decoded.states) values.state(state);
     for (const event of decoded.events ?? []) values.event(event);
@@ -131,6 +138,7 @@ export class PlainDevice implements ControlledDevice {
       ...(isDiscovered ? { isDiscovered } : {}),
     });
     this.#isReported = false;
+    if (dropped.length > 0 && this.#host.serves(this.id)) this.#sendStates();
   }
 
   /**
@@ -180,7 +188,7 @@ export class PlainDevice implements ControlledDevice {
     }
     for (const event of events) {
       const name = values.event(event)?.name;
-      const timeMs = timeOf(time);
+      const timeMs = timeOf(event.timeMs === undefined ? time : timeOfReading(event.timeMs, arrivedMs));
       if (name === undefined) leftOut.push(event.name);
       else if (timeMs !== "old") port.event(name, event.value, timeMs);
     }
@@ -213,8 +221,10 @@ export class PlainDevice implements ControlledDevice {
     return { ...decoded, events };
   }
 
-  report({ states }: Decoded): void {
+  /** `timeMs` is when the message's states were true. An older message does not replace a newer one's. */
+  report({ states }: Decoded, timeMs: number): void {
     const leftOut: string[] = [];
+    const nowMs = this.#host.clock.wallMs();
     for (const state of states) {
       const name = this.values.state(state)?.name;
       if (name === undefined) {
@@ -222,22 +232,27 @@ export class PlainDevice implements ControlledDevice {
         continue;
       }
       if (state.control !== undefined) this.controls.set(name, state.control);
+      const ownMs = Math.min(state.timeMs ?? timeMs, timeMs);
+      // A clock that was set back must not freeze the state.
+      const knownMs = this.#stateTimes.get(name) ?? 0;
+      if (ownMs < knownMs && knownMs <= nowMs) continue;
+      this.#stateTimes.set(name, ownMs);
       if (this.states[name] !== state.value) this.#isReported = false;
       this.states[name] = state.value;
     }
     this.#leftOut(leftOut);
     if (states.length === 0) return;
-    if (!this.#isReported) {
-      const readOnly = this.values.model.states
-        .filter(({ isReadOnly }) => isReadOnly)
-        .map(({ name }) => name);
-      this.port.report(this.states, readOnly);
-      this.#isReported = true;
-    }
+    if (!this.#isReported) this.#sendStates();
     for (const one of this.waiting.filter(({ state, value }) => this.states[state] === value)) {
       this.waiting.splice(this.waiting.indexOf(one), 1);
       one.resolve();
     }
+  }
+
+  #sendStates(): void {
+    const readOnly = this.values.model.states.filter(({ isReadOnly }) => isReadOnly).map(({ name }) => name);
+    this.port.report(this.states, readOnly);
+    this.#isReported = true;
   }
 
   #leftOut(names: readonly string[]): void {

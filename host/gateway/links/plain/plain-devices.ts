@@ -154,9 +154,10 @@ export class PlainDevices {
     if (isAwaited) device.port.reserve();
     if (isStored)
       device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
-    if (isAttended && !isRedelivered) device.report(decoded);
+    const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
+    if (isAttended && statesMs !== undefined) device.report(decoded, statesMs);
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
-    this.#keep(device, decoded, { ...how, delivery, waitedMs }, { unstored, time });
+    this.#keep(device, decoded, { ...how, delivery, waitedMs }, { unstored, time, statesMs });
     return isAwaited ? device.port.stored() : undefined;
   }
 
@@ -213,20 +214,26 @@ export class PlainDevices {
   /** A message without values makes no device, but it is shown for a device that exists. */
   #keepUnused(decoded: Decoded, received: Received): void {
     const device = this.#devices.get(this.knownId(decoded.app, decoded) ?? "");
-    if (device !== undefined) this.#keep(device, decoded, received, { unstored: undefined, time: {} });
+    if (device !== undefined)
+      this.#keep(device, decoded, received, {
+        unstored: undefined,
+        time: {},
+        statesMs: this.#host.clock.wallMs(),
+      });
   }
 
   #keep(
     device: PlainDevice,
     decoded: Decoded,
     { decoder, decode, delivery: { topic, payload, retain }, waitedMs }: Received,
-    { unstored, time }: { readonly unstored: string | undefined; readonly time: MessageTime },
+    { unstored, time, statesMs }: Outcome,
   ): void {
     device.messages.add({
       topic,
       payload,
       timeMs: this.#host.clock.wallMs() - waitedMs,
       isRetained: retain,
+      statesMs,
       decode: decoder.isSlow ? decoded : decode,
       note: unstored ?? time.note,
       isStored: unstored === undefined && time.isTooOld !== true,
@@ -243,7 +250,8 @@ export class PlainDevices {
         const decoded = this.decodedAgain(device, message);
         if (decoded === undefined || isEmpty(decoded)) continue;
         const described = this.#describe(device, decoded);
-        if (this.#host.serves(device.id)) device.report(described);
+        if (this.#host.serves(device.id) && message.statesMs !== undefined)
+          device.report(described, message.statesMs);
       }
     }
   }
@@ -309,6 +317,13 @@ export class PlainDevices {
     this.#names.set(family, names);
     return names;
   }
+}
+
+interface Outcome {
+  /** Why the message's readings and events were not stored. */
+  readonly unstored: string | undefined;
+  readonly time: MessageTime;
+  readonly statesMs: number | undefined;
 }
 
 interface Duties {

@@ -65,10 +65,14 @@ export class PlainSource implements ProxySource {
     for (const decoder of this.#decoders) {
       decoder.open?.(this.#contextOf(decoder, devices));
       // The subscriptions outlive close(): without them the broker would acknowledge what nobody stores.
-      for (const filter of decoder.filters)
-        await host.broker.subscribe(filter, (delivery) =>
-          this.#heard({ decoder, decode: decoder.decode, delivery }),
-        );
+      for (const [at, filter] of decoder.filters.entries()) {
+        const earlier = decoder.filters.slice(0, at);
+        await host.broker.subscribe(filter, (delivery) => {
+          // A message that two filters match is decoded once.
+          if (!earlier.some((one) => topicMatches(one, delivery.topic)))
+            this.#heard({ decoder, decode: decoder.decode, delivery });
+        });
+      }
     }
   }
 

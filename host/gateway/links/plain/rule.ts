@@ -156,21 +156,21 @@ function apply(
     const { metric, state, event, unit, scale, kind, class: named, wrapsAt } = field;
     if (field.time) continue;
     const names = { ...captured, ...Object.fromEntries(captures.map((text, at) => [at + 1, text])) };
-    const timeMs = ownTimes.get(captures[0] ?? "");
-    /** A second value of the same name at the same time is another field, and gets its path as a suffix. */
+    const sample = ownTimes.has(captures[0] ?? "") ? (captures[0] ?? "") : undefined;
+    const timeMs = sample === undefined ? undefined : ownTimes.get(sample);
+    /** A second value of the same name in the same sample is another field, and gets its path as a suffix. */
     const nameOf = (template: string, sort: string): string => {
       const name = filled(template, names);
-      const key = `${sort} ${timeMs} ${name}`;
+      const key = `${sort} ${sample} ${name}`;
       return taken.size === taken.add(key).size ? `${name}-${captures.join("-") || path}` : name;
     };
-    const about = { path, ...(named && { class: named }) };
+    const about = { path, ...(named && { class: named }), ...(timeMs && { timeMs }) };
     if (event !== undefined) said.event(filled(event, names), value, about);
     const meaning = { ...(kind && { kind }), ...(wrapsAt && { wrapsAt }), ...(unit && { unit }) };
     const measuring = {
       ...about,
       ...meaning,
       ...(scale === undefined ? {} : { scale }),
-      ...(timeMs && { timeMs }),
     };
     if (metric !== undefined && said.measure(nameOf(metric, "metric"), value, measuring)) continue;
     if (state !== undefined) {
@@ -189,8 +189,8 @@ function apply(
  * Sets the message's time. A time with a wildcard, such as `samples.*.time`, belongs to the values whose
  * first wildcard matched the same. Those times are returned.
  */
-function readTimes(said: Said, found: readonly Found[]): ReadonlyMap<string, number> {
-  const own = new Map<string, number>();
+function readTimes(said: Said, found: readonly Found[]): ReadonlyMap<string, number | undefined> {
+  const own = new Map<string, number | undefined>();
   const times = found.filter(({ field }) => field.time);
   const keys = new Set(found.filter(({ field }) => !field.time).map(({ captures }) => captures[0]));
   for (const {
@@ -206,6 +206,7 @@ function readTimes(said: Said, found: readonly Found[]): ReadonlyMap<string, num
       return { ms: timeOfLocal(field.timeZone, time.ms), hasZone: true };
     };
     const time = read(value);
+    if (key !== undefined && keys.has(key)) own.set(key, undefined);
     if (key === undefined || !keys.has(key) || time?.hasZone !== true) said.time(path, value, read);
     else {
       own.set(key, time.ms);

@@ -156,6 +156,15 @@ function sensor(entity: Entity): EntityValue[] {
   return [{ ...entity.state, sort: Object.keys(meaning).length > 0 ? "number" : "sensor", meaning }];
 }
 
+function binarySensor(entity: Entity): EntityValue[] {
+  const value = { ...entity.switched(ON_OFF_KEYS, ON_OFF), command: undefined };
+  // An alarm stays a state, so that it raises its alert.
+  const isAlarm = /^(?:moisture|smoke|gas|carbon_monoxide)$/.test(value.meaning?.class ?? "");
+  if (entity.config.off_delay === undefined || isAlarm) return [value];
+  const words = new Map([[wordOf(entity.payload("payload_on", "ON")), true]]);
+  return [{ ...value, sort: "event", words, isOnlyListed: true }];
+}
+
 function toggle(entity: Entity): EntityValue[] {
   const reported = (key: string, at: 0 | 1): string =>
     entity.payload(key, entity.payload(ON_OFF_KEYS[at], ON_OFF[at]));
@@ -329,7 +338,7 @@ const pressed =
 
 const PLATFORMS = new Map<string, (entity: Entity) => EntityValue[]>([
   ["sensor", sensor],
-  ["binary_sensor", (entity) => [{ ...entity.switched(ON_OFF_KEYS, ON_OFF), command: undefined }]],
+  ["binary_sensor", binarySensor],
   ["switch", toggle],
   ["lock", lock],
   ["light", light],
