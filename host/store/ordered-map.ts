@@ -4,11 +4,19 @@
  * key.
  */
 const BLOCK_KEYS_MAX = 512;
+const HIGH_UNIT = /[\ud800-\uffff]/;
+
+type IsBefore = (a: string, b: string) => boolean;
+const byUnits: IsBefore = (a, b) => a < b;
+const byCodePoints: IsBefore = (a, b) => compareKeys(a, b) < 0;
 
 export class OrderedMap<V> {
   readonly #values = new Map<string, V>();
   /** Sorted blocks, none empty unless it is the only one. */
   #blocks: string[][] = [[]];
+
+  /** JavaScript's own comparison is several times faster, and is right until a key has such a character. */
+  #isBefore: IsBefore = byUnits;
 
   get size(): number {
     return this.#values.size;
@@ -27,7 +35,7 @@ export class OrderedMap<V> {
     if (!this.#values.delete(key)) return false;
     const number = this.#blockOf(key);
     const block = this.#blocks[number] as string[];
-    block.splice(lowerBound(block, key), 1);
+    block.splice(lowerBound(block, key, this.#isBefore), 1);
     if (block.length === 0 && this.#blocks.length > 1) this.#blocks.splice(number, 1);
     return true;
   }
@@ -60,7 +68,7 @@ export class OrderedMap<V> {
     visit: (key: string) => void,
   ): void {
     let number = this.#blockOf(span.from);
-    let at = lowerBound(this.#blocks[number] as string[], span.from);
+    let at = lowerBound(this.#blocks[number] as string[], span.from, this.#isBefore);
     while (number < this.#blocks.length) {
       const block = this.#blocks[number] as string[];
       for (; at < block.length; at += 1) {
@@ -79,7 +87,7 @@ export class OrderedMap<V> {
     visit: (key: string) => void,
   ): void {
     let number = this.#blockOf(span.to);
-    let at = lowerBound(this.#blocks[number] as string[], span.to) - 1;
+    let at = lowerBound(this.#blocks[number] as string[], span.to, this.#isBefore) - 1;
     for (;;) {
       for (; at >= 0; at -= 1) {
         const key = (this.#blocks[number] as string[])[at] as string;
@@ -93,9 +101,10 @@ export class OrderedMap<V> {
   }
 
   #insert(key: string): void {
+    if (HIGH_UNIT.test(key)) this.#isBefore = byCodePoints;
     const number = this.#blockOf(key);
     const block = this.#blocks[number] as string[];
-    block.splice(lowerBound(block, key), 0, key);
+    block.splice(lowerBound(block, key, this.#isBefore), 0, key);
     if (block.length > BLOCK_KEYS_MAX) this.#blocks.splice(number + 1, 0, block.splice(BLOCK_KEYS_MAX >> 1));
   }
 
@@ -105,7 +114,7 @@ export class OrderedMap<V> {
     let high = this.#blocks.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      if (compareKeys((this.#blocks[middle] as string[])[0] as string, key) <= 0) low = middle;
+      if (!this.#isBefore(key, (this.#blocks[middle] as string[])[0] as string)) low = middle;
       else high = middle - 1;
     }
     return low;
@@ -132,12 +141,12 @@ function surrogatesLast(unit: number): number {
   return unit > 0xdfff ? unit - 0x800 : unit + 0x2000;
 }
 
-function lowerBound(block: readonly string[], key: string): number {
+function lowerBound(block: readonly string[], key: string, isBefore: IsBefore): number {
   let low = 0;
   let high = block.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (compareKeys(block[middle] as string, key) < 0) low = middle + 1;
+    if (isBefore(block[middle] as string, key)) low = middle + 1;
     else high = middle;
   }
   return low;
