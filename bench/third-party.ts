@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
 import { systemClock } from "../host/io/clock.ts";
-import { startGateway } from "./gateway-process.ts";
+import { type GatewayProcess, startGateway } from "./gateway-process.ts";
 import { median, type SuiteOptions, scaled } from "./measure.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
 
@@ -16,6 +16,11 @@ const VALUES = Array.from({ length: 40 }, (_, at) => `value_${at}`);
 const MESSAGES = 5;
 const BRIDGES = Array.from({ length: 10 }, (_, at) => `bridge${at}`);
 const IN_FLIGHT = 100;
+/**
+ * The pause between a device's messages. Without it, the gateway would write several messages of a device in
+ * the small fleet at once, which it cannot do at the pace of real devices.
+ */
+const PAUSE_MS = 1500;
 const POLL_MS = 50;
 const SETTLE_MS = 120_000;
 
@@ -129,28 +134,42 @@ async function costOf(
         );
     };
     const devices = Array.from({ length: count }, (_, at) => at);
-    const [startMs, idle] = [systemClock().wallMs(), gateway.child.usage()];
-    await send(workload.descriptions(devices), true);
-    for (let message = 0; message < MESSAGES; message += 1) {
+    const idle = gateway.child.usage();
+    let busyMs = await timed(() => send(workload.descriptions(devices), true));
+    for (let message = 1; message <= MESSAGES; message += 1) {
       const payload = Object.fromEntries(VALUES.map((name, at) => [name, message + at / 4]));
-      await send(
-        devices.map((device) => [workload.topicOf(device), payload]),
-        false,
-      );
+      busyMs += await timed(async () => {
+        await send(
+          devices.map((device) => [workload.topicOf(device), payload]),
+          false,
+        );
+        await untilStored(gateway, count * VALUES.length * message);
+      });
+      await pause(PAUSE_MS);
     }
-    // /metrics lists every device, and asking for it would cost more than the work that is measured.
-    const clock = systemClock();
-    const lateMs = clock.monotonicMs() + SETTLE_MS;
-    while ((await gateway.info()).totals.readings < count * VALUES.length * MESSAGES) {
-      if (clock.monotonicMs() > lateMs) throw new Error("The gateway has not stored all readings in time.");
-      await new Promise<void>((resolve) => clock.alarm(POLL_MS, resolve));
-    }
-    const endMs = clock.wallMs();
     const { cpuS, rssBytes } = gateway.child.usage();
     await client.endAsync();
-    return { seconds: (endMs - startMs) / 1000, cpuS: cpuS - idle.cpuS, rssMb: rssBytes / 2 ** 20 };
+    return { seconds: busyMs / 1000, cpuS: cpuS - idle.cpuS, rssMb: rssBytes / 2 ** 20 };
   } finally {
     await gateway.child.stop();
     rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+const clock = systemClock();
+const pause = (ms: number): Promise<void> => new Promise((resolve) => clock.alarm(ms, resolve));
+
+async function timed(work: () => Promise<void>): Promise<number> {
+  const startMs = clock.monotonicMs();
+  await work();
+  return clock.monotonicMs() - startMs;
+}
+
+/** It does not ask /metrics, which lists every device and would cost more than the work that is measured. */
+async function untilStored(gateway: GatewayProcess, readings: number): Promise<void> {
+  const lateMs = clock.monotonicMs() + SETTLE_MS;
+  while ((await gateway.info()).totals.readings < readings) {
+    if (clock.monotonicMs() > lateMs) throw new Error("The gateway has not stored all readings in time.");
+    await pause(POLL_MS);
   }
 }

@@ -56,7 +56,7 @@ export class Queries {
     this.own = {
       info: () => this.#info(),
       health: () => this.#health(),
-      devices: () => this.#devices(),
+      devices: ({ withoutMetrics = false } = {}) => this.#devices(withoutMetrics),
       device: (id) => this.#device(id),
       history: (query) => this.#historyPage(query).points,
       historyPage: (query) => this.#historyPage(query),
@@ -174,11 +174,13 @@ export class Queries {
     return { live: !failed, ready: !failed && !full, state, checks };
   }
 
-  #devices(): readonly DeviceSummary[] {
-    return [...this.#parts.projection.rows.keys()].sort().flatMap((id) => this.#device(id) ?? []);
+  #devices(withoutMetrics: boolean): readonly DeviceSummary[] {
+    return [...this.#parts.projection.rows.keys()]
+      .sort()
+      .flatMap((id) => this.#device(id, withoutMetrics) ?? []);
   }
 
-  #device(id: string): DeviceSummary | undefined {
+  #device(id: string, withoutMetrics = false): DeviceSummary | undefined {
     const { projection, presence } = this.#parts;
     const row = projection.rows.get(id);
     if (row === undefined || row.isRemoved) return undefined;
@@ -187,7 +189,11 @@ export class Queries {
     const state =
       (servedBy === undefined ? undefined : sitePresence.state(id, servedBy)) ?? presence.state(id);
     return {
-      ...summaryOf(row, { state, duplicates: projection.duplicates(row) }, this.#parts.meanings),
+      ...summaryOf(
+        row,
+        { state, duplicates: projection.duplicates(row), withoutMetrics },
+        this.#parts.meanings,
+      ),
       ...(servedBy === undefined ? {} : { servedBy }),
       ...(hangsAt === undefined ? {} : { hangsAt }),
     };

@@ -186,7 +186,7 @@ export class Bridge {
 
   devices(): void {
     const devices = this.#queries
-      .devices()
+      .devices({ withoutMetrics: true })
       .map(({ id, state, board, app, version }) => ({ id, state, board, app, version }));
     this.#retain("devices", JSON.stringify(devices));
   }

@@ -40,8 +40,6 @@ import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
 
 /** Records in one transaction. */
 const BATCH_MAX = 2000;
-/** A transaction holds a chunk of each series that it writes, so it ends at about this many series. */
-const BATCH_SERIES_MAX = 8192;
 /** Above so many records waiting, the log takes no more until they are applied. */
 export const BACKLOG_MAX = 20_000;
 const READ_BYTES = 4 * 1024 * 1024;
@@ -193,7 +191,7 @@ export class Projection {
       while (this.#backlog.length > 0) {
         const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
         if (gathered !== undefined) await gathered;
-        const batch = this.#backlog.splice(0, batchLength(this.#backlog));
+        const batch = this.#backlog.splice(0, BATCH_MAX);
         this.#gathering.done(batch);
         const { applied, copied } = await this.#commit(batch);
         if (this.#behind && this.#backlog.length < BACKLOG_MAX / 2) {
@@ -411,20 +409,6 @@ function isItsWord(row: DeviceRow, body: RecordBody): boolean {
   const { message } = body;
   if (message.kind !== "shadow" || !row.label) return true;
   return JSON.stringify(entriesOf(message.entries)) !== JSON.stringify(row.reported.entries);
-}
-
-/** Returns how many records the next transaction takes. */
-function batchLength(backlog: readonly Entry[]): number {
-  const devices = new Set<string>();
-  let [length, series] = [0, 0];
-  while (length < Math.min(backlog.length, BATCH_MAX) && series < BATCH_SERIES_MAX) {
-    const { device, body } = backlog[length] as Entry;
-    length += 1;
-    if (body.type !== "message" || body.message.kind !== "telemetry" || devices.has(device)) continue;
-    devices.add(device);
-    series += body.message.readings.length;
-  }
-  return length;
 }
 
 function isSame(a: AlertView, b: AlertView): boolean {

@@ -9,7 +9,7 @@ import type { Meanings } from "./meanings.ts";
 
 export function summaryOf(
   row: DeviceRow,
-  live: { readonly state: DeviceState; readonly duplicates: number },
+  live: { readonly state: DeviceState; readonly duplicates: number; readonly withoutMetrics?: boolean },
   meanings: Meanings,
 ): DeviceSummary {
   const firmware = firmwareOf(row);
@@ -22,7 +22,7 @@ export function summaryOf(
     boot: row.boot,
     seq: row.seq,
     lastSeenMs: row.lastSeenMs,
-    metrics: metricsOf(row, meanings),
+    metrics: live.withoutMetrics ? [] : metricsOf(row, meanings),
     ...modelOf(row),
     ...statesOf(row, meanings),
     commands: row.commands,

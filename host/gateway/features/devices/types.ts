@@ -137,7 +137,8 @@ export interface FirmwareHistogramView extends HistogramView {
 }
 
 export interface DeviceService {
-  devices(): readonly DeviceSummary[];
+  /** Listing the metrics is most of the work, so a caller that needs none can leave them out. */
+  devices(options?: { readonly withoutMetrics?: boolean }): readonly DeviceSummary[];
   /** Returns a device, or undefined if it is unknown. */
   device(id: string): DeviceSummary | undefined;
   /**
