@@ -113,11 +113,14 @@ const days = (description: string, value: number) =>
 
 const Store = section(
   {
-    segmentMb: whole("Size of one log segment file, in megabytes", {
-      minimum: 1,
-      maximum: 1024,
-      default: 16,
-    }),
+    segmentMb: whole(
+      "Size of one log segment file, in megabytes; with thousands of devices, segments grow up to an eighth of retentionMb",
+      {
+        minimum: 1,
+        maximum: 1024,
+        default: 16,
+      },
+    ),
     retentionMb: whole("Megabytes of log to keep for readers that fall behind, such as the forwarder", {
       minimum: 16,
       maximum: 1_048_576,

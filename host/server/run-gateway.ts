@@ -269,6 +269,7 @@ async function gatewayOptions(config: Config, parts: BrokerParts & { readonly cl
     log: {
       syncPauseMs: store.syncPauseMs,
       segmentBytes: store.segmentMb * MB,
+      segmentBytesMax: Math.min(store.retentionMb / 8, 256) * MB,
       pendingBytesMax: config.limits.pendingMb * MB,
     },
     limits: { devicesMax: config.limits.devices, logBytesMax: store.retentionMb * MB },

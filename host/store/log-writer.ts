@@ -35,6 +35,7 @@ import {
   type SegmentLogOptions,
 } from "./segment-log-types.ts";
 import { type LogPage, noteBatch, SegmentReader } from "./segment-reader.ts";
+import { SegmentSizes } from "./segment-sizes.ts";
 import { SpareSegment } from "./spare-segment.ts";
 
 interface Write {
@@ -52,6 +53,7 @@ export class LogWriter implements SegmentLog {
   readonly #room: DiskSpaceWaiter;
   readonly #buffers: BatchBuffers;
   readonly #segmentBytes: number;
+  readonly #sizes: SegmentSizes;
   readonly #recordBytesMax: number;
   readonly #pendingBytesMax: number;
   readonly #durable = new Listeners<number>();
@@ -88,6 +90,7 @@ export class LogWriter implements SegmentLog {
     this.#file = recovered.file;
     this.#proven = recovered.proven;
     this.#segmentBytes = options.segmentBytes ?? LOG_DEFAULTS.segmentBytes;
+    this.#sizes = new SegmentSizes(this.#segmentBytes, options.segmentBytesMax);
     this.#recordBytesMax = Math.min(
       options.recordBytesMax ?? Number.POSITIVE_INFINITY,
       recordRoom(this.#segmentBytes),
@@ -216,6 +219,7 @@ export class LogWriter implements SegmentLog {
     if (bytes > this.#recordBytesMax) return batch;
     const both = batch.fits(bytes) ? batch : this.#begin(bytes);
     both.append(first);
+    this.#sizes.introduced(both.base, first.length);
     this.#pendingBytes += first.length + RECORD_HEADER_BYTES;
     return both;
   }
@@ -228,7 +232,7 @@ export class LogWriter implements SegmentLog {
     if (batchBytes > roomBytes) {
       this.#tail = {
         base: this.#tail.base + this.#tail.bytes,
-        bytes: this.#segmentBytes,
+        bytes: this.#sizes.after(this.#tail),
         position: SEGMENT_HEADER_BYTES,
       };
       roomBytes = batchRoom(this.#tail);
@@ -323,6 +327,7 @@ export class LogWriter implements SegmentLog {
     this.#needsSpare = true;
     this.#updateState();
     const file = await this.#spare.take(header);
+    this.#sizes.opened(header.base);
     this.#needsSpare = false;
     this.#updateState();
     const { disk, folder } = this.#options;
@@ -445,7 +450,7 @@ export class LogWriter implements SegmentLog {
 
   #nextHeader(): SegmentHeader {
     const { base, bytes, logId } = this.#current;
-    return { base: base + bytes, bytes: this.#segmentBytes, logId };
+    return { base: base + bytes, bytes: this.#sizes.after({ base, bytes }), logId };
   }
 }
 

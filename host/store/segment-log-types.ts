@@ -11,6 +11,8 @@ export interface SegmentLogOptions {
   readonly random?: Random;
   /** Size of new segments, a multiple of 512; 16 MiB by default. */
   readonly segmentBytes?: number;
+  /** Segments grow up to this size while introductions take much of them. By default they do not grow. */
+  readonly segmentBytesMax?: number;
   /** A batch is closed at this size; 256 KiB by default. A larger record gets a batch of its own. */
   readonly batchBytesMax?: number;
   /** Appended and not yet synced; beyond it append() throws QUEUE_FULL. 16 MiB by default. */

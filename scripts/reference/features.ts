@@ -152,8 +152,18 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Third-party MQTT devices as members of the fleet",
-      limits: "They were tested with the payloads in their manuals, and not with real devices.",
-      tests: ["host/gateway/plain.test.ts", "host/gateway/plain-payloads.test.ts"],
+      limits: "They were tested with payloads from their manuals and source code, and not with real devices.",
+      tests: [
+        "host/gateway/plain.test.ts",
+        "host/gateway/device-model.test.ts",
+        "host/gateway/zigbee-definitions.test.ts",
+      ],
+    },
+    {
+      name: "Devices that describe themselves through Home Assistant's discovery",
+      limits:
+        "They were tested with messages in the form that six firmwares write, and not with real devices.",
+      tests: ["host/gateway/discovery.test.ts"],
     },
     {
       name: "Modbus RTU and TCP devices, by register maps",

@@ -223,3 +223,29 @@ test("a listener can be taken away, and one that is called twice is two", async 
   await log.close();
   await log.close();
 });
+
+test("segments grow while introductions would fill them, and every record is read back after a restart", async () => {
+  const introductionsWith = async (segmentBytesMax: number) => {
+    const bases = new Map<string, number>();
+    let count = 0;
+    const introduce = (subject: string, base: number) => {
+      if (bases.get(subject) === base) return undefined;
+      bases.set(subject, base);
+      count += 1;
+      return bytesOf(200, 9);
+    };
+    const { open } = world();
+    const log = await open({ segmentBytes: 4096, segmentBytesMax, introduce });
+    for (let round = 0; round < 30; round += 1) {
+      const offsets = Array.from({ length: 40 }, (_, subject) => log.append(bytesOf(8, 1), String(subject)));
+      await log.durable(offsets.at(-1) as number);
+    }
+    await log.close();
+    const again = await open({ segmentBytes: 4096 });
+    expect(await contents(again)).toHaveLength(1200 + count);
+    await again.close();
+    return count;
+  };
+  expect(await introductionsWith(4096)).toBe(1200);
+  expect(await introductionsWith(65_536)).toBeLessThan(200);
+});
