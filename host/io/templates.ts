@@ -129,10 +129,16 @@ function loadEngine(): { readonly Environment: new () => Environment } {
   const require = createRequire(import.meta.url);
   const path = require.resolve("minijinja-js");
   const files = { readFileSync: (wasm: string) => limitModule(readFileSync(wasm), LIMITS).bytes };
+  // Without a FinalizationRegistry: freeing the objects of an instance that has trapped would throw,
+  // uncaught.
   const module = { exports: {} };
-  const run = compileFunction(readFileSync(path, "utf8"), ["module", "require", "__dirname", "console"], {
-    filename: path,
-  });
-  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path), SILENT);
+  const run = compileFunction(
+    readFileSync(path, "utf8"),
+    ["module", "require", "__dirname", "console", "FinalizationRegistry"],
+    {
+      filename: path,
+    },
+  );
+  run(module, (name: string) => (name === "fs" ? files : require(name)), dirname(path), SILENT, undefined);
   return module.exports as ReturnType<typeof loadEngine>;
 }

@@ -85,7 +85,13 @@ export class Drill {
     repair();
     const endedSeconds = await this.#secondsUntil("resolved", endsMinutes);
     const alerts = this.#newAlerts();
-    const told = this.#received.map(({ status }) => status).join(", ");
+    // An alert is sent again when it grows or worsens, as when the readings that a plugin has lost join it.
+    const isUpdate = ({ status, update }: Notification): boolean =>
+      status === "firing" && (update === "grew" || update === "worsened");
+    const told = this.#received
+      .filter((one) => !isUpdate(one))
+      .map(({ status }) => status)
+      .join(", ");
     const problems = [
       alerts.length !== 1 && `${alerts.length} alerts: ${alerts.map(({ message }) => message).join(" | ")}`,
       told !== "firing, resolved" && `the receiver got: ${told || "nothing"}`,

@@ -43,7 +43,10 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
   "enrolment/decide": { device, standing: "accepted", key: "ab" },
   "enrolment/code": { digest: "ab" },
 };
-const exampleOf = (verb: Verb) => RELEASED[verb] ?? (READING_VERBS.includes(verb) ? { device } : {});
+/** The required fields of later verbs. */
+const LATER: typeof RELEASED = { consumption: { device, metric: "m" }, "device/messages": { device } };
+const exampleOf = (verb: Verb) =>
+  RELEASED[verb] ?? LATER[verb] ?? (READING_VERBS.includes(verb) ? { device } : {});
 
 async function started() {
   const world = new GatewayWorld();

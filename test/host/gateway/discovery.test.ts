@@ -2,6 +2,8 @@
  * Home Assistant's discovery as an input. The messages have the keys, topics and templates that each
  * firmware's source code writes. The names, numbers and addresses in them are made up.
  */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { decodersOf } from "../../../host/gateway/links/plain/families.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
@@ -479,6 +481,22 @@ describe("templates", () => {
     ],
     ["{{ {'a': [value]} | to_json }} {{ iif(value | float > 2, 'y', 'n') }}", '{"a":["2.5"]} y'],
   ])("%s", (template, text) => expect(render(template)).toBe(text));
+
+  test("collecting an engine that has trapped does not end the process", async () => {
+    const script = `import { openTemplates } from ${JSON.stringify(import.meta.resolve("../../../host/io/templates.ts"))};
+      const templates = openTemplates();
+      for (let count = 0; count < 3; count += 1) templates.with({ value: "ab" })(\`{{ value * 90000000\${count} }}\`);
+      templates.with({ deep: JSON.parse("[".repeat(20000) + "]".repeat(20000)) })("{{ 1 }}");
+      for (let count = 0; count < 3; count += 1) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
+      console.log(templates.with({})("{{ 1 + 1 }}"));`;
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      "--expose-gc",
+      "--input-type=module",
+      "-e",
+      script,
+    ]);
+    expect(stdout).toBe("2\n");
+  });
 
   test("a payload that is nested too deeply does not disable the template", () => {
     const deep = JSON.parse(`${"[".repeat(20_000)}${"]".repeat(20_000)}`);

@@ -17,7 +17,7 @@ export const LINKED_SITE = {
 };
 
 const edit = (file: string, from: string, to: string) => ({ file: `host/${file}.ts`, from, to });
-const PLAIN = "gateway/links/plain/plain-source";
+const PLAIN = "gateway/links/plain/plain-devices";
 const STORING = "gateway/storing/storing";
 
 export const PLANTED_SITE: readonly PlantedBug[] = [
