@@ -17,13 +17,14 @@ export const LINKED_SITE = {
 };
 
 const edit = (file: string, from: string, to: string) => ({ file: `host/${file}.ts`, from, to });
-const PLAIN = "gateway/links/plain/plain-devices";
+const PLAIN = "gateway/links/plain/plain-source";
+const DEVICES = "gateway/links/plain/plain-devices";
 const STORING = "gateway/storing/storing";
 
 export const PLANTED_SITE: readonly PlantedBug[] = [
   {
     name: "only the owner stores, and a message that has no owner is acknowledged all the same",
-    edits: [edit(PLAIN, '(storeAt === undefined ? isOwn : storeAt === "here")', "this.#host.serves(id)")],
+    edits: [edit(DEVICES, '(storeAt === undefined ? isOwn : storeAt === "here")', "this.#host.serves(id)")],
   },
   {
     name: "a third-party device's boot is the last one in the local log plus one",
