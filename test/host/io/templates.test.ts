@@ -1,0 +1,61 @@
+/** The templates of discovery messages give what Home Assistant's would, and cannot harm the gateway. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+import { describe, expect, test } from "vitest";
+import { openTemplates } from "../../../host/io/templates.ts";
+
+const templates = openTemplates();
+
+describe("templates", () => {
+  const render = (template: string) =>
+    templates.with({ value: "2.5", value_json: { a: { b: 2.675 }, hex: "ff" } })(template);
+
+  test.each([
+    [
+      "{{ value | round(0) }} {{ 3.5 | round }} {{ value_json.a.b | round(2) }} {{ 0.125 | round(2) }}",
+      "2 4 2.67 0.12",
+    ],
+    [
+      "{{ value | round(0, 'ceil') }} {{ value | multiply(4) }} {{ value_json.hex | int(base=16) }}",
+      "3 10 255",
+    ],
+    [
+      "{{ value_json.x | float(0) }} {{ value_json.x | int(default=7) }} {{ value_json.a.get('c', 1) }}",
+      "0 7 1",
+    ],
+    ["{{ {'a': [value]} | to_json }} {{ iif(value | float > 2, 'y', 'n') }}", '{"a":["2.5"]} y'],
+  ])("%s", (template, text) => expect(render(template)).toBe(text));
+
+  test("collecting an engine that has trapped does not end the process", async () => {
+    const script = `import { openTemplates } from ${JSON.stringify(import.meta.resolve("../../../host/io/templates.ts"))};
+      const templates = openTemplates();
+      for (let count = 0; count < 3; count += 1) templates.with({ value: "ab" })(\`{{ value * 90000000\${count} }}\`);
+      templates.with({ deep: JSON.parse("[".repeat(20000) + "]".repeat(20000)) })("{{ 1 }}");
+      for (let count = 0; count < 3; count += 1) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
+      console.log(templates.with({})("{{ 1 + 1 }}"));`;
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      "--expose-gc",
+      "--input-type=module",
+      "-e",
+      script,
+    ]);
+    expect(stdout).toBe("2\n");
+  });
+
+  test("a payload that is nested too deeply does not disable the template", () => {
+    const deep = JSON.parse(`${"[".repeat(20_000)}${"]".repeat(20_000)}`);
+    expect(templates.with({ value_json: deep })("{{ value }}")).toBeInstanceOf(Error);
+    expect(render("{{ value }}")).toBe("2.5");
+  });
+
+  test.each([
+    ["{{ value_json.x | float }}", "is no number"],
+    ["{% for a in range(9999) %}{% for b in range(9999) %}{% endfor %}{% endfor %}", "fuel"],
+    ["{{ value * 900000000 }}", "memory"],
+    ["{% include '/etc/hostname' %}", "not found"],
+    ["{{ value.constructor.constructor('return 1')() }}", "un"],
+  ])("%s fails, and the next one works", (template, reason) => {
+    expect(render(template)).toMatchObject({ message: expect.stringContaining(reason) });
+    expect(render("{{ value }}")).toBe("2.5");
+  });
+});
