@@ -225,7 +225,7 @@ export class Queries {
       const { timeMs, count, min, max, sum, last } = point;
       if (resolution === "raw") return { timeMs, value: sum };
       if (kind !== "angle")
-        return { timeMs, value: kind === "measurement" ? sum / count : last, count, min, max };
+        return { timeMs, value: sum / count, ...(kind === "measurement" ? {} : { last }), count, min, max };
       const angles = { ...point, resolution, fromMs: timeMs, toMs: timeMs + STREAM_OF[resolution].unitMs };
       return { timeMs, ...circularMean(reader, angles), count, min, max };
     });

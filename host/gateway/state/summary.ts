@@ -1,6 +1,7 @@
 /** What the gateway shows of a device, from its row. */
 
 import { errorCodeOf } from "../../../protocols/error.ts";
+import type { MetricMeaning } from "../device-model.ts";
 import type { DeviceState, DeviceSummary, MetricSummary } from "../features/devices/types.ts";
 import { conflictsOf } from "./desired-replica.ts";
 import { firmwareOf } from "./device-firmware.ts";
@@ -73,7 +74,7 @@ function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
     name,
     unit,
     ...fields.get(name),
-    ...meanings.ofMetric(row, name, unit),
+    ...shownMeaning(meanings.ofMetric(row, name, unit), row),
     ...newest(row, name),
   });
   const metrics = listed.map(({ name, unit }) => summary(name, unit));
@@ -81,6 +82,11 @@ function metricsOf(row: DeviceRow, meanings: Meanings): MetricSummary[] {
     if (!names.has(name)) metrics.push(summary(name, unit));
   }
   return metrics;
+}
+
+/** A board's plain measurement is listed without a kind, exactly as in earlier versions. */
+function shownMeaning(meaning: MetricMeaning, { model }: DeviceRow): MetricMeaning {
+  return model === undefined && meaning.kind === "measurement" && meaning.class === undefined ? {} : meaning;
 }
 
 function newest(row: DeviceRow, name: string): { readonly value?: number; readonly timeMs?: number } {

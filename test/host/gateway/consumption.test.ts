@@ -218,9 +218,8 @@ describe("a gateway", () => {
     await expect(gateway.consumption({ device: "tap", metric: "level" })).rejects.toThrow("`meanings`");
     await expect(gateway.consumption({ device: "tap", metric: "x" })).rejects.toThrow("counters are: pulses");
     const firstHour = (metric: string) =>
-      gateway.history({ device: "tap", metric, fromMs: 0, toMs: 2e12, resolution: "hour", limit: 9 })[0]
-        ?.value;
-    expect([firstHour("pulses"), firstHour("level")]).toEqual([150, 125]);
+      gateway.history({ device: "tap", metric, fromMs: 0, toMs: 2e12, resolution: "hour", limit: 9 })[0];
+    expect([firstHour("pulses")?.last, firstHour("level")?.value]).toEqual([150, 125]);
   });
 
   test("gives the circular mean of angles, and says when it can only estimate it", async () => {

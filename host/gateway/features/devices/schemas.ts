@@ -169,9 +169,11 @@ export const Telemetry = Type.Object(
       Type.Object({
         timeMs: TimeMs("Time of the point"),
         value: Type.Number({
-          description:
-            "Of a minute or an hour: the mean, a counter's last value, or an angle's circular mean",
+          description: "Of a minute or an hour: the mean, or an angle's circular mean",
         }),
+        last: Type.Optional(
+          Type.Number({ description: "Last reading of a counter or total in the minute or hour" }),
+        ),
         isEstimated: Type.Optional(Type.Boolean()),
         count: Type.Optional(Count),
         min: Type.Optional(Type.Number()),

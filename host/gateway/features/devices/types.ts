@@ -97,8 +97,10 @@ export interface HistoryPage {
 
 export interface HistoryPoint {
   readonly timeMs: number;
-  /** Of a minute or an hour: the mean, the last value of a counter or total, or an angle's circular mean. */
+  /** Of a minute or an hour: the mean, or an angle's circular mean. */
   readonly value: number;
+  /** The last reading of a counter or total in a minute or an hour. */
+  readonly last?: number;
   /** The angle's mean is estimated, because the finer history has expired. */
   readonly isEstimated?: boolean;
   /** The number of readings. Only summaries by minute or hour have it. */
