@@ -68,7 +68,7 @@ export async function openHomeAssistant(options: HomeAssistantOptions): Promise<
   const publish = (id: string, newEvents: readonly string[] = []): void => {
     const device = service.device(id);
     if (device === undefined) return;
-    // Another gateway announces it; when it comes back, it is announced anew.
+    // Another gateway announces it; when it comes back, it is announced again.
     if (!isOurs(device)) return void said.delete(id);
     if (!isAnnounced(device)) return withdraw(id);
     const { reported, readOnly = [] } = service.shadow(id);

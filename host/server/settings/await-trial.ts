@@ -22,7 +22,7 @@ export async function awaitTrial(data: string, version: Version, progress?: Prog
   for (;;) {
     const found = readVersions(data).versions.find(({ number }) => number === version.number) ?? version;
     const passedMs = performance.now() - beganMs;
-    // A gateway notes what was well before it ends to begin anew; in between nobody has the folder's lock.
+    // A gateway records its last good settings before it restarts. Meanwhile nobody holds the folder lock.
     const isUnseen = found.state === "waiting" && found.wellBefore === undefined;
     const isNobodyThere = isUnseen && !existsSync(join(data, "lock"));
     const isOver = isNobodyThere || passedMs > (isUnseen ? TAKEN_UP_MS : DECIDED_MS);

@@ -6,7 +6,7 @@ import { modbusSerial } from "../../io/devices/modbus.ts";
 import { loadSerial, systemSerial, tcpAddress } from "../../io/devices/serial.ts";
 import { nodeNetwork } from "../../io/network.ts";
 
-/** A wrong map or a missing package ends the start, because neither would mend itself. */
+/** A wrong map or a missing package stops the start, because only the user can fix either. */
 export async function modbusSource(modbus: ModbusConfig, isReplicated: boolean): Promise<ModbusSource> {
   const lines = modbusLines(modbus);
   if (lines.some(({ isNetwork }) => !isNetwork)) await loadSerial();

@@ -5,7 +5,7 @@
  * what they were:
  *
  *   the counter jumps back to the mark              a glitch or jitter, which is left out
- *   it continues from the reading before the mark   the mark was a glitch, and is taken back
+ *   it continues from the reading before the mark   the mark was a glitch, and is undone
  *   it falls far, and then climbs                   a reset or a wrap, after which it counts from 0
  *   it falls a little, and then climbs for an hour  it was set back, and counts from the new value
  */

@@ -40,7 +40,7 @@ export function statesWatch({ host, findings, alerting, settings }: WatchParts):
   };
 
   const raiseDue = (row: DeviceRow): void => {
-    // A condition that the site's store may hold already must not be written anew.
+    // A condition that the site's store may hold already must not be written again.
     if (!alerting.site.records.isLoaded) return;
     for (const [id, { check, value, sinceMs, monotonicMs }] of bad.get(row.id) ?? []) {
       calmSinceMs.delete(id);
