@@ -28,6 +28,7 @@ export async function openTcpProxy(
   const sockets = new Set<Socket>();
   const held: (() => void)[] = [];
   let isHeld = false;
+  let isSilent = false;
   const server = createServer((client) => {
     if (isHeld) {
       client.on("error", () => {});
@@ -52,7 +53,9 @@ export async function openTcpProxy(
       from.on("error", () => {});
       from.on("close", () => {
         sockets.delete(from);
-        to.destroy();
+        // A paused socket still notices the end of its connection.
+        if (isSilent) held.push(() => to.destroy());
+        else to.destroy();
       });
     }
   };
@@ -73,10 +76,12 @@ export async function openTcpProxy(
     },
     silence: () => {
       isHeld = true;
+      isSilent = true;
       for (const socket of sockets) socket.pause();
     },
     release: () => {
       isHeld = false;
+      isSilent = false;
       for (const socket of sockets) socket.resume();
       for (const go of held.splice(0)) go();
     },
