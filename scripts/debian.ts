@@ -1,10 +1,8 @@
-/**
- * Debian packages that tests and benchmarks talk to. Installed where this may, named where it may not: a test
- * is never skipped for one.
- */
+/** The Debian packages that tests and benchmarks use. Root installs them; other users get their names. */
 import { spawnSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { installWithoutServices } from "./apt.ts";
 
 export interface DebianPackage {
   readonly name: string;
@@ -57,32 +55,30 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "etcd-server", proof: "/usr/bin/etcd" },
 ];
 
-/**
- * False, with the names said, when some are missing and cannot be installed. By default, what the tests need.
- */
+/** Returns the names of the packages that this machine lacks. By default, it checks what the tests need. */
+export function missingDebianPackages(packages: readonly DebianPackage[] = PACKAGES): string[] {
+  return packages.filter(({ proof }) => !existsSync(proof)).map(({ name }) => name);
+}
+
+/** Returns false, and prints their names, if some packages are missing and cannot be installed. */
 export function installDebianPackages(packages: readonly DebianPackage[] = PACKAGES): boolean {
-  const missing = () => packages.filter(({ proof }) => !existsSync(proof)).map(({ name }) => name);
-  const names = missing();
-  if (names.length === 0) return true;
-  console.error(`the Debian packages ${names.join(", ")} are needed; installing them`);
-  const data = names.filter((name) => packages.some((one) => one.name === name && one.isData));
-  const sources = names.filter((name) => packages.some((one) => one.name === name && one.isSource));
-  const programs = names.filter((name) => !data.includes(name) && !sources.includes(name));
-  if (process.getuid?.() === 0 && existsSync("/usr/bin/apt-get")) {
-    const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-    spawnSync("apt-get", ["update", "-q"], { stdio: ["ignore", 2, 2], env });
-    spawnSync("apt-get", ["install", "-y", "-q", "--no-install-recommends", ...programs], {
-      stdio: ["ignore", 2, 2],
-      env,
-    });
+  const missing = (which: (one: DebianPackage) => boolean | undefined): string[] =>
+    missingDebianPackages(packages.filter(which));
+  const missingPrograms = (): string[] => missing(({ isData, isSource }) => !isData && !isSource);
+  if (missingPrograms().length > 0 && process.getuid?.() === 0 && existsSync("/usr/bin/apt-get")) {
+    console.error(`Installing ${missingPrograms().join(", ")}. No service is started or enabled.`);
+    installWithoutServices(missingPrograms());
   }
+  const programs = missingPrograms();
+  if (programs.length > 0) {
+    console.error(`Debian packages are missing. To install them: apt-get install ${programs.join(" ")}`);
+    return false;
+  }
+  const [data, sources] = [missing(({ isData }) => isData), missing(({ isSource }) => isSource)];
   if (data.length > 0) unpack(data);
   if (sources.length > 0) unpackSources(sources);
-  const still = missing();
-  if (still.length > 0)
-    console.error(
-      `missing: ${still.join(", ")}. Install them (apt-get install ${still.join(" ")}) and run it again.`,
-    );
+  const still = missingDebianPackages(packages);
+  if (still.length > 0) console.error(`apt could not download ${still.join(", ")} into ${UNPACKED}.`);
   return still.length === 0;
 }
 
@@ -117,4 +113,5 @@ function unpackSources(names: readonly string[]): void {
   rmSync(apt, { recursive: true, force: true });
 }
 
-if (import.meta.main && !installDebianPackages()) process.exitCode = 1;
+// With --optional, the caller finds out for itself what is missing.
+if (import.meta.main && !installDebianPackages() && process.argv[2] !== "--optional") process.exitCode = 1;

@@ -1,10 +1,12 @@
 /**
  * `npm test` (all), `npm run test:node` (what needs Node alone) and `npm run test:deep` (the long variants).
+ * If Debian packages are missing, the suites that need them are left out and listed, unless CI is true.
  * The last line is `N passed, N failed, N skipped`, whatever happened before it.
  */
-import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CHECKS } from "./check.ts";
+import { missingDebianPackages } from "./debian.ts";
 import { ROOT, runStep, runSteps, type Step } from "./run-steps.ts";
 
 const VITEST = "node_modules/vitest/vitest.mjs";
@@ -12,9 +14,9 @@ const VITEST = "node_modules/vitest/vitest.mjs";
 const NEEDS_DEBIAN = [
   "test/peers/**",
   "test/boards/component/**",
-  "test/boards/flashers/**",
-  "test/boards/native/**",
-  "test/boards/pico/**",
+  "test/boards/flashers/{stk500,uf2-drive}.test.ts",
+  "test/boards/native/{bases,oracle,raft-ring,raft-size,restart,toolchain}.test.ts",
+  "test/boards/pico/{board,fake-drive,flash,strict}.test.ts",
   "test/bench/device.test.ts",
   "test/bench/native.test.ts",
   "test/chaos/site.test.ts",
@@ -29,7 +31,11 @@ const NEEDS_DEBIAN = [
   "test/host/gateway/access.test.ts",
   "test/host/gateway/brokers.test.ts",
   "test/host/gateway/late-messages.test.ts",
+  "test/host/gateway/shared-site-processes.test.ts",
   "test/host/gateway/tls.test.ts",
+  "test/host/cli/site-boxes.test.ts",
+  "test/host/cluster/cut-off.test.ts",
+  "test/host/proxy/proxy.test.ts",
   "test/page/firmware.test.ts",
   "test/page/groups.test.ts",
   "test/page/insight.test.ts",
@@ -50,7 +56,15 @@ const COUNTS = join(ROOT, "build/test-counts.jsonl");
  */
 const COMPILED = join(ROOT, "build/compile-cache");
 
-const DEBIAN: Step = { name: "Debian packages", args: ["scripts/debian.ts"] };
+const what = process.argv[2] ?? "all";
+const filters = process.argv.slice(3);
+/** The long variants use Debian's programs in many more files than those listed above. */
+const mayLeaveOut = process.env.CI !== "true" && what !== "deep";
+
+const DEBIAN: Step = {
+  name: "Debian packages",
+  args: ["scripts/debian.ts", ...(mayLeaveOut ? ["--optional"] : [])],
+};
 /** Side by side, since apt mostly waits. */
 const PREPARATION: readonly Step[] = [
   DEBIAN,
@@ -58,34 +72,48 @@ const PREPARATION: readonly Step[] = [
   ...CHECKS,
 ];
 
-const what = process.argv[2] ?? "all";
-const filters = process.argv.slice(3);
-
 /** Vitest, on what `what` and the filters choose. */
-function suites(): boolean {
+function suites(missing: readonly string[]): boolean {
   const env = {
     TARDIGRADE_COUNTS: COUNTS,
     NODE_COMPILE_CACHE: COMPILED,
     // tsc and esbuild end soon, and need not collect as often.
     GOGC: "400",
     ...(what === "deep" ? { TARDIGRADE_DEEP: "1" } : {}),
-    ...(what === "node" ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join(",") } : {}),
+    ...(what === "node" || missing.length > 0 ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join(",") } : {}),
+    TARDIGRADE_LEFT_OUT: missing.length > 0 ? leftOut(missing) : "",
   };
   const name = what === "all" ? "tests" : `tests (${what})`;
   return runStep({ name, args: [VITEST, "run", ...filters], env });
+}
+
+/** Returns the report on the chosen files that cannot run, which is printed above the closing line. */
+function leftOut(missing: readonly string[]): string {
+  const files = globSync(NEEDS_DEBIAN, { cwd: ROOT })
+    .map((path) => path.replaceAll("\\", "/"))
+    .filter((path) => path.endsWith(".test.ts"))
+    .filter((path) => filters.length === 0 || filters.some((filter) => path.includes(filter)))
+    .sort();
+  if (files.length === 0) return "";
+  return [
+    `${files.length} test files were left out, because they need more than Node.js:`,
+    ...files.map((path) => `  ${path}`),
+    `These Debian packages are missing: ${missing.join(", ")}.`,
+    "To run everything, see test/README.md. With CI=true, a missing package fails the run.",
+  ].join("\n");
 }
 
 async function run(): Promise<boolean> {
   const isWhole = filters.length === 0;
   const isPrepared = what === "node" || (await runSteps(what === "all" && isWhole ? PREPARATION : [DEBIAN]));
   // Chosen files may need none of the packages, and say so if they do.
-  if (!isPrepared && isWhole) {
+  if (!isPrepared && (isWhole || process.env.CI === "true")) {
     console.log("0 passed, 1 failed, 0 skipped");
     return false;
   }
   mkdirSync(dirname(COUNTS), { recursive: true });
   rmSync(COUNTS, { force: true });
-  const isFine = suites();
+  const isFine = suites(what === "all" && mayLeaveOut ? missingDebianPackages() : []);
   // A run that ended without its counts has not said its closing line either.
   if (!existsSync(COUNTS)) console.log("0 passed, 1 failed, 0 skipped");
   return isFine;

@@ -1,5 +1,6 @@
 /**
- * Names the ten slowest files, and prints `N passed, N failed, N skipped` as the very last line.
+ * Names the ten slowest files and those that scripts/test.ts left out, and prints
+ * `N passed, N failed, N skipped` as the very last line.
  * TARDIGRADE_COUNTS names a file that gets the three as a line of JSON, for scripts/test.ts to sum up runs.
  */
 import { appendFileSync } from "node:fs";
@@ -32,6 +33,7 @@ export default class ClosingLine implements Reporter {
         console.log("slowest files, in seconds:");
         for (const { name, seconds } of slowest) console.log(`${seconds.toFixed(1).padStart(7)}  ${name}`);
       }
+      if (process.env.TARDIGRADE_LEFT_OUT) console.log(process.env.TARDIGRADE_LEFT_OUT);
       console.log(`${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
     });
   }
