@@ -14,12 +14,12 @@ class FetchAnswer extends PassThrough implements Answer {
   readonly begun: PromiseWithResolvers<Response> = Promise.withResolvers();
   headersSent = false;
 
-  writeHead(status: number, given: Headers): void {
+  writeHead(status: number, statusText: string, given: Headers): void {
     const headers = Object.entries(given).flatMap(([name, values]) =>
       [values].flat().map((value): [string, string] => [name, value]),
     );
     const body = EMPTY.has(status) ? null : this.#body();
-    this.begun.resolve(new Response(body, { status, headers }));
+    this.begun.resolve(new Response(body, { status, statusText, headers }));
     this.headersSent = true;
     if (body === null) this.resume();
   }
@@ -66,16 +66,17 @@ export async function fetchFrom(
     const body = request.body && Buffer.from(await request.arrayBuffer());
     init.signal?.throwIfAborted();
     init.signal?.addEventListener("abort", abort);
-    // undici counts it. A wrong one would be held against the instance.
+    // The length is counted from the body itself.
     request.headers.delete("content-length");
     const { pathname, search } = new URL(request.url);
     const exchange = exchangeOf(answer, {
-      ...{ method: request.method, path: pathname + search, prefix: "", body },
-      ...{
-        headers: requestHeaders(Object.fromEntries(request.headers)),
-        socket: undefined,
-        trace: undefined,
-      },
+      method: request.method,
+      path: pathname + search,
+      prefix: "",
+      body,
+      headers: requestHeaders(Object.fromEntries(request.headers)),
+      socket: undefined,
+      trace: undefined,
     });
     const refusal = await forward(parts, service, exchange);
     if (refusal !== undefined) throw new TardigradeError(refusal.code, refusal.message);

@@ -3,6 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import type { Headers } from "./headers.ts";
+import type { ResponseHead } from "./response-parser.ts";
 import type { RequestTrace } from "./tracing.ts";
 
 /** RFC 9110, 9.2.2. */
@@ -11,7 +12,10 @@ const IDEMPOTENT = new Set(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"]);
 /** Where an answer goes: what is needed of Node's ServerResponse. */
 export interface Answer extends Writable {
   readonly headersSent: boolean;
-  writeHead(status: number, headers: Headers): unknown;
+  /** The caller's connection, once earlier responses on it are complete. */
+  readonly socket?: Socket | null;
+  readonly req?: IncomingMessage;
+  writeHead(status: number, reason: string, headers: Headers): unknown;
   flushHeaders(): void;
 }
 
@@ -21,6 +25,10 @@ export interface Exchange {
   /** What was stripped from the path. */
   readonly prefix: string;
   readonly headers: Headers;
+  /** How the caller wrote the names of the headers. */
+  readonly spellings?: ReadonlyMap<string, string> | undefined;
+  /** Whether the service gets the caller's Host in place of its own. */
+  readonly keepsHost?: boolean | undefined;
   /** A stream can be sent once. */
   readonly body: Buffer | IncomingMessage | null;
   /** A mirror's answer goes nowhere. */
@@ -30,6 +38,8 @@ export interface Exchange {
   readonly trace: RequestTrace | undefined;
   /** A service may have acted on it. */
   isSent: boolean;
+  /** A service has responded in a way that rules out another attempt. */
+  isFinal: boolean;
   isGone: boolean;
   /** Ends what is waited for when the caller goes away. */
   onGone: (() => void) | undefined;
@@ -37,19 +47,22 @@ export interface Exchange {
 
 export function exchangeOf(
   response: Answer,
-  request: Omit<Exchange, "response" | "isSent" | "isGone" | "onGone">,
+  request: Omit<Exchange, "response" | "isSent" | "isFinal" | "isGone" | "onGone">,
 ): Exchange {
-  const { method, path, prefix, headers, body, socket, trace } = request;
+  const { method, path, prefix, headers, spellings, keepsHost, body, socket, trace } = request;
   const exchange: Exchange = {
     method,
     path,
     prefix,
     headers,
+    spellings,
+    keepsHost,
     body,
     response,
     socket,
     trace,
     isSent: false,
+    isFinal: false,
     isGone: response.destroyed,
     onGone: undefined,
   };
@@ -60,6 +73,20 @@ export function exchangeOf(
   return exchange;
 }
 
+/**
+ * Passes a 1xx response on (RFC 9110, 15.2), but not to an HTTP/1.0 caller, who does not know them. A 100 is
+ * not passed on, because the proxy answers `Expect` itself.
+ */
+export function sendInterim({ response }: Exchange, { status, reason, headers }: ResponseHead): void {
+  const socket = response?.socket;
+  if (status === 100 || !socket?.writable || socket.writableNeedDrain || response?.req?.httpVersion !== "1.1")
+    return;
+  const lines = Object.entries(headers).flatMap(([name, values]) =>
+    [values].flat().map((value) => `${name}: ${value}\r\n`),
+  );
+  socket.write(`HTTP/1.1 ${status} ${reason}\r\n${lines.join("")}\r\n`, "latin1");
+}
+
 /** Whether its body can be sent again. */
 export function isHeld({ body }: Exchange): boolean {
   return body === null || Buffer.isBuffer(body);
@@ -67,7 +94,7 @@ export function isHeld({ body }: Exchange): boolean {
 
 /** Whether it may go to a service once more. */
 export function isRepeatable(exchange: Exchange): boolean {
-  if (exchange.isGone || exchange.response?.headersSent) return false;
+  if (exchange.isGone || exchange.isFinal || exchange.response?.headersSent) return false;
   return !exchange.isSent || isIdempotent(exchange);
 }
 

@@ -1,11 +1,13 @@
 /** A request through a service's policies: rate limit, bulkhead, then attempts within the retry budget. */
-import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { timersOf } from "../core/policy/timers.ts";
 import { attempt, isUnavailable, type Result } from "./attempt.ts";
 import { type Exchange, isRepeatable } from "./exchange.ts";
+import type { Headers } from "./headers.ts";
+import type { Instance } from "./instance.ts";
 import { ANSWER, REQUESTS, RETRIES } from "./metrics.ts";
 import type { Refusal } from "./refusal.ts";
-import type { Instance, Service } from "./service.ts";
+import type { Service } from "./service.ts";
 import type { ProxyParts } from "./settings.ts";
 
 /** Bodies up to it are held, so that they can be sent again. */
@@ -24,11 +26,17 @@ export interface ForwardOptions {
   readonly attempts?: number;
 }
 
-/** Undefined when the caller went away before it was whole. */
-export function heldBody(request: IncomingMessage): Promise<Buffer | undefined> {
+/** Returns undefined if the caller went away before the body was complete. */
+export function heldBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | Refusal | undefined> {
   const chunks: Buffer[] = [];
+  let bytes = 0;
   return new Promise((resolve) => {
-    request.on("data", (chunk: Buffer) => chunks.push(chunk));
+    request.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes <= bytesMax) return void chunks.push(chunk);
+      const message = `A body without a Content-Length may have ${bytesMax / 1024} KB here. State its length, or raise the route's bufferKb.`;
+      resolve({ code: "PAYLOAD_OVERSIZE", message });
+    });
     request.once("end", () => resolve(Buffer.concat(chunks)));
     request.once("close", () => resolve(undefined));
   });
@@ -47,13 +55,8 @@ export async function forward(
       code: "RATE_LIMITED",
       message: `The service ${settings.name} has reached its rate limit; try again.`,
     };
-  if (bulkhead.tryAcquire() === 0) {
-    try {
-      return await attempts(parts, service, exchange, options);
-    } finally {
-      bulkhead.release();
-    }
-  }
+  if (bulkhead.tryAcquire() === 0)
+    return admitted(parts, service, exchange, { ...options, waitedMs: 0, leave: () => bulkhead.release() });
   const full: Refusal = {
     code: "BULKHEAD_FULL",
     message: `The service ${settings.name} is busy; try again.`,
@@ -62,24 +65,56 @@ export async function forward(
   const waiting = new AbortController();
   exchange.onGone = () => waiting.abort();
   const queuedMs = parts.clock.monotonicMs();
-  let isAdmitted = false;
-  const admitted = (): Promise<Refusal | undefined> => {
-    isAdmitted = true;
-    return attempts(parts, service, exchange, { ...options, waitedMs: parts.clock.monotonicMs() - queuedMs });
-  };
-  return bulkhead.execute(admitted, { signal: waiting.signal }).catch((error: unknown) => {
-    if (isAdmitted && !exchange.isGone) throw error;
-    return exchange.isGone ? undefined : full;
+  return new Promise((resolve) => {
+    const enter = (): Promise<void> =>
+      new Promise((leave) => {
+        const waitedMs = parts.clock.monotonicMs() - queuedMs;
+        resolve(admitted(parts, service, exchange, { ...options, waitedMs, leave }));
+      });
+    bulkhead
+      .execute(enter, { signal: waiting.signal })
+      .catch(() => resolve(exchange.isGone ? undefined : full));
   });
+}
+
+interface Admission extends ForwardOptions {
+  readonly waitedMs: number;
+  /** Gives the request's place in the bulkhead back. */
+  readonly leave: () => void;
+}
+
+/** A response that stays open moves from the bulkhead to the service's streams, so that it starves nobody. */
+async function admitted(
+  parts: ProxyParts,
+  service: Service,
+  exchange: Exchange,
+  options: Admission,
+): Promise<Refusal | undefined> {
+  let isStream = false;
+  const onStream = (): boolean => {
+    if (isStream || service.streamsMax === 0) return true;
+    if (service.streams >= service.streamsMax) return false;
+    isStream = true;
+    service.streams += 1;
+    options.leave();
+    return true;
+  };
+  try {
+    return await attempts(parts, service, exchange, options, onStream);
+  } finally {
+    if (isStream) service.streams -= 1;
+    else options.leave();
+  }
 }
 
 async function attempts(
   parts: ProxyParts,
   service: Service,
   exchange: Exchange,
-  options: ForwardOptions & { readonly waitedMs?: number },
+  options: Admission,
+  onStream: () => boolean,
 ): Promise<Refusal | undefined> {
-  const { onResult, isOptional, attempts: attemptsMax = service.settings.attempts, waitedMs = 0 } = options;
+  const { onResult, isOptional, attempts: attemptsMax = service.settings.attempts, waitedMs } = options;
   const { settings, budget } = service;
   const timers = timersOf(parts.core, parts.clock);
   const tried: Instance[] = [];
@@ -92,27 +127,46 @@ async function attempts(
     isRepeatable(exchange) &&
     ((!exchange.isSent && hasUntried()) || budget.tryRetry());
   let isRetried = false;
-  const isDropped = (status: number, headers: IncomingHttpHeaders): boolean => {
+  const isDropped = (status: number, headers: Headers): boolean => {
     if (isOptional) return isRepeatable(exchange);
     isRetried = isUnavailable(status) && (headers["retry-after"] === undefined || hasUntried()) && mayRetry();
     return isRetried;
   };
   let refusal: Refusal | undefined;
+  const path = `${exchange.method} ${exchange.path.split("?", 1)[0]}`;
+  const mayBeRetried = !isOptional && attemptsMax > 1;
   budget.call();
   while (!exchange.isGone) {
-    const turn = service.take(tried);
+    const turn = service.take(tried, path, !isOptional);
     if (turn === undefined) {
       if (tried.length === 0) options.onLeftAlone?.();
       return refusal ?? noInstance(service);
     }
     if (tried.length > 0) parts.meter.count(RETRIES, { service: settings.name });
+    const isRepeat = tried.includes(turn.instance);
     tried.push(turn.instance);
     isRetried = false;
     const span = exchange.trace?.attempt(settings.name, turn.instance.url);
     const traceparent = span?.traceparent;
-    const result = await attempt({ parts, timers, settings, turn, exchange, traceparent, isDropped });
+    const result = await attempt({
+      parts,
+      timers,
+      settings,
+      turn,
+      exchange,
+      traceparent,
+      isDropped,
+      mayBeRetried,
+      isRepeat,
+      onStream,
+    });
     span?.end(result);
     record(parts, settings.name, result);
+    // A connection that the service had closed is no sign of overload, so the retry costs no budget.
+    if (result.isStale && mayBeRetried && tried.length < attemptsMax && isRepeatable(exchange)) {
+      refusal = result.refusal;
+      continue;
+    }
     // A request that its caller gave up counts by its time: a canary that hangs may never reach its time-out.
     onResult?.(result.outcome === "failed", result.tookMs + (tried.length === 1 ? waitedMs : 0));
     refusal = result.refusal;

@@ -1,6 +1,7 @@
 /** Which headers cross the proxy, in each direction (RFC 9110, 7.6.1). */
 import type { IncomingHttpHeaders } from "node:http";
 import { COOKIE } from "../api/sessions.ts";
+import { type Mapping, rewriteCookie, rewriteRefresh, rewriteUrl } from "./rewrite.ts";
 
 export type Headers = Record<string, string | string[]>;
 
@@ -8,13 +9,20 @@ export type Headers = Record<string, string | string[]>;
 export const SERVICE_HEADER = "x-tardi-service";
 /** Set by a box whose answer says that the service never got the request. */
 export const UNSENT_HEADER = "x-tardi-unsent";
+/** Set by a node whose response says that the request must not be repeated. */
+export const FINAL_HEADER = "x-tardi-final";
+/**
+ * Tells another node that the route keeps the caller's Host. Every version drops it from a caller's headers.
+ */
+export const KEEP_HOST_HEADER = "x-forwarded-keep-host";
 
 const HOP_BY_HOP = new Set([
   ...["connection", "keep-alive", "proxy-connection", "proxy-authenticate", "proxy-authorization"],
   ...["te", "trailer", "transfer-encoding", "upgrade"],
 ]);
 /** `proxy` becomes HTTP_PROXY in a CGI program. */
-const ENDS_HERE = new Set([...HOP_BY_HOP, "host", "expect", "proxy", SERVICE_HEADER]);
+const ENDS_HERE = new Set([...HOP_BY_HOP, "host", "expect", "proxy", SERVICE_HEADER, KEEP_HOST_HEADER]);
+const NOT_FOR_CALLERS = new Set([...HOP_BY_HOP, UNSENT_HEADER, FINAL_HEADER]);
 /** What only a proxy may say. CGI reads an underscore as a dash. */
 const CLAIMS = /^(?:forwarded$|x[-_]forwarded[-_]|x[-_]real[-_]ip$)/;
 
@@ -49,22 +57,22 @@ export function requestHeaders(given: IncomingHttpHeaders, from?: Forwarded): He
   return headers;
 }
 
-/** A redirect to the instance itself leads through the proxy again. */
-export function responseHeaders(given: IncomingHttpHeaders, origin: string, prefix: string): Headers {
-  const headers = without(given, HOP_BY_HOP);
-  if (headers[UNSENT_HEADER] !== undefined) delete headers[UNSENT_HEADER];
+/** Returns the headers for the caller, with redirects and cookies that lead through the proxy. */
+export function responseHeaders(given: Headers, mapping: Mapping): Headers {
+  const headers = without(given, NOT_FOR_CALLERS);
   // Node reads a file's name as UTF-8, and refuses it, when it has seen the length before.
   const length = headers["content-length"];
   if (length !== undefined && headers["content-disposition"] !== undefined) {
     delete headers["content-length"];
     headers["content-length"] = length;
   }
-  const { location, "set-cookie": cookies } = headers;
-  if (typeof location === "string") {
-    const path = `${location}/`.startsWith(`${origin}/`) ? location.slice(origin.length) || "/" : location;
-    if (/^\/(?![/\\])/.test(path)) headers.location = prefix + path;
-  }
-  if (cookies !== undefined) headers["set-cookie"] = [cookies].flat().filter((one) => !isSession(one));
+  const { location, refresh, "set-cookie": cookies } = headers;
+  if (typeof location === "string") headers.location = rewriteUrl(location, mapping);
+  if (typeof refresh === "string") headers.refresh = rewriteRefresh(refresh, mapping);
+  if (cookies !== undefined)
+    headers["set-cookie"] = [cookies]
+      .flat()
+      .flatMap((one) => (isSession(one) ? [] : rewriteCookie(one, mapping)));
   return headers;
 }
 
@@ -72,7 +80,11 @@ function isSession(cookie: string): boolean {
   return cookie.split("=", 1)[0]?.trim() === COOKIE;
 }
 
-function without(given: IncomingHttpHeaders, names: ReadonlySet<string>, pattern?: RegExp): Headers {
+function without(
+  given: IncomingHttpHeaders | Headers,
+  names: ReadonlySet<string>,
+  pattern?: RegExp,
+): Headers {
   const { connection = "keep-alive" } = given;
   const named =
     connection === "keep-alive"

@@ -6,6 +6,7 @@
 
 const PLAIN = /^[\w/-]*$/;
 const AMBIGUOUS = /[/\\\0]|%(?:2e|2f|5c|00)/;
+const ENCODED_SLASH = /%(?:25)?2f/gi;
 
 /** Undefined for a path that is refused. */
 export function segmentsOf(url: string): readonly string[] | undefined {
@@ -22,6 +23,16 @@ export function segmentsOf(url: string): readonly string[] | undefined {
     segments.push(name);
   }
   return segments;
+}
+
+/**
+ * Returns both readings of a path with encoded slashes: with the slashes as separators, and as parts of
+ * names. Returns undefined if the path is refused for another reason.
+ */
+export function readingsOf(url: string): readonly [readonly string[], readonly string[]] | undefined {
+  // No route's path contains an exclamation mark.
+  const [split, whole] = ["/", "!"].map((slash) => segmentsOf(url.replaceAll(ENCODED_SLASH, slash)));
+  return split && whole && [split, whole];
 }
 
 /** What follows the first `count` segments, with the query. */

@@ -1,5 +1,5 @@
 /** The way of a request: path, route, caller, limit, body, service. */
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { TLSSocket } from "node:tls";
 import type { FastifyRequest } from "fastify";
 import { isTardigradeError } from "../../protocols/error.ts";
@@ -9,9 +9,10 @@ import type { Metrics } from "../observe/metrics.ts";
 import { admit, type Caller, type Callers, hostOf } from "./callers.ts";
 import { type Exchange, exchangeOf } from "./exchange.ts";
 import { forward, HELD_BYTES_MAX, heldBody } from "./forward.ts";
-import { requestHeaders, SERVICE_HEADER, UNSENT_HEADER } from "./headers.ts";
+import { FINAL_HEADER, KEEP_HOST_HEADER, requestHeaders, SERVICE_HEADER, UNSENT_HEADER } from "./headers.ts";
 import { REFUSED } from "./metrics.ts";
-import { segmentsOf, withoutSegments } from "./paths.ts";
+import { spellingsOf } from "./outgoing.ts";
+import { readingsOf, segmentsOf, withoutSegments } from "./paths.ts";
 import { isRefusalCode, type Refusal, refuse } from "./refusal.ts";
 import type { Route } from "./route.ts";
 import type { ProxyParts } from "./settings.ts";
@@ -35,6 +36,12 @@ type Serve = (
 
 /** Paths below it are the proxy's own. */
 const OWN = ".tardi";
+const AMBIGUOUS_PATH: Refusal = {
+  code: "REQUEST_INVALID",
+  message:
+    "A path must begin with a slash, and must not have a . or .. segment or a backslash. An encoded slash " +
+    "is allowed only after the path of a route that has allowEncodedSlash.",
+};
 
 export function handlerOf(parts: RequestParts, serve: Serve) {
   return (request: FastifyRequest, response: ServerResponse): void => {
@@ -57,23 +64,20 @@ export function handlerOf(parts: RequestParts, serve: Serve) {
 
 /** At the port for callers. */
 export const serveCaller: Serve = async (parts, request, response, trace) => {
+  acceptAbsoluteForm(request.raw);
   const { url, headers, method } = request;
-  const segments = segmentsOf(url);
-  if (segments === undefined)
-    return {
-      code: "REQUEST_INVALID",
-      message:
-        "A path must begin with a slash, and must not have a . or .. segment, a backslash or an encoded slash.",
-    };
+  const plain = segmentsOf(url);
+  const [segments, otherReading] = plain === undefined ? (readingsOf(url) ?? []) : [plain];
+  if (segments === undefined) return AMBIGUOUS_PATH;
   if (segments[0] === OWN) return serveOwn(parts, request, response, trace);
   const address = request.ip;
   const { routes } = parts.table;
-  let entry = enter(parts, request, segments);
+  let entry = enter(parts, request, segments, otherReading);
   if ("code" in entry) return entry;
-  const body = isShort(request) ? await heldBody(request.raw) : streamOf(request);
-  if (body === undefined) return undefined;
+  const body = await bodyOf(request, entry.route.settings.bufferKb);
+  if (body === undefined || isRefusal(body)) return body;
   // A reload may have closed the route's services while the body came.
-  if (routes !== parts.table.routes) entry = enter(parts, request, segments);
+  if (routes !== parts.table.routes) entry = enter(parts, request, segments, otherReading);
   if ("code" in entry) return entry;
   const { route, user, hasSiteToken } = entry;
   const { prefix } = route;
@@ -88,6 +92,8 @@ export const serveCaller: Serve = async (parts, request, response, trace) => {
     socket: socketOf(request),
     trace,
     headers: requestHeaders(headers, from),
+    spellings: spellingsOf(request.raw.rawHeaders),
+    keepsHost: route.settings.keepHost,
   });
   return route.serve(exchange, user);
 };
@@ -97,10 +103,15 @@ function enter(
   { table, callers }: RequestParts,
   request: FastifyRequest,
   segments: readonly string[],
+  otherReading: readonly string[] | undefined,
 ): Refusal | (Caller & { readonly route: Route }) {
   const { headers } = request;
   const host = hostOf(request);
-  const route = table.routes.find((one) => one.matches(host, segments, headers));
+  const routeOf = (path: readonly string[]) => table.routes.find((one) => one.matches(host, path, headers));
+  const route = routeOf(segments);
+  // Whichever way the service reads an encoded slash, the role of the same route must apply.
+  if (otherReading !== undefined && (!route?.settings.allowEncodedSlash || route !== routeOf(otherReading)))
+    return AMBIGUOUS_PATH;
   if (route === undefined) return { code: "NOT_FOUND", message: "No route matches this host and path." };
   if (isWebSocket(request.raw) && streamOf(request) !== null)
     return { code: "REQUEST_INVALID", message: "A WebSocket handshake must not have a body." };
@@ -116,8 +127,8 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
   const shown = (request.raw.socket as TLSSocket).getPeerX509Certificate()?.raw;
   if (shown === undefined || !parts.box?.isMember(fingerprintOf(shown)))
     return { code: "FORBIDDEN", message: "Only the nodes of the site may use this port." };
-  const body = isShort(request) ? await heldBody(request.raw) : streamOf(request);
-  if (body === undefined) return undefined;
+  const body = await bodyOf(request);
+  if (body === undefined || isRefusal(body)) return body;
   const service = parts.table.services.get(String(headers[SERVICE_HEADER]));
   const exchange = exchangeOf(response, {
     method,
@@ -127,6 +138,8 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
     socket: socketOf(request),
     trace,
     headers: requestHeaders(headers),
+    spellings: spellingsOf(request.raw.rawHeaders),
+    keepsHost: headers[KEEP_HOST_HEADER] !== undefined,
   });
   let refusal: Refusal | undefined = {
     code: "BREAKER_OPEN",
@@ -137,7 +150,10 @@ export const serveBox: Serve = async (parts, request, response, trace) => {
     // The box that asks makes the retries: two that both did would multiply them.
     refusal = await forward(parts, service, exchange, { attempts: 1 }).finally(() => service.release());
   }
-  if (refusal !== undefined && !exchange.isSent) response.setHeader(UNSENT_HEADER, "1");
+  if (refusal !== undefined && !response.headersSent) {
+    if (!exchange.isSent) response.setHeader(UNSENT_HEADER, "1");
+    if (exchange.isFinal) response.setHeader(FINAL_HEADER, "1");
+  }
   return refusal;
 };
 
@@ -156,9 +172,24 @@ function socketOf({ raw }: FastifyRequest): Exchange["socket"] {
   return isWebSocket(raw) ? raw.socket : undefined;
 }
 
-function isShort({ headers }: FastifyRequest): boolean {
-  const bytes = Number(headers["content-length"]);
-  return bytes > 0 && bytes <= HELD_BYTES_MAX;
+/** RFC 9112, 3.2.2: in `GET http://host/path`, the URL's host replaces the Host header. */
+function acceptAbsoluteForm(request: IncomingMessage): void {
+  const [, host, rest = ""] = /^https?:\/\/([\w.:[\]-]+)(?:\/|(?=\?|$))(.*)$/is.exec(request.url ?? "") ?? [];
+  if (host === undefined) return;
+  request.url = `/${rest}`;
+  request.headers.host = host;
+}
+
+/** A short body is held, so that it can be sent again. So is a chunked one, if the route has `bufferKb`. */
+function bodyOf(request: FastifyRequest, bufferKb?: number): ReturnType<typeof heldBody> | Exchange["body"] {
+  const { "content-length": length, "transfer-encoding": coding } = request.headers;
+  if (bufferKb !== undefined && coding !== undefined) return heldBody(request.raw, bufferKb * 1024);
+  const isShort = Number(length) > 0 && Number(length) <= HELD_BYTES_MAX;
+  return isShort ? heldBody(request.raw, HELD_BYTES_MAX) : streamOf(request);
+}
+
+function isRefusal(body: Exchange["body"] | Refusal): body is Refusal {
+  return body !== null && "code" in body;
 }
 
 function streamOf({ headers, raw }: FastifyRequest): Exchange["body"] {

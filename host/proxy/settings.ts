@@ -11,7 +11,8 @@ export interface ServiceSettings {
   readonly timeoutMs: number;
   readonly idleMs: number;
   readonly attempts: number;
-  readonly concurrency: number;
+  readonly concurrency?: number;
+  readonly streams?: number;
   readonly queue: number;
   readonly queueMs: number;
   readonly failures: number;
@@ -40,6 +41,9 @@ export interface RouteSettings {
   readonly host?: string;
   readonly header?: HeaderMatch;
   readonly stripPath: boolean;
+  readonly keepHost?: boolean;
+  readonly allowEncodedSlash?: boolean;
+  readonly bufferKb?: number;
   readonly role?: Role | "none";
   readonly perSecond?: number;
   readonly split: readonly { readonly service: string; readonly percent: number }[];

@@ -3,8 +3,9 @@
  * counts; what it replaces ends with its last request.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { Address } from "./instance.ts";
 import { Route, type Verdicts } from "./route.ts";
-import { type Address, Service } from "./service.ts";
+import { Service } from "./service.ts";
 import type { ProxyParts, RouteSettings, Traffic } from "./settings.ts";
 
 export class Table {
@@ -72,9 +73,10 @@ export class Table {
 
   status(): object {
     return {
-      services: [...this.#services].map(([name, { bulkhead, instances }]) => ({
+      services: [...this.#services].map(([name, { bulkhead, streams, instances }]) => ({
         name,
         ...bulkhead.state,
+        streams,
         instances: instances.map(({ url, fingerprint, breaker }) => ({
           url,
           fingerprint,
@@ -82,7 +84,9 @@ export class Table {
         })),
       })),
       routes: this.#routes.map(({ settings: { host, path, service, canary }, takenBack }) => ({
-        ...{ host, path, service },
+        host,
+        path,
+        service,
         ...(canary && { canary: { service: canary.service, percent: canary.percent, takenBack } }),
       })),
     };

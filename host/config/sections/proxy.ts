@@ -44,14 +44,23 @@ const Service = Type.Object(
         default: 3,
       },
     ),
-    concurrency: whole("Maximum number of concurrent requests", { minimum: 1, maximum: 10_000, default: 64 }),
+    concurrency: Type.Optional(
+      whole("Maximum number of concurrent requests (default: 64)", { minimum: 1, maximum: 10_000 }),
+    ),
+    streams: Type.Optional(
+      whole(
+        "Maximum number of WebSockets and unfinished responses that are open besides the concurrent requests; " +
+          "with 0 they count as requests (default: 1024, or 0 if you set concurrency)",
+        { minimum: 0, maximum: 10_000 },
+      ),
+    ),
     queue: whole("Maximum number of queued requests; further requests get status 503", {
       minimum: 0,
       maximum: 10_000,
       default: 1024,
     }),
     queueMs: ms("Milliseconds that a request may wait in the queue before it gets status 503", 10_000),
-    failures: whole("Number of consecutive failures after which an instance gets no more requests", {
+    failures: whole("Number of consecutive failed requests after which an instance is paused", {
       minimum: 1,
       maximum: 1000,
       default: 5,
@@ -114,6 +123,14 @@ const Route = Type.Object(
     ),
     header: header("Only requests with this header"),
     stripPath: flag("Remove the matched path prefix before passing the request to the service"),
+    keepHost: flag("Send the caller's Host header to the service, in place of the host in the service's URL"),
+    allowEncodedSlash: flag("Accept %2F in the part of the path that follows the prefix"),
+    bufferKb: Type.Optional(
+      whole(
+        "Collect a chunked request body of up to this many kilobytes, and send it with a Content-Length; a longer one gets status 413",
+        { minimum: 1, maximum: 16_384 },
+      ),
+    ),
     role: Type.Optional(
       oneOf(["none", "viewer", "operator", "admin"], {
         description:

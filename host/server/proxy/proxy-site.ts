@@ -8,7 +8,7 @@ import { watchedFile } from "../../io/access-store.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { announce, followOffers, type Offer } from "../../proxy/discovery.ts";
-import type { Address } from "../../proxy/service.ts";
+import type { Address } from "../../proxy/instance.ts";
 import type { Box } from "../../proxy/settings.ts";
 import { openMemberClient } from "../site/member-client.ts";
 import { type Membership, membershipPath, openIdentity, readMembership } from "../site/membership-file.ts";

@@ -30,7 +30,8 @@ const clock = systemClock();
 
 /** With urls it serves other boxes, without them callers. */
 async function box(identity: Identity, urls: readonly string[], announce: boolean = urls.length > 0) {
-  const given = { meshPort: 0, services: [{ name: "it", urls, announce }], routes: [{ service: "it" }] };
+  const routes = [{ service: "it" }, { path: "/kept", keepHost: true, service: "it" }];
+  const given = { meshPort: 0, services: [{ name: "it", urls, announce }], routes };
   const { proxy = { services: [], routes: [] } } = loadConfig(JSON.stringify({ proxy: given }), "t.yaml");
   const metrics = createMetrics({ rows: PROXY_METRICS, isRowsOnly: true });
   const isMember = (shown: string): boolean => [attic.fingerprint, barn.fingerprint].includes(shown);
@@ -76,6 +77,18 @@ test("a POST crosses to the box whose service lives, and tells who called", asyn
     expect((await ask(door, "/x", { method: "POST", body })).text).toBe("served");
   expect(live.seen[0]?.headers["x-forwarded-host"]).toBe(new URL(door.url).host);
   expect(live.seen[0]?.headers["x-tardi-service"]).toBeUndefined();
+});
+
+test("a kept Host crosses to another node, and a malformed response there is not repeated", async () => {
+  const it = await service(({ socket, headers, url }, response) =>
+    url === "/bad" ? void socket.end("HTTP/1.1 OK\r\n\r\n") : void response.end(`http://${headers.host}`),
+  );
+  const door = await box(attic, []);
+  door.table.found(new Map([["it", [await box(barn, [it.url])]]]));
+  const claim = { headers: { "x-forwarded-keep-host": "1" } };
+  expect([(await ask(door, "/kept")).text, (await ask(door, "/", claim)).text]).toEqual([door.url, it.url]);
+  const { status, headers } = await ask(door, "/bad");
+  expect([status, headers["x-tardi-final"], it.seen.length]).toEqual([502, undefined, 3]);
 });
 
 test("a program calls the boxes itself: past a dead one, streaming, and until it gives up", async () => {
