@@ -77,7 +77,7 @@ async function build(folder: string): Promise<void> {
     termsOnce(noticesOf(ROOT, [...inputs, COMPILED_IN])),
   );
   writeFileSync(join(folder, "README.md"), README);
-  writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest(), undefined, 2)}\n`);
+  writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest())}\n`);
 }
 
 /** The package has the terms of the Apache License already. */
@@ -171,7 +171,7 @@ function declare(folder: string, files: readonly string[]): void {
 /** Keeps the text of comments and strings. An editor formats the types itself when it shows them. */
 function withoutSpaces(declarations: string): string {
   const tokens =
-    /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|{=]|=>) |(?<!>) (?=[|{}=])|(?<=;)\n(?!\t*\/)|(?<=export )declare )/gm;
+    /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|{=]|=>) |(?<!>) (?=[|{}=])|(?<=[;{,])\n(?!\t*\/)|(?<=\*\/)\n|(?<=\}) (?=from )|(?<=from) (?=")|(?<=export )declare )/gm;
   const tight = declarations.replace(tokens, (text, dropped) => (dropped === undefined ? text : ""));
   return tight.replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/");
 }

@@ -1,4 +1,5 @@
 /** Aosong DHT22 (AM2302 product manual, chapter 7), with its typical times. */
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND, US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -29,7 +30,9 @@ export class Dht22 implements Part {
   #fellNs = 0;
   #restedNs = 0;
 
-  constructor({ pin }: { readonly pin: number }) {
+  constructor(options: { readonly pin: number }) {
+    checkOptions("parts", options, { pin: "number" });
+    const { pin } = options;
     this.leads = { data: new Lead(pin, { pullUp: true, onChange: (level) => this.#changed(level) }) };
   }
 

@@ -1,4 +1,5 @@
 /** An analog hobby servo: 1 to 2 ms for 0 to 180°, some 50 times a second. It moves at once. */
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { Lead } from "./wire.ts";
 
@@ -8,7 +9,9 @@ export class Servo implements Part {
   readonly title = "servo";
   readonly leads: { readonly signal: Lead };
 
-  constructor({ pin }: { readonly pin: number }) {
+  constructor(options: { readonly pin: number }) {
+    checkOptions("parts", options, { pin: "number" });
+    const { pin } = options;
     this.leads = { signal: new Lead(pin) };
   }
 

@@ -1,4 +1,5 @@
 /** A strip of Worldsemi WS2812B (data sheet; the reset of 280 µs is that of its revision 5). */
+import { checkOptions } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -19,7 +20,9 @@ export class Ws2812 implements Part {
   #isSpoilt = false;
   #edgeNs = 0;
 
-  constructor({ pin, length }: { readonly pin: number; readonly length: number }) {
+  constructor(options: { readonly pin: number; readonly length: number }) {
+    checkOptions("parts", options, { pin: "number", length: "number" });
+    const { pin, length } = options;
     this.leads = { din: new Lead(pin, { onChange: (level) => this.#changed(level) }) };
     this.#colors = new Array<number>(length).fill(0);
   }

@@ -49,10 +49,12 @@ export class Deque {
   owner(): DequeOwner {
     this.#endpoints.take("producer");
     this.#raw.dequeRecover(this.#at);
+    const close = (): void => this.#endpoints.close("producer");
     return {
       tryPush: (value) => this.#raw.dequePush(this.#at, word(value)) === 0,
       take: () => numberOf(this.#raw.dequeTakeNumber(this.#at)),
-      close: () => this.#endpoints.close("producer"),
+      close,
+      [Symbol.dispose]: close,
     };
   }
 
@@ -89,7 +91,7 @@ export class Deque {
 }
 
 /** The owner's end of a deque, which only one thread may use. It holds whole numbers from 0 to 2^32 - 1. */
-export interface DequeOwner {
+export interface DequeOwner extends Disposable {
   /** Pushes a number. Returns false if the deque is full. */
   tryPush(value: number): boolean;
   /** Removes and returns the newest number, or undefined if there is none. */

@@ -1,5 +1,7 @@
 /** How a wait ends early, and the checks of options that the four models share. */
+
 import { TardigradeError } from "../../protocols/error.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { startAlarm } from "../io/portable.ts";
 
 export interface WaitOptions {
@@ -15,10 +17,23 @@ export interface ExitingThread {
   once(event: "exit", listener: () => void): unknown;
 }
 
-/** Before anything is done: throws for wrong options, and for a signal that has aborted. */
-export function checkWait(options: WaitOptions | undefined): void {
-  if (options?.timeoutMs !== undefined) duration("timeoutMs", options.timeoutMs);
-  options?.signal?.throwIfAborted();
+export const WAIT: Kinds<WaitOptions> = { timeoutMs: "number", signal: "any" };
+
+/**
+ * Throws for wrong options, and for a signal that has aborted. `kinds` lists all options, for a call that has
+ * others than those of a wait.
+ */
+export function checkWait(options: WaitOptions | undefined, kinds: object = WAIT): void {
+  if (options === undefined || options === null) return;
+  const { timeoutMs, signal } = options;
+  if (options instanceof AbortSignal || (signal && typeof signal.throwIfAborted !== "function"))
+    throw argument("Pass an AbortSignal inside the options, as { signal }.");
+  // The full check allocates, and this runs for every message.
+  let isKnown = typeof options === "object";
+  for (const name in options) isKnown &&= name in kinds;
+  if (!isKnown) checkOptions("concurrency", options, kinds);
+  if (timeoutMs !== undefined) duration("timeoutMs", timeoutMs);
+  signal?.throwIfAborted();
 }
 
 /** Calls at the time-out or the abort. Returns what disarms both. */

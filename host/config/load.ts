@@ -12,7 +12,7 @@ import { Settings } from "typebox/system";
 import { Value } from "typebox/value";
 import { LineCounter } from "yaml";
 import { TardigradeError } from "../../protocols/error.ts";
-import { nearest } from "../core/nearest.ts";
+import { nearest } from "../../protocols/nearest.ts";
 import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { HIDDEN, isSecretKey } from "../io/yaml/secrets.ts";

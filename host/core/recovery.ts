@@ -7,8 +7,10 @@
  *     const actions = { retry: again, restart: startAnew, isolate: leaveOut };
  *     recover(error, actions, { ladder, component: "camera" });
  */
+
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { ERRORS, type ErrorCode, type Recovery, SEVERITIES, type Severity } from "../../protocols/table.ts";
+import { checkOptions } from "./policy/options.ts";
 
 /** The recovery strategies, from the weakest to the strongest. `ignore` is not on the ladder. */
 export const RECOVERY_LADDER = ["retry", "fallback", "degrade", "restart", "isolate", "escalate"] as const;
@@ -81,6 +83,12 @@ export class RecoveryLadder {
   readonly #rungs = new Map<string, Rung>();
 
   constructor(options: LadderOptions) {
+    checkOptions("recovery", options, {
+      nowMs: "function",
+      limit: "number",
+      periodMs: "number",
+      overrides: "object",
+    });
     const { nowMs, limit = 5, periodMs = 60_000, overrides = {} } = options;
     if (!Number.isInteger(limit) || limit < 1 || limit > 65_535) throw new RangeError("limit: 1 to 65535");
     if (!(periodMs > 0)) throw new RangeError("periodMs must be above 0.");
@@ -144,6 +152,7 @@ export function recover<T>(
     readonly overrides?: RecoveryOverrides;
   } = {},
 ): T | undefined {
+  checkOptions("recovery", options, { ladder: "object", component: "string", overrides: "object" });
   if (!isTardigradeError(error)) throw error;
   const { ladder, component = error.context.component ?? "", overrides } = options;
   let strategy = ladder === undefined ? recoveryOf(error, overrides) : ladder.next(component, error);

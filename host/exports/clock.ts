@@ -53,6 +53,7 @@ export function hybridClock(
 }
 /** Creates a Lamport clock, a counter that stays above every timestamp it has received. Throws ARGUMENT. */
 export function lamportClock(options?: { readonly last?: bigint }): LamportClock {
+  if (options !== undefined) checkOptions("lamport-clock", options, { last: "any" });
   return createLamportClock(core(), options);
 }
 /**
@@ -65,6 +66,7 @@ export function vectorClock(options?: VectorClockOptions): VectorClock {
 }
 /** Creates a value that several nodes can write. Concurrent writes are kept as siblings. Throws ARGUMENT. */
 export function versioned<T>(options?: VersionedOptions): Versioned<T> {
+  if (options !== undefined) checkOptions("versioned", options, { siblings: "number", nodes: "number" });
   return createVersioned<T>(core(), options);
 }
 /**

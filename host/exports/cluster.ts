@@ -55,8 +55,9 @@ export interface OpenClusterOptions {
 }
 
 /** Creates a client, which connects at its first request. Close it when you are done with it. */
-export function openCluster({ endpoints, key, timeoutMs }: OpenClusterOptions): KvClient {
-  return openNodes(endpoints, key, timeoutMs);
+export function openCluster(options: OpenClusterOptions): KvClient {
+  checkOptions("cluster", options, { endpoints: "object", key: "string", timeoutMs: "number" });
+  return openNodes(options.endpoints, options.key, options.timeoutMs);
 }
 
 /**
@@ -66,7 +67,7 @@ export function openCluster({ endpoints, key, timeoutMs }: OpenClusterOptions): 
 export function openEtcd(options: {
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTls;
-}): SharedStore {
+}): SharedStore & Disposable {
   checkOptions("cluster", options, { endpoints: "object", tls: "object" });
   return openEtcdStore(options.endpoints, options.tls);
 }
@@ -91,6 +92,23 @@ const FLEET: Kinds<FleetRateLimitOptions> = {
   ...COMMON,
 };
 
+const OWNERSHIP: Kinds<DeviceOwnershipOptions> = {
+  kv: "object",
+  prefix: "string",
+  id: "string",
+  weight: "number",
+  leaseMs: "number",
+  renewals: "number",
+  clockShare: "number",
+  formerLease: "number",
+  onLease: "function",
+  lookMs: "number",
+  devices: "function",
+  local: "function",
+  release: "function",
+  ...COMMON,
+};
+
 /**
  * Creates a rate limit that several programs share, so that it applies to their calls in total. Throws
  * ARGUMENT.
@@ -105,6 +123,7 @@ export function fleetRateLimit(options: FleetRateLimitOptions & SeamOptions): Fl
  * devices to the others. Throws ARGUMENT.
  */
 export function deviceOwnership(options: DeviceOwnershipOptions & SeamOptions): DeviceOwnership {
+  checkOptions("ownership", options, OWNERSHIP);
   return new DeviceOwnership(seamsOf(options), options);
 }
 

@@ -5,6 +5,8 @@
  *     const { gateway, httpPort, close } = await startGateway({ site: "greenhouse", data: "./data" });
  *     console.log(gateway.devices());
  */
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
+import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/gateway.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 
 export type { CommandView } from "../gateway/features/commands/types.ts";
@@ -13,7 +15,6 @@ export type { GroupOutcome, GroupRun } from "../gateway/features/groups/types.ts
 export type { DeviceHealth, DeviceResources, HealthHistory } from "../gateway/features/health/types.ts";
 export type { RecoveryChange, RecoveryView } from "../gateway/features/recovery/types.ts";
 export type { ShadowConflict, ShadowView } from "../gateway/features/shadows/types.ts";
-export { type Gateway, type GatewayOptions, openGateway } from "../gateway/gateway.ts";
 export type { DeviceShare, OpenShare, ShareHost, ShareState } from "../gateway/runtime/ownership-gate.ts";
 export type { AlertView, ErrorView, GatewayEvent, GatewayService, HealthView } from "../gateway/service.ts";
 export type {
@@ -28,7 +29,47 @@ export type {
   SerialPorts,
 } from "../io/seams.ts";
 export type { StateStore } from "../store/state-store.ts";
-export type { RunningGateway };
+export type { Gateway, GatewayOptions, RunningGateway };
+
+const OPTIONS: Kinds<GatewayOptions> = {
+  site: "any",
+  version: "any",
+  timeZone: "any",
+  meanings: "any",
+  disk: "any",
+  clock: "any",
+  random: "any",
+  broker: "any",
+  state: "any",
+  retentionMs: "any",
+  stampClock: "any",
+  log: "any",
+  forwarder: "any",
+  serial: "any",
+  sources: "any",
+  share: "any",
+  transactions: "any",
+  features: "any",
+  enrolment: "any",
+  tracing: "any",
+  insight: "any",
+  releases: "any",
+  copies: "any",
+  audit: "any",
+  machine: "any",
+  meter: "any",
+  logger: "any",
+  limits: "any",
+  alerts: "any",
+  thresholds: "any",
+  onFatal: "any",
+};
+
+/** Opens a gateway on the disk, clock, broker and other parts that you supply. */
+export async function openGateway(options: GatewayOptions): Promise<Gateway & AsyncDisposable> {
+  checkOptions("gateway", options, OPTIONS);
+  return disposable(await open(options));
+}
 
 /** The same settings as in `tardigrade.yaml`. docs/reference/configuration.md lists the keys. */
 export interface GatewayConfig {
@@ -43,15 +84,22 @@ export interface GatewayConfig {
  * Starts the broker, HTTP API and storage, as `tardi gateway run` does, and runs them until close(). Rejects
  * with CONFIG_INVALID, AUTH_REQUIRED, PORT_IN_USE or a disk error.
  */
-export async function startGateway(config: GatewayConfig = {}): Promise<RunningGateway> {
+export async function startGateway(config: GatewayConfig = {}): Promise<RunningGateway & AsyncDisposable> {
   // Whoever brings parts of their own loads none of these.
   const [{ runGateway }, { loadConfig }, { knownIn }] = await Promise.all([
     import("../server/run-gateway.ts"),
     import("../config/load.ts"),
     import("../server/setup/access.ts"),
   ]);
-  return await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn));
+  return disposable(
+    await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn)),
+  );
 }
+
+function disposable<Opened extends { close(): Promise<void> }>(opened: Opened): Opened & AsyncDisposable {
+  return Object.assign(opened, { [Symbol.asyncDispose]: () => opened.close() });
+}
+
 export type { AlertSettings, Notification, Receiver, Rule } from "../gateway/features/alerts/settings.ts";
 export type { AlertMatch, Silence, SilenceRequest } from "../gateway/features/alerts/types.ts";
 export type { ApplyReport, ApplyRequest, DevicePast } from "../gateway/features/apply/types.ts";

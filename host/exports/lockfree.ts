@@ -13,6 +13,7 @@ import { Queue, type QueueOptions } from "../concurrency/queue.ts";
 import { Ring, type RingOptions } from "../concurrency/ring.ts";
 import type { Schema } from "../concurrency/schema.ts";
 import { type Handle, Space } from "../concurrency/space.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import { readSharedBytes } from "../core/shared-bytes.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -39,8 +40,9 @@ function module(): WebAssembly.Module {
  * Allocates shared memory for several structures. `bytes` is their total size, up to 2^31. Creating a
  * structure that does not fit throws SHARED_FULL.
  */
-export function space({ bytes }: { readonly bytes: number }): Space {
-  return Space.create(module(), bytes);
+export function space(options: { readonly bytes: number }): Space {
+  checkOptions("lockfree", options, { bytes: "number" });
+  return Space.create(module(), options.bytes);
 }
 
 /** A kind of structure: how much it needs, and how it is laid into a space. */
@@ -49,8 +51,16 @@ interface Kind<Options, Of> {
   create(space: Space, options: Options): Of;
 }
 
+const RECORDS = { schema: "object", capacity: "number" };
+
 /** In the space given, or in one of its own. */
-function make<Options, Of>(kind: Kind<Options, Of>, options: Options, within: Space | undefined): Of {
+function make<Options, Of>(
+  kind: Kind<Options, Of>,
+  options: Options,
+  within: Space | undefined,
+  kinds: object = RECORDS,
+): Of {
+  checkOptions("lockfree", options, kinds);
   sizing ??= space({ bytes: 1 });
   return kind.create(within ?? space({ bytes: kind.bytes(sizing, options) }), options);
 }
@@ -66,7 +76,7 @@ export function ring<S extends Schema>(options: RingOptions<S>, within?: Space):
  * ARGUMENT.
  */
 export function bytesRing(options: BytesRingOptions, within?: Space): BytesRing {
-  return make(BytesRing, options, within);
+  return make(BytesRing, options, within, { capacityBytes: "number" });
 }
 /** Creates a queue of fixed-layout records, for any number of producers and consumers. Throws ARGUMENT. */
 export function queue<S extends Schema>(options: QueueOptions<S>, within?: Space): Queue<S> {
@@ -74,7 +84,7 @@ export function queue<S extends Schema>(options: QueueOptions<S>, within?: Space
 }
 /** Creates a cell that one thread writes, and whose newest value all threads can read. Throws ARGUMENT. */
 export function latest<S extends Schema>(options: LatestOptions<S>, within?: Space): Latest<S> {
-  return make<LatestOptions<S>, Latest<S>>(Latest, options, within);
+  return make<LatestOptions<S>, Latest<S>>(Latest, options, within, { schema: "object" });
 }
 /** Creates a pool from which threads allocate records. Throws ARGUMENT. */
 export function pool<S extends Schema>(options: BlocksOptions<S>, within?: Space): Pool<S> {
@@ -88,11 +98,11 @@ export function stack<S extends Schema>(options: BlocksOptions<S>, within?: Spac
  * Creates a work-stealing deque: one thread owns it, and other threads can steal from it. Throws ARGUMENT.
  */
 export function deque(options: DequeOptions, within?: Space): Deque {
-  return make(Deque, options, within);
+  return make(Deque, options, within, { capacity: "number" });
 }
 /** Creates a map from whole numbers to 32-bit values. Throws ARGUMENT. */
 export function map(options: MapOptions, within?: Space): SharedMap {
-  return make(SharedMap, options, within);
+  return make(SharedMap, options, within, { capacity: "number", initial: "number" });
 }
 
 const OPENERS: Readonly<Record<string, { open(handle: Handle<never>): unknown }>> = {

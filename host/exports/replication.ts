@@ -80,7 +80,7 @@ const COMMON: Kinds<ReplicationOptions> = {
  */
 export async function openLeaderFollowers<Value>(
   options: ReplicationOptions & Pick<LeaderOptions, "leader"> & Partial<LeaderOptions>,
-): Promise<LeaderFollowers<Value>> {
+): Promise<LeaderFollowers<Value> & AsyncDisposable> {
   const ids = idsOf(options, { leader: "number", sync: ["async", "semi-sync", "sync"] });
   const { leader, sync = "semi-sync" } = options;
   if (!ids.includes(leader))
@@ -98,7 +98,7 @@ export async function openLeaderFollowers<Value>(
  */
 export async function openMultiLeader<Value>(
   options: ReplicationOptions & MergeOptions<Value>,
-): Promise<WithSiblings<Value>> {
+): Promise<WithSiblings<Value> & AsyncDisposable> {
   idsOf(options, { merge: "function" });
   return open(options, "several leaders", (parts) => multiLeader(parts, options));
 }
@@ -109,7 +109,7 @@ export async function openMultiLeader<Value>(
  */
 export async function openCrdts<Crdt extends Replica>(
   options: ReplicationOptions & { readonly kind: CrdtKind<Crdt> },
-): Promise<ReplicatedCrdts<Crdt>> {
+): Promise<ReplicatedCrdts<Crdt> & AsyncDisposable> {
   idsOf(options, { kind: "function" });
   const { kind } = options;
   if (kind === undefined)
@@ -124,7 +124,7 @@ export async function openCrdts<Crdt extends Replica>(
 /** Opens a member of a group without a leader. It uses quorums, hinted handoff and read repair. */
 export async function openLeaderless<Value>(
   options: ReplicationOptions & Partial<Quorums> & MergeOptions<Value>,
-): Promise<WithSiblings<Value>> {
+): Promise<WithSiblings<Value> & AsyncDisposable> {
   const ids = idsOf(options, { n: "number", r: "number", w: "number", sloppy: "boolean", merge: "function" });
   const { n = Math.min(3, ids.length), sloppy = false, merge } = options;
   const { r = Math.floor(n / 2) + 1, w = Math.floor(n / 2) + 1 } = options;
@@ -153,7 +153,7 @@ async function open<Member extends { close(): Promise<void> }>(
   options: ReplicationOptions,
   mode: string,
   make: (parts: Parts) => Promise<Member>,
-): Promise<Member> {
+): Promise<Member & AsyncDisposable> {
   const { id, folder, token, timeoutMs = 2000, repairMs = 1000 } = options;
   const { onError = (error) => process.emitWarning(error as Error) } = options;
   const peers = new Map(
@@ -204,7 +204,8 @@ async function open<Member extends { close(): Promise<void> }>(
       .catch((error: unknown) => transport.close().then(() => Promise.reject(error)));
     transport.setPeers(peers);
     let closed: Promise<void> | undefined;
-    return { ...member, close: () => (closed ??= member.close().then(() => store.close())) };
+    const close = (): Promise<void> => (closed ??= member.close().then(() => store.close()));
+    return { ...member, close, [Symbol.asyncDispose]: close };
   } catch (error) {
     await store.close();
     throw error;

@@ -7,6 +7,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { loadConfig } from "../config/load.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
+import { checkOptions } from "../core/policy/options.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import { silentLogger } from "../observe/logger.ts";
@@ -47,7 +48,9 @@ export interface ServiceClient extends AsyncDisposable {
  * Opens a client for a service, and waits up to three seconds for the replicated store's first response.
  * Rejects with ARGUMENT or CONFIG_INVALID.
  */
-export async function openService({ data, name, policies }: ServiceOptions): Promise<ServiceClient> {
+export async function openService(options: ServiceOptions): Promise<ServiceClient> {
+  checkOptions("services", options, { data: "string", name: "string", policies: "object" });
+  const { data, name, policies } = options;
   const said = JSON.stringify({ proxy: { services: [{ ...policies, name }] } });
   const settings = loadConfig(said, "openService").proxy?.services[0] as ServiceSettings;
   const membership = readMembership(data);

@@ -5,8 +5,10 @@
  *     const report = await world.run({ seed: 42, forMs: 60_000, nodes: 5, clients: 10 });
  *     expect(report.violation).toBeUndefined();
  */
+
 import { type Core, openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { type ClusterWorldReport, FAULTS, runWorld, type WorldOptions } from "../world/world.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -19,13 +21,28 @@ export type {
   WorldUserContext,
 } from "../world/world.ts";
 
+const OPTIONS: Kinds<WorldOptions> = {
+  seed: "number",
+  forMs: "number",
+  nodes: "number",
+  consensus: "string",
+  byzantine: "any",
+  clients: "number",
+  faults: "any",
+  faultEveryMs: "any",
+  thinkMs: "number",
+  users: "object",
+  onEvent: "function",
+};
+
 let core: Core | undefined;
 
 export const world = {
   /** The kinds of faults. */
   faults: FAULTS,
   /** Runs a simulation to its end. Concurrent runs do not affect each other, but one at a time is faster. */
-  run(options: WorldOptions): Promise<ClusterWorldReport> {
+  async run(options: WorldOptions): Promise<ClusterWorldReport> {
+    checkOptions("world", options, OPTIONS);
     core ??= openCore(readCoreBytes());
     return runWorld(core, options);
   },

@@ -47,7 +47,14 @@ export {
 export type { CommonOptions } from "../transactions/runtime.ts";
 export type { ParkingOptions, Transaction, TransactionOptions } from "../transactions/transaction.ts";
 
-const COMMON = { store: "object", send: "function", callMs: "number", keepMs: "number", onError: "function" };
+const COMMON = {
+  store: "object",
+  send: "function",
+  callMs: "number",
+  keepMs: "number",
+  retryMsMax: "number",
+  onError: "function",
+};
 const PARKING = { ...COMMON, parkMs: "number", onParked: "function" };
 const HANDLERS = {
   ...COMMON,
@@ -62,16 +69,18 @@ const HANDLERS = {
  * Opens a store in a folder. One process at a time can use it, and holds all of it in memory (at most 512
  * MB). Rejects with LOG_LOCKED if another process has it open.
  */
-export async function folderStore(folder: string): Promise<Store & { close(): Promise<void> }> {
+export async function folderStore(
+  folder: string,
+): Promise<Store & AsyncDisposable & { close(): Promise<void> }> {
   await mkdir(folder, { recursive: true });
   return FolderStore.open({ ...seams(), disk: nodeDisk(resolve(folder)), folder: "log" });
 }
 
 /** Opens a coordinator, which resumes the unfinished transactions in its store. */
-export async function openCoordinator(
-  options: ParkingOptions & { readonly send: Send },
-): Promise<Coordinator> {
-  const coordinator = new Coordinator(seams(), checked(options, PARKING, ["send"]));
+export async function openCoordinator<Services = unknown>(
+  options: ParkingOptions & { readonly send: Send<Services> },
+): Promise<Coordinator<Services>> {
+  const coordinator = new Coordinator<Services>(seams(), checked(options, PARKING, ["send"]));
   await coordinator.recover().catch((error: unknown) => {
     coordinator.close();
     throw error;
@@ -83,14 +92,16 @@ export async function openCoordinator(
  * Creates a participant. With the option `send`, it asks the other participants for the outcome of a 2PC or
  * 3PC transaction when the coordinator does not respond.
  */
-export function participant<Data>(options: ParticipantOptions<Data>): Participant<Data> {
+export function participant<Data, Result = unknown>(
+  options: ParticipantOptions<Data, Result>,
+): Participant<Data, Result> {
   return new Participant(seams(), checked(options, HANDLERS, ["name", "prepare"]));
 }
 
 /** Creates a participant that passes each saga on to the next service itself, without a coordinator. */
-export function sagaService<Data>(
-  options: SagaServiceOptions<Data> & { readonly send: Send },
-): SagaService<Data> {
+export function sagaService<Data, Result = unknown, Services = unknown>(
+  options: SagaServiceOptions<Data, Result> & { readonly send: Send<Services> },
+): SagaService<Data, Result, Services> {
   return new SagaService(seams(), checked(options, { ...HANDLERS, ...PARKING }, ["name", "prepare", "send"]));
 }
 
@@ -103,9 +114,9 @@ export function eventLog(options: EventLogOptions): EventLog {
 }
 
 /** Returns a `send` function that uses HTTP. Each participant is named by its URL. */
-export function overHttp(options: HttpOptions = {}): Send {
+export function overHttp<Services = unknown>(options: HttpOptions = {}): Send<Services> {
   checkOptions("transactions", options, { token: "string" });
-  return jsonClient(options) as Send;
+  return jsonClient(options) as Send<Services>;
 }
 
 /** Returns a request listener that serves `endpoint`, for `createServer()` of node:http or node:https. */
@@ -115,8 +126,8 @@ export function httpListener(endpoint: Endpoint, options: HttpOptions = {}): Req
 }
 
 /** Returns a `send` function that uses MQTT. Each participant has the name that was given to serveMqtt(). */
-export function overMqtt(client: MqttClient): Promise<Send> {
-  return mqttSend(client, crypto.randomUUID());
+export function overMqtt<Services = unknown>(client: MqttClient): Promise<Send<Services>> {
+  return mqttSend(client, crypto.randomUUID()) as Promise<Send<Services>>;
 }
 
 function checked<T extends { readonly store: Store }>(

@@ -1,13 +1,19 @@
 /** tardigrade/virtual: virtual boards for tests of firmware, in real or simulated time. */
 
+import { VirtualBoard as Board, type VirtualBoardOptions } from "../../boards/simulators/virtual/board.ts";
+import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
+import { replay as replaySeries } from "../../boards/simulators/virtual/replay.ts";
+import { type BuiltApp, buildApp as build } from "../../boards/toolchain/build.ts";
+import { checkOptions, type Kinds } from "../core/policy/options.ts";
+import { SimulatedClock as Clock } from "../world/clock.ts";
+
 export { Circuit, type Part } from "../../boards/parts/circuit.ts";
-export {
-  type BoardClock,
-  type BoardFigures,
-  type BoardImage,
-  type BoardLink,
-  VirtualBoard,
-  type VirtualBoardOptions,
+export type {
+  BoardClock,
+  BoardFigures,
+  BoardImage,
+  BoardLink,
+  VirtualBoardOptions,
 } from "../../boards/simulators/virtual/board.ts";
 export {
   MqttLink,
@@ -15,7 +21,70 @@ export {
   type MqttLinkStatus,
 } from "../../boards/simulators/virtual/mqtt-link.ts";
 export type { AnalogSource, VirtualPins } from "../../boards/simulators/virtual/pins.ts";
-export { type Channel, readColumn, replay } from "../../boards/simulators/virtual/replay.ts";
-export { type BuiltApp, buildApp, buildSystem } from "../../boards/toolchain/build.ts";
+export { type Channel, readColumn } from "../../boards/simulators/virtual/replay.ts";
+export { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 export { systemClock } from "../io/clock.ts";
-export { SimulatedClock } from "../world/clock.ts";
+
+const BOARD: Kinds<VirtualBoardOptions> = {
+  id: "string",
+  system: "object",
+  image: "object",
+  clock: "object",
+  random: "function",
+  link: "object",
+  analog: "any",
+  circuit: "object",
+  slots: "object",
+  onReset: "function",
+  onFlashWrite: "function",
+  target: "object",
+  pinCount: "number",
+  chipId: "any",
+  retainedBytes: "number",
+  journal: "object",
+  turnsMax: "number",
+  onTrap: "function",
+  intercept: "function",
+};
+const BUILD: Kinds<Parameters<typeof build>[0]> = {
+  path: "string",
+  board: "string",
+  isDraft: "boolean",
+  isDebug: "boolean",
+  beforeRead: "function",
+  wantsHeap: "boolean",
+  pins: "object",
+};
+
+/** Runs an app's WebAssembly as a board would. Throws ARGUMENT for an unknown option. */
+export class VirtualBoard extends Board {
+  constructor(options: VirtualBoardOptions) {
+    checkOptions("virtual-board", options, BOARD);
+    super(options);
+  }
+}
+
+/** A clock whose time passes only when you advance it. Throws ARGUMENT for an unknown option. */
+export class SimulatedClock extends Clock {
+  constructor(options: ConstructorParameters<typeof Clock>[0] = {}) {
+    checkOptions("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
+    super(options);
+  }
+}
+
+/** Compiles an app. Rejects with BUILD_* and a message that says what to write instead. */
+export async function buildApp(options: Parameters<typeof build>[0]): Promise<BuiltApp> {
+  checkOptions("build", options, BUILD);
+  return build(options);
+}
+
+/** Returns analog inputs that play recorded series, one row every `rowMs`. */
+export function replay(options: Parameters<typeof replaySeries>[0]): AnalogSource {
+  checkOptions("replay", options, {
+    series: "object",
+    channels: "object",
+    rowMs: "number",
+    firstRow: "number",
+  });
+  return replaySeries(options);
+}

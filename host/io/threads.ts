@@ -97,6 +97,11 @@ export function afterEvents(call: () => void): void {
   setImmediate(call);
 }
 
+/** Makes the process end with a failure whenever it ends, unless it has chosen a status of its own. */
+export function setFailureStatus(): void {
+  process.exitCode ??= 1;
+}
+
 export function cloneToBytes(value: unknown): Uint8Array {
   return serialize(value);
 }

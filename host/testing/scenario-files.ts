@@ -63,7 +63,9 @@ async function run(
   try {
     const scenario = readScenario(file, options);
     name = scenario.name;
-    const firmware = built.get(scenario.app) ?? buildFirmware(scenario.app, options);
+    const { board } = options;
+    const firmware =
+      built.get(scenario.app) ?? buildFirmware(scenario.app, board === undefined ? {} : { board });
     built.set(scenario.app, firmware);
     return { name, ...(await runScenario(scenario, await (await firmware).start(), options.timeout * 1000)) };
   } catch (error) {

@@ -16,6 +16,7 @@ import { Journal } from "./journal.ts";
 import { type Branch, type Decision, type Reply, reasonOf } from "./messages.ts";
 import { RESULT_BYTES_MAX, Refusal } from "./participant.ts";
 import { Runtime, type Seams } from "./runtime.ts";
+import type { DataOf, LastResult, NameIn, ResultOf, Steps } from "./step-types.ts";
 import { propose, terminateThreePhase } from "./termination.ts";
 import {
   checkedBranches,
@@ -33,7 +34,12 @@ const RUNNING_MAX = 10_000;
  * Registers a participant and calls its `prepare`. Returns that result. If it rejects, the whole transaction
  * is cancelled.
  */
-export type Try = (participant: string, data?: unknown) => Promise<unknown>;
+export type Try<Services = unknown> = <Name extends string>(
+  participant: NameIn<Services, Name>,
+  data?: NoInfer<DataOf<Services, Name>>,
+) => Promise<ResultOf<Services, Name>>;
+
+type Attempt = (participant: string, data?: unknown) => Promise<unknown>;
 
 interface Entry extends Transaction {
   /** Steps of a saga that are done. */
@@ -49,7 +55,8 @@ interface Run {
   readonly settled: Promise<Transaction>;
 }
 
-export class Coordinator {
+/** `Services` maps the participants' names to their types. It is inferred from `send`. */
+export class Coordinator<Services = unknown> {
   readonly #options: ParkingOptions;
   readonly #runtime: Runtime;
   readonly #journal: Journal<Entry>;
@@ -69,22 +76,34 @@ export class Coordinator {
    * Runs a saga. Like the other three protocols, it resolves when the outcome is decided and the reachable
    * participants have carried it out. The others are notified later.
    */
-  async saga(steps: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
-    return this.#begin(newTransaction(this.#runtime, "saga", steps, options), (entry) => this.#steps(entry));
+  async saga<const Names extends readonly string[]>(
+    steps: Steps<Services, Names>,
+    options: TransactionOptions = {},
+  ): Promise<Transaction<LastResult<Services, Names>>> {
+    const told = this.#begin(newTransaction(this.#runtime, "saga", steps, options), (entry) =>
+      this.#steps(entry),
+    );
+    return told as Promise<Transaction<LastResult<Services, Names>>>;
   }
 
   /**
    * Runs `work`. It confirms everything that `work` has tried if that returns, and cancels it if `work`
    * throws.
    */
-  async tcc(work: (attempt: Try) => unknown, options: TransactionOptions = {}): Promise<Transaction> {
+  async tcc(
+    work: (attempt: Try<Services>) => unknown,
+    options: TransactionOptions = {},
+  ): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "tcc", [], options), (entry) =>
-      this.#tries(entry, work),
+      this.#tries(entry, work as (attempt: Attempt) => unknown),
     );
   }
 
   /** Runs a two-phase commit. If the coordinator dies after all participants have voted, they wait for it. */
-  async twoPhase(branches: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
+  async twoPhase<const Names extends readonly string[]>(
+    branches: Steps<Services, Names>,
+    options: TransactionOptions = {},
+  ): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "2pc", branches, options), (entry) =>
       this.#votes(entry),
     );
@@ -94,7 +113,10 @@ export class Coordinator {
    * Runs a three-phase commit. It takes one more round, but a majority of the participants can finish it
    * without the coordinator.
    */
-  async threePhase(branches: readonly Branch[], options: TransactionOptions = {}): Promise<Transaction> {
+  async threePhase<const Names extends readonly string[]>(
+    branches: Steps<Services, Names>,
+    options: TransactionOptions = {},
+  ): Promise<Transaction> {
     return this.#begin(newTransaction(this.#runtime, "3pc", branches, options), (entry) =>
       this.#votes(entry),
     );
@@ -150,6 +172,10 @@ export class Coordinator {
    */
   close(): void {
     this.#runtime.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   #begin(transaction: Transaction, decide: (entry: Entry) => Promise<Entry>): Promise<Transaction> {
@@ -210,7 +236,7 @@ export class Coordinator {
     return entry;
   }
 
-  async #tries(from: Entry, work: (attempt: Try) => unknown): Promise<Entry> {
+  async #tries(from: Entry, work: (attempt: Attempt) => unknown): Promise<Entry> {
     let registered = Promise.resolve(from);
     let isOver = false;
     const tries: Promise<unknown>[] = [];

@@ -62,9 +62,14 @@ export interface Reply {
 /**
  * Sends a request to a participant. It must reject if there is no reply, and the request is then repeated.
  */
-export type Send = (participant: string, request: Request) => Promise<Reply>;
+export type Send<Services = unknown> = ((participant: string, request: Request) => Promise<Reply>) & {
+  /** The participants by name. This exists only for the type checker. */
+  readonly services?: Services;
+};
 
-export interface Endpoint {
+export interface Endpoint<Data = unknown, Result = unknown> {
+  /** What `prepare` takes and returns. This exists only for the type checker. */
+  readonly types?: { readonly data: Data; readonly result: Result };
   /** Handles a request. Rejects with REQUEST_INVALID, or with the error that a handler or the store threw. */
   handle(request: Request): Promise<Reply>;
 }

@@ -38,7 +38,7 @@ export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
-export interface Call<Data> {
+export interface Call<Data, Result = unknown> {
   /**
    * An idempotency key that is the same in all calls for this participant's part. Use it to recognise a call
    * that is repeated after a crash.
@@ -48,18 +48,18 @@ export interface Call<Data> {
   /** In a saga, the result of the previous step. */
   readonly previous: unknown;
   /** The result of `prepare`, if it has succeeded. */
-  readonly result: unknown;
+  readonly result: Result;
 }
 
-export interface ParticipantOptions<Data = unknown> extends CommonOptions {
+export interface ParticipantOptions<Data = unknown, Result = unknown> extends CommonOptions {
   /** The name under which the participant's records are stored. Only one process at a time may use it. */
   readonly name: string;
   /** Performs a saga's step, the try of TCC, or the vote of 2PC. It may return up to 4 KB of JSON. */
-  prepare(call: Call<Data>): unknown;
+  prepare(call: Call<Data>): Result | PromiseLike<Result>;
   /** Commits, which is the confirm of TCC. Like `abort`, it is retried until it does not throw. */
-  commit?(call: Call<Data>): unknown;
+  commit?(call: Call<Data, NoInfer<Result>>): unknown;
   /** Undoes `prepare`, which is a saga's compensation or the cancel of TCC. */
-  abort?(call: Call<Data>): unknown;
+  abort?(call: Call<Data, NoInfer<Result> | undefined>): unknown;
   /**
    * In 2PC and 3PC, how long to wait for a decision before asking the other participants. The default is
    * 30,000 ms.
@@ -78,7 +78,8 @@ interface Entry
   readonly isTold?: boolean;
 }
 
-export class Participant<Data = unknown> implements Endpoint {
+export class Participant<Data = unknown, Result = unknown> implements Endpoint<Data, Result> {
+  declare readonly types?: { readonly data: Data; readonly result: Result };
   readonly #options: ParticipantOptions<Data>;
   readonly #runtime: Runtime;
   readonly #journal: Journal<Entry>;
@@ -87,7 +88,7 @@ export class Participant<Data = unknown> implements Endpoint {
   readonly #opened: Promise<void>;
   #waiting = 0;
 
-  constructor(seams: Seams, options: ParticipantOptions<Data>) {
+  constructor(seams: Seams, options: ParticipantOptions<Data, Result>) {
     this.#options = options;
     this.#runtime = new Runtime(seams, options);
     const name = `participants/${encodeURIComponent(options.name)}`;
@@ -132,6 +133,10 @@ export class Participant<Data = unknown> implements Endpoint {
   async close(): Promise<void> {
     this.#runtime.close();
     await Promise.all(this.#turns.values());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /** One request at a time for a branch: an abort must not overtake its prepare. */

@@ -22,7 +22,7 @@ export interface TransactionOptions {
   readonly data?: unknown;
 }
 
-export interface Transaction {
+export interface Transaction<Result = unknown> {
   readonly id: string;
   readonly protocol: Protocol;
   readonly branches: readonly Branch[];
@@ -32,8 +32,8 @@ export interface Transaction {
   readonly state: "running" | Decision;
   /** Why it was aborted. */
   readonly reason?: string | undefined;
-  /** The result of a saga's last step. */
-  readonly result?: unknown;
+  /** The result of a saga's last step, if the saga is committed. */
+  readonly result?: Result;
   /** Whether all participants have carried out the decision. */
   readonly isEnded?: boolean;
   /**

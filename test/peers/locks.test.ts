@@ -75,6 +75,11 @@ describe.concurrent("real servers", () => {
         expect(tokens.at(-1)).toBe(token);
       };
       await Promise.all([one, other, one, other].map(({ locks }) => locks.using("Pumpe/../ä", work)));
+      const first = await one.locks.tryAcquire("other");
+      expect([first?.isHeld, await other.locks.tryAcquire("other")]).toEqual([true, undefined]);
+      await first?.release();
+      // The attempt that gave up has left nothing behind that a later one would wait for.
+      await (await one.locks.acquire("other", { signal: AbortSignal.timeout(9000) })).release();
       const holder = Child.node("holder", ["test/support/lock-holder.ts", kind, ...endpoints]);
       children.push(holder);
       tokens.push(Number((await holder.next("held", 60_000)).token));

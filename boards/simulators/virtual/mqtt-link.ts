@@ -2,7 +2,9 @@
  * Connects a virtual board to a broker, with the MQTT client that real boards run (firmware/mqtt). The client
  * id is the device's id, which is what the broker's access rules go by. The last will says "offline".
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptions, type Kinds } from "../../../protocols/options.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { BoardLink } from "./board.ts";
 import { type BrokerAddress, MqttClient } from "./mqtt-client.ts";
@@ -78,6 +80,20 @@ const REAL_CLOCK: BoardClock = {
   },
 };
 
+const OPTIONS: Kinds<MqttLinkOptions> = {
+  url: "string",
+  fallbackUrls: "object",
+  site: "string",
+  device: "string",
+  username: "string",
+  password: "string",
+  ca: "any",
+  keepAliveS: "number",
+  unit: "function",
+  onStatus: "function",
+  onWarning: "function",
+};
+
 export class MqttLink implements BoardLink {
   readonly kind = "message";
   readonly #options: MqttLinkOptions;
@@ -86,6 +102,7 @@ export class MqttLink implements BoardLink {
   #status: MqttLinkStatus = "closed";
 
   constructor(options: MqttLinkOptions) {
+    checkOptions("mqtt-link", options, OPTIONS);
     this.#options = options;
   }
 
@@ -142,6 +159,10 @@ export class MqttLink implements BoardLink {
     if (client === undefined) return;
     await client.close();
     this.#setStatus("closed");
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   #setStatus(status: MqttLinkStatus): void {

@@ -5,7 +5,9 @@
  * A write whose answer is lost rejects with TIMED_OUT and may have been done: etcd has no sessions in which
  * it would count once.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import {
   decoded,
   EtcdHttp,
@@ -49,7 +51,9 @@ export class EtcdStore implements SharedStore {
     return itemsIn(kvs)[0];
   }
 
-  async range({ from, to = "", limit = 0, reverse = false }: KvRangeOptions): Promise<KvRange> {
+  async range(options: KvRangeOptions): Promise<KvRange> {
+    checkOptions("cluster", options, { from: "string", to: "string", limit: "number", reverse: "boolean" });
+    const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(
       "kv/range",
       {
@@ -62,11 +66,13 @@ export class EtcdStore implements SharedStore {
     return { items: itemsIn(answer.kvs), more: answer.more === true, revision: revisionOf(answer) };
   }
 
-  put(
+  async put(
     key: string,
     value: Uint8Array,
-    { lease = 0, when }: { readonly lease?: number; readonly when?: KvCondition } = {},
+    options: { readonly lease?: number; readonly when?: KvCondition } = {},
   ): ReturnType<SharedStore["put"]> {
+    checkOptions("cluster", options, { lease: "number", when: "object" });
+    const { lease = 0, when } = options;
     const put = { key: encoded(key), value: encoded(value), lease: String(lease), prev_kv: true };
     return this.#write(key, when, { request_put: put });
   }
@@ -125,6 +131,10 @@ export class EtcdStore implements SharedStore {
 
   close(): void {
     this.#http.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   /** Done when the condition holds; else the answer says what there is. */

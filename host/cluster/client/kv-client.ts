@@ -3,7 +3,9 @@
  * second time, because its answer was lost or its leader died, is applied once (Ongaro's thesis, 6.3). Reads
  * are linearizable.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { encodeCommand, type KvCommand, type KvCondition } from "../kv/command.ts";
 import type { KvEvent } from "../kv/events.ts";
 import type { KvItem, KvRange, KvRangeOptions } from "../kv/read.ts";
@@ -53,6 +55,7 @@ export class KvClient {
     value: Uint8Array,
     options: { readonly lease?: number; readonly when?: KvCondition } = {},
   ): Promise<WriteResult> {
+    checkOptions("cluster", options, { lease: "number", when: "object" });
     return writeResult(await this.#execute({ op: "put", key, value, ...options }));
   }
 
@@ -84,7 +87,9 @@ export class KvClient {
     return items[0];
   }
 
-  async range({ from, to = "", limit = 0, reverse = false }: KvRangeOptions): Promise<KvRange> {
+  async range(options: KvRangeOptions): Promise<KvRange> {
+    checkOptions("cluster", options, { from: "string", to: "string", limit: "number", reverse: "boolean" });
+    const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(encodeRange("range", { from, to, limit, reverse, fromRevision: 0 }));
     return { ...itemsOf(answer), more: (answer.flags & MORE) !== 0 };
   }
@@ -93,7 +98,9 @@ export class KvClient {
    * Watches keys for changes. The promise never resolves. It rejects with LINK_DOWN, KV_WATCH_SLOW or
    * KV_COMPACTED when the watch ends; start a new watch after the last revision that you received.
    */
-  async watch({ keys, fromRevision = 0, onEvents }: Watched): Promise<never> {
+  async watch(options: Watched): Promise<never> {
+    checkOptions("cluster", options, { keys: "object", fromRevision: "number", onEvents: "function" });
+    const { keys, fromRevision = 0, onEvents } = options;
     const request = encodeRange("watch", { ...keys, limit: 0, reverse: false, fromRevision });
     await this.#requests.send(request, {
       isRepeatable: true,
@@ -149,6 +156,10 @@ export class KvClient {
 
   close(): void {
     this.#requests.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
   }
 
   #ask(request: Uint8Array): Promise<Answer> {

@@ -62,6 +62,11 @@ export interface WaitOptions extends LeaseOptions {
   readonly signal?: AbortSignal;
 }
 
+export interface LockOptions extends WaitOptions {
+  /** Called before each wait for another holder. To give up instead, abort `signal` in it. */
+  readonly onBusy?: () => void;
+}
+
 /** Reads see every write that was acknowledged before. Names and values beyond their bounds: ARGUMENT. */
 export interface Coordination {
   get(key: string): Promise<Entry | undefined>;
@@ -85,7 +90,7 @@ export interface Coordination {
    * Waits in turn, and under a lease of its own: a waiter that dies holds nobody up for longer. Rejects with
    * TIMED_OUT when that lease ends first, because the store could not be reached.
    */
-  lock(name: string, options?: WaitOptions): Promise<Lock>;
+  lock(name: string, options?: LockOptions): Promise<Lock>;
   /** Campaigns: resolves when this one leads. As lock(), with a value that observers see. */
   elect(name: string, value: Uint8Array, options?: WaitOptions): Promise<Lock>;
   /** Who leads, as far as the store knows: it may have lost its office a moment ago. */

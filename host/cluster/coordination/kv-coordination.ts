@@ -14,6 +14,7 @@ import type {
   Lease,
   LeaseOptions,
   Lock,
+  LockOptions,
   WaitOptions,
 } from "./coordination.ts";
 import { Feed } from "./feed.ts";
@@ -109,7 +110,7 @@ export class KvCoordination implements Coordination {
     throw signal.reason;
   }
 
-  lock(name: string, options: WaitOptions = {}): Promise<Lock> {
+  lock(name: string, options: LockOptions = {}): Promise<Lock> {
     return this.#take("locks", name, { ...options, value: NOTHING });
   }
 
@@ -139,7 +140,7 @@ export class KvCoordination implements Coordination {
   async #take(
     kind: TurnKind,
     name: string,
-    { signal: given, value, ...options }: WaitOptions & { readonly value: Uint8Array },
+    { signal: given, value, onBusy, ...options }: LockOptions & { readonly value: Uint8Array },
   ): Promise<Lock> {
     const prefix = turnPrefix(this.#turns, kind, name);
     given?.throwIfAborted();
@@ -148,7 +149,7 @@ export class KvCoordination implements Coordination {
     const lease = await this.lease(options);
     const parts = { kv: this.#kv, clock: this.#clock, backoff: this.#backoff, feed: this.#turnFeed };
     try {
-      return await takeTurn(parts, { prefix, value: withinValue(value), lease, signal });
+      return await takeTurn(parts, { prefix, value: withinValue(value), lease, signal, onBusy });
     } catch (error) {
       // Others wait for it.
       await lease.close();

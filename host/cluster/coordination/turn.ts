@@ -35,6 +35,7 @@ export interface TurnOptions {
   readonly value: Uint8Array;
   readonly lease: KeptLease;
   readonly signal: AbortSignal;
+  readonly onBusy?: (() => void) | undefined;
 }
 
 /** What a command or read may end with that is worth another try, as long as the lease is held. */
@@ -92,6 +93,8 @@ async function waitFor(parts: TurnParts, options: TurnOptions, token: number): P
   };
   let awaited = await before();
   if (awaited === undefined) return;
+  options.onBusy?.();
+  signal.throwIfAborted();
   /** Keys that went while it was read which one comes before; then that one alone. */
   const gone = new Set<string>();
   let isReading = false;

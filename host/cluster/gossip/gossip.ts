@@ -187,6 +187,10 @@ export class Gossip {
     return this.#closed;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   get #nowMs(): number {
     return this.#seams.clock.monotonicMs() - this.#beganMs;
   }

@@ -74,6 +74,10 @@ export class FolderStore implements Store {
     await this.#log.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   #apply(key: string, value: string | null): void {
     const before = this.#durable.get(key);
     if (before !== undefined) this.#chars -= key.length + before.length;

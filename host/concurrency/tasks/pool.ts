@@ -1,12 +1,14 @@
 /** A pool as its user has it: runs that wait for a slot, deadlines, and threads only while there is work. */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { afterEvents, coreCount, moduleUrl } from "../../io/threads.ts";
 import { Fifo } from "../fifo.ts";
 import { whole } from "../space.ts";
-import { argument, checkWait, duration, gaveUp, oneOf, onGiveUp } from "../waiting.ts";
+import { argument, checkWait, duration, gaveUp, oneOf, onGiveUp, WAIT } from "../waiting.ts";
 import { CHARS_MAX } from "./slots.ts";
-import { checkFork, Job } from "./submitter.ts";
+import { checkFork, FORK, Job } from "./submitter.ts";
 import type { PoolOptions, RunOptions, TaskPool } from "./types.ts";
 import { Workers, type WorkersOptions } from "./workers.ts";
 
@@ -14,6 +16,14 @@ const PRIORITIES = ["high", "normal", "low"] as const;
 const THREADS_MAX = 64;
 /** Rounds of results in a row before timers and I/O get a turn. */
 const STREAK_MAX = 64;
+const POOL: Kinds<PoolOptions> = {
+  threads: "number",
+  shared: "any",
+  pendingMax: "number",
+  idleMs: "number",
+  graceMs: "number",
+};
+const RUN: Kinds<RunOptions> = { ...WAIT, ...FORK, priority: PRIORITIES, onProgress: "function" };
 const NO_OPTIONS: RunOptions = {};
 
 /** Creates a pool of threads that run the functions which `module`, a URL or a path, exports. */
@@ -25,6 +35,7 @@ export function taskPool<Module = Record<string, (input: unknown) => unknown>>(
     throw argument(
       'A pool takes the module with its tasks: taskPool(new URL("./tasks.js", import.meta.url)).',
     );
+  checkOptions("tasks", options, POOL);
   return new Pool(moduleUrl(module), options) as TaskPool<Module>;
 }
 
@@ -107,8 +118,8 @@ class Pool {
 
   #applyOptions(job: Job): void {
     const { options, resolve, reject } = job;
+    checkWait(options, RUN);
     checkFork(options);
-    checkWait(options);
     job.priority = PRIORITIES.indexOf(oneOf("priority", options.priority ?? "normal", PRIORITIES));
     const disarm = onGiveUp(options, () =>
       this.#workers?.submitter.cancel(job, gaveUp(`The task "${job.name}" did not finish`, options)),

@@ -2,7 +2,9 @@
  * A worker of a pool. It runs one task at a time, but a task with unfinished forks does not count: meanwhile
  * the worker runs those or steals others, so a join never costs a thread.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { afterEvents, type ThreadPort } from "../../io/threads.ts";
 import { packThrown, unpackThrown } from "../thrown.ts";
 import { argument, isPromise } from "../waiting.ts";
@@ -15,7 +17,7 @@ import {
   type WorkerData,
 } from "./parcels.ts";
 import { inputField, nameField, outputField, PARCEL, Slots } from "./slots.ts";
-import { checkFork, Job, Submitter } from "./submitter.ts";
+import { checkFork, FORK, Job, Submitter } from "./submitter.ts";
 import type { ForkOptions, Task } from "./types.ts";
 
 type Run = (input: unknown, task: Task) => unknown;
@@ -78,6 +80,7 @@ export class Runner implements Parcels {
     const name = this.#names.get(run);
     if (name === undefined)
       throw argument("fork() takes a function that the pool's module exports; export it.");
+    for (const name in options) if (!(name in FORK)) checkOptions("tasks", options, FORK);
     checkFork(options);
     if (parent.isCancelled) throw CANCELLED;
     if (!this.#hasForked) this.#post({ kind: "forked" });

@@ -1,5 +1,7 @@
 /** The tasks that one thread has submitted or forked, from taking a slot to giving it back. */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import type { Kinds } from "../../core/policy/options.ts";
 import { unpackThrown } from "../thrown.ts";
 import { argument } from "../waiting.ts";
 import type { Parcels } from "./parcels.ts";
@@ -28,6 +30,8 @@ export class Job {
     this.options = options;
   }
 }
+
+export const FORK: Kinds<ForkOptions> = { idempotent: "boolean", transfer: "object" };
 
 export function checkFork({ idempotent, transfer }: ForkOptions): void {
   if (idempotent && transfer !== undefined)

@@ -2,6 +2,7 @@
  * Isolation Forest (Liu, Ting and Zhou, 2008): random cuts part an odd point from the others soon. Cuts are
  * 32-bit floats and lengths of paths whole numbers, so that a board comes to the same sum.
  */
+import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { dice, quantile } from "../numbers.ts";
 import { checkPoint, checkPoints, FEATURES_MAX, type OutlierModel, type Point, sampleOf } from "./points.ts";
@@ -39,6 +40,7 @@ const LANES = 4;
  * ARGUMENT.
  */
 export function isolationForest(points: readonly Point[], options: ForestOptions = {}): IsolationForest {
+  checkOptions("outliers", options, { trees: "number", sample: "number", share: "number", seed: "number" });
   const { trees: count = 100, sample = 256, share = 0.01, seed = 1 } = options;
   const features = checkPoints(points, share);
   if (!Number.isInteger(count) || count < 1 || count > 1000)

@@ -7,7 +7,7 @@ export const FOR_EVER = { timeoutMs: Number.POSITIVE_INFINITY };
 export const DEATH = Symbol("death");
 
 /** A Ref without its types. */
-export interface Address {
+export interface Address extends AsyncDisposable {
   readonly name: string;
   readonly stopped: Promise<unknown>;
   readonly [DEATH]: Death;

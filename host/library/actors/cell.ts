@@ -3,8 +3,10 @@
  * elsewhere has its cell here all the same, which hands over one message at a time. So order, bounds and
  * supervision are the same everywhere, and a thread that dies takes one message with it, not the mailbox.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
+import { checkOptions, type Kinds } from "../../core/policy/options.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type Envelope, Mailbox } from "./mailbox.ts";
@@ -16,13 +18,22 @@ import type { Actor, AnyHandlers, Host, Parent, Ref, SpawnOptions } from "./type
 const TURN_MAX = 64;
 
 type Handle = (name: string, message: unknown) => unknown;
-/** `home`: the cell elsewhere, for which this one runs an incarnation. */
-export type CellOptions = SpawnOptions & { readonly home?: Ref };
 
-export function spawner(runtime: Runtime, supervisor: Supervisor): Parent["spawn"] {
-  const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: CellOptions = {}): unknown => {
+const OPTIONS: Kinds<SpawnOptions> = {
+  name: "string",
+  mailboxMax: "number",
+  whenFull: "string",
+  restart: "boolean",
+  stopMs: "number",
+  on: "object",
+};
+
+/** `home` is the cell on another thread or machine, for which the new cell runs one incarnation. */
+export function spawner(runtime: Runtime, supervisor: Supervisor, home?: Ref): Parent["spawn"] {
+  const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: SpawnOptions = {}): unknown => {
     if (typeof actor !== "function") throw argument("An actor must be a function that returns its handlers.");
-    const cell = new Cell(runtime, supervisor, { actor, args, options });
+    checkOptions("actors", options, OPTIONS);
+    const cell = new Cell(runtime, supervisor, { actor, args, options, home });
     supervisor.add(cell);
     return cell;
   };
@@ -32,7 +43,8 @@ export function spawner(runtime: Runtime, supervisor: Supervisor): Parent["spawn
 interface Recipe {
   readonly actor: Actor<unknown, unknown>;
   readonly args: unknown;
-  readonly options: CellOptions;
+  readonly options: SpawnOptions;
+  readonly home: Ref | undefined;
 }
 
 class Cell implements Address, Child, Runnable {
@@ -53,6 +65,8 @@ class Cell implements Address, Child, Runnable {
   #isScheduled = false;
   #wasDue = false;
   #isStopping = false;
+  /** It was told to stop before its turn to start had come, and it has messages. */
+  #startsToDrain = false;
   #halted: Promise<void> | undefined;
   #onDrained: (() => void) | undefined;
 
@@ -98,12 +112,16 @@ class Cell implements Address, Child, Runnable {
     return this.end(undefined);
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
   start(): void {
-    if (this.#isStopping) return;
-    const { actor, args, options } = this.#recipe;
+    if (this.#isStopping && !this.#startsToDrain) return;
+    const { actor, args, options, home } = this.#recipe;
     const life: Incarnation = new Incarnation({
       runtime: this.#runtime,
-      self: options.home ?? (this as unknown as Ref),
+      self: home ?? (this as unknown as Ref),
       stopMs: this.#stopMs,
       spawner: (children) => spawner(this.#runtime, children),
       onDue: () => this.#schedule(),
@@ -113,10 +131,13 @@ class Cell implements Address, Child, Runnable {
     this.#failure = undefined;
     const begin = async (): Promise<void> => {
       const { context } = life;
-      const handle = options.on
-        ? await this.#startOn(options.on, life)
-        : handleOf(await actor(context, args), this.name);
-      if (this.#life === life && this.#failure === undefined) this.#handle = handle;
+      const begun = options.on ? this.#startOn(options.on, life) : actor(context, args);
+      // Without an await here, a synchronous actor lets its next sibling start at once.
+      const result = isPromise(begun) ? await begun : begun;
+      const handle = options.on ? (result as Handle) : handleOf(result, this.name);
+      if (this.#life !== life || this.#failure !== undefined) return;
+      this.#handle = handle;
+      this.#supervisor.started(this);
     };
     this.#await(life, begin(), undefined);
   }
@@ -135,12 +156,15 @@ class Cell implements Address, Child, Runnable {
     if (this.#isStopping) return void (await this.stopped);
     this.#isStopping = true;
     this.#failure ??= failure;
-    if (this.#failure === undefined && this.#life !== undefined) {
+    this.#startsToDrain =
+      this.#failure === undefined && this.#supervisor.isWaiting(this) && this.#mailbox.count > 0;
+    if (this.#startsToDrain || (this.#failure === undefined && this.#life !== undefined)) {
       const drained = Promise.withResolvers<void>();
       this.#onDrained = drained.resolve;
       this.#schedule();
       await this.#runtime.within(this.#stopMs, drained.promise);
     }
+    this.#startsToDrain = false;
     await this.halt();
     this.#mailbox.rejectAll(() => stoppedError(this.name, this.#failure));
     this.#supervisor.remove(this);
@@ -203,7 +227,7 @@ class Cell implements Address, Child, Runnable {
     this.#failure = error ?? new Error(`"${this.name}" threw ${error}.`);
     this.#handle = undefined;
     this.#onDrained?.();
-    if (this.#recipe.options.home === undefined) this.#runtime.report(this.#failure, this.name);
+    if (this.#recipe.home === undefined) this.#runtime.report(this.#failure, this.name);
     this.#supervisor.failed(this, this.#failure);
   }
 

@@ -8,7 +8,7 @@ import { messageOf, packThrown, type Thrown, unpackThrown } from "../../concurre
 import { argument, type WaitOptions } from "../../concurrency/waiting.ts";
 import { portableClock } from "../../io/portable.ts";
 import { type Address, ASK_MS, DEATH, Death, FOR_EVER, isAddress, stoppedError } from "./address.ts";
-import { type CellOptions, spawner } from "./cell.ts";
+import { spawner } from "./cell.ts";
 import { type Reply, Runtime } from "./runtime.ts";
 import { substitute } from "./substitute.ts";
 import { Supervisor } from "./supervisor.ts";
@@ -62,6 +62,8 @@ export class Link implements Host {
 
   constructor(options: LinkOptions) {
     this.#options = options;
+    // Their own parents, at the other end, keep them in order.
+    this.#guests.configure({ startInOrder: false });
   }
 
   start(request: StartRequest): Promise<Ref> {
@@ -136,8 +138,8 @@ export class Link implements Host {
         "NOT_FOUND",
         `The other end has no actor function "${name}"; export or offer it there.`,
       );
-    const options: CellOptions = { name: self.name, home: self, restart: false, stopMs };
-    return spawner(this.#runtime, this.#guests)(actor as Actor<unknown, unknown>, args, options);
+    const options = { name: self.name, restart: false, stopMs };
+    return spawner(this.#runtime, this.#guests, self)(actor as Actor<unknown, unknown>, args, options);
   }
 
   #call(call: Call, value: unknown, options: WaitOptions | undefined): Promise<unknown> {
@@ -216,6 +218,10 @@ export class Link implements Host {
       death.hasCome
         ? Promise.reject(this.#broken ?? stoppedError(actor, death.failure))
         : this.#call({ kind, to, name, timeoutMs: options?.timeoutMs ?? ASK_MS }, message, options);
+    const stop = async (): Promise<void> => {
+      if (!death.hasCome) this.#begin({ kind: "stop", to }, undefined, undefined);
+      await death.promise;
+    };
     return {
       name: actor,
       stopped: death.promise,
@@ -224,10 +230,8 @@ export class Link implements Host {
         !death.hasCome && this.#begin({ kind: "tell", to, name, timeoutMs: 0 }, message, undefined),
       send: awaited("send"),
       ask: awaited("ask"),
-      stop: async () => {
-        if (!death.hasCome) this.#begin({ kind: "stop", to }, undefined, undefined);
-        await death.promise;
-      },
+      stop,
+      [Symbol.asyncDispose]: stop,
     };
   }
 }

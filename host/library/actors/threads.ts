@@ -1,7 +1,9 @@
 /** Threads for actors. One starts with its first actor, and ends a while after its last. */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { whole } from "../../concurrency/space.ts";
 import { argument } from "../../concurrency/waiting.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { codeFile } from "../../io/code-file.ts";
 import { startAlarm } from "../../io/portable.ts";
 import { coreCount, moduleUrl, startThread, type Thread } from "../../io/threads.ts";
@@ -35,6 +37,7 @@ export function actorThreads(
 ): ActorThreads {
   if (typeof module !== "string" && !(module instanceof URL))
     throw argument('Name the module with the actors: actorThreads(new URL("./actors.js", import.meta.url)).');
+  checkOptions("actors", options, { threads: "number" });
   const { threads = Math.min(coreCount(), THREADS_MAX) } = options;
   return new Threads(moduleUrl(module), whole("threads", threads, { min: 1, max: THREADS_MAX }));
 }

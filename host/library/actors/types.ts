@@ -15,7 +15,7 @@ type Awaiting<Handler> = Sent<Handler, [options?: WaitOptions]>;
 type Reply<Handler> = Handler extends (message: never) => infer Result ? Awaited<Result> : never;
 export type AnyHandlers = Record<string, (message?: unknown) => unknown>;
 
-export interface Ref<Handlers = AnyHandlers> {
+export interface Ref<Handlers = AnyHandlers> extends AsyncDisposable {
   readonly name: string;
   /** Resolves when the actor has stopped, with its failure if there was one. */
   readonly stopped: Promise<unknown>;
@@ -40,6 +40,8 @@ export interface Supervision {
   readonly withinMs?: number;
   /** The pause before a restart, in milliseconds. */
   readonly delayMs?: number;
+  /** Whether a child waits until the one before it has returned its handlers. The default is true. */
+  readonly startInOrder?: boolean;
 }
 
 export interface SpawnOptions {

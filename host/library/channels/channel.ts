@@ -1,4 +1,5 @@
 /** Channels as their users have them, the same within a thread and between threads. */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { type Handle, whole } from "../../concurrency/space.ts";
 import {
@@ -8,6 +9,7 @@ import {
   gaveUp,
   type WaitOptions,
 } from "../../concurrency/waiting.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { createRegion, Region, TURN_MS } from "../stm/region.ts";
 import { Choice, type Operation, type Queues, resultOf } from "./choice.ts";
 import { Group } from "./group.ts";
@@ -17,7 +19,7 @@ import { type Layout, layOut } from "./shared-queues.ts";
 /** A send or receive for `select`. */
 export type Case<Result> = Operation & { readonly result?: [Result] };
 
-export interface Channel<Value> extends AsyncIterable<Value> {
+export interface Channel<Value> extends AsyncIterable<Value>, Disposable {
   readonly capacity: number;
   /** The number of values in the buffer. */
   readonly length: number;
@@ -34,6 +36,7 @@ export interface Channel<Value> extends AsyncIterable<Value> {
   receiving(): Case<Value | undefined>;
   /** Iterates over the received values. The options apply to each receive. */
   values(options?: WaitOptions): AsyncIterableIterator<Value>;
+  /** Closes the channel. Throws SHARED_CLOSED if it is already closed, which `using` does not. */
   close(): void;
 }
 
@@ -69,9 +72,11 @@ export function sharedChannels<Values>(
   channels: { readonly [Name in keyof Values]: SharedChannelOptions },
   options: { readonly waitersMax?: number } = {},
 ): SharedChannels<Values> {
+  checkOptions("channels", options, { waitersMax: "number" });
   const wanted = Object.entries<SharedChannelOptions>(channels ?? {}).map(([name, one]) => {
     if (typeof one !== "object" || one === null)
       throw argument(`"${name}" has no options; write sharedChannels({ jobs: { capacity: 8 } }).`);
+    checkOptions("channels", one, { capacity: "number", bytesMax: "number" }, name);
     return {
       name,
       capacity: whole("A channel's capacity", one.capacity ?? 0, CAPACITY),
@@ -178,14 +183,22 @@ class AnyChannel<Value> implements Channel<Value> {
   }
 
   close(): void {
-    const own = this.#queues;
-    const wasOpen =
-      own instanceof LocalQueues ? own.close() : own.group.atomically((queues) => queues.close(own.place));
-    if (!wasOpen)
+    if (!this.#closeIfOpen())
       throw new TardigradeError(
         "SHARED_CLOSED",
         "The channel is already closed; let only one sender close it.",
       );
+  }
+
+  [Symbol.dispose](): void {
+    this.#closeIfOpen();
+  }
+
+  #closeIfOpen(): boolean {
+    const own = this.#queues;
+    return own instanceof LocalQueues
+      ? own.close()
+      : own.group.atomically((queues) => queues.close(own.place));
   }
 }
 

@@ -38,10 +38,28 @@ export class Locks {
    * unreachable.
    */
   async acquire(name: string, options: WaitOptions = {}): Promise<HeldLock> {
-    checkOptions("locks", options, OPTIONS);
-    if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX || !name.isWellFormed())
-      throw argument("locks", `A lock's name must be a string of 1 to ${NAME_CHARS_MAX} characters.`);
+    check(name, options);
     return new Held(name, await this.#source.lock(name, options), this.#held);
+  }
+
+  /**
+   * Takes the lock if it is free, and otherwise resolves with undefined. It waits only for the server, and
+   * rejects with TIMED_OUT if that is unreachable.
+   */
+  async tryAcquire(name: string, options: WaitOptions = {}): Promise<HeldLock | undefined> {
+    check(name, options);
+    const busy = new AbortController();
+    const signal = AbortSignal.any([busy.signal, ...(options.signal ? [options.signal] : [])]);
+    try {
+      return new Held(
+        name,
+        await this.#source.lock(name, { ...options, signal, onBusy: () => busy.abort() }),
+        this.#held,
+      );
+    } catch (error) {
+      if (busy.signal.aborted && error === busy.signal.reason) return undefined;
+      throw error;
+    }
   }
 
   /** Holds the lock while `work` runs. Rejects with LOCK_LOST if the lock was lost before the work ended. */
@@ -64,6 +82,10 @@ export class Locks {
   async close(): Promise<void> {
     for (const abort of this.#held) abort();
     await this.#source.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }
 
@@ -98,6 +120,12 @@ class Held implements HeldLock {
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
   }
+}
+
+function check(name: string, options: WaitOptions): void {
+  checkOptions("locks", options, OPTIONS);
+  if (typeof name !== "string" || name === "" || name.length > NAME_CHARS_MAX || !name.isWellFormed())
+    throw argument("locks", `A lock's name must be a string of 1 to ${NAME_CHARS_MAX} characters.`);
 }
 
 function lost(name: string): TardigradeError {

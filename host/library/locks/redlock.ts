@@ -7,7 +7,7 @@
  * counts on from it. Mostly all count alike, and that second round is saved.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Lock, WaitOptions } from "../../cluster/coordination/coordination.ts";
+import type { Lock, LockOptions } from "../../cluster/coordination/coordination.ts";
 import { Leases, type LockSeams } from "./leased.ts";
 import type { LockSource } from "./locks.ts";
 
@@ -43,7 +43,7 @@ export class Redlock implements LockSource {
     this.#quorum = Math.floor(servers.length / 2) + 1;
   }
 
-  async lock(name: string, { ttlMs = TTL_MS, signal: given }: WaitOptions = {}): Promise<Lock> {
+  async lock(name: string, { ttlMs = TTL_MS, signal: given, onBusy }: LockOptions = {}): Promise<Lock> {
     const { clock, random } = this.#seams;
     const signal = this.#leases.signal(given);
     let answeredMs = clock.monotonicMs();
@@ -56,8 +56,10 @@ export class Redlock implements LockSource {
         await lock.close();
       } catch (error) {
         const code = error instanceof TardigradeError ? error.code : undefined;
-        if (code === "KV_REFUSED") answeredMs = clock.monotonicMs();
-        else if (code !== "TIMED_OUT" || clock.monotonicMs() - answeredMs >= ttlMs) throw error;
+        if (code === "KV_REFUSED") {
+          answeredMs = clock.monotonicMs();
+          onBusy?.();
+        } else if (code !== "TIMED_OUT" || clock.monotonicMs() - answeredMs >= ttlMs) throw error;
       }
       // At random, and longer than an attempt: else those who split the servers between them do so again.
       const tookMs = clock.monotonicMs() - beganMs;

@@ -6,7 +6,7 @@
  *   /tardigrade/locks/NAME/OWNER_0000000042
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Lock, WaitOptions } from "../../cluster/coordination/coordination.ts";
+import type { Lock, LockOptions } from "../../cluster/coordination/coordination.ts";
 import { Leases, type LockSeams } from "./leased.ts";
 import type { LockSource } from "./locks.ts";
 
@@ -47,7 +47,7 @@ export class ZooKeeperLocks implements LockSource {
     this.#create = create;
   }
 
-  async lock(name: string, { signal: given }: WaitOptions = {}): Promise<Lock> {
+  async lock(name: string, { signal: given, onBusy }: LockOptions = {}): Promise<Lock> {
     const signal = this.#leases.signal(given);
     signal.throwIfAborted();
     const client = this.#session();
@@ -56,7 +56,7 @@ export class ZooKeeperLocks implements LockSource {
     const beganMs = this.#seams.clock.monotonicMs();
     try {
       const path = await this.#enqueue(client, folder, owner);
-      await this.#waitForTurn(client, { folder, path, signal });
+      await this.#waitForTurn(client, { folder, path, signal }, onBusy);
       const renew = (): Promise<boolean> =>
         this.#ask(client, (done) => client.setData(path, this.#nothing as never, done)).then(
           () => true,
@@ -118,6 +118,7 @@ export class ZooKeeperLocks implements LockSource {
       path,
       signal,
     }: { readonly folder: string; readonly path: string; readonly signal: AbortSignal },
+    onBusy: (() => void) | undefined,
   ): Promise<void> {
     for (;;) {
       signal.throwIfAborted();
@@ -125,6 +126,7 @@ export class ZooKeeperLocks implements LockSource {
       const place = queue.sort((a, b) => numberOf(a) - numberOf(b)).indexOf(path.slice(folder.length + 1));
       if (place < 0) throw ended();
       if (place === 0) return;
+      onBusy?.();
       await this.#leases.wait(client.getSessionTimeout(), signal, (wake) =>
         client.getData(`${folder}/${queue[place - 1]}`, wake, (error) => error && wake()),
       );

@@ -19,6 +19,7 @@ import {
 } from "../../transactions/messages.ts";
 import { keyOf, Participant, type ParticipantOptions } from "../../transactions/participant.ts";
 import { Runtime, type Seams } from "../../transactions/runtime.ts";
+import type { Steps } from "../../transactions/step-types.ts";
 import {
   newTransaction,
   PARK_MS,
@@ -27,7 +28,8 @@ import {
   type TransactionOptions,
 } from "../../transactions/transaction.ts";
 
-export type SagaServiceOptions<Data = unknown> = ParticipantOptions<Data> & ParkingOptions;
+export type SagaServiceOptions<Data = unknown, Result = unknown> = ParticipantOptions<Data, Result> &
+  ParkingOptions;
 
 interface Entry extends Transaction {
   readonly branch: number;
@@ -36,7 +38,10 @@ interface Entry extends Transaction {
   readonly isPassed?: boolean;
 }
 
-export class SagaService<Data = unknown> implements Endpoint {
+export class SagaService<Data = unknown, Result = unknown, Services = unknown>
+  implements Endpoint<Data, Result>
+{
+  declare readonly types?: { readonly data: Data; readonly result: Result };
   readonly #options: SagaServiceOptions<Data>;
   readonly #runtime: Runtime;
   readonly #journal: Journal<Entry>;
@@ -45,7 +50,7 @@ export class SagaService<Data = unknown> implements Endpoint {
   readonly #running = new Map<string, boolean>();
   readonly #opened: Promise<void>;
 
-  constructor(seams: Seams, options: SagaServiceOptions<Data>) {
+  constructor(seams: Seams, options: SagaServiceOptions<Data, Result>) {
     this.#options = options;
     this.#runtime = new Runtime(seams, options);
     this.#participant = new Participant(seams, options);
@@ -65,7 +70,10 @@ export class SagaService<Data = unknown> implements Endpoint {
    * Starts a saga whose first step belongs to this service. That step's `commit` or `abort` is called when
    * the saga ends. Returns the saga's id once it is on disk.
    */
-  async start(steps: readonly Branch[], options: TransactionOptions = {}): Promise<string> {
+  async start<const Names extends readonly string[]>(
+    steps: Steps<Services, Names>,
+    options: TransactionOptions = {},
+  ): Promise<string> {
     const { id, deadlineMs, branches, data } = newTransaction(this.#runtime, "saga", steps, options);
     const route = branches.map((step) => ({ data, ...step }));
     const { state } = await this.handle({ type: "pass", id, branch: 0, deadlineMs, route });
@@ -122,6 +130,10 @@ export class SagaService<Data = unknown> implements Endpoint {
   close(): Promise<void> {
     this.#runtime.close();
     return this.#participant.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   #wake(key: string): void {

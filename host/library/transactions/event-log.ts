@@ -6,8 +6,10 @@
  *
  * Two appends behind the same event want the same key, and one gets it.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { below, entriesOf, jsonWithin, type Store } from "../../cluster/records/store.ts";
+import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import type { Clock } from "../../io/seams.ts";
 
@@ -91,11 +93,9 @@ export class EventLog {
    * Appends all events or none, with at most 64 KB in all. Resolves with the last event's version once they
    * are on disk.
    */
-  async append(
-    stream: string,
-    given: readonly NewEvent[],
-    { ifVersion, id }: AppendOptions = {},
-  ): Promise<number> {
+  async append(stream: string, given: readonly NewEvent[], options: AppendOptions = {}): Promise<number> {
+    checkOptions("events", options, { ifVersion: "number", id: "string" });
+    const { ifVersion, id } = options;
     if (!Array.isArray(given) || given.length === 0 || given.some((event) => typeof event?.type !== "string"))
       throw argument("events", "append() takes a list of one or more { type, data }.");
     if (id !== undefined && ifVersion === undefined)

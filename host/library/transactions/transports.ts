@@ -12,6 +12,13 @@ const TOPICS = "tardigrade/transactions";
 const LEVEL = /^[\w.:-]{1,128}$/;
 
 /** Sends requests directly to the participants named in `endpoints`, and all others through `otherwise`. */
+export function inProcess<Services extends Readonly<Record<string, Endpoint>>>(
+  endpoints: Services,
+): Send<Services>;
+export function inProcess<Services extends Readonly<Record<string, Endpoint>>, Others = unknown>(
+  endpoints: Services,
+  otherwise: Send<Others> | undefined,
+): Send<Services & (unknown extends Others ? Readonly<Record<string, Endpoint>> : Others)>;
 export function inProcess(endpoints: Readonly<Record<string, Endpoint>>, otherwise?: Send): Send {
   return async (name, request) => {
     if (Object.hasOwn(endpoints, name))

@@ -23,7 +23,12 @@ afterAll(() => threads.close());
 function rig(supervision: Supervision = {}) {
   const clock = new ManualClock();
   const log: unknown[] = [];
-  const system = actorSystem({ ...supervision, clock, onFailure: () => undefined });
+  const system = actorSystem({
+    ...supervision,
+    clock,
+    onFailure: () => undefined,
+    onGiveUp: () => undefined,
+  });
   const logged = (context: Context, name: string) => {
     log.push(`+${name}`);
     context.onStop(() => log.push(`-${name}`));

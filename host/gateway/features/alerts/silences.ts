@@ -1,7 +1,7 @@
 /** Silences and maintenance windows, as people ask for them. */
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { nearest } from "../../../../protocols/nearest.ts";
 import { ERRORS } from "../../../../protocols/table.ts";
-import { nearest } from "../../../core/nearest.ts";
 import { tagOf } from "../../tags.ts";
 import type { GatewayHost } from "../feature.ts";
 import { KINDS } from "./kinds.ts";

@@ -8,10 +8,10 @@
  * coordinator that has been replaced, cannot undo a later change.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
+import { nearest } from "../../../../protocols/nearest.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { FolderStore } from "../../../cluster/records/folder-store.ts";
 import type { Store } from "../../../cluster/records/store.ts";
-import { nearest } from "../../../core/nearest.ts";
 import { Coordinator } from "../../../transactions/coordinator.ts";
 import { ID, type Reply, type Request, reasonOf } from "../../../transactions/messages.ts";
 import type { Transaction } from "../../../transactions/transaction.ts";

@@ -1,6 +1,6 @@
 /** The section `meanings` of tardigrade.yaml, which says what a value means where its device does not. */
 import { type Static, Type } from "typebox";
-import { nearest } from "../../../core/nearest.ts";
+import { nearest } from "../../../../protocols/nearest.ts";
 import { dotted, type Path, shown } from "../../../io/yaml/path.ts";
 import { closed, oneOf, text } from "../../../io/yaml/schema-parts.ts";
 import { METRIC_KINDS } from "../../device-model.ts";

@@ -53,7 +53,10 @@ export async function outlookOf(question: Question, learning: Learning): Promise
     season: past.length > 3 * season ? season : 1,
   });
   const shown = (value = 0): string => (unit === "By" ? size(value) : quantity(value, unit));
-  const { steps, earliest, latest } = crossing(forecast, question);
+  const { steps, earliest, latest } = crossing(forecast, {
+    ...(above !== undefined && { above }),
+    ...(below !== undefined && { below }),
+  });
   const ms = (count = horizon): number => count * stepMs;
   const event = question.event ?? `${above === undefined ? "Down" : "Up"} to ${shown(limit)}`;
   const last = past.at(-1) as number;

@@ -1,7 +1,7 @@
 /**
  * A rule with a misspelt name or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
  */
-import { nearest } from "../../../../core/nearest.ts";
+import { nearest } from "../../../../../protocols/nearest.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
 import { matches } from "../match.ts";
 import type { Rule } from "../settings.ts";
