@@ -1,15 +1,18 @@
 /**
  * One object that watches a sensor: the seasonal baseline (seasonal.ts) flags a reading far from what this
  * hour of the day has, and a CUSUM (cusum.ts) over how far each hour's mean lay off finds what shifts a
- * little and stays. Only news is an alarm: a spike must be clearly larger than those of the last weeks, a
- * shift is told once while it lasts, and after an alarm none is raised for `holdUs`.
+ * little and stays. A signal with heavy tails lies far off every day, so a spike among frequent ones must be
+ * clearly larger than those of the last weeks. A spike after a calm time and an extreme one are always
+ * reported, because a fault that repeats must stay visible. A shift is reported once while it lasts, and
+ * after an alarm none is raised for `holdUs`.
  *
  * All thresholds are in deviations that the baseline has learnt, so the defaults serve temperatures and
  * counters alike. They were set on two series of the Numenta Anomaly Benchmark (MIT), in the middle of a
  * plateau: test/assembly/nab.test.ts says what they reach there, and what a step to either side does.
  *
  *   +0 cusum (20 bytes)   +20 record f32 (the largest difference, fading)   +24 holdUs u64
- *   +32 quietUntilUs u64   +40 lasting i32 (calm visits until the shift is over; below 0 for a fall)
+ *   +32 quietUntilUs u64   +40 lasting i16 (calm visits until the shift is over; below 0 for a fall)
+ *   +42 calm u16 (slots since the last clear spike)
  *   +44 ceiling f32 (of the record, while quiet)   +48 seasonal baseline
  */
 import { cusumInit, cusumReset, cusumUpdate } from "./cusum";
@@ -17,6 +20,7 @@ import {
   seasonalBytes,
   seasonalDifference,
   seasonalInit,
+  seasonalIsBeyond,
   seasonalSkipped,
   seasonalUpdate,
   seasonalVisitZ,
@@ -50,6 +54,9 @@ const NEWS: f32 = 1.2;
 const RECORD_STEP: f32 = 4;
 /** Share of the record that is forgotten each period: half in fourteen. */
 const FADING: f32 = 0.05;
+/** A spike is clear, or extreme, if it is so many times as far off as the baseline's limit. */
+const CLEAR: f32 = 1.5;
+const EXTREME: f32 = 16;
 
 /** Bytes for 1 to 1,024 slots, 0 for others; 24 slots: 352. */
 export function anomalyBytes(slots: u32): u32 {
@@ -94,6 +101,14 @@ export function anomalyUpdate(at: usize, nowUs: u64, reading: f32): i32 {
   let alarm = flag == 1 && difference > NEWS * record ? SPIKE : 0;
   const isQuiet = nowUs < load<u64>(at, 32);
   const skipped = seasonalSkipped(baseline);
+  if (skipped != 0)
+    store<u16>(at, <u16>min<u32>(load<u16>(at, 42) + min<u32>(skipped, u16.MAX_VALUE), u16.MAX_VALUE), 42);
+  if (flag == 1 && seasonalIsBeyond(baseline, CLEAR)) {
+    // One and a half periods.
+    const wasCalm = 2 * <u32>load<u16>(at, 42) >= 3 * load<u32>(baseline);
+    if (wasCalm || seasonalIsBeyond(baseline, EXTREME)) alarm = SPIKE;
+    store<u16>(at, 0, 42);
+  }
   if (skipped != 0) {
     store<f32>(at, load<f32>(at, 20) * (1 - FADING / <f32>load<u32>(baseline)), 20);
     if (flag == 1) store<f32>(at, NEWS * load<f32>(at, 44), 44);
@@ -115,12 +130,12 @@ export function anomalyUpdate(at: usize, nowUs: u64, reading: f32): i32 {
  * Of a visit that ended. 1 or -1 for a shift that was not told; one is over after a period of calm visits.
  */
 function newShift(at: usize, isQuiet: bool, z: f32): i32 {
-  const lasting = load<i32>(at, 40);
+  const lasting = <i32>load<i16>(at, 40);
   const shift = cusumUpdate(at, z);
   if (shift != 0 && (!isQuiet || shift * lasting > 0))
-    store<i32>(at, shift * load<i32>(anomalyBaseline(at)), 40);
-  else if (lasting > 0 && z < 1) store<i32>(at, lasting - 1, 40);
-  else if (lasting < 0 && z > -1) store<i32>(at, lasting + 1, 40);
+    store<i16>(at, <i16>(shift * load<i32>(anomalyBaseline(at))), 40);
+  else if (lasting > 0 && z < 1) store<i16>(at, <i16>(lasting - 1), 40);
+  else if (lasting < 0 && z > -1) store<i16>(at, <i16>(lasting + 1), 40);
   return shift * lasting > 0 ? 0 : shift;
 }
 

@@ -117,6 +117,11 @@ export function seasonalMean(at: usize): f32 {
 export function seasonalDifference(at: usize): f32 {
   return load<u8>(seenAt(at, load<u32>(at, 4))) == 0 ? 0 : load<f32>(at, 68);
 }
+/** Returns whether the last reading lay more than `times` as far off as it takes to be flagged. */
+export function seasonalIsBeyond(at: usize, times: f32): bool {
+  const difference = load<f32>(at, 68);
+  return difference * difference > times * times * load<f32>(at, 64);
+}
 /** Deviation of readings; takes a root. */
 export function seasonalDeviation(at: usize): f32 {
   return sqrt<f32>(max<f32>(load<f32>(at, 56), load<f32>(at, 32)));

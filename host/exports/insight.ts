@@ -5,10 +5,7 @@
 import { checkOptions, type Kinds } from "../core/policy/options.ts";
 import { type Forecast, type ForecastOptions, forecastBy } from "../insight/forecast/forecast.ts";
 import { modelsOf } from "../insight/forecast/models.ts";
-import { oneClassSvmBy, type SvmOptions } from "../insight/outliers/one-class-svm.ts";
-import type { OutlierModel, Point } from "../insight/outliers/points.ts";
 import { loadForecastLibraries } from "../io/models/forecast-libraries.ts";
-import { loadSvm } from "../io/models/svm-library.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 export { evenSteps, type Timed } from "../insight/even-steps.ts";
@@ -24,7 +21,7 @@ export {
   type IsolationForest,
   isolationForest,
 } from "../insight/outliers/isolation-forest.ts";
-export type { SvmOptions } from "../insight/outliers/one-class-svm.ts";
+export { oneClassSvm, type SvmOptions } from "../insight/outliers/one-class-svm.ts";
 export type { OutlierModel, Point } from "../insight/outliers/points.ts";
 export {
   type ChoiceKnob,
@@ -37,8 +34,12 @@ export {
   tuner,
 } from "../insight/tuner.ts";
 
-const FORECAST: Kinds<ForecastOptions> = { horizon: "number", season: "number", level: "number" };
-const SVM: Kinds<SvmOptions> = { share: "number", seed: "number" };
+const FORECAST: Kinds<ForecastOptions> = {
+  horizon: "number",
+  season: "number",
+  level: "number",
+  floor: "number",
+};
 
 /**
  * Forecasts a series of at least 10 evenly spaced values. It computes on the calling thread for a few
@@ -47,13 +48,4 @@ const SVM: Kinds<SvmOptions> = { share: "number", seed: "number" };
 export async function forecast(values: readonly number[], options: ForecastOptions): Promise<Forecast> {
   checkOptions("forecast", options, FORECAST);
   return forecastBy(modelsOf(await loadForecastLibraries()), values, options);
-}
-
-/**
- * Learns which points are normal. The model scores a point 0 at the edge of the normal region, and 1 far
- * outside it. Throws ARGUMENT.
- */
-export function oneClassSvm(points: readonly Point[], options: SvmOptions = {}): OutlierModel {
-  checkOptions("outliers", options, SVM);
-  return oneClassSvmBy(loadSvm(), points, options);
 }

@@ -57,9 +57,20 @@ describe("only news is an alarm", () => {
     return { timesMs: hours.map((hour) => hour * HOUR_MS), values: hours.map((hour) => value(hour, unit())) };
   };
 
-  test("a spike like those of the last days is none; a larger one is", () => {
-    const spikes: Record<number, number> = { 130: 3, 180: 3, 230: 3, 280: 6 };
-    expect(alarmsOf(hourly(14, (hour, noise) => spikes[hour] ?? noise))).toEqual([130, 280]);
+  test("among daily spikes, only the first and a larger one are reported", () => {
+    const spikes: Record<number, number> = { 130: 3, 155: 3, 180: 3, 205: 3, 230: 3, 255: 7 };
+    expect(alarmsOf(hourly(14, (hour, noise) => spikes[hour] ?? noise))).toEqual([130, 255]);
+  });
+
+  test.each([
+    { everyHours: 37, size: 4 },
+    { everyHours: 74, size: 4 },
+    { everyHours: 170, size: 4 },
+    { everyHours: 25, size: 60 },
+  ])("a fault that repeats is reported each time: %j", ({ everyHours, size }) => {
+    const faults = Array.from({ length: 12 }, (_, count) => 336 + count * everyHours);
+    const series = hourly(100, (hour, noise) => noise + (faults.includes(hour) ? size : 0));
+    expect(alarmsOf(series)).toEqual(faults);
   });
 
   test("a sensor that was cut off does not deafen it", () => {

@@ -18,6 +18,11 @@ export interface ForecastOptions {
   readonly season?: number;
   /** The fraction of future values that the interval should contain, from 0.5 to 0.95. The default is 0.8. */
   readonly level?: number;
+  /**
+   * The lowest possible value, such as 0 for a volume or a count. Neither the forecast nor its interval goes
+   * below it. By default there is none.
+   */
+  readonly floor?: number;
 }
 
 export interface Forecast {
@@ -54,8 +59,8 @@ interface Trial {
 }
 
 export function forecastBy(models: Models, values: readonly number[], options: ForecastOptions): Forecast {
-  const { horizon, season = 1, level = 0.8 } = options;
-  check(values, { horizon, season, level });
+  const { horizon, season = 1, level = 0.8, floor = Number.NEGATIVE_INFINITY } = options;
+  check(values, { horizon, season, level, floor });
   const tested = Math.min(horizon, Math.floor(values.length / 4));
   const stride = Math.min(tested, Math.ceil(values.length / 2 / FOLDS));
   const origins = Array.from({ length: FOLDS }, (_, fold) => values.length - tested - fold * stride).filter(
@@ -94,9 +99,12 @@ export function forecastBy(models: Models, values: readonly number[], options: F
   const told = Array.from({ length: horizon }, (_, at) => blend((one) => one.told[at]));
   const widthAt = widths(unseenErrors(trials), level, (origins.length * stride) / tested);
   return {
-    ...{ values: told, level, tested, models: chosen.map(({ model }) => model) },
-    low: told.map((value, at) => value - widthAt(at)),
-    high: told.map((value, at) => value + widthAt(at)),
+    values: told.map((value) => Math.max(floor, value)),
+    level,
+    tested,
+    models: chosen.map(({ model }) => model),
+    low: told.map((value, at) => Math.max(floor, value - widthAt(at))),
+    high: told.map((value, at) => Math.max(floor, value + widthAt(at))),
     error: mean(errors.flat().map(Math.abs)),
     errors: trials.map(({ model, error }) => ({ model, error })),
   };
@@ -142,7 +150,10 @@ function widths(
   return (at) => width * Math.min(at + 1, steps) ** power * Math.max(1, (at + 1) / steps);
 }
 
-function check(values: readonly number[], { horizon, season, level }: Required<ForecastOptions>): void {
+function check(
+  values: readonly number[],
+  { horizon, season, level, floor }: Required<ForecastOptions>,
+): void {
   const fail = (text: string): never => {
     throw argument("forecast", text);
   };
@@ -151,6 +162,8 @@ function check(values: readonly number[], { horizon, season, level }: Required<F
   const hole = values.findIndex((value) => !Number.isFinite(value));
   if (hole >= 0)
     fail(`Value ${hole} is not a finite number; fill gaps first, since the values must be evenly spaced.`);
+  const below = values.findIndex((value) => !(value >= floor));
+  if (below >= 0) fail(`Value ${below} is ${values[below]}, which is not at or above the floor of ${floor}.`);
   for (const [name, size] of Object.entries({ horizon, season }))
     if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
       fail(`${name} must be a whole number from 1 to ${SIZE_MAX}, not ${size}.`);

@@ -1,12 +1,11 @@
 /** What forecasts are chosen from. */
 import type { ForecastLibraries } from "../../io/models/forecast-libraries.ts";
 import { deviation, mean } from "../numbers.ts";
+import { arima } from "./arima.ts";
 import { lstm } from "./lstm.ts";
 import type { Model, Models } from "./model.ts";
 
 const DAY_S = 86_400;
-/** Seasonal terms of ARIMA take time by the square of the season. */
-const ARIMA_SEASON_MAX = 24;
 const FOURIER_MAX = 4;
 
 const steps = (horizon: number): number[] => Array.from({ length: horizon }, (_, at) => at);
@@ -20,26 +19,11 @@ const drift: Model = (values, _, horizon) => {
   return steps(horizon).map((at) => last + ((at + 1) * (last - first)) / (values.length - 1));
 };
 
-export function modelsOf({ AutoEts, Mstl, Prophet, optimizer, Arima }: ForecastLibraries): Models {
+export function modelsOf({ AutoEts, Mstl, Prophet, optimizer }: ForecastLibraries): Models {
   const ets: Model = (values, season, horizon) => {
     using model = season > 1 && values.length > 2 * season ? Mstl.ets([season]) : new AutoEts(1, "ZZN");
     model.fit([...values]);
     return model.predict(horizon).point;
-  };
-  const arima: Model = (values, season, horizon) => {
-    const isSeasonal = season > 1 && season <= ARIMA_SEASON_MAX && values.length > 4 * season;
-    const model = new Arima({
-      p: 1,
-      d: 1,
-      q: 1,
-      verbose: false,
-      ...(isSeasonal && { p: 0, D: 1, Q: 1, s: season }),
-    });
-    try {
-      return model.train([...values]).predict(horizon)[0];
-    } finally {
-      model.destroy();
-    }
   };
   // A step is a day to it, whatever it is to the caller.
   const prophetBy =

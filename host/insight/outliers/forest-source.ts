@@ -8,7 +8,7 @@ const FEATURE_SHIFT = 10;
  * Returns AssemblyScript source that exports `isOdd(x0: f32, x1: f32, …)` with the forest's verdicts. Each
  * tree node takes six bytes, so 20 trees with a sample of 64 take about 5 KB.
  */
-export function forestSource({ features, trees, oddBelow }: IsolationForest): string {
+export function forestSource({ features, trees, oddBelow, fences = [] }: IsolationForest): string {
   const [nodes, cuts]: [number[], number[]] = [[], []];
   const lay = (tree: Tree): number => {
     const at = nodes.push(typeof tree === "number" ? LEAF | tree : tree.feature << FEATURE_SHIFT) - 1;
@@ -21,6 +21,10 @@ export function forestSource({ features, trees, oddBelow }: IsolationForest): st
   };
   const roots = trees.map(lay);
   const names = Array.from({ length: features }, (_, at) => `x${at}`);
+  const checks = fences.map(
+    ([low, high], at) =>
+      `  if (x${at} < <f32>${low.toExponential(8)} || x${at} > <f32>${high.toExponential(8)}) return true;\n`,
+  );
   return `// An isolation forest that tardigrade/insight has trained. Train it anew instead of editing it.
 const ROOTS: usize = memory.data<u32>([${roots.join(", ")}]);
 // A leaf: bit 15 and the path's length. Else the feature, and in ten bits how far on the side above begins.
@@ -29,7 +33,7 @@ const CUTS: usize = memory.data<f32>([${cuts.map((cut) => cut.toExponential(8)).
 const POINT: usize = memory.data(${4 * features}, 4);
 
 export function isOdd(${names.map((name) => `${name}: f32`).join(", ")}): bool {
-${names.map((name, at) => `  store<f32>(POINT, ${name}, ${4 * at});`).join("\n")}
+${checks.join("")}${names.map((name, at) => `  store<f32>(POINT, ${name}, ${4 * at});`).join("\n")}
   let sum: u32 = 0;
   for (let tree: u32 = 0; tree < ${roots.length}; ++tree) {
     let at = load<u32>(ROOTS + 4 * tree);

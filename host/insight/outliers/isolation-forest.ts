@@ -1,6 +1,9 @@
 /**
  * Isolation Forest (Liu, Ting and Zhou, 2008): random cuts part an odd point from the others soon. Cuts are
  * 32-bit floats and lengths of paths whole numbers, so that a board comes to the same sum.
+ *
+ * Cuts lie between training points, so trees cannot tell the largest value from one far beyond it. A point
+ * outside the fences of any feature therefore counts as isolated at once.
  */
 import { checkOptions } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
@@ -27,11 +30,16 @@ export interface IsolationForest extends OutlierModel {
   readonly trees: readonly Tree[];
   /** A point is an outlier if its path lengths in all trees add up to less than this. */
   readonly oddBelow: number;
+  /** For each feature, the lowest and the highest value that is not an outlier by itself. */
+  readonly fences: readonly (readonly [low: number, high: number])[];
 }
 
 const UNIT = 256;
 /** Of the points, so many set the threshold. */
 const JUDGED_MAX = 4096;
+/** A fence lies this share of a feature's range beyond its extreme training value. */
+const FENCE_MARGIN = 0.5;
+const FLOAT_MAX = 3.4e38;
 /** Trees that are walked side by side: one alone waits for each of its loads. */
 const LANES = 4;
 
@@ -51,14 +59,37 @@ export function isolationForest(points: readonly Point[], options: ForestOptions
   const size = Math.min(sample, points.length);
   const depth = Math.ceil(Math.log2(size));
   const trees = Array.from({ length: count }, () => grow(sampleOf(points, size, unit), 0, depth, unit));
-  const lengthOf = walker(trees, depth, features);
-  const oddBelow = Math.floor(quantile(sampleOf(points, JUDGED_MAX, unit).map(lengthOf), share));
+  const fences = Array.from({ length: features }, (_, at) => fenceOf(points, at));
+  const walked = walker(trees, depth, features);
+  const lengthOf = (point: Point): number => {
+    const length = walked(point);
+    for (let at = 0; at < features; at += 1) {
+      const [value, fence] = [Math.fround(point[at] as number), fences[at] as (typeof fences)[0]];
+      if (value < fence[0] || value > fence[1]) return 0;
+    }
+    return length;
+  };
+  const oddBelow = Math.floor(quantile(sampleOf(points, JUDGED_MAX, unit).map(walked), share));
   const usual = UNIT * count * averagePath(size);
   return {
-    ...{ features, trees, oddBelow },
+    features,
+    trees,
+    oddBelow,
+    fences,
     score: (point) => 2 ** (-lengthOf(point) / usual),
     isOdd: (point) => lengthOf(point) < oddBelow,
   };
+}
+
+function fenceOf(points: readonly Point[], feature: number): readonly [number, number] {
+  let [low, high] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  for (const point of points) {
+    low = Math.min(low, point[feature] as number);
+    high = Math.max(high, point[feature] as number);
+  }
+  const margin = FENCE_MARGIN * (high - low);
+  const asFloat = (value: number): number => Math.fround(Math.min(FLOAT_MAX, Math.max(-FLOAT_MAX, value)));
+  return [asFloat(low - margin), asFloat(high + margin)];
 }
 
 function grow(points: readonly Point[], depth: number, depthMax: number, unit: () => number): Tree {

@@ -1,8 +1,7 @@
 /** Which of a group are odd now, by what the group was like. Forest and support vectors must both say so. */
-import type { SvmClass } from "../../io/models/svm-library.ts";
 import { median, quantile } from "../numbers.ts";
 import { isolationForest } from "./isolation-forest.ts";
-import { oneClassSvmBy } from "./one-class-svm.ts";
+import { oneClassSvm } from "./one-class-svm.ts";
 import type { Point } from "./points.ts";
 
 export interface OddOne {
@@ -19,10 +18,10 @@ const SHARE = 0.02;
 /** Of the support vectors' score, which is 0 at the edge of what was learnt and 1 far from all. */
 const OUTSIDE = 0.3;
 
-export function oddOnes(Svm: SvmClass, learnt: readonly Point[], asked: readonly Point[]): readonly OddOne[] {
+export function oddOnes(learnt: readonly Point[], asked: readonly Point[]): readonly OddOne[] {
   const [forest, svm] = [
     isolationForest(learnt, { share: 5 * SHARE }),
-    oneClassSvmBy(Svm, learnt, { share: SHARE }),
+    oneClassSvm(learnt, { share: SHARE }),
   ];
   const scores = learnt.map(forest.score);
   const columns = (learnt[0] ?? []).map((_, at) => {

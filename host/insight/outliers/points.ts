@@ -7,7 +7,7 @@ export type Point = readonly number[];
 export interface OutlierModel {
   /** Returns a score that is higher for a more unusual point. */
   score(point: Point): number;
-  /** Returns whether the point is more unusual than all but `share` of the training points. */
+  /** Returns whether the point is more unusual than all but about `share` of normal points. */
   isOdd(point: Point): boolean;
 }
 

@@ -4,14 +4,12 @@ import { createRequire } from "node:module";
 import type { AutoETS } from "@bsull/augurs/ets";
 import type { MSTL } from "@bsull/augurs/mstl";
 import type { Prophet } from "@bsull/augurs/prophet";
-import type Arima from "arima";
 
 export interface ForecastLibraries {
   readonly AutoEts: typeof AutoETS;
   readonly Mstl: typeof MSTL;
   readonly Prophet: typeof Prophet;
   readonly optimizer: unknown;
-  readonly Arima: typeof Arima;
 }
 
 const nothing = (): void => undefined;
@@ -35,17 +33,10 @@ async function load(): Promise<ForecastLibraries> {
     const url = new URL(`${name}_bg.wasm`, import.meta.resolve(`@bsull/augurs/${name}`));
     initSync({ module: readFileSync(url) });
   }
-  return { AutoEts: ets.AutoETS, Mstl: mstl.MSTL, Prophet: prophet.Prophet, optimizer, Arima: quietArima() };
+  return { AutoEts: ets.AutoETS, Mstl: mstl.MSTL, Prophet: prophet.Prophet, optimizer };
 }
 
-/** As its index.js, which would print what does not fit to standard output. */
-function quietArima(): typeof Arima {
-  const own = createRequire(import.meta.resolve("arima"));
-  const options = { wasmBinary: own("./wrapper/native.bin.js"), print: nothing, printErr: nothing };
-  return own("./load.js")(own("./wasm/native-sync.js")(options));
-}
-
-/** The same of Prophet's optimiser, which prints by a copy of WASI of its own. */
+/** Prophet's optimiser would print to standard output, through its own copy of WASI. */
 function hushStan(): void {
   const own = createRequire(import.meta.resolve("@bsull/augurs-prophet-wasmstan"));
   const { stdout, stderr } = own("@bytecodealliance/preview2-shim/cli");

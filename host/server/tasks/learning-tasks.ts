@@ -4,9 +4,8 @@ import { forecastBy } from "../../insight/forecast/forecast.ts";
 import { modelsOf } from "../../insight/forecast/models.ts";
 import { oddOnes as oddOnesBy } from "../../insight/outliers/odd-ones.ts";
 import { loadForecastLibraries } from "../../io/models/forecast-libraries.ts";
-import { loadSvm } from "../../io/models/svm-library.ts";
 
 export const forecast: Learning["forecast"] = async ({ values, ...options }) =>
   forecastBy(modelsOf(await loadForecastLibraries()), values, options);
 
-export const oddOnes: Learning["oddOnes"] = async ({ learnt, asked }) => oddOnesBy(loadSvm(), learnt, asked);
+export const oddOnes: Learning["oddOnes"] = async ({ learnt, asked }) => oddOnesBy(learnt, asked);

@@ -41,8 +41,14 @@ test("an emulated Pico gives the host's verdicts, also on the cuts themselves", 
   const cuts = forest.trees.flatMap((tree) =>
     typeof tree !== "number" && tree.feature === 1 ? tree.cut : [],
   );
+  const fence = forest.fences[1] ?? [];
   const seen = new Set<unknown>();
-  for (const y of [...cuts, ...points.slice(0, 30).map(([, value = 0]) => value)]) {
+  for (const y of [
+    ...cuts,
+    ...fence,
+    ...fence.map((edge) => edge * 1.000001),
+    ...points.slice(0, 30).map(([, value = 0]) => value),
+  ]) {
     const odd = Array.from({ length: 24 }, (_, at) => +forest.isOdd([at * 0.25 - 3, y]) << at);
     const { result } = await rig.command("judge", { y });
     expect(result).toBe(odd.reduce((all, one) => all | one));

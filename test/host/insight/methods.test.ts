@@ -12,6 +12,7 @@ import {
   oneClassSvm,
   tuner,
 } from "../../../host/exports/insight.ts";
+import { arima } from "../../../host/insight/forecast/arima.ts";
 import { forecastBy } from "../../../host/insight/forecast/forecast.ts";
 import { lstm } from "../../../host/insight/forecast/lstm.ts";
 import { MODEL_NAMES } from "../../../host/insight/forecast/model.ts";
@@ -34,6 +35,34 @@ describe("forecasts", () => {
     expect(told.errors.map(({ model }) => model).sort()).toEqual([...MODEL_NAMES].sort());
     expect(told.models).not.toContain("seasonal naive");
     expect(mean(told.values.map((value, at) => Math.abs(value - truth(60 + at))))).toBeLessThan(1.2e9);
+  });
+
+  test("ARIMA follows a trend with a season, and the decay of a walk's last step", () => {
+    const truth = (at: number) => at + 10 * ([0, 3, 1, -2, 0] as const)[(at % 5) as 0];
+    const noise = dice(9);
+    const told = arima(
+      series(100, (at) => truth(at) + noise() - 0.5),
+      5,
+      10,
+    );
+    expect(Math.max(...told.map((value, at) => Math.abs(value - truth(100 + at))))).toBeLessThan(0.6);
+    let [step, walk] = [0, 0];
+    const values = series(2000, (at) => {
+      step = 0.7 * step + noise() - 0.5 + (at === 1999 ? 5 : 0);
+      walk += step;
+      return walk;
+    });
+    expect(((arima(values, 1, 1)[0] ?? 0) - walk) / step).toBeCloseTo(0.7, 1);
+  });
+
+  test("neither a forecast nor its interval goes below the floor", () => {
+    const falling = series(40, (at) => 41 - at + (at % 3));
+    const models = { ARIMA: arima };
+    expect(Math.min(...forecastBy(models, falling, { horizon: 10 }).high)).toBeLessThan(0);
+    const told = forecastBy(models, falling, { horizon: 10, floor: 0 });
+    expect([told.low, told.values, told.high].map((edge) => Math.min(...edge))).toEqual([0, 0, 0]);
+    expect(crossing(told, { below: 0 }).steps).toBeLessThan(6);
+    expect(() => forecastBy(models, falling, { horizon: 1, floor: 10 })).toThrow("the floor of 10");
   });
 
   test("the LSTM learns a course that is no line in its inputs", () => {
@@ -130,7 +159,6 @@ describe.each([
     Array.from({ length: count }, (_, at) => [normal() + 10 * (at % 2), 1000 * normal(), 7]);
 
   test("about the share of usual points is odd, and whatever lies apart", () => {
-    const listeners = process.listenerCount("unhandledRejection");
     const model = learn(cloud(1000), { share: 0.05 });
     expect(mean(cloud(2000).map((point) => +model.isOdd(point)))).toSatisfy(
       (share: number) => share > 0.025 && share < 0.08,
@@ -144,7 +172,25 @@ describe.each([
       ].map(model.isOdd),
     ).toEqual([false, false, true, true]);
     expect(model.score([25, 5000, 7])).toBeGreaterThan(model.score([1, 500, 7]));
-    expect(process.listenerCount("unhandledRejection")).toBe(listeners);
+  });
+
+  test("with eight features, about 1 % of new points is odd, and so is one value that is far out", () => {
+    const noise = dice(11);
+    const points = (count: number) =>
+      Array.from({ length: count }, () => series(8, () => noise() + noise() + noise()));
+    const model = learn(points(1000));
+    expect(mean(points(2000).map((point) => +model.isOdd(point)))).toSatisfy(
+      (share: number) => share > 0.002 && share < 0.025,
+    );
+    expect(points(80).filter((point, at) => !model.isOdd(point.with(at % 8, at < 40 ? 500 : -500)))).toEqual(
+      [],
+    );
+  });
+
+  test("a feature that has never moved makes a point odd when it does", () => {
+    const model = learn(Array.from({ length: 100 }, (_, at) => [at % 10, 0]));
+    expect([model.isOdd([5, 0]), model.isOdd([5, 1e6])]).toEqual([false, true]);
+    expect(learn(Array.from({ length: 20 }, () => [3])).isOdd([3])).toBe(false);
   });
 
   test("what are no points is refused", () => {

@@ -18,6 +18,8 @@ const STEPS = [
 const VALUES_MAX = 400;
 /** For a limit it looks so many times as far ahead as back. */
 const REACH = 2.5;
+/** In these units, a metric that has never been negative is not forecast to become so. */
+const NEVER_NEGATIVE: ReadonlySet<unknown> = new Set(["%", "By", "Hz", "K", "L", "m3", "lx", "ppm", "[ppm]"]);
 
 export interface Question extends Pick<Outlook, "part" | "metric" | "unit"> {
   readonly points: readonly Timed[];
@@ -51,6 +53,7 @@ export async function outlookOf(question: Question, learning: Learning): Promise
     values: past,
     horizon,
     season: past.length > 3 * season ? season : 1,
+    ...(NEVER_NEGATIVE.has(unit) && past.every((value) => value >= 0) && { floor: 0 }),
   });
   const shown = (value = 0): string => (unit === "By" ? size(value) : quantity(value, unit));
   const { steps, earliest, latest } = crossing(forecast, {
