@@ -1,6 +1,6 @@
 /**
  * Reads one HTTP/1 response from bytes. It accepts what old devices send, such as lines that end with LF
- * alone. That is safe because the proxy writes every response anew, and because a connection is not used
+ * alone. That is safe because the proxy builds its own response, and because a connection is not used
  * again after anything that leaves the end of a response in doubt (RFC 9112, 6.3).
  */
 import type { Headers } from "./headers.ts";

@@ -212,7 +212,7 @@ function rulesOf({
   startInOrder = true,
 }: Supervision): Required<Supervision> {
   return {
-    strategy: strategy,
+    strategy,
     restartsMax: whole("restartsMax", restartsMax, { min: 0, max: 10_000 }),
     withinMs: whole("withinMs", withinMs, { min: 1000, max: Number.MAX_SAFE_INTEGER }),
     delayMs: duration("delayMs", delayMs),
