@@ -102,7 +102,7 @@ export class ResponseParser {
   #readLine(bytes: Buffer, at: number): number {
     const found = bytes.indexOf(LF, at);
     const end = found < 0 ? bytes.length : found;
-    this.#lineBytes += end - at + 1;
+    this.#lineBytes += end - at + (found < 0 ? 0 : 1);
     if (this.#lineBytes > HEAD_BYTES_MAX)
       throw new MalformedResponse(`its headers are longer than ${HEAD_BYTES_MAX / 1024} KB`);
     const line = this.#line + bytes.toString("latin1", at, end);
@@ -147,7 +147,7 @@ export class ResponseParser {
       return;
     }
     const colon = line.indexOf(":");
-    const name = (colon < 0 ? line : line.slice(0, colon)).trim().toLowerCase();
+    const name = (colon < 0 ? line : line.slice(0, colon)).replace(OUTER_SPACES, "").toLowerCase();
     this.#fields.push([name, colon < 0 ? "" : cleaned(line.slice(colon + 1))]);
   }
 
@@ -210,7 +210,7 @@ export function listOf(value: string | readonly string[] | undefined): string[] 
   return String(value)
     .toLowerCase()
     .split(",")
-    .map((element) => element.trim())
+    .map((element) => element.replace(OUTER_SPACES, ""))
     .filter((element) => element !== "");
 }
 
