@@ -35,6 +35,46 @@ export function checkOptions(component: string, options: unknown, kinds: object,
   }
 }
 
+/** Keys that ask for a limit, a condition or protection. To ignore one would change what a program does. */
+const NEVER_HARMLESS =
+  /timeout|deadline|signal|^(ttl|limit|prefix|retries|capacity|tls|auth|token|password)|^(max|min|if|on)\b/;
+const WARNINGS_MAX = 100;
+const warned = new Set<string>();
+
+/**
+ * Checks the options of a function that ignored unknown keys up to version 0.2.0. A key that is evidently
+ * meant as an option is refused. Any other is ignored with one warning, so that such programs keep running.
+ */
+export function checkOptionsOrWarn(component: string, options: unknown, kinds: object, within = ""): void {
+  const names = Object.keys(kinds);
+  const isObject = typeof options === "object" && options !== null && !Array.isArray(options);
+  let allowed = kinds;
+  for (const key of isObject ? Object.keys(options) : []) {
+    if (names.includes(key)) continue;
+    const warning = `tardigrade: ${component} ignores the unknown option ${key}; there are ${names.join(", ")}.`;
+    if (!warned.has(warning)) {
+      if (isMeantAsOption(key, names)) checkOptions(component, { [key]: 0 }, kinds, within);
+      if (warned.size < WARNINGS_MAX) {
+        warned.add(warning);
+        console.warn(warning);
+      }
+    }
+    allowed = { ...allowed, [key]: "any" };
+  }
+  checkOptions(component, options, allowed, within);
+}
+
+/** Recognises a misspelling, and an option's name with another ending, as in `mailboxSize`. */
+function isMeantAsOption(key: string, names: readonly string[]): boolean {
+  const words = (name: string): string => name.replace(/_|(?=[A-Z])/g, " ").toLowerCase();
+  const stem = (name: string): string => words(name).replace(/s?( (max|ms|size|count|seconds))*$/, "");
+  return (
+    NEVER_HARMLESS.test(words(key)) ||
+    nearest(key, names) !== undefined ||
+    names.some((name) => stem(name) === stem(key))
+  );
+}
+
 function unknownOption(component: string, path: string, meant: string | undefined, kinds: object): Error {
   const help = meant === undefined ? `there are ${Object.keys(kinds).join(", ")}` : `did you mean ${meant}?`;
   return argument(component, `There is no option ${path}; ${help}${meant === undefined ? "." : ""}`);

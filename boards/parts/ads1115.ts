@@ -1,7 +1,7 @@
 /**
  * Texas Instruments ADS1115 on I2C (SBAS444), in single shots. Not modelled: continuous mode, the comparator.
  */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { wordRegisters } from "./buses/word-registers.ts";
 import type { Part } from "./circuit.ts";
@@ -30,7 +30,7 @@ export class Ads1115 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
     const registers = wordRegisters({
       read: (register) => [this.#conversion, this.#config, 0x8000, 0x7fff][register & 3] as number,
       write: (register, word) => register === 1 && this.#configure(word),

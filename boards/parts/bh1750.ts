@@ -1,7 +1,7 @@
 /**
  * Rohm BH1750FVI on I2C: its one-time modes of high resolution. Other modes are not modelled, and refused.
  */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
@@ -25,7 +25,7 @@ export class Bh1750 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
     this.i2c = new I2cTarget(options, options.address ?? 0x23, {
       begin: () => {
         this.#sending = [this.#result >> 8, this.#result & 0xff];

@@ -1,5 +1,5 @@
 /** Aosong DHT22 (AM2302 product manual, chapter 7), with its typical times. */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import type { Part } from "./circuit.ts";
 import { MS, SECOND, US } from "./timeline.ts";
 import { Lead, type Level } from "./wire.ts";
@@ -31,7 +31,7 @@ export class Dht22 implements Part {
   #restedNs = 0;
 
   constructor(options: { readonly pin: number }) {
-    checkOptions("parts", options, { pin: "number" });
+    checkOptionsOrWarn("parts", options, { pin: "number" });
     const { pin } = options;
     this.leads = { data: new Lead(pin, { pullUp: true, onChange: (level) => this.#changed(level) }) };
   }

@@ -2,7 +2,7 @@
  * Texas Instruments INA219 on I2C (SBOS448), triggered. Not modelled: averaging, continuous modes,
  * calibration.
  */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import { wordRegisters } from "./buses/word-registers.ts";
 import type { Part } from "./circuit.ts";
@@ -26,7 +26,12 @@ export class Ina219 implements Part {
   #abort = (): void => {};
 
   constructor(options: I2cPins & { readonly address?: number; readonly shuntOhms?: number }) {
-    checkOptions("parts", options, { sda: "number", scl: "number", address: "number", shuntOhms: "number" });
+    checkOptionsOrWarn("parts", options, {
+      sda: "number",
+      scl: "number",
+      address: "number",
+      shuntOhms: "number",
+    });
     this.#shuntOhms = options.shuntOhms ?? 0.1;
     const registers = wordRegisters({
       read: (register) => this.#words[register] ?? 0,

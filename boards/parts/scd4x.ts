@@ -1,5 +1,5 @@
 /** Sensirion SCD4x on I2C: periodic measurement. Other commands are not modelled, and refused. */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
@@ -29,7 +29,7 @@ export class Scd4x implements Part {
   #answer: number[] = [];
 
   constructor(pins: I2cPins) {
-    checkOptions("parts", pins, { sda: "number", scl: "number" });
+    checkOptionsOrWarn("parts", pins, { sda: "number", scl: "number" });
     this.i2c = new I2cTarget(pins, 0x62, {
       begin: (isRead) => {
         this.#received = [];

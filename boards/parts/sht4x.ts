@@ -1,7 +1,7 @@
 /**
  * Sensirion SHT4x on I2C (data sheet, chapters 3 and 4). The heater's commands are not modelled, and refused.
  */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 import { counts } from "./counts.ts";
@@ -48,7 +48,7 @@ export class Sht4x implements Part {
   #sending: number[] = [];
 
   constructor(options: I2cPins & { readonly address?: number }) {
-    checkOptions("parts", options, { sda: "number", scl: "number", address: "number" });
+    checkOptionsOrWarn("parts", options, { sda: "number", scl: "number", address: "number" });
     this.i2c = new I2cTarget(options, options.address ?? 0x44, {
       begin: (isRead) => this.#begin(isRead),
       write: (command) => this.#command(command),

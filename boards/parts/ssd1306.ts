@@ -3,7 +3,7 @@
  * mounted as modules have it: upright after the commands A1 and C8. Scrolling and contrast are taken, not
  * shown.
  */
-import { checkOptions } from "../../protocols/options.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
 import type { Part } from "./circuit.ts";
 
@@ -53,7 +53,12 @@ export class Ssd1306 implements Part {
   #startLine = 0;
 
   constructor(options: I2cPins & { readonly address?: number; readonly height?: 32 | 64 }) {
-    checkOptions("parts", options, { sda: "number", scl: "number", address: "number", height: "number" });
+    checkOptionsOrWarn("parts", options, {
+      sda: "number",
+      scl: "number",
+      address: "number",
+      height: "number",
+    });
     this.height = options.height ?? 64;
     this.i2c = new I2cTarget(options, options.address ?? 0x3c, {
       begin: () => {

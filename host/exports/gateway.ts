@@ -5,7 +5,7 @@
  *     const { gateway, httpPort, close } = await startGateway({ site: "greenhouse", data: "./data" });
  *     console.log(gateway.devices());
  */
-import { checkOptions, type Kinds } from "../core/policy/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
 import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/gateway.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 
@@ -67,7 +67,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
 
 /** Opens a gateway on the disk, clock, broker and other parts that you supply. */
 export async function openGateway(options: GatewayOptions): Promise<Gateway & AsyncDisposable> {
-  checkOptions("gateway", options, OPTIONS);
+  checkOptionsOrWarn("gateway", options, OPTIONS);
   return disposable(await open(options));
 }
 

@@ -13,7 +13,7 @@ import { Queue, type QueueOptions } from "../concurrency/queue.ts";
 import { Ring, type RingOptions } from "../concurrency/ring.ts";
 import type { Schema } from "../concurrency/schema.ts";
 import { type Handle, Space } from "../concurrency/space.ts";
-import { checkOptions } from "../core/policy/options.ts";
+import { checkOptionsOrWarn } from "../core/policy/options.ts";
 import { readSharedBytes } from "../core/shared-bytes.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -41,7 +41,7 @@ function module(): WebAssembly.Module {
  * structure that does not fit throws SHARED_FULL.
  */
 export function space(options: { readonly bytes: number }): Space {
-  checkOptions("lockfree", options, { bytes: "number" });
+  checkOptionsOrWarn("lockfree", options, { bytes: "number" });
   return Space.create(module(), options.bytes);
 }
 
@@ -60,7 +60,7 @@ function make<Options, Of>(
   within: Space | undefined,
   kinds: object = RECORDS,
 ): Of {
-  checkOptions("lockfree", options, kinds);
+  checkOptionsOrWarn("lockfree", options, kinds);
   sizing ??= space({ bytes: 1 });
   return kind.create(within ?? space({ bytes: kind.bytes(sizing, options) }), options);
 }

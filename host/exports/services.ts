@@ -7,7 +7,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { loadConfig } from "../config/load.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
-import { checkOptions } from "../core/policy/options.ts";
+import { checkOptionsOrWarn } from "../core/policy/options.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import { silentLogger } from "../observe/logger.ts";
@@ -49,7 +49,7 @@ export interface ServiceClient extends AsyncDisposable {
  * Rejects with ARGUMENT or CONFIG_INVALID.
  */
 export async function openService(options: ServiceOptions): Promise<ServiceClient> {
-  checkOptions("services", options, { data: "string", name: "string", policies: "object" });
+  checkOptionsOrWarn("services", options, { data: "string", name: "string", policies: "object" });
   const { data, name, policies } = options;
   const said = JSON.stringify({ proxy: { services: [{ ...policies, name }] } });
   const settings = loadConfig(said, "openService").proxy?.services[0] as ServiceSettings;

@@ -8,7 +8,7 @@
 
 import { type Core, openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
-import { checkOptions, type Kinds } from "../core/policy/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
 import { type ClusterWorldReport, FAULTS, runWorld, type WorldOptions } from "../world/world.ts";
 
 export { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
@@ -42,7 +42,7 @@ export const world = {
   faults: FAULTS,
   /** Runs a simulation to its end. Concurrent runs do not affect each other, but one at a time is faster. */
   async run(options: WorldOptions): Promise<ClusterWorldReport> {
-    checkOptions("world", options, OPTIONS);
+    checkOptionsOrWarn("world", options, OPTIONS);
     core ??= openCore(readCoreBytes());
     return runWorld(core, options);
   },

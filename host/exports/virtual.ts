@@ -4,7 +4,7 @@ import { VirtualBoard as Board, type VirtualBoardOptions } from "../../boards/si
 import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
 import { replay as replaySeries } from "../../boards/simulators/virtual/replay.ts";
 import { type BuiltApp, buildApp as build } from "../../boards/toolchain/build.ts";
-import { checkOptions, type Kinds } from "../core/policy/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
 import { SimulatedClock as Clock } from "../world/clock.ts";
 
 export { Circuit, type Part } from "../../boards/parts/circuit.ts";
@@ -59,7 +59,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
 /** Runs an app's WebAssembly as a board would. Throws ARGUMENT for an unknown option. */
 export class VirtualBoard extends Board {
   constructor(options: VirtualBoardOptions) {
-    checkOptions("virtual-board", options, BOARD);
+    checkOptionsOrWarn("virtual-board", options, BOARD);
     super(options);
   }
 }
@@ -67,20 +67,20 @@ export class VirtualBoard extends Board {
 /** A clock whose time passes only when you advance it. Throws ARGUMENT for an unknown option. */
 export class SimulatedClock extends Clock {
   constructor(options: ConstructorParameters<typeof Clock>[0] = {}) {
-    checkOptions("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
+    checkOptionsOrWarn("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
     super(options);
   }
 }
 
 /** Compiles an app. Rejects with BUILD_* and a message that says what to write instead. */
 export async function buildApp(options: Parameters<typeof build>[0]): Promise<BuiltApp> {
-  checkOptions("build", options, BUILD);
+  checkOptionsOrWarn("build", options, BUILD);
   return build(options);
 }
 
 /** Returns analog inputs that play recorded series, one row every `rowMs`. */
 export function replay(options: Parameters<typeof replaySeries>[0]): AnalogSource {
-  checkOptions("replay", options, {
+  checkOptionsOrWarn("replay", options, {
     series: "object",
     channels: "object",
     rowMs: "number",

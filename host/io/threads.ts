@@ -1,4 +1,5 @@
 /** Worker threads and structured clone, as host/concurrency needs them. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
 import { deserialize, serialize } from "node:v8";
@@ -100,6 +101,11 @@ export function afterEvents(call: () => void): void {
 /** Makes the process end with a failure whenever it ends, unless it has chosen a status of its own. */
 export function setFailureStatus(): void {
   process.exitCode ??= 1;
+}
+
+/** Creates a variable whose value follows the calls and awaits that began within `run`. */
+export function asyncVariable<Value>(): Pick<AsyncLocalStorage<Value>, "run" | "getStore" | "disable"> {
+  return new AsyncLocalStorage<Value>();
 }
 
 export function cloneToBytes(value: unknown): Uint8Array {

@@ -10,7 +10,7 @@ import { Circuit, type Part } from "../../boards/parts/circuit.ts";
 import { type BuiltApp, buildApp } from "../../boards/toolchain/build.ts";
 import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../protocols/error.ts";
-import { checkOptions } from "../core/policy/options.ts";
+import { checkOptionsOrWarn } from "../core/policy/options.ts";
 import { openGatewayWith } from "../gateway/gateway.ts";
 import { SimulatedBroker } from "../world/broker.ts";
 import { SimulatedClock } from "../world/clock.ts";
@@ -76,7 +76,7 @@ export async function buildFirmware<Wired = Parts>(
   app: string | URL,
   options: FirmwareOptions = {},
 ): Promise<Firmware<Wired>> {
-  checkOptions("testing", options, { board: "string" });
+  checkOptionsOrWarn("testing", options, { board: "string" });
   const path = typeof app === "string" && !app.startsWith("file:") ? app : fileURLToPath(app);
   const board = options.board ?? (process.env.TARDIGRADE_TEST_BOARD || "virtual");
   if (board !== "virtual" && board !== "pico")
@@ -87,7 +87,12 @@ export async function buildFirmware<Wired = Parts>(
   const open = await targetOf(built);
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {
-      checkOptions("testing", given, { parts: "object", at: "any", seed: "number", allowTraps: "boolean" });
+      checkOptionsOrWarn("testing", given, {
+        parts: "object",
+        at: "any",
+        seed: "number",
+        allowTraps: "boolean",
+      });
       const own = given.parts as Parts | undefined;
       const wired = own
         ? { parts: own, circuit: new Circuit(Object.values(own)) }

@@ -7,7 +7,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptions } from "../../core/policy/options.ts";
+import { checkOptionsOrWarn } from "../../core/policy/options.ts";
 import {
   decoded,
   EtcdHttp,
@@ -52,7 +52,12 @@ export class EtcdStore implements SharedStore {
   }
 
   async range(options: KvRangeOptions): Promise<KvRange> {
-    checkOptions("cluster", options, { from: "string", to: "string", limit: "number", reverse: "boolean" });
+    checkOptionsOrWarn("cluster", options, {
+      from: "string",
+      to: "string",
+      limit: "number",
+      reverse: "boolean",
+    });
     const { from, to = "", limit = 0, reverse = false } = options;
     const answer = await this.#ask(
       "kv/range",
@@ -71,7 +76,7 @@ export class EtcdStore implements SharedStore {
     value: Uint8Array,
     options: { readonly lease?: number; readonly when?: KvCondition } = {},
   ): ReturnType<SharedStore["put"]> {
-    checkOptions("cluster", options, { lease: "number", when: "object" });
+    checkOptionsOrWarn("cluster", options, { lease: "number", when: "object" });
     const { lease = 0, when } = options;
     const put = { key: encoded(key), value: encoded(value), lease: String(lease), prev_kv: true };
     return this.#write(key, when, { request_put: put });

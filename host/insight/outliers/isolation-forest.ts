@@ -5,7 +5,7 @@
  * Cuts lie between training points, so trees cannot tell the largest value from one far beyond it. A point
  * outside the fences of any feature therefore counts as isolated at once.
  */
-import { checkOptions } from "../../core/policy/options.ts";
+import { checkOptionsOrWarn } from "../../core/policy/options.ts";
 import { argument } from "../../core/policy/policy.ts";
 import { dice, quantile } from "../numbers.ts";
 import { checkPoint, checkPoints, FEATURES_MAX, type OutlierModel, type Point, sampleOf } from "./points.ts";
@@ -48,7 +48,12 @@ const LANES = 4;
  * ARGUMENT.
  */
 export function isolationForest(points: readonly Point[], options: ForestOptions = {}): IsolationForest {
-  checkOptions("outliers", options, { trees: "number", sample: "number", share: "number", seed: "number" });
+  checkOptionsOrWarn("outliers", options, {
+    trees: "number",
+    sample: "number",
+    share: "number",
+    seed: "number",
+  });
   const { trees: count = 100, sample = 256, share = 0.01, seed = 1 } = options;
   const features = checkPoints(points, share);
   if (!Number.isInteger(count) || count < 1 || count > 1000)

@@ -6,11 +6,12 @@
 
 import { TardigradeError } from "../../../protocols/error.ts";
 import { argument, duration, isPromise, type WaitOptions } from "../../concurrency/waiting.ts";
-import { checkOptions, type Kinds } from "../../core/policy/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
 import { type Address, DEATH, Death, FOR_EVER, stoppedError } from "./address.ts";
 import { Incarnation } from "./incarnation.ts";
 import { type Envelope, Mailbox } from "./mailbox.ts";
 import type { Reply, Runnable, Runtime } from "./runtime.ts";
+import { beginStart, currentStarters, endStart, isAnyStarting, runFor, type Starters } from "./starters.ts";
 import type { Child, Supervisor } from "./supervisor.ts";
 import type { Actor, AnyHandlers, Host, Parent, Ref, SpawnOptions } from "./types.ts";
 
@@ -32,7 +33,7 @@ const OPTIONS: Kinds<SpawnOptions> = {
 export function spawner(runtime: Runtime, supervisor: Supervisor, home?: Ref): Parent["spawn"] {
   const spawn = (actor: Actor<unknown, unknown>, args: unknown, options: SpawnOptions = {}): unknown => {
     if (typeof actor !== "function") throw argument("An actor must be a function that returns its handlers.");
-    checkOptions("actors", options, OPTIONS);
+    checkOptionsOrWarn("actors", options, OPTIONS);
     const cell = new Cell(runtime, supervisor, { actor, args, options, home });
     supervisor.add(cell);
     return cell;
@@ -86,7 +87,7 @@ class Cell implements Address, Child, Runnable {
   }
 
   tell(name: string, message?: unknown): boolean {
-    if (this.#isStopping || !this.#mailbox.offer({ name, message, reply: undefined })) return false;
+    if (this.#isStopping || !this.#mailbox.offer(this.#envelope(name, message))) return false;
     this.#schedule();
     return true;
   }
@@ -95,14 +96,14 @@ class Cell implements Address, Child, Runnable {
     return this.#runtime.request(`The mailbox of "${this.name}" had no room`, options, (sender) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
       this.#schedule();
-      return this.#mailbox.offerWhenRoom({ name, message, reply: undefined }, sender);
+      return this.#mailbox.offerWhenRoom(this.#envelope(name, message), sender);
     });
   }
 
   ask(name: string, message?: unknown, options?: WaitOptions): Promise<unknown> {
     return this.#runtime.request(`The actor "${this.name}" did not answer`, options, (reply) => {
       if (this.#isStopping) throw stoppedError(this.name, this.#failure);
-      if (!this.#mailbox.offer({ name, message, reply })) throw this.#mailbox.fullError();
+      if (!this.#mailbox.offer(this.#envelope(name, message, reply))) throw this.#mailbox.fullError();
       this.#schedule();
       return undefined;
     });
@@ -116,7 +117,7 @@ class Cell implements Address, Child, Runnable {
     return this.stop();
   }
 
-  start(): void {
+  start(starters: Starters = currentStarters()): void {
     if (this.#isStopping && !this.#startsToDrain) return;
     const { actor, args, options, home } = this.#recipe;
     const life: Incarnation = new Incarnation({
@@ -137,13 +138,16 @@ class Cell implements Address, Child, Runnable {
       const handle = options.on ? (result as Handle) : handleOf(result, this.name);
       if (this.#life !== life || this.#failure !== undefined) return;
       this.#handle = handle;
+      endStart(this);
       this.#supervisor.started(this);
     };
-    this.#await(life, begin(), undefined);
+    beginStart(this);
+    this.#await(life, runFor([...starters, this], begin), undefined);
   }
 
   async halt(): Promise<void> {
     const life = this.#life;
+    endStart(this);
     this.#life = undefined;
     this.#handle = undefined;
     this.#onDrained?.();
@@ -180,11 +184,22 @@ class Cell implements Address, Child, Runnable {
         this.#onDrained?.();
         break;
       }
-      this.#deliver(life, this.#handle, envelope);
+      if (isAnyStarting()) this.#deliverTracked(life, this.#handle, envelope);
+      else this.#deliver(life, this.#handle, envelope);
     }
     this.#isScheduled = false;
     if (count === TURN_MAX) this.#schedule();
     return count;
+  }
+
+  #envelope(name: string, message: unknown, reply?: Reply): Envelope {
+    const starters = currentStarters();
+    if (starters.length > 0) this.#supervisor.need(this, starters);
+    return { name, message, reply, starters };
+  }
+
+  #deliverTracked(life: Incarnation, handle: Handle, envelope: Envelope | undefined): void {
+    runFor(envelope?.starters ?? [], () => this.#deliver(life, handle, envelope));
   }
 
   /** Timers and messages take turns, so that neither can starve the other. */

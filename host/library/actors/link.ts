@@ -10,6 +10,7 @@ import { portableClock } from "../../io/portable.ts";
 import { type Address, ASK_MS, DEATH, Death, FOR_EVER, isAddress, stoppedError } from "./address.ts";
 import { spawner } from "./cell.ts";
 import { type Reply, Runtime } from "./runtime.ts";
+import { currentStarters, runFor, type Starters } from "./starters.ts";
 import { substitute } from "./substitute.ts";
 import { Supervisor } from "./supervisor.ts";
 import type { Actor, Host, Ref, StartRequest } from "./types.ts";
@@ -54,6 +55,8 @@ export class Link implements Host {
   /** They are not restarted here, so nothing escalates. */
   readonly #guests = new Supervisor(this.#runtime, () => undefined);
   readonly #calls = new Map<number, Reply | undefined>();
+  /** The unanswered calls that starts wait for. Any call from the other end may be a part of their work. */
+  readonly #awaited = new Map<number, Starters>();
   readonly #exported = new Map<number, { readonly address: Address; readonly unwatch: () => void }>();
   readonly #imported = new Map<number, Address>();
   readonly #marks = new Map<Address, Mark>();
@@ -84,6 +87,7 @@ export class Link implements Host {
     if (frame.kind === "answer") {
       const reply = this.#calls.get(id);
       this.#calls.delete(id);
+      this.#awaited.delete(id);
       if (thrown === undefined) reply?.resolve(value);
       else reply?.reject(error);
     } else if (frame.kind === "death") {
@@ -91,7 +95,10 @@ export class Link implements Host {
       this.#imported.delete(id);
       if (address !== undefined) this.#marks.delete(address);
       address?.[DEATH].announce(error);
-    } else void this.#answer(frame as Call & Head, value);
+    } else {
+      const starters = this.#awaited.size === 0 ? [] : [...new Set([...this.#awaited.values()].flat())];
+      void runFor(starters, () => this.#answer(frame as Call & Head, value));
+    }
   }
 
   async break(cause: unknown): Promise<void> {
@@ -100,7 +107,8 @@ export class Link implements Host {
     for (const reply of this.#calls.values()) reply?.reject(this.#broken);
     for (const { unwatch } of this.#exported.values()) unwatch();
     for (const address of this.#imported.values()) address[DEATH].announce(this.#broken);
-    for (const table of [this.#calls, this.#exported, this.#imported, this.#marks]) table.clear();
+    for (const table of [this.#calls, this.#awaited, this.#exported, this.#imported, this.#marks])
+      table.clear();
     await this.#guests.stop(this.#broken);
   }
 
@@ -158,6 +166,8 @@ export class Link implements Host {
     const id = ++this.#lastId;
     this.#post({ ...call, id }, value);
     this.#calls.set(id, reply);
+    const starters = currentStarters();
+    if (starters.length > 0 && reply !== undefined) this.#awaited.set(id, starters);
     return true;
   }
 

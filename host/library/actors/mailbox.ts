@@ -6,6 +6,7 @@ import { Fifo } from "../../concurrency/fifo.ts";
 import { whole } from "../../concurrency/space.ts";
 import { oneOf } from "../../concurrency/waiting.ts";
 import type { Reply } from "./runtime.ts";
+import type { Starters } from "./starters.ts";
 import type { SpawnOptions } from "./types.ts";
 
 const SENDERS_MAX = 65_536;
@@ -14,6 +15,7 @@ export interface Envelope {
   readonly name: string;
   readonly message: unknown;
   readonly reply: Reply | undefined;
+  readonly starters: Starters;
 }
 
 export class Mailbox {

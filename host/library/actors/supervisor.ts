@@ -10,8 +10,9 @@ import { Fifo } from "../../concurrency/fifo.ts";
 import { whole } from "../../concurrency/space.ts";
 import { messageOf } from "../../concurrency/thrown.ts";
 import { duration } from "../../concurrency/waiting.ts";
-import { checkOptions, type Kinds } from "../../core/policy/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../../core/policy/options.ts";
 import type { Runtime } from "./runtime.ts";
+import type { Starters } from "./starters.ts";
 import type { Supervision } from "./types.ts";
 
 const CHILDREN_MAX = 2 ** 20;
@@ -31,7 +32,7 @@ export interface Child {
   /** Until it is started again or stops. */
   readonly hasFailed: boolean;
   /** Begins an incarnation, which later calls the supervisor's started() or failed(). */
-  start(): void;
+  start(starters?: Starters): void;
   /** Ends the incarnation and keeps the mailbox. */
   halt(): Promise<void>;
   /** For good; without a failure, after its mailbox is worked off. */
@@ -53,6 +54,8 @@ export class Supervisor {
   readonly #waiting = new Set<Child>();
   #queue = new Fifo<Child>();
   #starting: Child | undefined;
+  /** The siblings to which the starting child has sent messages. They do not wait for their turn. */
+  readonly #needed = new Map<Child, Starters>();
   #isInStartLoop = false;
   /** No child starts while restarts that involve siblings are due. */
   #groupRestartsDue = 0;
@@ -65,7 +68,7 @@ export class Supervisor {
   }
 
   configure(supervision: Supervision): void {
-    checkOptions("actors", supervision, SUPERVISION);
+    checkOptionsOrWarn("actors", supervision, SUPERVISION);
     this.#rules = rulesOf(supervision);
   }
 
@@ -90,9 +93,19 @@ export class Supervisor {
     return this.#waiting.has(child);
   }
 
+  /** Notes that a child gets a message on behalf of starting actors, one of which may be holding it back. */
+  need(child: Child, starters: Starters): void {
+    if (this.#starting === undefined || !starters.includes(this.#starting) || this.#needed.has(child)) return;
+    this.#needed.set(child, starters);
+    queueMicrotask(() => this.#startWaiting());
+  }
+
   /** Lets the next child start, if it was waiting for this one. */
   started(child: Child): void {
-    if (this.#starting === child) this.#starting = undefined;
+    if (this.#starting === child) {
+      this.#starting = undefined;
+      this.#needed.clear();
+    }
     this.#startWaiting();
   }
 
@@ -139,6 +152,9 @@ export class Supervisor {
       if (this.#rules.startInOrder) this.#starting = child;
       child.start();
     }
+    for (const [child, starters] of this.#needed)
+      if (this.#groupRestartsDue === 0 && !this.#isAborting && this.#waiting.delete(child))
+        child.start(starters);
     this.#isInStartLoop = false;
   }
 

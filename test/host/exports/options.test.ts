@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, expectTypeOf, onTestFinished, test } from "vitest";
+import { expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import { packThrown, unpackThrown } from "../../../host/concurrency/thrown.ts";
 import * as actors from "../../../host/exports/actors.ts";
 import * as channels from "../../../host/exports/channels.ts";
@@ -101,6 +101,39 @@ test("an unknown option is refused", async () => {
     await expect((async () => call())(), String(call)).rejects.toThrow(
       /^There is no option (jobs\.)?timeout;/,
     );
+});
+
+test("a harmless extra key, which version 0.2.0 accepted, is ignored with one warning", async () => {
+  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+  const [few, patient] = [
+    { keysMax: 5, label: "x" },
+    { timeoutMs: 60_000, requestId: 7 },
+  ];
+  for (let round = 0; round < 2; round += 1) {
+    policy.keyed(() => 1, few);
+    expect(await idle().ask("ping", undefined, patient)).toBe(1);
+  }
+  expect(warn.mock.calls.flat()).toEqual([
+    "tardigrade: keyed ignores the unknown option label; there are keysMax.",
+    "tardigrade: concurrency ignores the unknown option requestId; there are timeoutMs, signal.",
+  ]);
+  expect(() => policy.keyed(() => 1, { ...few, keysMax: "5" } as never)).toThrow("must be a number");
+  expect(() => policy.retry({ label: "x" } as never)).toThrow("There is no option label");
+});
+
+test.each([
+  "mailbox",
+  "mailboxSize",
+  "mailbox_max",
+  "maxMailbox",
+  "restrat",
+  "stopSeconds",
+  "askTimeout",
+  "onError",
+  "tls",
+])("%s is evidently meant as an option, and is refused", (key) => {
+  const spawn = () => actors.actorSystem().spawn(() => ({}), undefined, { [key]: 1 });
+  expect(spawn).toThrow(`There is no option ${key};`);
 });
 
 test("a wait refuses a bare number or signal, and suggests the right name", async () => {

@@ -6,7 +6,7 @@ import {
   type Supervision,
   TardigradeError,
 } from "../../../host/exports/actors.ts";
-import { counter } from "../../support/concurrency/actors.ts";
+import { counter, dependent } from "../../support/concurrency/actors.ts";
 import { code } from "../../support/concurrency/rig.ts";
 import { ManualClock, settle } from "../../support/manual-clock.ts";
 import { ROOT, run } from "../../support/processes.ts";
@@ -62,6 +62,36 @@ test.each([
   spawn("web");
   expect(await after(50, 50)).toBe(expected);
 });
+
+test("a starting actor gets its answer from a later sibling, and the others keep their order", async () => {
+  const { system, spawn, after } = rig({ strategy: "one-for-all" });
+  const first = system.spawn(async () => {
+    await settle();
+    await settings.ask("note", "answered");
+    return { fail: () => Promise.reject(new Error("asked to")) };
+  });
+  const [web, settings] = [spawn("web"), spawn("settings", 50)];
+  for (let start = 0; start < 2; start += 1) {
+    await after(0);
+    void web.ask("note", "asked from outside");
+    expect(await after(50)).toBe("settings answered web asked from outside");
+    first.tell("fail");
+  }
+  await after(0, 50);
+  await system.stop();
+});
+
+test.each(["this", "another"])(
+  "an actor that starts on %s thread reaches a later sibling through a third",
+  async (where) => {
+    await using on = actorThreads(MODULE, { threads: 1 });
+    await using system = rig().system;
+    const directory = system.spawn(() => ({ port: () => settings.ask("port") }));
+    const server = system.spawn(dependent, directory, where === "this" ? {} : { on });
+    const settings = system.spawn(() => ({ port: () => 8080 }));
+    expect(await server.ask("port")).toBe(8080);
+  },
+);
 
 test("a child that is stopped before its turn still handles its messages", async () => {
   const { system, spawn, after } = rig();

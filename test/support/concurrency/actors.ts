@@ -20,3 +20,9 @@ export function counter(context: Context, start: number = 0) {
     child: (): unknown => context.spawn(counter, 100),
   };
 }
+
+/** Asks another actor while it starts. */
+export async function dependent(_: Context, other: Ref<{ port(): Promise<number> }>) {
+  const port = await other.ask("port");
+  return { port: () => port };
+}
