@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join, relative } from "node:path";
-import { build, type Metafile, type Plugin } from "esbuild";
+import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 import { toolchainDigest } from "../boards/toolchain/native/own-digest.ts";
 import { embedCore } from "./embed-core.ts";
 import { PROGRAMS, WASM_MODULES } from "./entry-points.ts";
@@ -39,6 +39,7 @@ const OLD_MS = 3_600_000;
 export async function bundle(
   entryPoints: Readonly<Record<string, string>>,
   folder: string,
+  overrides: Pick<BuildOptions, "external" | "banner" | "minifyWhitespace" | "lineLimit"> = {},
 ): Promise<Metafile> {
   const { metafile } = await build({
     absWorkingDir: ROOT,
@@ -54,6 +55,7 @@ export async function bundle(
     external: Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
     metafile: true,
     plugins: [embedCore(), fixedDigest],
+    ...overrides,
   });
   return metafile;
 }

@@ -9,7 +9,6 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
-  copyFileSync,
   cpSync,
   existsSync,
   globSync,
@@ -71,7 +70,9 @@ async function build(folder: string): Promise<void> {
   for (const [path, code] of files) writeFileSync(join(folder, path), code);
   declare(join(folder, "types"), Object.values(sources));
   writeFileSync(join(folder, "types/package.json"), '{ "type": "commonjs" }\n');
-  for (const name of ["LICENSE-MIT", "LICENSE-APACHE"]) copyFileSync(join(ROOT, name), join(folder, name));
+  // The licences keep every word, but not their indentation.
+  for (const name of ["LICENSE-MIT", "LICENSE-APACHE"])
+    writeFileSync(join(folder, name), readFileSync(join(ROOT, name), "utf8").replaceAll(/^ +/gm, ""));
   writeFileSync(
     join(folder, "THIRD-PARTY-NOTICES.txt"),
     termsOnce(noticesOf(ROOT, [...inputs, COMPILED_IN])),
@@ -134,7 +135,7 @@ Besides \`policy\` there are \`breaker\` (alone, it loads sooner), \`hash\`, \`s
 `;
 
 /** Declarations of the entry points and all that they refer to, and of nothing else. */
-function declare(folder: string, files: readonly string[]): void {
+export function declare(folder: string, files: readonly string[]): void {
   const config = join(ROOT, `build/core-package.${process.pid}.tsconfig.json`);
   writeFileSync(
     config,
@@ -173,7 +174,10 @@ function withoutSpaces(declarations: string): string {
   const tokens =
     /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|{=]|=>) |(?<!>) (?=[|{}=])|(?<=[;{,])\n(?!\t*\/)|(?<=\*\/)\n|(?<=\}) (?=from )|(?<=from) (?=")|(?<=export )declare )/gm;
   const tight = declarations.replace(tokens, (text, dropped) => (dropped === undefined ? text : ""));
-  return tight.replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/");
+  return tight
+    .replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/")
+    .replaceAll(/(?<=export type\{[\w,]+)\};export type\{(?=[\w,]+\};)/g, ",")
+    .replaceAll(/(\/\*[\s\S]*?\*\/)|;(?=\})|(?<=>) (?=\{)/g, "$1");
 }
 
 if (import.meta.main) await buildCorePackage(join(ROOT, "dist", CORE_PACKAGE));

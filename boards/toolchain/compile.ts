@@ -102,6 +102,9 @@ const CATEGORY_ERROR = 3;
 /** Changes when `Compiled` does, so that older entries of the cache are not taken. */
 const CACHE_FORMAT = "with rehearsal and bindings";
 
+/** The package that has everything except the compilers for TypeScript and AssemblyScript. */
+export const GATEWAY_PACKAGE = "tardigrade-gateway";
+
 let ownRoot: string | undefined;
 
 /** Nearest folder above this file that is the package: its sources are what apps compile against. */
@@ -110,10 +113,26 @@ export function packageRoot(): string {
   return ownRoot;
 }
 
+export function hasCompiler(): boolean {
+  return packageNameAt(packageRoot()) === PACKAGE;
+}
+
+export function requireCompiler(): void {
+  if (hasCompiler()) return;
+  throw new TardigradeError(
+    "DEPENDENCY_MISSING",
+    `This command needs the compiler, which ${GATEWAY_PACKAGE} does not contain. Run it with the package ${PACKAGE}.`,
+  );
+}
+
+function packageNameAt(folder: string): string {
+  const file = join(folder, "package.json");
+  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).name : "";
+}
+
 function findPackageRoot(): string {
   for (let folder = import.meta.dirname; ; folder = dirname(folder)) {
-    const file = join(folder, "package.json");
-    if (existsSync(file) && JSON.parse(readFileSync(file, "utf8")).name === PACKAGE) return folder;
+    if ([PACKAGE, GATEWAY_PACKAGE].includes(packageNameAt(folder))) return folder;
     if (folder === dirname(folder)) {
       throw new TardigradeError(
         "DEPENDENCY_MISSING",
@@ -162,6 +181,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     flags = isDraft ? [...DRAFT_FLAGS, ...(options.isDebug ? ["--debug"] : [])] : DEVICE_FLAGS,
     isWatched = false,
   } = options;
+  requireCompiler();
   const { version } = createRequire(import.meta.url)("assemblyscript/package.json") as { version: string };
   return fromCache<Compiled>({
     // Apps share the path of an entry that is on no disk; its text names the app.

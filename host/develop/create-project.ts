@@ -1,7 +1,7 @@
 /** Writes a new firmware project. It overwrites nothing, and adds to a package.json that is there. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { packageRoot } from "../../boards/toolchain/compile.ts";
+import { packageRoot, requireCompiler } from "../../boards/toolchain/compile.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { LIMITS } from "../../protocols/table.ts";
@@ -19,6 +19,7 @@ export interface CreatedProject {
 }
 
 export function createProject(folder: string): CreatedProject {
+  requireCompiler();
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new TardigradeError("ARGUMENT", `${folder} is a file. Name a folder for the project.`);
   const name = nameOf(folder);

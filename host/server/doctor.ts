@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { access, constants, mkdir, open, rm, statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { hasCompiler } from "../../boards/toolchain/compile.ts";
 import { tryBroker } from "../client/broker-login.ts";
 import type { Config } from "../config/load.ts";
 import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
@@ -65,7 +66,9 @@ export async function examine(config: Config, source: string): Promise<readonly 
       })),
     ])),
     ...(await checkModbusMaps(config.modbus)),
-    await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript"),
+    ...(hasCompiler()
+      ? [await checkModule("assemblyscript", "building firmware", "failed", "npm install assemblyscript")]
+      : []),
   ];
 }
 

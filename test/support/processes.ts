@@ -3,11 +3,13 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 
 export const ROOT = join(import.meta.dirname, "../..");
-/** The command line as it is published; from its source where lines are counted (scripts/coverage.ts). */
-export const MAIN = join(
-  ROOT,
-  process.env.NODE_V8_COVERAGE === undefined ? "build/programs/cli.js" : "host/cli/main.ts",
-);
+/**
+ * The command line as it is published; from its source where lines are counted (scripts/coverage.ts).
+ * TARDIGRADE_TESTS_CLI names another, such as that of an installed package.
+ */
+export const MAIN =
+  process.env.TARDIGRADE_TESTS_CLI ??
+  join(ROOT, process.env.NODE_V8_COVERAGE === undefined ? "build/programs/cli.js" : "host/cli/main.ts");
 
 export interface Ran {
   readonly code: number | null;

@@ -8,7 +8,14 @@ import { join, relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { digestOf } from "../cache.ts";
-import { type Compiled, type CompileOptions, compile, type Diagnostic, packageRoot } from "../compile.ts";
+import {
+  type Compiled,
+  type CompileOptions,
+  compile,
+  type Diagnostic,
+  packageRoot,
+  requireCompiler,
+} from "../compile.ts";
 import { fromCache } from "../compile-cache.ts";
 import type { Manifest } from "../manifest.ts";
 import { originalLines, originalNames } from "./source-map.ts";
@@ -36,6 +43,7 @@ const FLAGS = [
 export async function compileTypeScript(
   options: TypeScriptOptions,
 ): Promise<Compiled & { readonly heapBytes: number }> {
+  requireCompiler();
   const translation = await translated(options);
   if (translation.diagnostics.length > 0) {
     const context = { component: "toolchain", errors: translation.diagnostics.length };

@@ -1,0 +1,131 @@
+/**
+ * `npm run pack:small` writes a tarball into build/packages for each package that does one job. All are
+ * built from the same sources as `tardigrade`. docs/guides/packages.md describes them.
+ */
+import { execFileSync } from "node:child_process";
+import { chmodSync, cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Metafile } from "esbuild";
+import { GATEWAY_PACKAGE } from "../boards/toolchain/compile.ts";
+import { buildUi } from "./build-ui.ts";
+import { buildWasm } from "./build-wasm.ts";
+import { bundle } from "./bundle.ts";
+import { buildCorePackage, CORE_PACKAGE, declare, entryExports } from "./core-package.ts";
+import { LIBRARY, PROGRAMS } from "./entry-points.ts";
+import { COMPILED_IN, noticesOf } from "./notices.ts";
+import { ROOT } from "./run-steps.ts";
+
+const manifestOf = (folder: string) => JSON.parse(readFileSync(join(ROOT, folder, "package.json"), "utf8"));
+const MAIN = manifestOf(".");
+
+const CONCURRENCY_PACKAGE = "tardigrade-concurrency";
+const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
+
+/** These are not bundled. Three read files of their own, and the last has no licence text to copy. */
+const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "minijinja-js", "abstract-logging"];
+const COMPILERS = ["assemblyscript", "typescript"];
+/** Bundled CommonJS expects these names, which an ES module lacks. */
+const COMMONJS_NAMES = `import { createRequire as requireFor } from "node:module";
+const require = requireFor(import.meta.url), __dirname = import.meta.dirname, __filename = import.meta.filename;`;
+
+/** Each function writes its package into an empty folder. The WebAssembly modules must have been built. */
+export const SMALL_PACKAGES = {
+  [GATEWAY_PACKAGE]: buildGatewayPackage,
+  [CONCURRENCY_PACKAGE]: buildConcurrencyPackage,
+  [CORE_PACKAGE]: buildCorePackage,
+} as const;
+
+/** Its JavaScript dependencies are bundled, because as packages they take 50 MB. */
+async function buildGatewayPackage(folder: string): Promise<void> {
+  const { bin, optionalDependencies, peerDependencies, peerDependenciesMeta } = MAIN;
+  const dependencies = Object.fromEntries(
+    INSTALLED.map((name) => [name, manifestOf(`node_modules/${name}`).version]),
+  );
+  const dist = join(folder, "dist");
+  const pageInputs = await buildUi(join(dist, "ui"));
+  rmSync(join(dist, "ui/.hash"), { force: true });
+  const { inputs } = await bundle(PROGRAMS, dist, {
+    external: [
+      ...COMPILERS,
+      ...Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
+    ],
+    banner: { js: COMMONJS_NAMES },
+    // Names are kept, so that a stack trace stays readable.
+    minifyWhitespace: true,
+    lineLimit: 200,
+  });
+  checkDynamicImports(inputs);
+  chmodSync(join(dist, "cli.js"), 0o755);
+  // A rollout uses the prebuilt firmware, which is valid only beside its sources.
+  for (const path of MAIN.files as readonly string[])
+    if (path !== "dist") cpSync(join(ROOT, path), join(folder, path), { recursive: true });
+  describePackage(folder, [...pageInputs, ...Object.keys(inputs)], {
+    name: GATEWAY_PACKAGE,
+    description:
+      "The gateway, dashboard, proxy and command line of Tardigrade, without the firmware compiler.",
+    usage: "Start it with `tardi gateway run`. The manual is in [docs](docs/README.md).",
+    fields: { bin, dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta },
+  });
+}
+
+async function buildConcurrencyPackage(folder: string): Promise<void> {
+  const entries = pick(LIBRARY, CONCURRENCY_ENTRIES);
+  const threads = pick(PROGRAMS, ["actor-thread", "task-thread"]);
+  const { inputs } = await bundle({ ...entries, ...threads }, folder, { external: [] });
+  declare(join(folder, "types"), Object.values(entries));
+  const exports = Object.fromEntries(CONCURRENCY_ENTRIES.map((name) => [`./${name}`, entryExports(name)]));
+  describePackage(folder, Object.keys(inputs), {
+    name: CONCURRENCY_PACKAGE,
+    description:
+      "Supervised actors, channels, transactional memory and fork-join tasks, without dependencies.",
+    usage: `Import \`${CONCURRENCY_PACKAGE}/actors\`, \`/channels\`, \`/stm\` or \`/tasks\`. Tardigrade's manual describes them.`,
+    fields: { exports: { ...exports, "./package.json": "./package.json" } },
+  });
+}
+
+/** In a bundle, import() gives only the default export of CommonJS. Any other name would be undefined. */
+function checkDynamicImports(inputs: Metafile["inputs"]): void {
+  for (const [file, { imports }] of Object.entries(inputs)) {
+    if (file.includes("node_modules/")) continue;
+    for (const { kind, path, original } of imports) {
+      if (kind !== "dynamic-import" || inputs[path]?.format !== "cjs") continue;
+      const lines = readFileSync(join(ROOT, file), "utf8").split("\n");
+      if (!lines.some((line) => line.includes(`import("${original}")`) && line.includes("default")))
+        throw new Error(
+          `${file} must take the default export from import("${original}"), which is CommonJS.`,
+        );
+    }
+  }
+}
+
+interface Description {
+  readonly name: string;
+  readonly description: string;
+  /** A paragraph for the README. */
+  readonly usage: string;
+  /** Further fields of package.json. */
+  readonly fields: object;
+}
+
+function describePackage(folder: string, inputs: readonly string[], about: Description): void {
+  const { name, description, usage, fields } = about;
+  const manifest = { name, description, ...pick(MAIN, ["version", "license", "type", "engines"]), ...fields };
+  writeFileSync(join(folder, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+  writeFileSync(join(folder, "README.md"), `# ${name}\n\n${description}\n\n${usage}\n`);
+  writeFileSync(join(folder, "THIRD-PARTY-NOTICES.txt"), noticesOf(ROOT, [...inputs, COMPILED_IN]));
+  for (const file of ["LICENSE-MIT", "LICENSE-APACHE"]) cpSync(join(ROOT, file), join(folder, file));
+}
+
+function pick(all: Readonly<Record<string, string>>, names: readonly string[]): Record<string, string> {
+  return Object.fromEntries(Object.entries(all).filter(([name]) => names.includes(name)));
+}
+
+if (import.meta.main) {
+  await buildWasm();
+  for (const [name, build] of Object.entries(SMALL_PACKAGES)) {
+    const folder = join(ROOT, "build/packages", name);
+    rmSync(folder, { recursive: true, force: true });
+    await build(folder);
+    execFileSync("npm", ["pack", "--silent", "--pack-destination", ".."], { cwd: folder, stdio: "inherit" });
+  }
+}
