@@ -17,6 +17,7 @@ const ends: (() => unknown)[] = [];
 let current: HttpExchange;
 let address = "";
 let requests = 0;
+let firstBytes = Promise.withResolvers<void>();
 
 /** Answers as the current exchange says, once the request is complete. */
 function serve(socket: Socket): void {
@@ -37,8 +38,10 @@ function serve(socket: Socket): void {
     } = current;
     for (const piece of [response].flat()) {
       socket.write(piece.replace("SERVICE", address), "latin1");
+      // If a fault arrives together with the head, nginx sends nothing at all.
+      if (current.ours.endsWith("cut")) await firstBytes.promise;
       // This makes separate packets likely. No result depends on it.
-      if (typeof response !== "string") await sleep(1);
+      else if (typeof response !== "string") await sleep(1);
     }
     if (!staysOpen) socket.end();
   });
@@ -100,9 +103,11 @@ async function through(port: number, exchange: HttpExchange): Promise<string> {
   const closing = request.includes("Connection") ? "" : "Connection: close\r\n";
   socket.write(`${request}Host: localhost\r\n${closing}\r\n${body}`, "latin1");
   let received = "";
+  firstBytes = Promise.withResolvers();
   socket.on("error", () => undefined);
   socket.on("data", (text: string) => {
     received += text;
+    firstBytes.resolve();
     if (staysOpen && received.includes("\r\n\r\n")) socket.destroy();
   });
   await new Promise((resolve) => socket.once("close", resolve));
