@@ -2,6 +2,7 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 import { LongFirst } from "./test/support/long-first.ts";
 import { TIMEOUT_MS } from "./test/support/timeout.ts";
+import { V8_FLAGS } from "./test/support/v8-flags.ts";
 
 /**
  * Rooms whose coverage must stay above the bar, each by itself; host/cli runs as processes of its own
@@ -39,8 +40,9 @@ const TOGETHER = [
   "test/{assembly,conform,firmware,interleavings,mutants,protocols}/**/*.test.ts",
   "test/{docs,tidy,bench/device,bench/native}.test.ts",
   "test/boards/*.test.ts",
-  "test/boards/inspect/inspect.test.ts",
-  "test/boards/{component,native,pico,thumb,uno,flashers,updates}/*.test.ts",
+  "test/boards/{component,inspect,native,pico,thumb,typescript,uno,flashers,updates}/*.test.ts",
+  // These compile firmware, and a new process spends seconds on loading and warming up the compiler.
+  "test/{page/firmware,peers/app-topics,peers/pico-pty}.test.ts",
   "test/host/**/*.test.ts",
   "firmware/apps/*/*.test.ts",
 ];
@@ -65,21 +67,6 @@ const NATIVE = {
   experimental: { viteModuleRunner: TARDIGRADE_PROCESS_COVERAGE !== undefined, nodeLoader: false },
 };
 
-const V8_FLAGS = [
-  // Each boot of an emulated chip reserves 16 MB, which would start a full collection every few boots.
-  "--external-memory-accounted-in-global-limit",
-  "--min-semi-space-size=32",
-  "--initial-old-space-size=512",
-  // Every core is busy: helpers of the collector would only wait for each other.
-  "--single-threaded-gc",
-  // What a file has compiled, a later one needs again.
-  "--no-flush-bytecode",
-  // On the 10 MB of the compiler's WebAssembly these cost more than they gain.
-  "--no-wasm-inlining",
-  "--no-wasm-loop-unrolling",
-  "--no-wasm-loop-peeling",
-];
-
 export default defineConfig({
   // The apps' tests import the package as a user's do. Vite finds its source by this, Node by a condition.
   resolve: { alias: { "tardigrade/testing": `${import.meta.dirname}/host/exports/testing.ts` } },
@@ -99,7 +86,16 @@ export default defineConfig({
           setupFiles: ["test/support/same-process.ts"],
         },
       },
-      { extends: true, test: { ...NATIVE, name: "apart", include: ALL, exclude: [...TOGETHER, ...WITHOUT] } },
+      {
+        extends: true,
+        test: {
+          ...NATIVE,
+          execArgv: V8_FLAGS,
+          name: "apart",
+          include: ALL,
+          exclude: [...TOGETHER, ...WITHOUT],
+        },
+      },
       { extends: true, test: { name: "alone", include: APART, exclude: WITHOUT } },
     ],
     globalSetup: ["test/support/global-setup.ts"],

@@ -6,6 +6,8 @@ import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
+/** The Pico runs the same WebAssembly as machine code. Only test:deep repeats every suite there. */
+const ON_PICO = process.env.TARDIGRADE_DEEP === "1" ? SUITES : ["language.ts", "numbers.ts", "promises.ts"];
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
 test("the cases use all supported syntax and every member of the library", { timeout: 60_000 }, () => {
@@ -29,14 +31,10 @@ test("a member counts as used only if it is used on its own kind of value", { ti
   expect(unused).not.toContain("Array.prototype.indexOf");
 });
 
-test.each(SUITES)(
-  "%s: the virtual board and the Pico show what Node shows",
-  { timeout: 240_000 },
-  async (name) => {
-    using comparison = new Comparison(sourceOf(name));
-    const expected = await comparison.inNode();
-    expect(Object.values(expected).flat().length).toBeGreaterThan(10);
-    expect(await comparison.onBoard("virtual")).toEqual(expected);
-    expect(await comparison.onBoard("pico")).toEqual(expected);
-  },
-);
+test.each(SUITES)("%s: a board shows what Node shows", { timeout: 240_000 }, async (name) => {
+  using comparison = new Comparison(sourceOf(name));
+  const expected = await comparison.inNode();
+  expect(Object.values(expected).flat().length).toBeGreaterThan(10);
+  expect(await comparison.onBoard("virtual")).toEqual(expected);
+  if (ON_PICO.includes(name)) expect(await comparison.onBoard("pico")).toEqual(expected);
+});

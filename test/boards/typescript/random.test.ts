@@ -9,7 +9,7 @@ import { unusedBy } from "../../support/typescript/coverage.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
 const PROGRAMS_A_MODULE = 20;
-const { TARDIGRADE_DEEP, TARDIGRADE_PROGRAMS = TARDIGRADE_DEEP === "1" ? "1-5000" : "41-80" } = process.env;
+const { TARDIGRADE_DEEP, TARDIGRADE_PROGRAMS = TARDIGRADE_DEEP === "1" ? "1-5000" : "41-60" } = process.env;
 const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
 const SEEDS = Array.from(
   { length: (LAST - FIRST + 1) / PROGRAMS_A_MODULE },
@@ -31,14 +31,19 @@ async function compare(firstSeed: number, count: number): Promise<void> {
   }
 }
 
-test("the first 2,000 programs use all supported syntax and every member of the library", {
-  timeout: 120_000,
-}, () => {
-  const modules = Array.from({ length: 2000 / PROGRAMS_A_MODULE }, (_, at) =>
-    randomModule(1 + at * PROGRAMS_A_MODULE, PROGRAMS_A_MODULE),
-  );
-  expect(unusedBy(modules)).toEqual([]);
-});
+// This checks the seeds of the long run.
+test.runIf(TARDIGRADE_DEEP === "1")(
+  "the first 2,000 programs use all supported syntax and every member of the library",
+  {
+    timeout: 120_000,
+  },
+  () => {
+    const modules = Array.from({ length: 2000 / PROGRAMS_A_MODULE }, (_, at) =>
+      randomModule(1 + at * PROGRAMS_A_MODULE, PROGRAMS_A_MODULE),
+    );
+    expect(unusedBy(modules)).toEqual([]);
+  },
+);
 
 test.each(SEEDS)(
   "20 programs from seed %i show the same in Node and on both boards",

@@ -1,10 +1,18 @@
 /** `tardi start --drill`; its week is for test:deep. */
 import { expect, test } from "vitest";
 import { MAIN, run } from "../../support/processes.ts";
+import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 test("each fault gives its one alert, and none comes without", { timeout: 1_200_000 }, async () => {
   const quiet = process.env.TARDIGRADE_DEEP === "1" ? [] : ["--for", "35m"];
-  const { code, stdout } = await run(process.execPath, [MAIN, "start", "--drill", "--json", ...quiet]);
+  const { code, stdout } = await run(process.execPath, [
+    ...V8_FLAGS,
+    MAIN,
+    "start",
+    "--drill",
+    "--json",
+    ...quiet,
+  ]);
   const { faults, falseAlerts } = JSON.parse(stdout);
   expect(faults.length).toBeGreaterThanOrEqual(20);
   const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
