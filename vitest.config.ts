@@ -53,9 +53,9 @@ const APART = [
   "test/host/io/kernel-lock.test.ts",
 ];
 const ALL = ["test/**/*.test.ts"];
-/** Left out of this run (scripts/test.ts); Vitest's own --exclude does not reach the projects. */
+/** Globs to leave out, one on each line (scripts/test.ts). Vitest's own --exclude does not reach the projects. */
 const { TARDIGRADE_TESTS_WITHOUT = "" } = process.env;
-const WITHOUT = TARDIGRADE_TESTS_WITHOUT.split(",").filter((glob) => glob !== "");
+const WITHOUT = TARDIGRADE_TESTS_WITHOUT.split("\n").filter((glob) => glob !== "");
 
 const { TARDIGRADE_PROCESS_COVERAGE } = process.env;
 

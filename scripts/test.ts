@@ -80,7 +80,7 @@ function suites(missing: readonly string[]): boolean {
     // tsc and esbuild end soon, and need not collect as often.
     GOGC: "400",
     ...(what === "deep" ? { TARDIGRADE_DEEP: "1" } : {}),
-    ...(what === "node" || missing.length > 0 ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join(",") } : {}),
+    ...(what === "node" || missing.length > 0 ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join("\n") } : {}),
     TARDIGRADE_LEFT_OUT: missing.length > 0 ? leftOut(missing) : "",
   };
   const name = what === "all" ? "tests" : `tests (${what})`;
