@@ -57,6 +57,18 @@ const kill: Fault = async ({ site, node, forMs }) => {
   await node.start();
 };
 
+/** Allocations fail while the node serves, until it gives up. Unlike a kill, this runs its error paths. */
+const exhaustMemory: Fault = async ({ site, node, forMs }) => {
+  site.noteUnable(node);
+  let hasEnded = false;
+  void node.limitMemory().then(() => {
+    hasEnded = true;
+  });
+  await until("the node has run out of memory", () => hasEnded, LIMIT);
+  await sleep(forMs);
+  await node.start();
+};
+
 /** The time counts from when the node reports the full disk. */
 const fillDisk: Fault = async ({ site, node, forMs }) => {
   site.noteUnable(node);
@@ -122,6 +134,7 @@ export const FAULTS = {
   "lost outgoing packets": partition("outgoing"),
   starvation: starve,
   kill,
+  "no memory": exhaustMemory,
   "full disk": fillDisk,
   removal: remove,
   restore,

@@ -76,6 +76,7 @@ export const SCENARIOS = {
   "one-way-partition": single("lost incoming packets", 93),
   "one-way-partition-outgoing": single("lost outgoing packets", 93),
   starvation: single("starvation", 100),
+  "no-memory": single("no memory", 20),
   removal: single("removal", 70),
   "full-disk": single("full disk", 100),
   restore: single("restore", 30),

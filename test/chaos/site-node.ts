@@ -116,6 +116,14 @@ export class SiteNode {
     return readFileSync(this.#exportFile, "utf8").trim().split(/\r?\n/).slice(1);
   }
 
+  /** Makes the kernel refuse the running process any more memory. Resolves when the process has ended. */
+  limitMemory(): Promise<void> {
+    const gateway = this.#gateway as ChildProcess;
+    this.isSupervised = false;
+    execFileSync("prlimit", ["--pid", String(gateway.pid), "--core=0", "--data=1048576"]);
+    return ended(gateway);
+  }
+
   /** Takes all the space that is free now. */
   fillDisk(): void {
     const { bavail, bsize } = statfsSync(this.folder);

@@ -14,6 +14,7 @@ if (process.env.TARDIGRADE_DEEP === "1") {
     "one-way-partition",
     "one-way-partition-outgoing",
     "starvation",
+    "no-memory",
     "removal",
     "full-disk",
     "restore",
