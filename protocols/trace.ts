@@ -41,6 +41,19 @@ export function traceparent(span: { readonly traceId: string; readonly spanId: s
   return `00-${span.traceId}-${span.spanId}-01`;
 }
 
+/** Later versions of the header may add fields. */
+const TRACEPARENT = /^(?!ff)[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/;
+
+/** Returns undefined for an invalid header, which the standard says to ignore. */
+export function parseTraceparent(
+  header: unknown,
+): { readonly traceId: string; readonly parentId: string; readonly isSampled: boolean } | undefined {
+  const [, traceId, parentId = "", flags = ""] = TRACEPARENT.exec(String(header)) ?? [];
+  return traceId === undefined
+    ? undefined
+    : { traceId, parentId, isSampled: Number.parseInt(flags, 16) % 2 === 1 };
+}
+
 /** FNV-1a. */
 function hash(text: string): number {
   let value = 0x811c9dc5;

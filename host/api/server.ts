@@ -48,7 +48,14 @@ const SLOW = { headersTimeout: REQUEST_TIMEOUT_MS, connectionsCheckingInterval: 
 /** What a page elsewhere needs to use the API with a token; cookies are never taken from there. */
 const CORS = {
   methods: ["GET", "POST", "PATCH", "DELETE"],
-  allowedHeaders: ["authorization", "content-type", "if-match", "idempotency-key", "last-event-id"],
+  allowedHeaders: [
+    "authorization",
+    "content-type",
+    "if-match",
+    "idempotency-key",
+    "last-event-id",
+    "traceparent",
+  ],
   exposedHeaders: ["etag", "retry-after"],
   maxAge: 600,
 };

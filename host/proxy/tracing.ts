@@ -4,6 +4,7 @@
  */
 import type { ServerResponse } from "node:http";
 import type { FastifyRequest } from "fastify";
+import { parseTraceparent } from "../../protocols/trace.ts";
 import { createRateSampler, createRatioSampler, type Sampler } from "../core/samplers.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ProxyParts } from "./settings.ts";
@@ -33,8 +34,6 @@ export interface AttemptSpan {
   end(result: { readonly status: number; readonly refusal: Refusal | undefined }): void;
 }
 
-/** Later versions may add fields. */
-const TRACEPARENT = /^(?!ff)[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/;
 /** Traces a second that are kept for being slow or failed: an outage must not flood the receiver. */
 const ODD_PER_SECOND = 2;
 const PATH_CHARS_MAX = 256;
@@ -55,10 +54,11 @@ export class ProxyTracer {
   }
 
   begin(request: FastifyRequest): RequestTrace {
-    const [, given, parentId, flags] = TRACEPARENT.exec(String(request.headers.traceparent)) ?? [];
-    const traceId = given ?? idOf(this.#seams) + idOf(this.#seams);
-    const isSampled =
-      flags === undefined ? this.#share.sampleTrace(traceId) : (Number.parseInt(flags, 16) & 1) === 1;
+    const {
+      traceId = idOf(this.#seams) + idOf(this.#seams),
+      parentId,
+      isSampled = this.#share.sampleTrace(traceId),
+    } = parseTraceparent(request.headers.traceparent) ?? {};
     return new RequestTrace(this.#seams, { request, traceId, parentId, isSampled }, (spans) => {
       const isOdd = spans.some(({ error, durationMs }) => error || durationMs > this.#options.slowMs);
       if (isSampled || (isOdd && this.#odd.sampleTrace(traceId))) spans.forEach(this.#options.onSpan);

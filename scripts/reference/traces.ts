@@ -20,6 +20,7 @@ export function tracesPage(): string {
       { title: "time", of: ([, { what }]) => what },
       { title: "if it is slow, check", of: ([, { resource }]) => resource },
     ]),
+    "A command is one span. If the request has a `traceparent`, as an HTTP header or as a field over MQTT, the span joins that trace and follows its sampling decision.",
     "Only a sampled batch has the spans `callback` and `batch`, which add about 10 bytes to its message. A board takes its time from its gateway, so `link` also includes the delay of the message that set the board's clock. Spans that cross nodes are only as accurate as those nodes' clocks.",
     table(
       [

@@ -17,6 +17,7 @@ const BEFORE: Readonly<Record<Hop, readonly Hop[]>> = {
   apply: ["store", "copy"],
   queue: ["apply", "store", "copy", "link"],
   forward: ["queue"],
+  command: [],
 };
 
 interface Passed {

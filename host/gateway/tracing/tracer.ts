@@ -9,7 +9,14 @@
 import { errorCodeOf, TardigradeError } from "../../../protocols/error.ts";
 import type { Welcome } from "../../../protocols/messages.generated.ts";
 import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
-import { TRACE_SHARES, traceIdOf, traceparent, traceSeed } from "../../../protocols/trace.ts";
+import {
+  parseTraceparent,
+  spanIdOf,
+  TRACE_SHARES,
+  traceIdOf,
+  traceparent,
+  traceSeed,
+} from "../../../protocols/trace.ts";
 import type { Sampler } from "../../core/samplers.ts";
 import type { Clock, Logger, Meter } from "../../io/seams.ts";
 import type { Hop, KeepReason, Span, Trace, TraceSummary, TracesView } from "../features/traces/types.ts";
@@ -45,6 +52,13 @@ export interface TracerParts {
   readonly originMs: (device: string, boot: number) => number | undefined;
 }
 
+/** A command that has ended. */
+export interface TracedCommand extends Pick<TraceSummary, "device" | "boot" | "seq" | "startMs" | "error"> {
+  readonly name: string;
+  readonly traceparent: string | undefined;
+}
+
+type KeptTrace = Pick<MessageTrace, "id" | "reason" | "summary" | "view">;
 type Stored = Omit<Entry, "session">;
 type Traced = MessageOf<NumberedKind>;
 
@@ -55,8 +69,9 @@ export class Tracer {
   readonly #open = new Map<number, MessageTrace>();
   /** Offsets of those that are not applied yet, ascending. */
   #unapplied: number[] = [];
-  readonly #kept: Record<KeepReason, MessageTrace[]> = { sampled: [], slow: [], failed: [] };
+  readonly #kept: Record<KeepReason, KeptTrace[]> = { sampled: [], slow: [], failed: [] };
   readonly #samples = new HopSamples();
+  #commandCount = 0;
 
   constructor(options: TracingOptions, parts: TracerParts) {
     this.#options = options;
@@ -121,6 +136,36 @@ export class Tracer {
     this.#pass(trace, "forward");
   }
 
+  /** A command is one span. If its caller has a trace, the span joins that and follows its sampling. */
+  commanded({ name, traceparent: context, ...command }: TracedCommand): void {
+    const { sampler, tailSampler, slowMs, onSpans } = this.#options;
+    const { device, startMs, error } = command;
+    this.#commandCount += 1;
+    const ownId = this.idOf(`${device}/command`, { boot: startMs, seq: this.#commandCount });
+    const {
+      traceId: id = ownId,
+      parentId,
+      isSampled = sampler.sampleTrace(id),
+    } = parseTraceparent(context) ?? {};
+    const durationMs = Math.max(0, this.#parts.clock.wallMs() - startMs);
+    const isOdd = error !== undefined || durationMs >= slowMs;
+    if (!isSampled && !(isOdd && tailSampler.sampleTrace(id))) return;
+    const reason = isSampled ? "sampled" : error === undefined ? "slow" : "failed";
+    const summary: TraceSummary = { ...command, id, kind: `command ${name}`, reason, durationMs };
+    const span: Span = {
+      traceId: id,
+      spanId: spanIdOf(ownId, "command"),
+      hop: "command",
+      startMs,
+      durationMs,
+      ...(parentId && { parentId }),
+      ...(error && { error }),
+    };
+    const view = (): Trace => ({ ...summary, spans: [{ ...span, isCritical: true }] });
+    this.#keep({ id, reason, summary: () => summary, view }, reason);
+    onSpans?.([span], summary);
+  }
+
   traces(): TracesView {
     const hops = this.#samples.times(this.#parts.clock.wallMs());
     const traces = this.#allKept().map((trace) => trace.summary());
@@ -142,7 +187,7 @@ export class Tracer {
     );
   }
 
-  #allKept(): MessageTrace[] {
+  #allKept(): KeptTrace[] {
     return Object.values(this.#kept).flat();
   }
 
@@ -220,7 +265,7 @@ export class Tracer {
       this.#parts.logger.info("a message is slow", { device: trace.message.device, trace: trace.id });
   }
 
-  #keep(trace: MessageTrace, reason: KeepReason): void {
+  #keep(trace: KeptTrace, reason: KeepReason): void {
     trace.reason = reason;
     if (this.#kept[reason].push(trace) > KEPT_MAX) this.#kept[reason].shift();
     this.#parts.meter.count("tardigrade_traces_total", { reason });

@@ -10,6 +10,7 @@ const KINDS: Partial<Record<Hop, SpanKind>> = {
   store: SpanKind.CONSUMER,
   copy: SpanKind.CONSUMER,
   forward: SpanKind.PRODUCER,
+  command: SpanKind.SERVER,
 };
 
 export function readableSpan(span: Span, trace: TraceSummary, resources: Resources): ReadableSpan {

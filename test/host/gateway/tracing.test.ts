@@ -155,3 +155,24 @@ test("the gateway's own lines are searched without their secrets, and a flood of
   expect(gateway.logs({ limit: 100 }).entries).toMatchObject(Array(LINES_MAX).fill(line));
   expect((await world.crash("power")).logs({ device: "pump", limit: 100 }).entries.length).toBe(LINES_MAX);
 });
+
+test("a command joins its caller's trace, and one that fails is kept without being sampled", async () => {
+  const { world, gateway, spans } = await traced();
+  const valve = await world.device("valve", { commands: { open: () => ({ code: 0 }) } });
+  valve.connect();
+  await world.clock.advance(500);
+  const [traceId, parentId] = ["0123456789abcdef".repeat(2), "fedcba9876543210"];
+  for (const flags of ["00", "01", "invalid"])
+    await world.settle(
+      gateway.command("valve", { name: "open", traceparent: `00-${traceId}-${parentId}-${flags}` }),
+    );
+  expect(spans).toMatchObject([{ hop: "command", traceId, parentId }]);
+  expect(gateway.trace(traceId)).toMatchObject({ device: "valve", kind: "command open", spans });
+  valve.disconnect();
+  await world.settle(gateway.command("valve", { name: "open", timeoutMs: 300 }).catch(() => undefined));
+  expect(gateway.traces().traces[0]).toMatchObject({
+    reason: "failed",
+    error: "COMMAND_TIMEOUT",
+    durationMs: 300,
+  });
+});

@@ -2,9 +2,11 @@
  * Commands, as a gateway's other parts make them: who is there, what the log and the state know of earlier
  * ones.
  */
+import { codeOf } from "../../ports.ts";
 import { keptCommands } from "../../state/kept-commands.ts";
-import type { Feature } from "../feature.ts";
+import type { Feature, GatewayHost } from "../feature.ts";
 import { Commands } from "./commands.ts";
+import type { CommandRequest, CommandView } from "./types.ts";
 
 export function commands({ isShared }: { readonly isShared: boolean }): Feature<"command"> {
   return (host) => {
@@ -45,11 +47,26 @@ export function commands({ isShared }: { readonly isShared: boolean }): Feature<
       answers: {
         command: async (device, request) => {
           ownership.mustServe(device);
-          return open.run(device, request);
+          return traced(host, device, request, open.run(device, request));
         },
       },
       info: () => ({ totals: { commandsSent: open.totals.sent, commandsAcked: open.totals.acked } }),
       close: () => open.close(),
     };
   };
+}
+
+function traced(
+  { tracer, clock, row }: GatewayHost,
+  device: string,
+  { name, traceparent }: CommandRequest,
+  running: Promise<CommandView>,
+): Promise<CommandView> {
+  if (tracer === undefined) return running;
+  const begun = { device, name, traceparent, boot: row(device)?.boot ?? 0, startMs: clock.wallMs() };
+  running.then(
+    ({ id }) => tracer.commanded({ ...begun, seq: id }),
+    (error: unknown) => tracer.commanded({ ...begun, seq: 0, error: codeOf(error) }),
+  );
+  return running;
 }

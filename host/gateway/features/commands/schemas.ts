@@ -34,11 +34,16 @@ export const Command = Type.Object(
 /** HTTP holds a connection open meanwhile, so it allows less than MQTT. */
 const HTTP_TIMEOUT_MS_MAX = 60_000;
 
+const Traceparent = Type.Optional(
+  Type.String({ description: "W3C trace context that the command's span joins" }),
+);
+
 export const COMMAND_FIELDS = {
   name: Word,
   args: Type.Optional(valuesByName(AnyValue)),
   timeoutMs: OptionalAmount,
   idempotencyKey: OptionalWord,
+  traceparent: Traceparent,
 } as const;
 
 /** What the routes that send a command have in common. */
@@ -49,6 +54,7 @@ export const COMMAND_ROUTE = {
     name: Type.String({ minLength: 1, maxLength: LIMITS.NAME_BYTES_MAX }),
     args: Type.Optional(limitedValuesByName(ShadowValue, LIMITS.COMMAND_ARGS_MAX)),
     timeoutMs: Type.Optional(Type.Integer({ minimum: 100, maximum: HTTP_TIMEOUT_MS_MAX })),
+    traceparent: Traceparent,
     "idempotency-key": Type.Optional(
       Type.String({
         pattern: "^[ -~]{1,128}$",
@@ -56,7 +62,7 @@ export const COMMAND_ROUTE = {
       }),
     ),
   },
-  headers: ["idempotency-key"],
+  headers: ["idempotency-key", "traceparent"],
 } as const;
 
 /** Makes an input from the fields of such a route. */

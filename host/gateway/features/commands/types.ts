@@ -24,6 +24,8 @@ export interface CommandRequest {
    * answer.
    */
   readonly idempotencyKey?: string;
+  /** The caller's W3C trace context. If tracing is on, the command's span joins that trace. */
+  readonly traceparent?: string;
 }
 
 export interface CommandService {

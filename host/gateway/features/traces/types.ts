@@ -16,6 +16,10 @@ export const HOPS = {
   apply: { what: "until state and history were updated", resource: "the gateway's CPU" },
   queue: { what: "until the forwarder picked the message up", resource: "the forwarder's backlog" },
   forward: { what: "until the upstream broker acknowledged the message", resource: "the upstream broker" },
+  command: {
+    what: "from a command's request until the device's response",
+    resource: "the device, or its connection",
+  },
 } as const;
 export type Hop = keyof typeof HOPS;
 export const HOP_NAMES = Object.keys(HOPS) as Hop[];
@@ -40,7 +44,7 @@ export interface Span {
 export interface TraceSummary {
   readonly id: string;
   readonly device: string;
-  /** The message's kind, boot and sequence number. */
+  /** The message's kind, boot and sequence number. A command has its id as `seq`, or 0 if it failed. */
   readonly kind: string;
   readonly boot: number;
   readonly seq: number;
