@@ -6,12 +6,15 @@ import type { Identity } from "../api/identity.ts";
 import type { AccessControl } from "../gateway/access/access-control.ts";
 import { ANONYMOUS, type Principal, requireRole } from "../gateway/access/principal.ts";
 import { commonNameOf } from "../io/tls/server-options.ts";
+import type { PasswordLogin, Passwords } from "./passwords.ts";
 import type { RouteSettings } from "./settings.ts";
 import { isWebSocket } from "./websocket.ts";
 
 export interface Callers {
   readonly identity: Pick<Identity, "isRequired" | "byToken">;
   readonly access: Pick<AccessControl, "byCertificate">;
+  /** Present if `proxy.passwords` is on. */
+  readonly passwords?: Passwords | undefined;
 }
 
 export interface Caller {
@@ -31,23 +34,30 @@ export function hostOf({ headers }: FastifyRequest): string {
 
 /** Throws UNAUTHORIZED, FORBIDDEN, RATE_LIMITED, REQUEST_INVALID. */
 export function admit(
-  { identity, access }: Callers,
+  { identity, access, passwords }: Callers,
   request: FastifyRequest,
   route: Pick<RouteSettings, "role" | "host" | "path">,
+  login: PasswordLogin | undefined,
 ): Caller {
   const { authorization = "" } = request.headers;
   const token = bearerOf(authorization);
   const byToken = token === undefined ? undefined : identity.byToken(token, request.ip);
   const commonName = byToken === undefined ? commonNameOf(request.raw.socket) : undefined;
-  const known = byToken ?? (commonName === undefined ? undefined : access.byCertificate(commonName));
+  const known =
+    byToken ?? login?.principal ?? (commonName === undefined ? undefined : access.byCertificate(commonName));
   const caller = {
     user: known?.kind === "user" ? known.name : undefined,
-    hasSiteToken: byToken !== undefined || SITE_TOKEN.test(authorization),
+    hasSiteToken: byToken !== undefined || login !== undefined || SITE_TOKEN.test(authorization),
   };
   const reads = READS.has(request.method) && !isWebSocket(request.raw);
   const { role = reads ? "viewer" : "operator" } = route;
   if (role === "none") return caller;
   const principal: Principal | undefined = known ?? (identity.isRequired ? undefined : ANONYMOUS);
+  if (principal === undefined && token === undefined && passwords !== undefined)
+    throw new TardigradeError(
+      "UNAUTHORIZED",
+      "Log in with the name and password of a user, or send a token.",
+    );
   if (principal === undefined)
     throw new TardigradeError(
       "UNAUTHORIZED",

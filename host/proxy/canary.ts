@@ -24,7 +24,7 @@ const STREAK_CHANCE_MAX = 1e-6;
 /** After a bad answer it gets a request so often, or a quiet route would wait minutes for the verdict. */
 const RECHECK_MS = 2000;
 
-type Bounds = Pick<CanarySettings, "percent" | "errorPercent" | "slowerTimes">;
+type Bounds = Pick<CanarySettings, "percent" | "errorPercent" | "slowerTimes" | "promoteAfterMinutes">;
 interface Seams {
   readonly clock: Pick<PolicyClock, "monotonicMs">;
   readonly random: PolicyRandom;
@@ -42,6 +42,7 @@ export class CanaryJudge {
   #isStableBad = false;
   #stableFailedMs = Number.NEGATIVE_INFINITY;
   #chosenMs = 0;
+  #firstMs: number | undefined;
   /** In percent of a request. */
   #credit = 0;
   #chosenAtCredit = 0;
@@ -78,11 +79,21 @@ export class CanaryJudge {
     const sample = { isFailure, tookMs, atMs: this.#seams.clock.monotonicMs() };
     if (this.#canary.added % LATENCY_EVERY === 0) this.#learnUsual();
     this.#canary.add(sample);
+    this.#firstMs ??= sample.atMs;
     if (!isFailure && tookMs <= this.#slowMs) {
       this.#streak = undefined;
       return undefined;
     }
     return this.#byShares(sample, stableWaitsMs) ?? this.#byStreak(sample);
+  }
+
+  /** Whether it may be promoted. Failing as often as the stable version is not enough for that. */
+  get isProven(): boolean {
+    const { promoteAfterMinutes, errorPercent } = this.#bounds;
+    if (promoteAfterMinutes === undefined || this.#canary.added < CANARY_SAMPLES) return false;
+    if (this.#seams.clock.monotonicMs() - (this.#firstMs ?? 0) < promoteAfterMinutes * 60_000) return false;
+    const { failed, count } = this.#canary.tally(Number.NEGATIVE_INFINITY, this.#slowMs);
+    return this.#streak === undefined && failed <= (count * errorPercent) / 100;
   }
 
   /** It was not asked. Its breaker outlasts an outage, and says nothing if the stable version shared that. */

@@ -16,7 +16,7 @@ export interface Offer {
   readonly services: readonly string[];
 }
 
-interface Parts {
+export interface Parts {
   readonly coordination: Coordination;
   readonly clock: Clock;
 }
@@ -29,17 +29,20 @@ export function followOffers(parts: Parts, onOffers: (offers: readonly Offer[]) 
  * Keeps the store told of what `offer` gives, until the coordination is closed. `run` tells apart two
  * proxies of a box, of which one takes over from the other.
  */
-export function announce({ coordination, clock }: Parts, run: string, offer: () => Offer): Dispose {
+export function announce(parts: Parts, run: string, offer: () => Offer): Dispose {
+  return keepPublished(parts, `${PREFIX}${offer().box}/${run}`, offer);
+}
+
+/** Keeps the JSON of what `value` returns at a key, under a lease. */
+export function keepPublished({ coordination, clock }: Parts, key: string, value: () => unknown): Dispose {
   let lease: Lease | undefined;
   let told = "";
   let isClosed = false;
   let stop: Dispose = () => undefined;
   const tell = async (): Promise<void> => {
     if (!lease?.isHeld) [lease, told] = [await coordination.lease(), ""];
-    const now = offer();
-    const text = JSON.stringify(now);
-    if (text !== told)
-      await coordination.put(`${PREFIX}${now.box}/${run}`, new TextEncoder().encode(text), { lease });
+    const text = JSON.stringify(value());
+    if (text !== told) await coordination.put(key, new TextEncoder().encode(text), { lease });
     told = text;
   };
   const look = async (): Promise<void> => {

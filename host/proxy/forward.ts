@@ -28,6 +28,8 @@ export interface ForwardOptions {
 
 /** Returns undefined if the caller went away before the body was complete. */
 export function heldBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | Refusal | undefined> {
+  // The caller may have left while its password was checked.
+  if (request.destroyed) return Promise.resolve(undefined);
   const chunks: Buffer[] = [];
   let bytes = 0;
   return new Promise((resolve) => {

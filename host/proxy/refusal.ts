@@ -25,7 +25,7 @@ export function isRefusalCode(code: string): code is Refusal["code"] {
   return Object.hasOwn(STATUS, code);
 }
 
-export function refuse(response: ServerResponse, { code, message }: Refusal): void {
+export function refuse(response: ServerResponse, { code, message }: Refusal, challenge = "Bearer"): void {
   // An answer that has begun can only be cut, so that nobody takes it for whole.
   if (response.headersSent) return void response.destroy();
   const status = STATUS[code];
@@ -34,7 +34,7 @@ export function refuse(response: ServerResponse, { code, message }: Refusal): vo
     "content-type": "application/json; charset=utf-8",
     "content-length": Buffer.byteLength(body),
     "x-content-type-options": "nosniff",
-    ...(status === 401 && { "www-authenticate": "Bearer" }),
+    ...(status === 401 && { "www-authenticate": challenge }),
     ...((status === 429 || status === 503) && { "retry-after": "1" }),
   });
   response.end(body);

@@ -12,6 +12,7 @@ import { forward, HELD_BYTES_MAX, heldBody } from "./forward.ts";
 import { FINAL_HEADER, KEEP_HOST_HEADER, requestHeaders, SERVICE_HEADER, UNSENT_HEADER } from "./headers.ts";
 import { REFUSED } from "./metrics.ts";
 import { spellingsOf } from "./outgoing.ts";
+import { BASIC_CHALLENGE, type PasswordLogin } from "./passwords.ts";
 import { readingsOf, segmentsOf, withoutSegments } from "./paths.ts";
 import { isRefusalCode, type Refusal, refuse } from "./refusal.ts";
 import type { Route } from "./route.ts";
@@ -49,7 +50,7 @@ export function handlerOf(parts: RequestParts, serve: Serve) {
     const end = (refusal: Refusal | undefined): void => {
       if (refusal !== undefined) {
         parts.meter.count(REFUSED, { code: refusal.code });
-        refuse(response, refusal);
+        refuse(response, refusal, parts.callers.passwords && BASIC_CHALLENGE);
       }
       trace?.end(response, refusal);
     };
@@ -71,13 +72,15 @@ export const serveCaller: Serve = async (parts, request, response, trace) => {
   if (segments === undefined) return AMBIGUOUS_PATH;
   if (segments[0] === OWN) return serveOwn(parts, request, response, trace);
   const address = request.ip;
+  const { passwords } = parts.callers;
+  const login = passwords && (await passwords.logIn(headers.authorization, address));
   const { routes } = parts.table;
-  let entry = enter(parts, request, segments, otherReading);
+  let entry = enter(parts, request, { segments, otherReading }, login);
   if ("code" in entry) return entry;
   const body = await bodyOf(request, entry.route.settings.bufferKb);
   if (body === undefined || isRefusal(body)) return body;
   // A reload may have closed the route's services while the body came.
-  if (routes !== parts.table.routes) entry = enter(parts, request, segments, otherReading);
+  if (routes !== parts.table.routes) entry = enter(parts, request, { segments, otherReading }, login);
   if ("code" in entry) return entry;
   const { route, user, hasSiteToken } = entry;
   const { prefix } = route;
@@ -102,8 +105,8 @@ export const serveCaller: Serve = async (parts, request, response, trace) => {
 function enter(
   { table, callers }: RequestParts,
   request: FastifyRequest,
-  segments: readonly string[],
-  otherReading: readonly string[] | undefined,
+  { segments, otherReading }: { segments: readonly string[]; otherReading: readonly string[] | undefined },
+  login: PasswordLogin | undefined,
 ): Refusal | (Caller & { readonly route: Route }) {
   const { headers } = request;
   const host = hostOf(request);
@@ -115,7 +118,7 @@ function enter(
   if (route === undefined) return { code: "NOT_FOUND", message: "No route matches this host and path." };
   if (isWebSocket(request.raw) && streamOf(request) !== null)
     return { code: "REQUEST_INVALID", message: "A WebSocket handshake must not have a body." };
-  const { user, hasSiteToken } = admit(callers, request, route.settings);
+  const { user, hasSiteToken } = admit(callers, request, route.settings, login);
   if (route.limiter?.take(user === undefined ? networkOf(request.ip) : `user ${user}`) === false)
     return { code: "RATE_LIMITED", message: "Too many requests; try again in a second." };
   return { route, user, hasSiteToken };
@@ -162,7 +165,8 @@ const serveOwn: Serve = async ({ callers, table, metrics }, request, response) =
   const send = (type: string, text: string): undefined =>
     void response.writeHead(200, { "content-type": type }).end(text);
   if (path === `/${OWN}/healthz`) return send("text/plain", "ok\n");
-  admit(callers, request, { path, role: "viewer" });
+  const login = await callers.passwords?.logIn(request.headers.authorization, request.ip);
+  admit(callers, request, { path, role: "viewer" }, login);
   if (path === `/${OWN}/metrics`) return send(metrics.contentType, await metrics.metricsText());
   if (path === `/${OWN}/status`) return send("application/json", JSON.stringify(table.status()));
   return { code: "NOT_FOUND", message: `The only paths below /${OWN} are status, metrics and healthz.` };

@@ -12,7 +12,7 @@ import type { Refusal } from "./refusal.ts";
 import type { Service } from "./service.ts";
 import type { HeaderMatch, ProxyParts, RouteSettings } from "./settings.ts";
 
-/** Why canaries were taken back, by their keys; it outlives the process. */
+/** Why canaries were rolled back or promoted, by their keys; it outlives the process. */
 export interface Verdicts {
   get(key: string): string | undefined;
   set(key: string, reason: string): void;
@@ -22,6 +22,7 @@ export interface Verdicts {
 
 interface Trial {
   readonly key: string;
+  readonly promotionKey: string;
   readonly judge: CanaryJudge;
   readonly stable: ForwardOptions;
   readonly own: ForwardOptions;
@@ -62,11 +63,17 @@ export class Route {
     if (canary === undefined) return;
     const key = JSON.stringify([host, path, header, canary, this.#service(canary.service).settings.urls]);
     const judge = new CanaryJudge(parts, canary);
-    const onResult = (isFailure: boolean, tookMs: number): void =>
+    const promotionKey = `promoted ${key}`;
+    const onResult = (isFailure: boolean, tookMs: number): void => {
       this.#takeBack(key, canary.service, judge.canary(isFailure, tookMs, this.#stableWaitsMs()));
+      if (!judge.isProven || this.isPromoted || this.takenBack !== undefined) return;
+      verdicts.set(promotionKey, `it did well for ${canary.promoteAfterMinutes} min`);
+      parts.logger.info("a canary was promoted", { service: canary.service, path });
+    };
     const onLeftAlone = (): void => this.#takeBack(key, canary.service, judge.canaryLeftAlone());
     this.#canary = {
       key,
+      promotionKey,
       judge,
       stable: {
         onResult: (isFailure, tookMs) => judge.stable(isFailure, tookMs),
@@ -77,8 +84,14 @@ export class Route {
     };
   }
 
-  get canaryKey(): string | undefined {
-    return this.#canary?.key;
+  get verdictKeys(): readonly string[] {
+    return this.#canary === undefined ? [] : [this.#canary.key, this.#canary.promotionKey];
+  }
+
+  /** If one node has promoted the canary and another has rolled it back, the rollback wins. */
+  get isPromoted(): boolean {
+    if (this.#canary === undefined || this.takenBack !== undefined) return false;
+    return this.#verdicts.get(this.#canary.promotionKey) !== undefined;
   }
 
   /** Why its canary was, if it was. */
@@ -117,13 +130,13 @@ export class Route {
   }
 
   #stable(): Service {
-    const { service, split } = this.settings;
+    const { service, split, canary } = this.settings;
     let left = split.length === 0 ? 0 : this.#percent();
     for (const share of split) {
       left -= share.percent;
       if (left < 0) return this.#service(share.service);
     }
-    return this.#service(service);
+    return this.#service(canary !== undefined && this.isPromoted ? canary.service : service);
   }
 
   *#stableWaitsMs(): Iterable<number> {
@@ -134,7 +147,7 @@ export class Route {
 
   #canaryFor(exchange: Exchange, user: string | undefined): Service | undefined {
     const { canary } = this.settings;
-    if (canary === undefined || this.takenBack !== undefined) return undefined;
+    if (canary === undefined || this.takenBack !== undefined || this.isPromoted) return undefined;
     const isChosen =
       (user !== undefined && canary.users.includes(user)) ||
       (canary.header !== undefined && has(exchange.headers, canary.header)) ||

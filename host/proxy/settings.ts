@@ -33,6 +33,7 @@ export interface CanarySettings {
   readonly header?: HeaderMatch;
   readonly errorPercent: number;
   readonly slowerTimes: number;
+  readonly promoteAfterMinutes?: number;
 }
 
 export interface RouteSettings {

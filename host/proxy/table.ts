@@ -49,7 +49,7 @@ export class Table {
     for (const [name, service] of before) if (services.get(name) !== service) service.release();
     this.#services = services;
     this.#routes = routes;
-    this.#verdicts.keep(routes.flatMap(({ canaryKey }) => canaryKey ?? []));
+    this.#verdicts.keep(routes.flatMap(({ verdictKeys }) => verdictKeys));
     this.found(this.#announced);
   }
 
@@ -83,11 +83,13 @@ export class Table {
           breaker: breaker.state,
         })),
       })),
-      routes: this.#routes.map(({ settings: { host, path, service, canary }, takenBack }) => ({
+      routes: this.#routes.map(({ settings: { host, path, service, canary }, takenBack, isPromoted }) => ({
         host,
         path,
         service,
-        ...(canary && { canary: { service: canary.service, percent: canary.percent, takenBack } }),
+        ...(canary && {
+          canary: { service: canary.service, percent: canary.percent, takenBack, isPromoted },
+        }),
       })),
     };
   }

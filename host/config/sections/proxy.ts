@@ -96,6 +96,12 @@ const Canary = Type.Object(
       "Roll the canary back if its error rate exceeds the stable version's by this many percentage points",
       { default: 5 },
     ),
+    promoteAfterMinutes: Type.Optional(
+      whole(
+        "Send all requests to the new version once it has served 100 requests and this many minutes without a rollback",
+        { minimum: 1, maximum: 43_200 },
+      ),
+    ),
     slowerTimes: Type.Number({
       minimum: 1.1,
       maximum: 1000,
@@ -176,6 +182,7 @@ export const ProxySection = Type.Object(
         },
       ),
     ),
+    passwords: flag("Accept the names and passwords of the site's users, by HTTP Basic authentication"),
     reusePort: flag("Let a second proxy listen on the same port, so that it can take over (Linux only)"),
     tls: Type.Optional(Tls),
     trustedProxies: Type.Array(text("Address, or a network such as 10.0.0.0/8"), {

@@ -19,6 +19,7 @@ import { createLogger } from "../../observe/logger.ts";
 import { createMetrics } from "../../observe/metrics.ts";
 import { listen } from "../../proxy/listener.ts";
 import { PROXY_METRICS } from "../../proxy/metrics.ts";
+import { Passwords } from "../../proxy/passwords.ts";
 import { handlerOf, serveBox, serveCaller } from "../../proxy/requests.ts";
 import { Table } from "../../proxy/table.ts";
 import { limiter, openAccessControl } from "../setup/access.ts";
@@ -69,11 +70,13 @@ export async function openProxy(place: ConfigPlace, given?: Logger): Promise<Run
     ends.push(verdicts.written, () => table.close());
     // Before the first caller: a proxy that takes over from another must know what that one knew.
     await site?.follow((announced) => table.found(announced));
+    site?.shareVerdicts({ table, verdicts, logger });
     const who = { ...config, box: membership?.gateway };
     const otlp =
       config.otlp && (await import("./proxy-otlp.ts")).openProxyOtlp(config.otlp, who, { ...parts, metrics });
     ends.push(() => otlp?.close());
-    const callers = { identity, access: access.access };
+    const passwords = proxy.passwords ? new Passwords(access.access) : undefined;
+    const callers = { identity, access: access.access, passwords };
     const served = { ...parts, table, metrics, callers, tracer: otlp?.tracer };
     const certificate = certificateOf(proxy, base);
     ends.push(() => certificate?.close());

@@ -10,6 +10,7 @@ import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 import { announce, followOffers, type Offer } from "../../proxy/discovery.ts";
 import type { Address } from "../../proxy/instance.ts";
 import type { Box } from "../../proxy/settings.ts";
+import { type Judged, shareVerdicts } from "../../proxy/shared-verdicts.ts";
 import { openMemberClient } from "../site/member-client.ts";
 import { type Membership, membershipPath, openIdentity, readMembership } from "../site/membership-file.ts";
 
@@ -22,6 +23,7 @@ export interface ProxySite {
    */
   follow(onFound: (announced: ReadonlyMap<string, readonly Address[]>) => void): Promise<void>;
   announce(port: number, services: () => readonly string[]): void;
+  shareVerdicts(judged: Judged): void;
   close(): Promise<void>;
 }
 
@@ -63,6 +65,7 @@ export async function openSite(
       }),
     announce: (port, services) =>
       void stops.push(announce(parts, randomUUID(), () => ({ box: gateway, port, services: services() }))),
+    shareVerdicts: (judged) => void stops.push(shareVerdicts(parts, randomUUID(), judged)),
     close: async () => {
       if (isClosed) return;
       isClosed = true;
