@@ -53,7 +53,7 @@ const APART = [
   "test/host/io/kernel-lock.test.ts",
 ];
 const ALL = ["test/**/*.test.ts"];
-/** Globs to leave out, one on each line (scripts/test.ts). Vitest's own --exclude does not reach the projects. */
+/** Globs to leave out, one a line (scripts/test.ts). The flag --exclude does not reach the projects. */
 const { TARDIGRADE_TESTS_WITHOUT = "" } = process.env;
 const WITHOUT = TARDIGRADE_TESTS_WITHOUT.split("\n").filter((glob) => glob !== "");
 

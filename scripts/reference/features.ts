@@ -209,7 +209,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Authentication, roles and rate limits, for the gateway and for services behind `tardi proxy`",
-      limits: "The proxy has no HTTP/2, no log-in by password, no alerts and no audit log.",
+      limits: "The proxy has no HTTP/2, no alerts and no audit log.",
       tests: [
         "host/api/security.test.ts",
         "host/api/revocation.test.ts",
@@ -219,8 +219,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Canary releases of HTTP services, and calls between nodes over mutual TLS",
-      limits:
-        "Each node judges a canary by itself, and you promote a canary by hand. Services cannot be discovered through etcd.",
+      limits: "Services cannot be discovered through etcd.",
       ran: "simulated",
       tests: [
         "host/gateway/rollouts/rollouts.test.ts",
@@ -241,7 +240,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Alerts that are grouped by cause and sent to receivers",
-      limits: "Forecasts are displayed, but they raise no alerts.",
+      limits:
+        "Of the forecasts, only that of the disk raises an alert. Batteries raise theirs by their level.",
       tests: ["host/cli/drill.test.ts", "peers/alert-receivers.test.ts"],
     },
     {
@@ -287,7 +287,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "OpenTelemetry traces from a board's callback to the upstream broker",
-      limits: "Commands are not traced. A trace that a third-party device has begun is not continued.",
+      limits: "A trace that a third-party device has begun is not continued.",
       ran: "emulated",
       tests: [
         "boards/native/tracing.test.ts",
@@ -358,8 +358,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
-      name: "Fault injection for networks, disks, crashes and CPU starvation",
-      limits: "Memory limits are not injected.",
+      name: "Fault injection for networks, disks, crashes, CPU starvation and lack of memory",
       tests: ["host/store/log-crash.test.ts", "host/store/log-faults.test.ts", "chaos/site.test.ts"],
     },
     {

@@ -20,6 +20,7 @@ import { Silences } from "./silences.ts";
 import type { AlertService, ReceiverTest } from "./types.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
+import { diskForecastWatch } from "./watches/disk-forecast.ts";
 import { eventsWatch } from "./watches/events.ts";
 import { Findings } from "./watches/findings.ts";
 import { idleRulesWatch } from "./watches/idle-rules.ts";
@@ -41,6 +42,7 @@ const WATCHES = [
   eventsWatch,
   idleRulesWatch,
   resourcesWatch,
+  diskForecastWatch,
 ];
 
 export function alerts(

@@ -173,6 +173,12 @@ export const KINDS = {
       "The history, the log or another program is filling the disk. Once it is full, no readings can be stored.",
     advice: "Free disk space, or lower store.history.rawDays and store.retentionMb.",
   },
+  DISK_FILLING: {
+    severity: "warning",
+    when: "free disk space has fallen for a day, and is forecast to run out within seven days",
+    cause: "The history, the log or another program keeps growing.",
+    advice: "Free disk space, or lower store.history.rawDays and store.retentionMb.",
+  },
   MEMORY_LOW: {
     severity: "warning",
     when: "less than 5 % of the memory is available for two minutes",
