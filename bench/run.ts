@@ -115,6 +115,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./site/site.ts")).siteSuite,
   },
+  uplink: {
+    about: "5,000 readings a second through a model broker that allows 100 publishes a second, and an outage",
+    rounds: 3,
+    load: async () => (await import("./uplink.ts")).uplinkSuite,
+  },
   transactions: {
     about: "commits of three processes with synced disks; locks beside their servers' own clients",
     rounds: 5,

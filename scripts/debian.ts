@@ -48,6 +48,7 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "avrdude", proof: "/usr/bin/avrdude" },
   { name: "arduino-core-avr", proof: AVR_BOOT_LOADERS, isData: true },
   { name: "systemd", proof: "/usr/bin/systemd-analyze" },
+  { name: "tinyproxy-bin", proof: "/usr/bin/tinyproxy" },
   { name: "socat", proof: "/usr/bin/socat" },
   { name: "iproute2", proof: "/usr/sbin/ip" },
   { name: "nftables", proof: "/usr/sbin/nft" },

@@ -1,5 +1,6 @@
 /** Values of options, read and bounded. */
 import { InvalidArgumentError } from "commander";
+import type { BridgeOptions } from "../client/bridge-client.ts";
 
 export const MQTT_PORT = 1883;
 
@@ -39,9 +40,23 @@ export function seconds(text: string): number {
   return value > 0 && value <= 31_536_000 ? value : duration(text);
 }
 
+/** Adds what the environment says about the way to the broker: password, certificates, proxy and prefix. */
 export function withPassword<T extends { readonly username?: string }>(
   options: T,
-): T & { readonly password?: string } {
-  const password = process.env.TARDIGRADE_MQTT_PASSWORD;
-  return password === undefined ? options : { ...options, password };
+): T & Omit<BridgeOptions, "url" | "site"> {
+  const [password, ca, cert, key, proxy, topicPrefix] = [
+    "PASSWORD",
+    "CA",
+    "CERT",
+    "KEY",
+    "PROXY",
+    "PREFIX",
+  ].map((name) => process.env[`TARDIGRADE_MQTT_${name}`]);
+  return {
+    ...options,
+    ...(password !== undefined && { password }),
+    ...((ca || cert) && { tls: { ca: ca || undefined, cert: cert || undefined, key: key || undefined } }),
+    ...(proxy && { proxy }),
+    ...(topicPrefix && { topicPrefix }),
+  };
 }

@@ -6,20 +6,21 @@ import type { MqttClient } from "mqtt";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
+import { TICKET_MS } from "../../protocols/uplink.ts";
 import { type InputOf, type OutputOf, READING_VERBS, type Verb } from "../gateway/operations/table.ts";
 import { systemClock } from "../io/clock.ts";
 import { loginProblem } from "../io/mqtt/connect-errors.ts";
+import type { BrokerLogin } from "../io/mqtt/login.ts";
 import { REASON } from "../io/mqtt/reason-codes.ts";
 import { systemRandom } from "../io/random.ts";
 import type { Dispose } from "../io/seams.ts";
 import { followBrokers } from "./broker-failover.ts";
 import { logInPreferringVersion5 } from "./broker-login.ts";
 
-export interface BridgeOptions {
-  readonly url: string;
+export interface BridgeOptions extends BrokerLogin {
   readonly site: string;
-  readonly username?: string;
-  readonly password?: string;
+  /** The site's `forward.topicPrefix`, if the broker is the one at the end of its uplink. */
+  readonly topicPrefix?: string;
 }
 
 const ANSWER_MS = 5_000;
@@ -31,6 +32,10 @@ interface Pending {
   reject(error: Error): void;
   /** How far it is, where the answer takes long. */
   progressed(data: unknown): void;
+  /** Sends the request again with the ticket that a site's uplink has issued. Only the first call counts. */
+  confirm(ticket: string): void;
+  /** Adds a part of a long response, and returns the whole when it is complete. */
+  assemble(part: Readonly<Record<string, unknown>>): string | undefined;
   cancelTimeout: Dispose;
   readonly repeat: (() => void) | undefined;
 }
@@ -48,16 +53,24 @@ export class BridgeClient {
   readonly site: string;
   readonly #clock = systemClock();
   readonly #pending = new Map<string, Pending>();
+  readonly #prefix: string;
+  /** Clients on other machines get the same responses, and may have the same process id. */
+  readonly #name = crypto.randomUUID().slice(0, 13);
   #transactions = 0;
   #followsState = false;
 
-  private constructor(client: MqttClient, site: string) {
+  private constructor(client: MqttClient, { site, topicPrefix = "" }: BridgeOptions) {
+    this.#prefix = topicPrefix;
     this.client = client;
     this.site = site;
     client.on("message", (topic, payload, { retain }) => {
       if (topic === bridgeTopic(site, "state") && !retain && payload.toString() === "online")
         this.#repeatAfterTakeover();
-      if (topic.startsWith(bridgeTopic(site, "response/"))) this.#answered(payload);
+      if (
+        topic.startsWith(topicPrefix + bridgeTopic(site, "response/")) &&
+        payload.length <= ANSWER_BYTES_MAX
+      )
+        this.#answered(payload.toString());
     });
   }
 
@@ -73,11 +86,13 @@ export class BridgeClient {
         // Requests time out with their own error.
       });
       if (reconnect) followBrokers(client, options.site, () => systemRandom().unit());
-      const bridge = new BridgeClient(client, options.site);
-      await client.subscribeAsync(bridgeTopic(options.site, "response/#"), { qos: 1 }).catch((error) => {
-        client.end(true);
-        throw isForbidden(error) ? missingRole(client, "Reading the gateway's status", "viewer") : error;
-      });
+      const bridge = new BridgeClient(client, options);
+      await client
+        .subscribeAsync(bridge.#prefix + bridgeTopic(options.site, "response/#"), { qos: 1 })
+        .catch((error) => {
+          client.end(true);
+          throw isForbidden(error) ? missingRole(client, "Reading the gateway's status", "viewer") : error;
+        });
       return bridge;
     } catch (cause) {
       if (cause instanceof TardigradeError) throw cause;
@@ -116,37 +131,58 @@ export class BridgeClient {
       this.client.subscribe(bridgeTopic(this.site, "state"), () => undefined);
     }
     this.#transactions += 1;
-    const transaction = `${process.pid}-${this.#transactions}`;
+    const transaction = `${this.#name}-${this.#transactions}`;
     return new Promise((resolve, reject) => {
+      let confirmation: object | undefined;
+      const parts = new Map<unknown, unknown>();
+      // A confirmed request may begin until its ticket expires, so it has not failed before then.
       const timeOut = (): Dispose =>
-        this.#clock.alarm(timeoutMs, () => {
+        this.#clock.alarm(timeoutMs + (confirmation ? TICKET_MS : 0), () => {
           this.#pending.delete(transaction);
           reject(
             new TardigradeError(
               "GATEWAY_UNREACHABLE",
               `No gateway of site "${this.site}" answered the request "${verb}" within ${timeoutMs / 1000} s. ` +
-                "Check the site name (--site), and that this user may make the request.",
+                (confirmation
+                  ? "It may have been carried out, so check before you repeat it."
+                  : "Check the site name (--site), and that this user may make the request. Through an upstream broker, the site needs forward.requests."),
             ),
           );
         });
-      const asked = JSON.stringify({ ...body, transaction });
+      const topic = this.#prefix + bridgeTopic(this.site, `request/${verb}`);
+      const asked = (): string => JSON.stringify({ ...body, transaction, ...confirmation });
       const send = (): void =>
-        void this.client.publish(bridgeTopic(this.site, `request/${verb}`), asked, { qos: 1 }, (error) => {
+        void this.client.publish(topic, asked(), { qos: 1 }, (error) => {
           if (!isForbidden(error)) return;
           this.#pending.delete(transaction);
           pending.cancelTimeout();
           const role = READING_VERBS.some((reading) => reading === verb) ? "viewer" : "operator";
           reject(missingRole(this.client, `The request "${verb}" in site "${this.site}"`, role));
         });
+      const waitAgain = (): void => {
+        pending.cancelTimeout();
+        pending.cancelTimeout = timeOut();
+      };
       const pending: Pending = {
         resolve,
         reject,
         cancelTimeout: timeOut(),
         repeat: isRepeatable ? send : undefined,
         progressed: (data) => {
-          pending.cancelTimeout();
-          pending.cancelTimeout = timeOut();
+          waitAgain();
           onProgress?.(data);
+        },
+        confirm: (ticket) => {
+          if (confirmation !== undefined) return;
+          const { username, password } = this.client.options;
+          confirmation = { ticket, caller: password === undefined ? undefined : username };
+          waitAgain();
+          send();
+        },
+        assemble: ({ index, of, text }) => {
+          waitAgain();
+          if (parts.set(index, text).size !== of) return undefined;
+          return Array.from({ length: parts.size }, (_, at) => parts.get(at)).join("");
         },
       };
       this.#pending.set(transaction, pending);
@@ -161,12 +197,13 @@ export class BridgeClient {
         this.#clock.alarm(delayMs, () => this.#pending.get(transaction)?.repeat?.(), { background: true });
   }
 
-  #answered(payload: Buffer): void {
-    if (payload.length > ANSWER_BYTES_MAX) return;
-    const answer = parse(payload.toString());
+  #answered(text: string): void {
+    const answer = parse(text);
     const pending = this.#pending.get(String(answer?.transaction));
     if (answer === undefined || pending === undefined) return;
     if (answer.status === "progress") return pending.progressed(answer.data);
+    if (answer.status === "part") return this.#answered(pending.assemble(answer) ?? "");
+    if (typeof answer.ticket === "string") return pending.confirm(answer.ticket);
     this.#pending.delete(String(answer.transaction));
     pending.cancelTimeout();
     if (answer.status === "ok") return pending.resolve(answer.data);

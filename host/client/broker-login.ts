@@ -1,6 +1,8 @@
 /** Logs in at a broker, once: for `tardi doctor` and for every command that asks a gateway. */
-import { connect, type IClientOptions, type MqttClient } from "mqtt";
-import { type BrokerLogin, type LoginProblem, loginProblem } from "../io/mqtt/connect-errors.ts";
+import type { IClientOptions, MqttClient } from "mqtt";
+import { connectBroker } from "../io/mqtt/connect.ts";
+import { type LoginProblem, loginProblem } from "../io/mqtt/connect-errors.ts";
+import type { BrokerLogin } from "../io/mqtt/login.ts";
 import { sendAtOnce } from "../io/mqtt/no-delay.ts";
 import { systemRandom } from "../io/random.ts";
 
@@ -9,17 +11,9 @@ const CONNECT_MS = 5_000;
 /**
  * Rejects with the first reason, and also when the broker hangs up without one, where mqtt.js waits for ever.
  */
-export function logIn(
-  { url, username, password }: BrokerLogin,
-  options: IClientOptions,
-): Promise<MqttClient> {
+export function logIn(login: BrokerLogin, options: IClientOptions): Promise<MqttClient> {
   return new Promise((resolve, reject) => {
-    const client = connect(url, {
-      connectTimeout: CONNECT_MS,
-      ...options,
-      ...(username === undefined ? {} : { username }),
-      ...(password === undefined ? {} : { password }),
-    });
+    const client = connectBroker(login, { connectTimeout: CONNECT_MS, ...options });
     sendAtOnce(client);
     const fail = (error: Error): void => {
       client.end(true);

@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { isTimeZone } from "../core/time-zone.ts";
 import { componentProblems } from "../gateway/links/firmata/component.ts";
 import { checkModbus } from "../gateway/links/modbus/config-checks.ts";
+import { checkLogin } from "../io/mqtt/login-config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
 import { type Places, type Problem, problem } from "../io/yaml/tree.ts";
 import { FEATURE_SECTIONS } from "./feature-sections.ts";
@@ -58,9 +59,7 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
   if ((cluster?.tls?.cert === undefined) !== (cluster?.tls?.key === undefined))
     add(["cluster", "tls"], "cluster.tls needs cert and key, or neither");
   const mqttPassword = mqtt.password ?? mqtt.passwordEnv;
-  if ((mqtt.username === undefined) !== (mqttPassword === undefined)) {
-    add(["mqtt"], "mqtt needs username and password, or neither");
-  }
+  checkLogins(config, add);
   for (const [name, { tls }] of [
     ["mqtt", mqtt],
     ["http", http],
@@ -80,12 +79,6 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
       ["mqtt", "role"],
       "mqtt.role restricts mqtt.username at the embedded broker; set both, or remove mqtt.role",
     );
-  if (mqtt.tls !== undefined && mqtt.mode === "external") {
-    add(
-      ["mqtt", "tls"],
-      "mqtt.tls is for the embedded broker; an external one is reached with mqtts:// in mqtt.url",
-    );
-  }
   const mqttIsOpen = mqttPassword === undefined && !known.clients;
   if (mqtt.mode === "embedded" && !isLoopbackName(mqtt.host) && mqttIsOpen) {
     add(
@@ -157,6 +150,25 @@ export function ruleProblems(config: Config, known: Known, places: Places): Prob
     if (value !== undefined) section.check?.(value, add);
   }
   return problems;
+}
+
+function checkLogins({ mqtt, cluster }: Config, add: (path: Path, message: string) => void): void {
+  if ((cluster?.username === undefined) !== ((cluster?.password ?? cluster?.passwordEnv) === undefined))
+    add(["cluster"], "cluster needs username and password, or neither");
+  if (cluster?.username !== undefined && !/^https?:/.test(cluster.endpoints[0] ?? ""))
+    add(
+      ["cluster", "username"],
+      "cluster.username is for etcd, whose endpoints begin with http:// or https://",
+    );
+  if (mqtt.mode === "external") return checkLogin("mqtt", mqtt, add);
+  if ((mqtt.username === undefined) !== ((mqtt.password ?? mqtt.passwordEnv) === undefined))
+    add(["mqtt"], "mqtt needs username and password, or neither");
+  for (const key of ["cert", "key"] as const)
+    if (mqtt.tls !== undefined && mqtt.tls[key] === undefined)
+      add(["mqtt", "tls"], `mqtt.tls.${key} is missing`);
+  for (const path of [["token"], ["proxy"], ["tls", "alpn"], ["tls", "serverName"]])
+    if (valueAt(mqtt, path) !== undefined)
+      add(["mqtt", ...path], `mqtt.${dotted(path)} is for mqtt.mode external`);
 }
 
 /** What a pattern cannot tell of addresses. */

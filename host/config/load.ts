@@ -42,8 +42,11 @@ const SCHEMA_ERRORS_MAX = 200;
 /** Environment variables, for passwordEnv, tokenEnv and passphraseEnv. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Has every variable: for who asks about a service without being it. */
-export const ANY_ENVIRONMENT: Environment = new Proxy({}, { get: () => "x".repeat(SITE_TOKEN_CHARS_MIN) });
+/** Has every variable, for commands that run without the service's. Its value passes as a token and a URL. */
+export const ANY_ENVIRONMENT: Environment = new Proxy(
+  {},
+  { get: () => `http://${"x".repeat(SITE_TOKEN_CHARS_MIN)}.invalid` },
+);
 
 export interface LoadOptions {
   readonly environment?: Environment;
@@ -275,9 +278,9 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
   }
 }
 
-/** Takes passwordEnv, tokenEnv and passphraseEnv from the environment. */
+/** Takes passwordEnv, tokenEnv, passphraseEnv and proxyEnv from the environment. */
 function withSecrets(config: Config, environment: Environment, places: Places, problems: Problem[]): Config {
-  const take = (path: Path, name: "password" | "token" | "passphrase"): string | undefined => {
+  const take = (path: Path, name: string): string | undefined => {
     const keys = (valueAt(config, path) ?? {}) as Record<string, unknown>;
     const variable = keys[`${name}Env`];
     if (typeof variable !== "string") return undefined;
@@ -292,20 +295,17 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
     problems.push(problem(at, `${section}.${name}Env: the environment variable ${which} is not set`));
     return undefined;
   };
-  const mqttPassword = take(["mqtt"], "password");
-  const token = take(["http"], "token");
-  const ofFeatures = Object.keys(FEATURE_SECTIONS).flatMap((key) => {
-    const [password, secret] = [take([key], "password"), take([key], "token")];
-    const secrets = { ...(password && { password }), ...(secret && { token: secret }) };
-    return (password ?? secret) === undefined
-      ? []
-      : [[key, { ...Object(valueAt(config, [key])), ...secrets }]];
-  });
-  const tlsOf = (section: "mqtt" | "http") => {
-    const { tls } = config[section];
-    const passphrase = take([section, "tls"], "passphrase");
-    return tls === undefined || passphrase === undefined ? {} : { tls: { ...tls, passphrase } };
-  };
+  const filled = structuredClone(config);
+  const sections: readonly Path[] = [
+    ...["mqtt", "http", "cluster", ...Object.keys(FEATURE_SECTIONS)].flatMap((key) => [[key], [key, "tls"]]),
+    ...config.alerts.receivers.map((_, index) => ["alerts", "receivers", index]),
+  ];
+  for (const path of sections)
+    for (const name of ["password", "token", "passphrase", "proxy"]) {
+      const value = take(path, name);
+      if (value !== undefined) Object.assign(Object(valueAt(filled, path)), { [name]: value });
+    }
+  const token = config.http.tokenEnv === undefined ? undefined : filled.http.token;
   if (token !== undefined && !/^\S+$/.test(token)) {
     problems.push(
       problem(places.value(["http", "tokenEnv"]), "http.tokenEnv: the token must not contain spaces"),
@@ -319,22 +319,7 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
       ),
     );
   }
-  const receivers = config.alerts.receivers.map((receiver, index) => {
-    const path = ["alerts", "receivers", index];
-    const [password, bearer] = [take(path, "password"), take(path, "token")];
-    return { ...receiver, ...(password && { password }), ...(bearer && { token: bearer }) };
-  });
-  return {
-    ...config,
-    ...Object.fromEntries(ofFeatures),
-    alerts: { ...config.alerts, receivers },
-    mqtt: {
-      ...config.mqtt,
-      ...(mqttPassword === undefined ? {} : { password: mqttPassword }),
-      ...tlsOf("mqtt"),
-    },
-    http: { ...config.http, ...(token === undefined ? {} : { token }), ...tlsOf("http") },
-  };
+  return filled;
 }
 
 // The schema and the value along a path.

@@ -9,6 +9,7 @@ import { WEIGHT_MAX } from "../cluster/ownership/membership.ts";
 import { LINKS_MAX } from "../gateway/links/device-links.ts";
 import { COMPONENT_KINDS, SAMPLE_MS, THERMOMETERS } from "../gateway/links/firmata/component.ts";
 import { ModbusSection } from "../gateway/links/modbus/config.ts";
+import { CLIENT_TLS_KEYS, LOGIN_KEYS } from "../io/mqtt/login-config.ts";
 import {
   closed,
   ENVIRONMENT_NAME,
@@ -34,6 +35,24 @@ export const TOKEN_CHARS_MIN = 16;
 const port = (value: number) =>
   whole("TCP port; 0 picks a free port", { minimum: 0, maximum: 65535, default: value });
 
+const MqttTls = Type.Object(
+  {
+    ...Tls.properties,
+    ...CLIENT_TLS_KEYS,
+    cert: Type.Optional(
+      text(
+        "PEM file with the embedded broker's certificate and its chain, or the client certificate for an external broker",
+      ),
+    ),
+    ca: Type.Optional(
+      text(
+        "PEM file with the authority that signs the certificates of users and devices, or that of an external broker",
+      ),
+    ),
+  },
+  { ...closed, description: "Encrypt connections with TLS 1.2 or later" },
+);
+
 const Mqtt = section(
   {
     mode: oneOf(["embedded", "external"], {
@@ -58,7 +77,11 @@ const Mqtt = section(
           "What clients with mqtt.username may do. With the role operator, which is the default, they can also command devices, update firmware and silence alerts. With the role device, they can only send a device's data and receive its commands",
       }),
     ),
-    tls: Type.Optional(Tls),
+    token: LOGIN_KEYS.token,
+    tokenEnv: LOGIN_KEYS.tokenEnv,
+    tls: Type.Optional(MqttTls),
+    proxy: LOGIN_KEYS.proxy,
+    proxyEnv: LOGIN_KEYS.proxyEnv,
   },
   "The MQTT broker that devices connect to",
 );
@@ -182,6 +205,9 @@ const Cluster = Type.Object(
         { ...closed, description: "TLS settings for https:// endpoints" },
       ),
     ),
+    username: Type.Optional(text("User name for etcd, if it has authentication turned on")),
+    password: Type.Optional(text("Password for etcd; prefer passwordEnv")),
+    passwordEnv: LOGIN_KEYS.passwordEnv,
     gateway: text("Name of this gateway, which must be unique in the site", {
       pattern: "^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$",
     }),

@@ -18,7 +18,7 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { COMMON, checkOptions, checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
 import type { PolicyClock, PolicyRandom, PolicySeams } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
-import type { EtcdTls } from "../io/http/etcd.ts";
+import type { EtcdLogin, EtcdTls } from "../io/http/etcd.ts";
 import { systemRandom } from "../io/random.ts";
 import {
   createFleetRateLimit,
@@ -64,12 +64,19 @@ export function openCluster(options: OpenClusterOptions): KvClient {
  * Creates a client of etcd 3.4 or later from the URLs of its members, for `clusterStore()`. Close it when you
  * are done with it.
  */
-export function openEtcd(options: {
-  readonly endpoints: readonly string[];
-  readonly tls?: EtcdTls;
-}): SharedStore & Disposable {
-  checkOptions("cluster", options, { endpoints: "object", tls: "object" });
-  return openEtcdStore(options.endpoints, options.tls);
+export function openEtcd(
+  options: EtcdLogin & {
+    readonly endpoints: readonly string[];
+    readonly tls?: EtcdTls;
+  },
+): SharedStore & Disposable {
+  checkOptions("cluster", options, {
+    endpoints: "object",
+    tls: "object",
+    username: "string",
+    password: "string",
+  });
+  return openEtcdStore(options.endpoints, options.tls, options);
 }
 
 export interface SeamOptions {

@@ -10,7 +10,7 @@ import { readCoreBytes } from "../core/core-bytes.ts";
 import { checkOptions } from "../core/policy/options.ts";
 import { argument } from "../core/policy/policy.ts";
 import { systemClock } from "../io/clock.ts";
-import type { EtcdTls } from "../io/http/etcd.ts";
+import type { EtcdLogin, EtcdTls } from "../io/http/etcd.ts";
 import { systemRandom } from "../io/random.ts";
 import type { LockSeams } from "../library/locks/leased.ts";
 import { Locks } from "../library/locks/locks.ts";
@@ -36,9 +36,15 @@ export function clusterLocks(options: StoreLocksOptions): Locks {
 }
 
 /** Keeps locks in etcd 3.4 or later. */
-export function etcdLocks(options: StoreLocksOptions & { readonly tls?: EtcdTls }): Locks {
-  checkOptions("locks", options, { endpoints: "object", site: "string", tls: "object" });
-  return storeLocks(openEtcdStore(options.endpoints, options.tls), options);
+export function etcdLocks(options: StoreLocksOptions & EtcdLogin & { readonly tls?: EtcdTls }): Locks {
+  checkOptions("locks", options, {
+    endpoints: "object",
+    site: "string",
+    tls: "object",
+    username: "string",
+    password: "string",
+  });
+  return storeLocks(openEtcdStore(options.endpoints, options.tls, options), options);
 }
 
 /**

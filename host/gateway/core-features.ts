@@ -32,7 +32,6 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
   const { forwarder, share, audit } = options;
   return [
     traces,
-    ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
     deviceTopics({ intervalMs: limits.stateIntervalMs }),
     alerts(options.alerts, options.machine),
     shadows,
@@ -49,6 +48,8 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     deviceEvents,
     bridge({ audit }),
     ...(options.features ?? []),
+    // It reports on the features above and passes requests to them, so they must be open while it is.
+    ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
     maintenance({ logBytesMax: limits.logBytesMax }),
   ] as const;
 }

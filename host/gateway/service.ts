@@ -95,6 +95,8 @@ export interface GatewayInfo {
     readonly cursor: number;
     readonly backlogBytes: number;
     readonly forwarded: number;
+    /** The guarantee that the present connection gives. */
+    readonly delivery?: "exactly-once" | "at-least-once";
   };
   /** Where several gateways share the site. */
   readonly shared?: {

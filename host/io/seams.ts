@@ -345,6 +345,27 @@ export interface PacketStore {
   outstanding(done: (packets: readonly OutgoingPacket[]) => void): void;
 }
 
+/** A message that overtakes the stored ones. It goes at QoS 1, and only its source remembers it. */
+export interface LiveMessage {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  /** Called once. "again" means that the message may not have arrived, and that repeating it can help. */
+  done(outcome: "accepted" | "again" | { readonly refused: string }): void;
+}
+
+/** What shares the forwarder's connection with the stored messages. */
+export interface LiveTraffic {
+  /** Returns the most urgent message. The link asks only when it can send, so the message is up to date. */
+  next(): LiveMessage | undefined;
+  /** A connection begins. This is called before its first next(). */
+  connected(): void;
+  /** The topic filters to subscribe to. */
+  readonly filters: readonly string[];
+  /** Reports why the subscription failed, or undefined if it succeeded. */
+  subscribed(problem: string | undefined): void;
+  received(topic: string, payload: Uint8Array): void;
+}
+
 /** Publishes to another broker exactly once, given a store that keeps its promises. */
 export interface ExactlyOnceLink {
   /**
@@ -358,7 +379,18 @@ export interface ExactlyOnceLink {
   reason?(): string | undefined;
   /** A connection that is lost again and again: what that means and what helps; undefined when it is over. */
   onUnsteady?(listener: (message: string | undefined) => void): Dispose;
+  /** What the present connection offers. It is undefined while there is none. */
+  terms?(): LinkTerms | undefined;
+  /** The link's LiveTraffic has a new message. */
+  wake?(): void;
   close(): Promise<void>;
+}
+
+export interface LinkTerms {
+  readonly qos: 1 | 2;
+  readonly packetBytesMax: number;
+  /** The broker is accepting live messages, and the stored ones wait for them. */
+  readonly isLiveFirst: boolean;
 }
 
 /**

@@ -12,27 +12,17 @@ import { platformText, STORAGE_WARNINGS } from "../config/platform-defaults.ts";
 import { systemClock } from "../io/clock.ts";
 import { nodeProblem } from "../io/machine/node-version.ts";
 import { detectPlatform } from "../io/machine/platform.ts";
+import type { BrokerLogin } from "../io/mqtt/login.ts";
+import { dateOf, nameOf, validityOf } from "../io/tls/certificate.ts";
+import { clientCertificate } from "../io/tls/client-options.ts";
 import { withoutSecrets } from "../io/yaml/secrets.ts";
+import { type Finding, finding } from "./finding.ts";
 import { checkCertificates } from "./setup/certificates.ts";
-
-export interface Finding {
-  readonly check: string;
-  readonly state: "ok" | "warning" | "failed";
-  readonly detail: string;
-  /** What to do; empty when nothing. */
-  readonly advice: string;
-}
+import { examineUplink } from "./uplink/examine.ts";
 
 const FREE_MB_MIN = 512;
 const SYNC_TRIES = 20;
 const SYNC_SLOW_MS = 50;
-
-const finding = (check: string, state: Finding["state"], detail: string, advice = ""): Finding => ({
-  check,
-  state,
-  detail,
-  advice,
-});
 
 /** Runs every check. `source` names the configuration file. */
 export async function examine(config: Config, source: string): Promise<readonly Finding[]> {
@@ -46,8 +36,9 @@ export async function examine(config: Config, source: string): Promise<readonly 
       : await checkBroker("MQTT broker", config.mqtt),
     ...checkSharedLogin(config.mqtt),
     await checkPort("HTTP port", config.http.host, config.http.port),
-    ...(config.forward === undefined ? [] : [await checkBroker("forwarding", config.forward)]),
+    ...(config.forward === undefined ? [] : await examineUplink(config.forward, config.site)),
     ...(config.sparkplug === undefined ? [] : [await checkBroker("Sparkplug", config.sparkplug)]),
+    ...checkClientCertificates(config),
     ...checkCertificates(config, systemClock().wallMs()).map(({ server, state, detail, advice }) =>
       finding(`${server.toUpperCase()} certificate`, state, detail, advice),
     ),
@@ -97,16 +88,33 @@ function checkSharedLogin({ mode, username, role }: Config["mqtt"]): readonly Fi
   ];
 }
 
-async function checkBroker(
-  check: string,
-  { url = "", username, password }: { url?: string; username?: string; password?: string },
-): Promise<Finding> {
-  const login = {
-    url,
-    ...(username === undefined ? {} : { username }),
-    ...(password === undefined ? {} : { password }),
-  };
-  const problem = await tryBroker(login);
+function checkClientCertificates({ mqtt, forward, sparkplug }: Config): readonly Finding[] {
+  const clients = { forward, sparkplug, mqtt: mqtt.mode === "external" ? mqtt : undefined };
+  return Object.entries(clients).flatMap(([section, login]) => {
+    try {
+      const leaf = clientCertificate(login?.tls ?? {})?.leaf;
+      if (leaf === undefined) return [];
+      const problem = validityOf(leaf, systemClock().wallMs());
+      const state =
+        problem === undefined ? "ok" : problem.code === "CERTIFICATE_EXPIRING" ? "warning" : "failed";
+      const [from, to] = [leaf.validFromDate, leaf.validToDate].map((date) => dateOf(date.getTime()));
+      return finding(
+        `${section}.tls.cert`,
+        state,
+        `${nameOf(leaf)} is valid from ${from} to ${to}`,
+        problem?.advice,
+      );
+    } catch {
+      // The check of the log-in reports a file that cannot be used.
+      return [];
+    }
+  });
+}
+
+async function checkBroker(check: string, login: Partial<BrokerLogin>): Promise<Finding> {
+  const { url = "" } = login;
+  const username = login.password === undefined ? undefined : login.username;
+  const problem = await tryBroker({ ...login, url });
   return problem === undefined
     ? finding(check, "ok", `${withoutSecrets(url)} accepts the log-in of ${username ?? "the gateway"}`)
     : finding(check, "failed", problem.detail, problem.advice);

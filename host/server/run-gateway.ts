@@ -11,6 +11,7 @@ import { logPlatform } from "../config/platform-defaults.ts";
 import { openCore } from "../core/core.ts";
 import { readCoreBytes } from "../core/core-bytes.ts";
 import { createHybridClock } from "../core/hybrid-clock.ts";
+import type { Audit } from "../gateway/access/audit.ts";
 import { openGateway } from "../gateway/gateway.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 import { DEFAULT_THRESHOLDS } from "../gateway/runtime/error-monitor.ts";
@@ -29,7 +30,7 @@ import { FAILED_MS } from "./process/end-within.ts";
 import { packageVersion } from "./process/package-version.ts";
 import { openAccess } from "./setup/access.ts";
 import { openAlerts } from "./setup/alerts.ts";
-import { type BrokerParts, forwarderOptions, openBroker } from "./setup/broker.ts";
+import { type BrokerParts, openBroker } from "./setup/broker.ts";
 import { openCertificates } from "./setup/certificates.ts";
 import { serialOptions, sourcesOf } from "./setup/devices.ts";
 import { openHttpToken } from "./setup/http-token.ts";
@@ -89,7 +90,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
         : await openState(resolve(config.data), { clock, logger, delayMs: config.store.stateSeconds * 1000 });
     closers.unshift(() => state.close());
     setMark(config.data, "ran-alone", shared === undefined);
-    const options = await gatewayOptions(config, { clock, logger, core, shared });
+    const options = await gatewayOptions(config, { clock, logger, core, shared, audit: parts.audit });
     const alerts = await openAlerts(config, { core, clock, broker, shared });
     closers.unshift(() => alerts.close());
     const machine = await watchMachine(config.data, clock);
@@ -247,7 +248,10 @@ async function closeAll(closers: readonly (() => unknown)[]): Promise<void> {
 }
 
 /** The MQTT client is loaded where one is used: by an external broker or a forwarder. */
-async function gatewayOptions(config: Config, parts: BrokerParts & { readonly clock: Clock }) {
+async function gatewayOptions(
+  config: Config,
+  parts: BrokerParts & { readonly clock: Clock; readonly audit: Audit },
+) {
   const { clock, core } = parts;
   const { store, forward, site } = config;
   return {
@@ -274,6 +278,8 @@ async function gatewayOptions(config: Config, parts: BrokerParts & { readonly cl
     },
     limits: { devicesMax: config.limits.devices, logBytesMax: store.retentionMb * MB },
     thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
-    ...(forward === undefined ? {} : { forwarder: await forwarderOptions(forward, parts) }),
+    ...(forward === undefined
+      ? {}
+      : { forwarder: (await import("./uplink/open-uplink.ts")).uplinkOptions(forward, site, parts) }),
   };
 }

@@ -277,6 +277,19 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["peers/service.test.ts", "peers/prometheus-rules.test.ts"],
     },
     {
+      name: "A two-way uplink, with presets for AWS IoT Core, Azure and ThingsBoard",
+      limits:
+        "It has run against mosquitto and NATS. The presets have run only against models of the services.",
+      ran: "simulated",
+      tests: [
+        "peers/uplink-login.test.ts",
+        "peers/uplink-kills.test.ts",
+        "peers/uplink-clouds.test.ts",
+        "host/gateway/uplink/connection.test.ts",
+        "host/gateway/uplink/live.test.ts",
+      ],
+    },
+    {
       name: "Output to Prometheus, OTLP, MQTT, Home Assistant and Sparkplug B",
       tests: ["host/observe/home-assistant.test.ts", "peers/service.test.ts", "peers/otlp.test.ts"],
     },

@@ -83,7 +83,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "the forwarder sends more than the receiver's window",
     file: "host/io/mqtt/qos2-sender.ts",
-    find: "Math.min(peer.receiveMax, this.#window.size)",
+    find: "Math.min(peer.receiveMax - (line?.liveCount ?? 0), this.#window.size)",
     replace: "this.#window.size",
     test: FLOWS,
   },

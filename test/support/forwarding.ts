@@ -166,7 +166,7 @@ export class Subscriber {
     { clean = true, qos = 2 }: { readonly clean?: boolean; readonly qos?: 0 | 2 } = {},
   ): Promise<Subscriber> {
     const subscriber = new Subscriber(port, clean);
-    await subscriber.client.subscribeAsync("#", { qos });
+    await subscriber.client.subscribeAsync(["tardi/+/+/telemetry", "+/tardi/+/+/telemetry"], { qos });
     return subscriber;
   }
 

@@ -1,7 +1,7 @@
 /** The receiving side of QoS 2 as brokers have it, with their limits and habits; in simulated time. */
 import mqttPacket, { type Packet } from "mqtt-packet";
 import type { Ack } from "../../host/io/mqtt/acknowledgements.ts";
-import type { Peer } from "../../host/io/mqtt/qos2-sender.ts";
+import type { Peer } from "../../host/io/mqtt/qos2-packet.ts";
 import type { Clock } from "../../host/io/seams.ts";
 
 const QUOTA_EXCEEDED = 0x97;

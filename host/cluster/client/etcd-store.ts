@@ -174,7 +174,9 @@ export class EtcdStore implements SharedStore {
     } catch (error) {
       if (!(error instanceof EtcdRefusal) || error.code === EXISTS) throw error;
       if (error.code === NOT_FOUND) throw leaseIsOver();
-      throw new TardigradeError("KV_REFUSED", `etcd refused: ${error.message}.`, {
+      const isLogin = /user name is empty|authentication failed/.test(error.message);
+      const advice = isLogin ? " Set username and password to those of an etcd user." : "";
+      throw new TardigradeError("KV_REFUSED", `etcd refused: ${error.message}.${advice}`, {
         context: { component: "etcd" },
         cause: error,
       });

@@ -3,7 +3,7 @@ import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { EtcdTls } from "../../io/http/etcd.ts";
+import type { EtcdLogin, EtcdTls } from "../../io/http/etcd.ts";
 import { nodeNetwork } from "../../io/network.ts";
 import { systemRandom } from "../../io/random.ts";
 import type { Network } from "../../io/seams.ts";
@@ -49,9 +49,15 @@ export function openNodes(
 }
 
 /** `endpoints`: URLs of etcd's members; any of them will do. */
-export function openEtcdStore(endpoints: readonly string[], tls?: EtcdTls): EtcdStore {
+export function openEtcdStore(
+  endpoints: readonly string[],
+  tls?: EtcdTls,
+  { username, password }: EtcdLogin = {},
+): EtcdStore {
   const random = systemRandom();
   return new EtcdStore({
+    username,
+    password,
     ...{ endpoints, clock: systemClock(), dice: (sides) => random.u32() % sides },
     ...(tls === undefined ? {} : { tls }),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),

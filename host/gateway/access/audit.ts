@@ -54,8 +54,11 @@ export class Audit {
 
   add(entry: Omit<AuditEntry, "timeMs">): void {
     const full = this.#bounded(entry);
-    // A script that connects each minute is told of once an hour, too.
-    const isRepeated = entry.action === "connect" || REFUSALS.has(entry.code ?? entry.outcome);
+    // A script that connects each minute, or polls through the uplink, is logged once an hour too.
+    const isRepeated =
+      entry.action === "connect" ||
+      entry.action.startsWith("read ") ||
+      REFUSALS.has(entry.code ?? entry.outcome);
     if (!isRepeated) return this.#notify(full);
     const { timeMs: _time, args: _args, ...kind } = full;
     const key = this.#refusals.size < REFUSALS_MAX ? JSON.stringify(kind) : "";

@@ -3,15 +3,13 @@
  * `transaction`, and the retained `bridge/state`, `info`, `devices`, `health`. Whoever can speak MQTT can ask
  * what HTTP answers.
  */
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
-import { wireErrorJson } from "../../../protocols/error-json.ts";
-import { ERRORS } from "../../../protocols/table.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Broker, Clock, Delivery, Dispose } from "../../io/seams.ts";
-import { type Audit, audited, auditOf } from "../access/audit.ts";
+import { type Audit, audited } from "../access/audit.ts";
 import type { Feature } from "../features/feature.ts";
-import { groupOutcome, reported } from "../features/groups/group-report.ts";
-import type { GroupReport, GroupRun } from "../features/groups/types.ts";
+import { reported } from "../features/groups/group-report.ts";
+import type { GroupRun } from "../features/groups/types.ts";
 import { StateTopics } from "../features/state-topics.ts";
 import type { Dispatcher, Forwarded } from "../operations/dispatcher.ts";
 import type { ListedOperation } from "../operations/operation.ts";
@@ -21,6 +19,7 @@ import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
 import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
+import { auditEntryOf, errorResponse, okResponse, outcomeOf, VERB_PATTERN } from "./responses.ts";
 
 /** Requests being answered; commands may take long. */
 export const REQUESTS_MAX = 64;
@@ -92,7 +91,7 @@ export class Bridge {
     const { topic, payload } = delivery;
     if (!this.#isAsked(payload)) return;
     const verb = topic.slice(bridgeTopic(this.#site, "request/").length);
-    if (!/^[a-z]+(\/[a-z]+)?$/.test(verb)) {
+    if (!VERB_PATTERN.test(verb)) {
       const message = `"${verb.slice(0, 40)}" is not a known request. The requests are: ${VERBS.join(", ")}.`;
       this.#monitor.report("REQUEST_UNKNOWN", { component: "bridge", message });
       return;
@@ -122,10 +121,8 @@ export class Bridge {
       const { operation, input: given } = checkedRequest(verb, request);
       const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
       const succeeded = (output: unknown): void => {
-        ended(
-          operation.isForGroup ? groupOutcome(output as GroupReport) : (operation.outcome?.(output) ?? "ok"),
-        );
-        this.#respond(operation, transaction, output);
+        ended(outcomeOf(operation, output));
+        this.#send(verb, okResponse(operation, transaction, output));
       };
       const output = this.#run(
         operation,
@@ -148,8 +145,7 @@ export class Bridge {
     return reported(
       this.#clock,
       (tell) => this.#operations.runHere(operation, input, { by, tell }) as GroupRun,
-      (data) =>
-        this.#send(operation.mqtt.verb, { status: "progress", ...withTransaction(transaction), data }),
+      (data) => this.#send(operation.mqtt.verb, { status: "progress", transaction, data }),
     );
   }
 
@@ -227,27 +223,12 @@ export class Bridge {
   ): (outcome: string) => void {
     const { role, isStep } = findOperation(verb, request) ?? {};
     if (role === "viewer" || isStep) return () => undefined;
-    const {
-      transaction: _transaction,
-      forwarded: _forwarded,
-      tag,
-      device = tag === undefined ? "" : `tag:${tag}`,
-      ...args
-    } = request;
-    const what = typeof args.name === "string" ? `${verb} ${args.name}` : verb;
     const caller =
       forwarded === undefined
         ? delivery
         : { sender: forwarded.by, address: `${forwarded.from ?? "unknown"} through ${forwarded.node}` };
-    const end = audited(this.#audit, this.#clock, { ...auditOf(caller, what, String(device)), args });
+    const end = audited(this.#audit, this.#clock, auditEntryOf(caller, verb, request));
     return (outcome) => end({ outcome });
-  }
-
-  #respond({ mqtt }: ListedOperation, transaction: unknown, output: unknown): void {
-    const status = { status: "ok", ...withTransaction(transaction) };
-    if (mqtt.data === undefined) return this.#send(mqtt.verb, { ...status, data: output });
-    const { [mqtt.data]: data, ...beside } = output as Request;
-    this.#send(mqtt.verb, { ...status, data, ...beside });
   }
 
   #fail(verb: string, transaction: unknown, error: unknown): void {
@@ -262,12 +243,7 @@ export class Bridge {
     ) {
       this.#monitor.report(code, { component: "bridge", message });
     }
-    // A bug's message may hold anything: others are told only that there is one.
-    const told =
-      isTardigradeError(error) && code !== "INTERNAL"
-        ? error
-        : new TardigradeError("INTERNAL", ERRORS.INTERNAL.help);
-    this.#send(verb, { status: "error", ...withTransaction(transaction), error: wireErrorJson(told) });
+    this.#send(verb, errorResponse(transaction, error));
   }
 
   #send(verb: string, answer: unknown): void {
@@ -278,8 +254,4 @@ export class Bridge {
 /** Where the bridge says whether it is there; the last will of an external broker's client. */
 export function bridgeStateTopic(site: string): string {
   return bridgeTopic(site, "state");
-}
-
-function withTransaction(transaction: unknown): { readonly transaction?: unknown } {
-  return transaction === undefined ? {} : { transaction };
 }

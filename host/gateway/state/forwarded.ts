@@ -26,9 +26,14 @@ export interface SharedFlow {
   readonly place: number;
   /** Where that record is gone with its disk, the device says the same to another gateway. */
   readonly message?: Begun;
+  /** All records of a batch. The fields above name the last of them. */
+  readonly batch?: readonly Member[];
   readonly topic?: string;
   readonly text?: string;
 }
+
+/** `seq` is 0 for a record without a number. */
+export type Member = readonly [run: number, place: number, device: string, boot: number, seq: number];
 
 type Begun = readonly [device: string, boot: number, seq: number];
 

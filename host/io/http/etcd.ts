@@ -21,7 +21,13 @@ export interface EtcdTls {
   readonly key?: string;
 }
 
-export interface EtcdHttpOptions {
+export interface EtcdLogin {
+  /** The user and password, if etcd has authentication turned on. */
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+}
+
+export interface EtcdHttpOptions extends EtcdLogin {
   /** URLs of members, such as http://10.0.0.7:2379. */
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTls;
@@ -42,6 +48,10 @@ const AGAIN = new Set([4, 14]);
 /** Such a member has done nothing. */
 const DID_NOTHING = /no leader|too many requests/;
 
+const AUTHENTICATE = "/v3/auth/authenticate";
+/** The token has expired, or users and roles have changed since it was issued. The request did nothing. */
+const STALE_TOKEN = /invalid auth token|revision (of auth store|in header) is old|user name is empty/;
+
 /** A member refused what was asked. */
 export class EtcdRefusal extends Error {
   /** gRPC's. */
@@ -52,12 +62,21 @@ export class EtcdRefusal extends Error {
   }
 }
 
+interface Attempt {
+  /** The index of the member. */
+  readonly at: number;
+  readonly limitMs: number;
+  readonly token?: string;
+}
+
 export class EtcdHttp {
   readonly #options: EtcdHttpOptions;
   readonly #agent: HttpAgent;
   /** Which member is asked. */
   #at = 0;
   #isClosed = false;
+  /** It is empty where etcd needs none. Requests share a log-in, because etcd hashes passwords slowly. */
+  #token: Promise<string> | undefined;
   /** Ends the streams of a member that did not answer. */
   readonly #streams = new Map<IncomingMessage, number>();
 
@@ -76,15 +95,21 @@ export class EtcdHttp {
       const leftMs = endMs - clock.monotonicMs();
       const at = this.#at;
       const how = { at, limitMs: isRepeatable ? Math.min(SILENCE_MS, leftMs) : leftMs };
+      const login = this.#logIn(at);
+      let token: string | undefined;
       try {
-        return await this.#ask(path, body, how);
+        token = await login;
+        return await this.#ask(path, body, { ...how, token });
       } catch (error) {
         if (this.#isClosed) throw new TardigradeError("LINK_DOWN", "The client of etcd was closed.");
+        const isStale = this.#options.username !== undefined && STALE_TOKEN.test(wordsOf(error));
+        if (isStale && this.#token === login) this.#token = undefined;
+        if (isStale && clock.monotonicMs() < endMs) continue;
         if (error instanceof EtcdRefusal && !AGAIN.has(error.code)) throw error;
         if (this.#at === at) this.#leave(at);
         const waitMs = backoff(failures);
         const isOver = clock.monotonicMs() + waitMs >= endMs;
-        if (isOver || !(isRepeatable || hasDoneNothing(error))) throw timedOut(error);
+        if (isOver || !(isRepeatable || token === undefined || hasDoneNothing(error))) throw timedOut(error);
         await new Promise<void>((resolve) => clock.alarm(waitMs, resolve, { background: true }));
       }
     }
@@ -94,7 +119,7 @@ export class EtcdHttp {
   async stream(path: string, body: Json, onLine: (line: Json) => void): Promise<never> {
     const at = this.#at;
     try {
-      const answer = await this.#post(path, body, { at, limitMs: SILENCE_MS });
+      const answer = await this.#post(path, body, { at, limitMs: SILENCE_MS, token: await this.#logIn(at) });
       if (answer.statusCode !== 200)
         throw refusalIn(await readText(answer, ANSWER_CHARS_MAX), answer.statusCode);
       this.#streams.set(answer, at);
@@ -107,6 +132,8 @@ export class EtcdHttp {
       }
       throw new Error("the response ended");
     } catch (error) {
+      // etcd cancels a watch whose token has expired, without saying that the token is the reason.
+      this.#token = undefined;
       if (error instanceof TardigradeError || error instanceof EtcdRefusal) throw error;
       if (this.#at === at) this.#leave(at);
       throw new TardigradeError("LINK_DOWN", `A member of etcd closed the connection: ${wordsOf(error)}.`);
@@ -119,16 +146,27 @@ export class EtcdHttp {
     this.#agent.destroy();
   }
 
+  #logIn(at: number): Promise<string> {
+    const { username: name, password } = this.#options;
+    if (name === undefined) return Promise.resolve("");
+    this.#token ??= this.#ask(AUTHENTICATE, { name, password }, { at, limitMs: 2 * SILENCE_MS }).then(
+      ({ token }) => String(token),
+      (error: unknown) => {
+        // The gateways can get their password before authentication is turned on.
+        if (/authentication is not enabled/.test(wordsOf(error))) return "";
+        this.#token = undefined;
+        throw error;
+      },
+    );
+    return this.#token;
+  }
+
   #leave(at: number): void {
     this.#at = (at + 1) % this.#options.endpoints.length;
     for (const [stream, member] of this.#streams) if (member === at) stream.destroy();
   }
 
-  async #ask(
-    path: string,
-    body: Json,
-    how: { readonly at: number; readonly limitMs: number },
-  ): Promise<Json> {
+  async #ask(path: string, body: Json, how: Attempt): Promise<Json> {
     const answer = await this.#post(path, body, how);
     // It may stall after its head, too.
     const stop = this.#options.clock.alarm(Math.max(1, how.limitMs), () =>
@@ -140,15 +178,12 @@ export class EtcdHttp {
   }
 
   /** Until the answer begins. */
-  #post(
-    path: string,
-    body: Json,
-    { at, limitMs }: { readonly at: number; readonly limitMs: number },
-  ): Promise<IncomingMessage> {
+  #post(path: string, body: Json, { at, limitMs, token }: Attempt): Promise<IncomingMessage> {
     const url = new URL(path, this.#options.endpoints[at]);
     const late = new AbortController();
     const stop = this.#options.clock.alarm(Math.max(1, limitMs), () => late.abort());
-    return post(url, JSON.stringify(body), { agent: this.#agent, signal: late.signal })
+    const headers = token ? { authorization: token } : {};
+    return post(url, JSON.stringify(body), { headers, agent: this.#agent, signal: late.signal })
       .catch((error: unknown) => {
         throw late.signal.aborted
           ? new Error(`${url.host} did not answer in ${Math.round(limitMs)} ms`)

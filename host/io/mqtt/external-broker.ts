@@ -7,20 +7,18 @@
  * publishes is state that it publishes anew when the connection is back, or a message that the protocol
  * repeats.
  */
-import { connect, type IClientOptions, type MqttClient } from "mqtt";
+import type { MqttClient } from "mqtt";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import type { Broker, Delivery, Dispose, Logger, Meter } from "../seams.ts";
+import { connectBroker } from "./connect.ts";
 import { type LoginProblem, loginProblem } from "./connect-errors.ts";
+import type { BrokerLogin } from "./login.ts";
 import { sendAtOnce, sendTogether } from "./no-delay.ts";
 import { reconnectWithBackoff } from "./reconnect.ts";
 import { SubscriptionTable } from "./subscription-table.ts";
 
-export interface ExternalBrokerOptions {
-  /** mqtt:// or mqtts://, without credentials. */
-  readonly url: string;
+export interface ExternalBrokerOptions extends BrokerLogin {
   readonly clientId: string;
-  readonly username?: string;
-  readonly password?: string;
   /** Published by the broker, retained, when this process is gone. */
   readonly will?: { readonly topic: string; readonly payload: string };
   /**
@@ -37,8 +35,6 @@ export interface ExternalBrokerOptions {
   readonly inFlightMax?: number;
   /** Bytes waiting for the socket; beyond it QoS 0 publishes are dropped and counted. */
   readonly socketBytesMax?: number;
-  /** TLS: certificates and the like, as mqtt.js takes them. */
-  readonly tls?: Pick<IClientOptions, "ca" | "cert" | "key" | "rejectUnauthorized">;
   readonly meter: Meter;
   readonly logger: Logger;
 }
@@ -73,7 +69,7 @@ class ExternalBroker implements ExternalBrokerLink {
 
   constructor(options: ExternalBrokerOptions) {
     this.#options = options;
-    this.#client = connect(options.url, {
+    this.#client = connectBroker(options, {
       clientId: options.clientId,
       clean: false,
       manualConnect: options.isHeld ?? false,
@@ -88,12 +84,9 @@ class ExternalBroker implements ExternalBrokerLink {
       // Each packet would be put into words that nobody reads.
       log: () => undefined,
       resubscribe: true,
-      ...(options.username === undefined ? {} : { username: options.username }),
-      ...(options.password === undefined ? {} : { password: options.password }),
       ...(options.will === undefined
         ? {}
         : { will: { ...options.will, payload: Buffer.from(options.will.payload), qos: 1, retain: true } }),
-      ...options.tls,
     });
     sendAtOnce(this.#client);
     sendTogether(this.#client);

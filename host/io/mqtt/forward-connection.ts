@@ -8,24 +8,32 @@
  * end under it before another is used: an id that was configured anew, or the one that all gateways had when
  * they had none of their own.
  */
-import { connect, type IClientOptions, type Packet } from "mqtt";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Backoff } from "../../core/policy/backoff.ts";
 import { systemClock } from "../clock.ts";
-import type { Clock, Dispose, ExactlyOnceLink, Logger, PacketStore } from "../seams.ts";
-import { type Ack, AckReader } from "./acknowledgements.ts";
-import { sendAtOnce } from "./no-delay.ts";
-import { OutgoingFlows, type Peer } from "./qos2-sender.ts";
+import type {
+  Clock,
+  Dispose,
+  ExactlyOnceLink,
+  LinkTerms,
+  LiveTraffic,
+  Logger,
+  PacketStore,
+} from "../seams.ts";
+import { loginProblem } from "./connect-errors.ts";
+import type { BrokerLogin } from "./login.ts";
+import { Negotiation } from "./negotiation.ts";
+import type { MqttVersion } from "./publish-packets.ts";
+import type { Peer } from "./qos2-packet.ts";
+import { OutgoingFlows } from "./qos2-sender.ts";
+import { Connection, type Ending, type Probe } from "./raw-connection.ts";
 import { REASON, reasonText } from "./reason-codes.ts";
+import { type LinkLimits, SendLine } from "./send-line.ts";
 import { VersionChoice } from "./version.ts";
 
 /** Client id of a gateway that has none of its own; a unique end follows it. */
 export const DEFAULT_CLIENT_ID = "tardigrade-forwarder";
 const NEVER_EXPIRES = 0xffff_ffff;
-const RECEIVE_MAX = 65_535;
-/** MQTT 3.1.1 states no limit; this is below common defaults (mosquitto 20, HiveMQ 10). */
-const RECEIVE_MAX_UNTOLD = 10;
-const CONNECT_MS = 10_000;
 /**
  * Lost connections within a minute that mean more than a bad line; fewer, where the broker says that it was
  * taken over.
@@ -34,25 +42,32 @@ const LOSSES_MAX = 10;
 const TAKEOVERS_MAX = 2;
 const STEADY_MS = 60_000;
 
-export interface ForwardLinkOptions {
-  readonly url: string;
+export interface ForwardLinkOptions extends BrokerLogin {
   /** The receiving broker keeps its side of the flows under it. Without it the store's own is taken. */
   readonly clientId?: string;
   /** What a store of before was sent under that does not know. */
   readonly formerClientId?: string;
-  readonly username?: string;
-  readonly password?: string;
+  /** Returns the password for a new connection, where passwords expire. */
+  readonly freshPassword?: (() => string) | undefined;
+  /** Without them, the link finds out what the broker supports. */
+  readonly version?: MqttVersion | undefined;
+  readonly qos?: 1 | 2 | undefined;
+  readonly probe?: Probe;
+  readonly limits?: LinkLimits;
+  /** At QoS 1, a message is complete only when the broker has outlived its acknowledgement by this time. */
+  readonly holdMs?: number | undefined;
   /** Waits between connections; a second each without. */
   readonly backoff?: Backoff;
-  readonly tls?: Pick<IClientOptions, "ca" | "cert" | "key" | "rejectUnauthorized">;
   readonly clock?: Clock;
   /** Uniform in [0, 1): from where packet ids are taken. */
   readonly unit?: () => number;
   readonly logger: Logger;
 }
 
-export function forwardLink(options: ForwardLinkOptions): (store: PacketStore) => ExactlyOnceLink {
-  return (store) => new ForwardLink(options, store);
+export function forwardLink(
+  options: ForwardLinkOptions,
+): (store: PacketStore, live?: LiveTraffic) => ExactlyOnceLink {
+  return (store, live) => new ForwardLink(options, store, live);
 }
 
 class ForwardLink implements ExactlyOnceLink {
@@ -60,7 +75,12 @@ class ForwardLink implements ExactlyOnceLink {
   readonly #store: PacketStore;
   readonly #flows: OutgoingFlows;
   readonly #clock: Clock;
-  readonly #version = new VersionChoice();
+  readonly #version: VersionChoice;
+  readonly #live: LiveTraffic | undefined;
+  readonly #line: SendLine;
+  readonly #negotiation: Negotiation;
+  #peer: Peer | undefined;
+  #loggedQos: number | undefined;
   readonly #stateListeners = new Set<(up: boolean) => void>();
   readonly #unsteadyListeners = new Set<(message: string | undefined) => void>();
   #connection: Connection | undefined;
@@ -78,19 +98,43 @@ class ForwardLink implements ExactlyOnceLink {
   #keepsFormer = false;
   #up = false;
   #closed = false;
-  /** Some brokers end the connection of who subscribes to what it may not. */
-  #maySubscribe = true;
   /** We ended the connection, to begin the next at once. */
   #isRestart = false;
   #reason: string | undefined;
+  /** The broker has left a publish unanswered, and has answered no stored message since. */
+  #isUnanswered = false;
   #losses: number[] = [];
   #steady: Dispose | undefined;
 
-  constructor(options: ForwardLinkOptions, store: PacketStore) {
+  constructor(options: ForwardLinkOptions, store: PacketStore, live: LiveTraffic | undefined) {
+    const { logger, limits = {}, qos, probe, holdMs } = options;
     this.#options = options;
+    this.#live = live;
+    this.#version = new VersionChoice(options.version);
     this.#store = store;
     this.#clock = options.clock ?? systemClock();
+    this.#negotiation = new Negotiation({
+      clock: this.#clock,
+      qos,
+      probe,
+      live,
+      unusedTopic: `${DEFAULT_CLIENT_ID}/${store.unique}`,
+      onWithoutQos2: () => this.#flows.acquit(),
+    });
+    this.#line = new SendLine({
+      clock: this.#clock,
+      logger,
+      limits,
+      allocate: () => this.#flows.allocate(),
+      onRoom: () => this.wake(),
+      onUnanswered: () => {
+        this.#isUnanswered = true;
+        this.#restart();
+      },
+    });
     this.#flows = new OutgoingFlows({
+      line: this.#line,
+      hold: holdMs === undefined ? undefined : (_payload, complete) => this.#hold(holdMs, complete),
       store,
       clock: this.#clock,
       unit: options.unit ?? Math.random,
@@ -121,7 +165,15 @@ class ForwardLink implements ExactlyOnceLink {
   }
 
   reason(): string | undefined {
-    return this.#flows.reason ?? this.#reason;
+    return this.#reason ?? (this.#isUnanswered ? "it does not acknowledge publishes" : this.#flows.reason);
+  }
+
+  terms(): LinkTerms | undefined {
+    return this.#peer && { ...this.#peer, isLiveFirst: this.#line.isLiveFirst };
+  }
+
+  wake(): void {
+    this.#flows.pump();
   }
 
   async close(): Promise<void> {
@@ -150,6 +202,12 @@ class ForwardLink implements ExactlyOnceLink {
     return this.#held !== this.#wanted && this.#flows.size > 0 && !this.#isOldOver;
   }
 
+  /** Only an answer after the wait proves that the broker lives: one without power closes no connection. */
+  #hold(holdMs: number, complete: () => void): void {
+    const connection = this.#connection;
+    this.#clock.alarm(holdMs, () => connection?.ping(complete), { background: true });
+  }
+
   #connect(): void {
     this.#again = undefined;
     if (this.#isDraining || this.#store.session === this.#wanted) {
@@ -164,17 +222,21 @@ class ForwardLink implements ExactlyOnceLink {
 
   #open(): void {
     const clientId = this.#held;
-    const { url, username, password, tls } = this.#options;
-    this.#connection = new Connection(url, {
+    const { freshPassword } = this.#options;
+    const login = { ...this.#options, ...(freshPassword && { password: freshPassword() }) };
+    this.#connection = new Connection(login, {
       clientId,
       clean: this.#isClean,
       protocolVersion: this.#version.next,
       ...(this.#version.next === 5 ? { properties: { sessionExpiryInterval: NEVER_EXPIRES } } : {}),
-      ...(username === undefined ? {} : { username }),
-      ...(password === undefined ? {} : { password }),
-      ...tls,
     });
-    this.#connection.onAnswer = (answer) => this.#flows.answer(answer);
+    this.#connection.onAnswer = (answer) => {
+      this.#negotiation.answered(answer);
+      if (this.#line.answer(answer)) return;
+      this.#isUnanswered = false;
+      this.#flows.answer(answer);
+    };
+    this.#connection.onMessage = (topic, payload) => this.#live?.received(topic, payload);
     this.#connection.onUp = (connection, peer) => this.#opened(connection, peer);
     this.#connection.onEnd = (ending) => this.#ended(ending);
   }
@@ -189,16 +251,33 @@ class ForwardLink implements ExactlyOnceLink {
       connection.end();
       return;
     }
-    const { logger } = this.#options;
-    if (peer.qos === 1)
-      logger.warn("the upstream broker supports at most QoS 1, so messages may arrive twice");
-    if (!peer.hasSession) {
-      logger.debug("the upstream broker had no session for this forwarder");
-      if (this.#maySubscribe) connection.subscribe(`${DEFAULT_CLIENT_ID}/${this.#store.unique}`);
+    if (peer.qos === 1 && this.#options.qos === 2) {
+      this.#reason = "it does not support QoS 2, which forward.qos demands";
+      connection.end();
+      return;
     }
     this.#failures = 1;
     this.#isClean = false;
     this.#reason = undefined;
+    const { inFlight = peer.receiveMax, packetBytes = peer.packetBytesMax } = this.#options.limits ?? {};
+    const receiveMax = Math.min(inFlight, peer.receiveMax);
+    const packetBytesMax = Math.min(packetBytes, peer.packetBytesMax);
+    void this.#negotiation.settle(connection, peer).then((qos) => {
+      if (connection.isOpen && !this.#closed)
+        this.#begin(connection, { ...peer, qos, receiveMax, packetBytesMax });
+    });
+  }
+
+  #begin(connection: Connection, peer: Peer): void {
+    const { logger, qos } = this.#options;
+    if (peer.qos === 1 && qos !== 1 && this.#loggedQos !== 1)
+      logger.warn(
+        "the upstream broker supports at most QoS 1, so messages may arrive twice; deduplicate them by their id",
+      );
+    if (!peer.hasSession) logger.debug("the upstream broker had no session for this forwarder");
+    this.#loggedQos = peer.qos;
+    this.#peer = peer;
+    this.#line.up(peer, connection, this.#isDraining ? undefined : this.#live);
     this.#flows.up(peer, (bytes) => connection.write(bytes));
     this.#steady = this.#clock.alarm(STEADY_MS, () => this.#reportUnsteady(undefined), { background: true });
     if (!this.#isDraining) this.#setUp(true);
@@ -206,13 +285,15 @@ class ForwardLink implements ExactlyOnceLink {
 
   #ended(ending: Ending): void {
     const { wasUp, reason, error, isReached } = ending;
-    if (ending.isSubscribing) this.#maySubscribe = false;
+    if (this.#peer !== undefined && this.#flows.size > 0) this.#negotiation.ended();
+    this.#peer = undefined;
     this.#steady?.();
     this.#flows.down(reason);
+    const isLiveToBlame = this.#line.down(reason);
     this.#setUp(false);
     if (this.#closed) return;
     this.#connection = undefined;
-    if (error !== undefined) this.#options.logger.debug("forwarder connection", { error });
+    if (error !== undefined) this.#options.logger.debug("forwarder connection", { error: error.message });
     if (this.#isRestart) {
       this.#isRestart = false;
       this.#connect();
@@ -222,9 +303,10 @@ class ForwardLink implements ExactlyOnceLink {
     if (wasUp && this.#reason === undefined) {
       // All gateways had it: whoever ended the connection may have it too.
       this.#keepsFormer = false;
-      this.#lost(reason);
+      if (!isLiveToBlame) this.#lost(reason);
     } else if (!wasUp) {
-      this.#reason = error ?? "the connection closes before the broker accepts it";
+      const { detail, advice } = loginProblem(error ?? new Error("connection closed"), this.#options);
+      this.#reason = `${detail.replace(/^\S+: /, "").replace(/^\S+:\/\/\S+/, "it")}. ${advice.replace(/\.$/, "")}`;
       if (ending.refused !== undefined) this.#refused(ending.refused);
       else if (isReached) this.#version.silent();
     }
@@ -274,135 +356,5 @@ class ForwardLink implements ExactlyOnceLink {
     if (up === this.#up) return;
     this.#up = up;
     for (const listener of this.#stateListeners) listener(up);
-  }
-}
-
-interface Ending {
-  /** A subscription was not answered. */
-  readonly isSubscribing: boolean;
-  readonly wasUp: boolean;
-  /** There was a server at the address. */
-  readonly isReached: boolean;
-  /** Reason code of a CONNACK that refuses. */
-  readonly refused: number | undefined;
-  /** Reason code of a DISCONNECT. */
-  readonly reason: number | undefined;
-  readonly error: string | undefined;
-}
-
-const UNREACHED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH/;
-
-/** mqtt.js needs one for its subscription; ours are below it (qos2-sender.ts). */
-const SUBSCRIBE_ID: NonNullable<IClientOptions["messageIdProvider"]> = {
-  allocate: () => 65_535,
-  getLastAllocated: () => 65_535,
-  register: () => true,
-  deallocate: () => {},
-  clear: () => {},
-};
-
-/** One connection, from its greeting to its end. */
-class Connection {
-  readonly #client: ReturnType<typeof connect>;
-  readonly #version: number;
-  #pending: Uint8Array[] = [];
-  #wasUp = false;
-  #ended = false;
-  #isSubscribing = false;
-  #refused: number | undefined;
-  #reason: number | undefined;
-  #error: Error | undefined;
-  onUp: (connection: Connection, peer: Peer | undefined) => void = () => {};
-  onAnswer: (answer: Ack) => void = () => {};
-  onEnd: (ending: Ending) => void = () => {};
-
-  constructor(url: string, options: IClientOptions) {
-    this.#version = options.protocolVersion ?? 4;
-    this.#client = connect(url, {
-      reconnectPeriod: 0,
-      connectTimeout: CONNECT_MS,
-      queueQoSZero: false,
-      // Its table of all 65,536 numbers as buffers would stay in memory.
-      writeCache: false,
-      messageIdProvider: SUBSCRIBE_ID,
-      ...options,
-    });
-    sendAtOnce(this.#client);
-    this.#client.on("connect", (connack) => {
-      this.#wasUp = true;
-      this.onUp(this, this.#peerOf(connack));
-    });
-    this.#client.on("disconnect", ({ reasonCode }) => {
-      this.#reason = reasonCode;
-    });
-    const reader = new AckReader((answer) => this.onAnswer(answer));
-    this.#client.stream.prependListener("data", (bytes: Uint8Array) => reader.read(bytes));
-    this.#client.on("error", (error) => {
-      this.#error = error;
-      const { code } = error as { readonly code?: unknown };
-      if (!this.#wasUp && typeof code === "number") this.#refused = code;
-    });
-    this.#client.on("close", () => this.#closed());
-  }
-
-  /** What is written in one turn goes out in one piece. */
-  write(bytes: Uint8Array): void {
-    if (this.#pending.length === 0) queueMicrotask(() => this.#flush());
-    this.#pending.push(bytes);
-  }
-
-  /**
-   * Subscribes to a topic of nobody: aedes 2 says that it has a session only of clients that subscribed,
-   * though it keeps the others' flows too; and whether the flows are still known decides what is sent again.
-   */
-  subscribe(topic: string): void {
-    this.#isSubscribing = true;
-    this.#client.subscribe(topic, { qos: 0 }, () => {
-      this.#isSubscribing = false;
-    });
-  }
-
-  async end(): Promise<void> {
-    // By force: waiting for what is in flight would wait for a broker that may be gone. The store has it.
-    await this.#client.endAsync(true);
-  }
-
-  #flush(): void {
-    const bytes = Buffer.concat(this.#pending);
-    this.#pending = [];
-    if (!this.#ended && this.#client.stream.writable) this.#client.stream.write(bytes);
-  }
-
-  /** Undefined where the broker takes neither QoS 1 nor 2. */
-  #peerOf({ sessionPresent, properties }: Extract<Packet, { cmd: "connack" }>): Peer | undefined {
-    const hasSession = sessionPresent;
-    if (this.#version !== 5) {
-      const untold = { receiveMax: RECEIVE_MAX_UNTOLD, packetBytesMax: Number.POSITIVE_INFINITY };
-      return { version: 4, qos: 2, hasSession, ...untold };
-    }
-    const { maximumQoS = 2, receiveMaximum = RECEIVE_MAX, maximumPacketSize } = properties ?? {};
-    if (maximumQoS === 0) return undefined;
-    return {
-      version: 5,
-      qos: maximumQoS === 1 ? 1 : 2,
-      hasSession,
-      receiveMax: receiveMaximum,
-      packetBytesMax: maximumPacketSize ?? Number.POSITIVE_INFINITY,
-    };
-  }
-
-  #closed(): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    const error = this.#error?.message;
-    this.onEnd({
-      wasUp: this.#wasUp,
-      isSubscribing: this.#isSubscribing,
-      isReached: !UNREACHED.test(`${(this.#error as { code?: unknown } | undefined)?.code} ${error}`),
-      refused: this.#refused,
-      reason: this.#reason,
-      error,
-    });
-    this.#client.end(true);
   }
 }

@@ -1,5 +1,6 @@
 /** One packet on its way through QoS 2, and those that a receiver refused. */
 import type { Clock, Dispose, OutgoingPacket } from "../seams.ts";
+import type { PublishShape } from "./publish-packets.ts";
 
 /** What was set aside is tried again so often, a packet a topic. */
 export const ASIDE_RETRY_MS = 60_000;
@@ -8,6 +9,26 @@ export const ENDS_MAX = 3;
 /** Connections that ended at a packet before it goes after others, and alone. */
 export const ENDS_SUSPECT = 2;
 
+/** What the receiver said when it took the connection. */
+export interface Peer extends PublishShape {
+  readonly hasSession: boolean;
+  readonly receiveMax: number;
+  readonly packetBytesMax: number;
+}
+
+/** What the flows share with live messages; see send-line.ts. */
+export interface SharedLine {
+  readonly liveCount: number;
+  readonly isOpening: boolean;
+  has(messageId: number): boolean;
+  /** Returns whether the rate limits allow a publish now. */
+  mayPublish(): boolean;
+  /** Notes a packet that needs an answer. A PUBREL has no `publishBytes`. */
+  sent(messageId: number, publishBytes?: number): void;
+  /** Sends the live messages that fit into the window beside so many stored ones. */
+  sendLive(storedCount: number): void;
+}
+
 export interface Flow {
   readonly messageId: number;
   readonly topic: string;
@@ -15,7 +36,8 @@ export interface Flow {
   readonly payload: Uint8Array;
   /** W3C context of its trace. */
   traceparent?: string | undefined;
-  phase: "storing" | "ready" | "sent" | "taken" | "release" | "released";
+  /** A held flow is acknowledged at QoS 1, but is sent again if the connection ends before the hold does. */
+  phase: "storing" | "ready" | "sent" | "held" | "taken" | "release" | "released";
   /** Sent in an earlier connection: the receiver may have it. */
   isRepeated: boolean;
   /** Whether it is published anew once its release is on the disk. */
@@ -47,7 +69,7 @@ export function createFlow(messageId: number, topic: string, payload: Uint8Array
 
 /** It takes up the receiver's window. */
 export function isOpen({ phase }: Flow): boolean {
-  return phase !== "storing" && phase !== "ready";
+  return phase !== "storing" && phase !== "ready" && phase !== "held";
 }
 
 export function publishOf({ messageId, topic, payload }: Flow): OutgoingPacket {

@@ -22,8 +22,18 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Dispose, PacketRefusal, PacketStore } from "../seams.ts";
 import type { Ack } from "./acknowledgements.ts";
-import { encodePublish, encodePubrel, type PublishShape, publishBytes } from "./publish-packets.ts";
-import { createFlow, ENDS_MAX, ENDS_SUSPECT, type Flow, isOpen, publishOf, SetAside } from "./qos2-packet.ts";
+import { encodePublish, encodePubrel, publishBytes } from "./publish-packets.ts";
+import {
+  createFlow,
+  ENDS_MAX,
+  ENDS_SUSPECT,
+  type Flow,
+  isOpen,
+  type Peer,
+  publishOf,
+  SetAside,
+  type SharedLine,
+} from "./qos2-packet.ts";
 import { isAboutPacket, isSize, isTemporary, REASON, reasonText } from "./reason-codes.ts";
 import { IN_FLIGHT_MAX, InheritedIds, PacketIds, SendWindow } from "./send-window.ts";
 
@@ -37,13 +47,6 @@ const PAUSES_MAX = 8;
 /** A connection that ended after fewer answers may have ended for want of room. */
 const ANSWERS_FEW = 3 * IN_FLIGHT_MAX;
 
-/** What the receiver said when it took the connection. */
-export interface Peer extends PublishShape {
-  readonly hasSession: boolean;
-  readonly receiveMax: number;
-  readonly packetBytesMax: number;
-}
-
 export interface FlowsOptions {
   readonly store: PacketStore;
   readonly clock: Clock;
@@ -53,6 +56,9 @@ export interface FlowsOptions {
   readonly onEmpty: () => void;
   /** The session's quota is used up, by nothing of ours; a new session is safe now. */
   readonly onStuck: () => void;
+  readonly line?: SharedLine;
+  /** Decides when a message that was acknowledged at QoS 1 is complete. Without it, that is at once. */
+  readonly hold?: ((payload: Uint8Array, complete: () => void) => void) | undefined;
 }
 
 export class OutgoingFlows {
@@ -62,7 +68,7 @@ export class OutgoingFlows {
   readonly #aside: SetAside;
   readonly #ids: PacketIds;
   readonly #inherited = new InheritedIds();
-  readonly #window = new SendWindow();
+  #window = new SendWindow();
   #peer: Peer | undefined;
   #write: (bytes: Uint8Array) => void = () => {};
   /** Acknowledgements that came in this connection. */
@@ -82,7 +88,7 @@ export class OutgoingFlows {
     this.#ids = new PacketIds(options.unit);
     this.#aside = new SetAside(options.clock, () => {
       this.#tryAside();
-      this.#pump();
+      this.pump();
     });
     options.store.outstanding((packets) => {
       for (const { state, messageId, topic, payload } of packets) {
@@ -123,8 +129,15 @@ export class OutgoingFlows {
     return this.#endedIt;
   }
 
+  /** Forgets what it has concluded from closed connections, because their cause was another. */
+  acquit(): void {
+    this.#window = new SendWindow();
+    this.#tooLargeBytes = Number.POSITIVE_INFINITY;
+    for (const flow of this.#flows.values()) flow.ends = 0;
+  }
+
   publish(topic: string, payload: Uint8Array, offset: number, traceparent?: string): void {
-    const flow = createFlow(this.#allocate(), topic, payload);
+    const flow = createFlow(this.allocate(), topic, payload);
     flow.traceparent = traceparent;
     this.#flows.set(flow.messageId, flow);
     this.#options.store.put(publishOf(flow), offset, (error) => {
@@ -143,7 +156,7 @@ export class OutgoingFlows {
       if (!peer.hasSession || !flow.wasReleased) this.#publishAnew(flow);
     }
     this.#tryAside();
-    this.#pump();
+    this.pump();
   }
 
   /** The connection is over; `reason` is what a DISCONNECT said. */
@@ -155,8 +168,8 @@ export class OutgoingFlows {
     const open = [...this.#flows.values()].filter(isOpen);
     const sent = open.filter((flow) => flow.phase === "sent");
     this.#isCareful = this.#answers === 0 && sent.length > 0;
-    for (const flow of open) {
-      if (flow.phase === "sent") {
+    for (const flow of this.#flows.values()) {
+      if (flow.phase === "sent" || flow.phase === "held") {
         flow.phase = "ready";
         flow.isRepeated = true;
       } else if (flow.phase === "released") flow.phase = "release";
@@ -164,11 +177,12 @@ export class OutgoingFlows {
     this.#endedIt = false;
     if (sent.length > 1 && this.#answers < ANSWERS_FEW) this.#window.narrow(Math.ceil(open.length / 2));
     const [alone] = sent;
-    if (alone !== undefined && open.length === 1) this.#endedBy(alone, reason);
+    if (alone !== undefined && open.length === 1 && !this.#options.line?.liveCount)
+      this.#endedBy(alone, reason);
   }
 
   answer({ cmd, messageId, reason }: Ack): void {
-    if (cmd === "pubcomp" && this.#inherited.releasing.delete(messageId)) this.#pump();
+    if (cmd === "pubcomp" && this.#inherited.releasing.delete(messageId)) this.pump();
     const flow = this.#flows.get(messageId);
     // No flow here has this id: a repetition, or another client shares the session.
     if (flow === undefined || this.#peer === undefined) return;
@@ -182,7 +196,7 @@ export class OutgoingFlows {
       if (reason >= REASON.unspecified) this.#refused(flow, reason);
       else this.#accepted(flow, cmd);
     }
-    this.#pump();
+    this.pump();
   }
 
   close(): void {
@@ -200,7 +214,10 @@ export class OutgoingFlows {
     if (flow.wasAside) this.#takeBack(this.#aside.ofTopic(flow.topic));
     // QoS 1: that was all.
     if (cmd === "puback") {
-      this.#complete(flow);
+      const { hold = (_payload, complete) => complete() } = this.#options;
+      flow.phase = "held";
+      flow.ends = 0;
+      hold(flow.payload, () => this.#complete(flow));
       return;
     }
     flow.phase = "taken";
@@ -214,7 +231,7 @@ export class OutgoingFlows {
       if (error !== undefined) return;
       flow.phase = "release";
       if (flow.isPublishedAnew) this.#publishAnew(flow);
-      this.#pump();
+      this.pump();
     });
   }
 
@@ -277,7 +294,7 @@ export class OutgoingFlows {
       ms,
       () => {
         this.#pause = undefined;
-        this.#pump();
+        this.pump();
       },
       { background: true },
     );
@@ -323,7 +340,7 @@ export class OutgoingFlows {
 
   #replace(flow: Flow, payloads: readonly Uint8Array[]): void {
     const flows = payloads.map((payload) => {
-      const part = createFlow(this.#allocate(), flow.topic, payload);
+      const part = createFlow(this.allocate(), flow.topic, payload);
       this.#flows.set(part.messageId, part);
       return part;
     });
@@ -335,43 +352,53 @@ export class OutgoingFlows {
 
   #ready(flows: readonly Flow[]): void {
     for (const flow of flows) flow.phase = "ready";
-    this.#pump();
+    this.pump();
   }
 
-  #pump(): void {
+  /** Sends what the window and the rate limits allow. */
+  pump(): void {
+    const { line } = this.#options;
     const peer = this.#peer;
     if (peer === undefined) return;
     let open = 0;
     let suspect: Flow | undefined;
+    // Flows that the receiver may still hold use up its window, so they precede even the live messages.
+    let isResuming = false;
     for (const flow of this.#flows.values()) {
       if (flow.phase === "release") {
         this.#write(encodePubrel(flow.messageId));
+        line?.sent(flow.messageId);
         flow.phase = "released";
         flow.wasReleased = true;
       }
       if (isOpen(flow)) open += 1;
+      else if (flow.isRepeated && flow.ends < ENDS_SUSPECT) isResuming = peer.qos === 2;
       if (flow.ends < ENDS_SUSPECT) continue;
       // It is out, alone.
       if (isOpen(flow)) return;
       if (flow.phase === "ready" && flow.ends < (suspect?.ends ?? Number.POSITIVE_INFINITY)) suspect = flow;
     }
+    if (!(isResuming && line?.isOpening)) line?.sendLive(open);
     if (this.#pause !== undefined) return;
+    if (line?.isOpening) return void (isResuming && this.#sendReady(open, peer, [true]));
     const isSuspectsTurn = suspect !== undefined && this.#answers >= OTHERS_FIRST;
-    if (!isSuspectsTurn) open = this.#sendReady(open, peer);
+    if (!isSuspectsTurn) open = this.#sendReady(open, peer, [true, false]);
+    if (line !== undefined && (line.liveCount > 0 || !line.mayPublish())) return;
     if (suspect !== undefined && open === 0 && this.#fits(suspect, peer)) this.#send(suspect);
   }
 
   /** Returns how many are open then. */
-  #sendReady(open: number, peer: Peer): number {
+  #sendReady(open: number, peer: Peer, repeated: readonly boolean[]): number {
+    const { line } = this.#options;
     const isFirst = this.#isCareful && this.#answers === 0;
-    const window = isFirst ? 1 : Math.min(peer.receiveMax, this.#window.size);
+    const window = isFirst ? 1 : Math.min(peer.receiveMax - (line?.liveCount ?? 0), this.#window.size);
     let count = open;
     // What the receiver may hold has room there; others may be refused for that.
-    for (const isRepeated of [true, false]) {
+    for (const isRepeated of repeated) {
       for (const flow of this.#flows.values()) {
         if (count + 1 > window) return count;
         if (flow.phase !== "ready" || flow.isRepeated !== isRepeated || flow.ends >= ENDS_SUSPECT) continue;
-        if (this.#inherited.releasing.has(flow.messageId)) return count;
+        if (this.#inherited.releasing.has(flow.messageId) || line?.mayPublish() === false) return count;
         if (!this.#fits(flow, peer)) continue;
         this.#send(flow);
         count += 1;
@@ -405,6 +432,7 @@ export class OutgoingFlows {
       { ...peer, isRepeated },
     ];
     const bytes = encodePublish({ ...packet, traceparent }, shape);
+    this.#options.line?.sent(messageId, bytes.length);
     // No message is refused for its trace.
     this.#write(bytes.length <= peer.packetBytesMax ? bytes : encodePublish(packet, shape));
   }
@@ -420,9 +448,11 @@ export class OutgoingFlows {
     }
   }
 
-  #allocate(): number {
-    const { store } = this.#options;
-    const id = this.#ids.allocate((one) => !this.#flows.has(one) && store.get(one) === undefined);
+  allocate(): number {
+    const { store, line } = this.#options;
+    const id = this.#ids.allocate(
+      (one) => !this.#flows.has(one) && !line?.has(one) && store.get(one) === undefined,
+    );
     if (id === undefined) throw new TardigradeError("INTERNAL", "No packet id is free.");
     if (store.mayLackFlows === true && this.#inherited.claim(id)) this.#releaseInherited(id);
     return id;

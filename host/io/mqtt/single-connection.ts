@@ -1,10 +1,11 @@
 /**
  * MQTT connections that are not made again by themselves, for protocols in which each has a will of its own.
  */
-import { connect } from "mqtt";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { ConnectOnce } from "../seams.ts";
-import { type BrokerLogin, loginProblem } from "./connect-errors.ts";
+import { connectBroker } from "./connect.ts";
+import { loginProblem } from "./connect-errors.ts";
+import type { BrokerLogin } from "./login.ts";
 
 const OPTIONS = {
   clean: true,
@@ -17,11 +18,11 @@ const OPTIONS = {
 const END_MS = 1000;
 
 export function connectingOnce(login: BrokerLogin, clientId: string): ConnectOnce {
-  const { url, username, password } = login;
   return async ({ will, signal }) => {
     signal.throwIfAborted();
-    const client = connect(url, {
-      ...{ ...OPTIONS, clientId, ...(username && { username }), ...(password && { password }) },
+    const client = connectBroker(login, {
+      ...OPTIONS,
+      clientId,
       will: { topic: will.topic, payload: Buffer.from(will.payload), qos: 1, retain: false },
     });
     // Each write that has to wait listens for the drain.

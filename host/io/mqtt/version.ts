@@ -15,11 +15,16 @@ const OLD_UNACCEPTABLE = 1;
 const SILENCES_MAX = 2;
 
 export class VersionChoice {
-  #version: MqttVersion = 5;
+  #version: MqttVersion;
   #silences = 0;
   /** 3.1.1 was taken after silence; version 5 is asked once more. */
   #isChecking = false;
-  #isSettled = false;
+  #isSettled: boolean;
+
+  constructor(known?: MqttVersion) {
+    this.#version = known ?? 5;
+    this.#isSettled = known !== undefined;
+  }
 
   get next(): MqttVersion {
     return this.#version;

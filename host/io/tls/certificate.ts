@@ -125,7 +125,10 @@ export function dateOf(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 10);
 }
 
-function passphraseOf({ passphrase, passphraseFile }: CertificateFiles): string | undefined {
+export function passphraseOf({
+  passphrase,
+  passphraseFile,
+}: Pick<CertificateFiles, "passphrase" | "passphraseFile">): string | undefined {
   if (passphraseFile === undefined) return passphrase;
   return /^[^\r\n]*/.exec(readBytes(passphraseFile).toString("utf8"))?.[0];
 }

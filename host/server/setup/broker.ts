@@ -1,4 +1,4 @@
-/** The broker at which devices are, and the one to which everything is forwarded. */
+/** The broker at which devices are. */
 import { resolve } from "node:path";
 import { bridgeTopic } from "../../../protocols/topic.ts";
 import { bearerCheck, isLoopback } from "../../api/access.ts";
@@ -47,13 +47,12 @@ export async function openBroker(
   if (mqtt.mode === "external") {
     const { openExternalBroker } = await import("../../io/mqtt/external-broker.ts");
     return openExternalBroker({
+      ...mqtt,
       url: mqtt.url ?? `mqtt://${mqtt.host}:${mqtt.port}`,
       clientId: `tardigrade-gateway-${site}${suffixOf(parts.shared)}`,
       will: { topic: bridgeTopic(site, "state"), payload: "offline" },
       marker: bridgeTopic(site, `marker${suffixOf(parts.shared).replace(".", "/")}`),
       isHeld: true,
-      ...(username === undefined ? {} : { username }),
-      ...(password === undefined ? {} : { password }),
       backoff: reconnects(parts.core),
       meter,
       logger,
@@ -101,32 +100,12 @@ export async function openBroker(
   return broker;
 }
 
-export async function forwarderOptions(
-  forward: NonNullable<Config["forward"]>,
-  { logger, core, shared }: BrokerParts,
-) {
-  const { DEFAULT_CLIENT_ID, forwardLink } = await import("../../io/mqtt/forward-connection.ts");
-  const { url, clientId, username, password, topicPrefix } = forward;
-  // One after the other forwards for the site, and goes on with the flows of the last.
-  const suffix = shared?.copies === undefined ? suffixOf(shared) : "";
-  const link = forwardLink({
-    url,
-    ...(clientId === undefined ? {} : { clientId: `${clientId}${suffix}` }),
-    formerClientId: `${DEFAULT_CLIENT_ID}${suffix}`,
-    ...(username === undefined ? {} : { username }),
-    ...(password === undefined ? {} : { password }),
-    backoff: reconnects(core),
-    logger,
-  });
-  return { target: url, link, ...(topicPrefix === undefined ? {} : { topicPrefix }) };
-}
-
 /** Gateways of one site are clients of one broker, which ends the connection of who has another's name. */
-function suffixOf(shared: SiteAccess | undefined): string {
+export function suffixOf(shared: SiteAccess | undefined): string {
   // No site has a dot in its name.
   return shared === undefined ? "" : `.${shared.gateway}`;
 }
 
-function reconnects(core: Core): Backoff {
+export function reconnects(core: Core): Backoff {
   return createBackoff({ core, random: systemRandom() }, RECONNECT);
 }

@@ -99,8 +99,10 @@ function serversOf({ mqtt, http }: Config): readonly Server[] {
   // Devices may know the broker by another name than people know the page.
   const { publicUrl } = http;
   const host = publicUrl === undefined ? undefined : new URL(publicUrl).hostname.replace(/^\[|\]$/g, "");
+  // The configuration's check has made sure that the embedded broker has both files.
+  const tls = mqtt.mode === "embedded" && mqtt.tls && { cert: "", key: "", ...mqtt.tls };
   return [
-    ...(mqtt.tls === undefined ? [] : [{ name: "mqtt" as const, tls: mqtt.tls }]),
+    ...(tls ? [{ name: "mqtt" as const, tls }] : []),
     ...(http.tls === undefined
       ? []
       : [{ name: "http" as const, tls: http.tls, ...(host === undefined ? {} : { host }) }]),

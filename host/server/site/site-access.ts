@@ -66,12 +66,21 @@ export interface SiteAccess {
 type ClusterConfig = NonNullable<Config["cluster"]>;
 
 /** Throws FILE_UNREADABLE. */
-export function configuredAccess({ endpoints, key, tls, copies, ...rest }: ClusterConfig): SiteAccess {
+export function configuredAccess({
+  endpoints,
+  key,
+  tls,
+  copies,
+  username,
+  password,
+  ...rest
+}: ClusterConfig): SiteAccess {
   const isEtcd = /^https?:/.test(endpoints[0] ?? "");
   const pems = isEtcd ? pemsOf(tls) : {};
   return {
     ...rest,
-    openKv: () => (isEtcd ? openEtcdStore(endpoints, pems) : openNodes(endpoints, key)),
+    openKv: () =>
+      isEtcd ? openEtcdStore(endpoints, pems, { username, password }) : openNodes(endpoints, key),
     ...(copies === undefined ? {} : { copies: { network: nodeNetwork(), listen: copies } }),
   };
 }

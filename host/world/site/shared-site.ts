@@ -18,6 +18,7 @@ import { ShareTable } from "./share-table.ts";
 import { SiteReceiver } from "./site-receiver.ts";
 import type { Host } from "./tcp.ts";
 
+const BATCH = { bytes: 4096, waitMs: 300 };
 const LOOK_MS = 500;
 /** Between the death of a gateway and somebody else's turn. */
 const LEASE_MS = 5_000;
@@ -33,6 +34,7 @@ export interface SharedSiteOptions {
   readonly broker: SimulatedBrokerOptions;
   /** Each node has a broker of its own, and `broker` is not used. */
   readonly hasOwnBrokers: boolean;
+  readonly forwardsBatches: boolean;
 }
 
 export class SharedSite {
@@ -104,6 +106,7 @@ export class SharedSite {
       share: this.#table.shareOf(name),
       forwarder: {
         target: "receiver",
+        batch: this.#options.forwardsBatches ? BATCH : undefined,
         link: (store) => this.receiver.link(store, isAlive, () => this.disks.isAlone(number)),
         elect: (signal) => (isAlive() ? this.#office.elect(name, signal) : new Promise(() => undefined)),
         reach: async () => {

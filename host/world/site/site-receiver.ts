@@ -7,11 +7,21 @@ import type { SeededRandom } from "../random.ts";
 
 const NOTHING = new Uint8Array(0);
 
+interface Message {
+  readonly type: string;
+  readonly device: string;
+  readonly boot?: number;
+  readonly seq?: number;
+  readonly readings?: readonly { readonly value: number }[];
+}
+
+const keyOf = ({ device, boot, seq }: Message): string => `${device} ${boot} ${seq}`;
+
 export class SiteReceiver {
   readonly #clock: Clock;
   readonly #random: SeededRandom;
-  /** The message under each open packet id. */
-  readonly #open = new Map<number, string>();
+  /** The messages under each open packet id. */
+  readonly #open = new Map<number, readonly string[]>();
   #connection = 0;
   /** Values of readings as often as they came, by device. */
   readonly delivered = new Map<string, number[]>();
@@ -45,7 +55,7 @@ export class SiteReceiver {
         this.#later(() => (isOpen() ? back() : undefined));
       });
     const mark = (id: number): void => {
-      if (isAlone()) this.withOneCopy.add(this.#open.get(id) ?? "");
+      if (isAlone()) for (const key of this.#open.get(id) ?? []) this.withOneCopy.add(key);
     };
     const release = (id: number): void =>
       way(
@@ -94,22 +104,14 @@ export class SiteReceiver {
 
   #take({ messageId, payload }: OutgoingPacket): void {
     if (this.#open.has(messageId)) return;
-    const {
-      type,
-      device,
-      boot,
-      seq,
-      readings = [],
-    } = JSON.parse(new TextDecoder().decode(payload)) as {
-      readonly type: string;
-      readonly device: string;
-      readonly boot?: number;
-      readonly seq?: number;
-      readonly readings?: readonly { readonly value: number }[];
-    };
-    const key = `${device} ${boot} ${seq}`;
-    this.#open.set(messageId, key);
-    if (type === "drop") return;
+    const body = JSON.parse(new TextDecoder().decode(payload)) as Message & { readonly messages?: Message[] };
+    const messages = body.messages ?? [body];
+    this.#open.set(messageId, messages.map(keyOf));
+    for (const message of messages) if (message.type !== "drop") this.#deliver(message);
+  }
+
+  #deliver(message: Message): void {
+    const [{ device, seq, readings = [] }, key] = [message, keyOf(message)];
     if (seq !== undefined) this.messages.set(key, (this.messages.get(key) ?? 0) + 1);
     if (!this.readings.has(key))
       this.readings.set(

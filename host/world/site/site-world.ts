@@ -38,6 +38,9 @@ import type { SiteBoard } from "./site-board.ts";
 import { checkForwarded, checkGateway, checkMeters, checkSame, type FinalState } from "./site-checks.ts";
 import { GOOD_CONDITIONS, type SiteFault, SiteFaults } from "./site-faults.ts";
 
+/** One seed in so many forwards in batches. */
+const BATCHES_EVERY = 3;
+
 export interface SiteWorldOptions {
   readonly seed: number;
   /** Virtual time with faults. */
@@ -147,6 +150,7 @@ class SiteWorld {
       this.#shared = new SharedSite({
         ...{ clock, random: random.fork("site"), gateways: options.gateways, boards: names },
         broker: brokerUnder(this.#conditions, { clock, random: random.fork("broker") }),
+        forwardsBatches: options.seed % BATCHES_EVERY === BATCHES_EVERY - 1,
         hasOwnBrokers: options.ownBrokers === true,
       });
     for (let number = 1; number <= options.gateways; number += 1) {

@@ -6,7 +6,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { tryBroker } from "../../../host/client/broker-login.ts";
-import { type BrokerLogin, loginProblem } from "../../../host/io/mqtt/connect-errors.ts";
+import { loginProblem } from "../../../host/io/mqtt/connect-errors.ts";
+import type { BrokerLogin } from "../../../host/io/mqtt/login.ts";
 
 async function askedOf(answer: (socket: Socket) => void, login: Omit<BrokerLogin, "url"> = {}) {
   const server = createServer((socket) => {

@@ -85,6 +85,7 @@ if (process.env.TARDIGRADE_DEEP === "1") {
     { name: "curl", proof: "/usr/bin/curl" },
   ];
   test.each([
+    ["an operator works through the uplink while its node is killed", "remote-operator.ts", ""],
     ["a pulled plug costs no acknowledged reading", "pulled-plug.ts", ""],
     ["moved boxes find together by mDNS", "moved-site.ts", "mdns"],
     ["moved boxes find together by seeds in DNS", "moved-site.ts", "dns"],

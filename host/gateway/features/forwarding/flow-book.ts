@@ -50,6 +50,8 @@ export abstract class FlowBook implements PacketStore {
   }
   /** A record became no packet. */
   passed(_offset: number): void {}
+  /** These records become one packet, which is put under the offset of the last. */
+  batched(_offsets: readonly number[]): void {}
 
   abstract readonly unique: string;
   abstract readonly session: string | undefined;
@@ -123,13 +125,14 @@ export abstract class FlowBook implements PacketStore {
     return instead;
   }
 
-  /** Gives up the oldest that is set aside. */
-  dropAside(): void {
+  /** Gives up the oldest that is set aside. Returns its offset, or -1 if there is none. */
+  dropAside(): number {
     for (const flow of this.flows.values()) {
       if (flow.state !== "refused") continue;
       this.#end(flow);
-      return;
+      return flow.offset;
     }
+    return -1;
   }
 
   remove(messageId: number): void {

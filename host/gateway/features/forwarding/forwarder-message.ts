@@ -2,12 +2,14 @@
  * What is forwarded of a log record, as JSON; and a telemetry message in pieces, for a receiver that takes no
  * larger ones.
  */
+import { crc32 } from "../../../../protocols/crc.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
 import { isTaken, type MessageOf, type NumberedKind } from "../../ingest/message-kinds.ts";
 import { type LogRecord, rawMessage } from "../../ingest/record.ts";
 import { eventOf } from "../../state/apply-message.ts";
 import { timeOf } from "../../state/boot-clocks.ts";
-import { type DeviceRow, readingsOf, reportOriginOf } from "../../state/device-row.ts";
+import { type DeviceRow, entriesOf, readingsOf, reportOriginOf } from "../../state/device-row.ts";
+import type { Place } from "../../state/stored-numbers.ts";
 
 /** A record of the log, read and as it is there. */
 export interface StoredRecord {
@@ -43,36 +45,45 @@ function shownWords(
   return { ...eventOf(message, stamp), timeMs: timeOf(row, message, source) };
 }
 
-/** One publish for a stored message; hellos, shadows and alerts stay at home. */
-export function forwardedJson(
+/** A message for the upstream broker, before a format puts it on a topic. */
+export interface UplinkMessage {
+  readonly type: string;
+  /** It is absent in messages about the site. */
+  readonly device?: string | undefined;
+  readonly json: string;
+}
+
+export function uplinkMessage(body: {
+  readonly type: string;
+  readonly device?: string;
+  readonly [field: string]: unknown;
+}): UplinkMessage {
+  return { type: body.type, device: body.device, json: JSON.stringify(body) };
+}
+
+/** Returns the message for a record, or undefined if the record only concerns the gateway. */
+export function forwardedMessage(
   row: DeviceRow,
   { offset, record, bytes, source }: StoredRecord,
-): string | undefined {
+): UplinkMessage | undefined {
   const { device, stamp, body } = record;
-  if (body.type === "gap") return JSON.stringify({ type: "gap", device, ...body.gap, offset });
-  if (body.type === "hello") {
-    return body.gaps.length === 0
-      ? undefined
-      : JSON.stringify({ type: "gap", device, gaps: body.gaps, offset });
-  }
-  if (body.type === "later") {
-    const { boot, seq, number } = body.message;
-    return JSON.stringify({
-      type: "later",
-      device,
-      boot,
-      seq,
-      kind: number,
-      cbor: hexOf(rawMessage(bytes)),
-      offset,
-    });
-  }
+  const stamped = (type: string, fields: object): UplinkMessage =>
+    uplinkMessage({ type, device, ...fields, offset, id: `${device}/${type}/${stamp}` });
+  if (body.type === "gap") return stamped("gap", body.gap);
+  if (body.type === "hello") return body.gaps.length === 0 ? undefined : stamped("gap", { gaps: body.gaps });
+  // A board that replaces another counts its boots from 1 again. The checksum keeps their messages apart.
+  const numbered = (type: string, { boot, seq }: Place, fields: object): UplinkMessage => {
+    const id = `${device}/${boot}/${seq}/${crc32(rawMessage(bytes)).toString(36)}`;
+    return uplinkMessage({ type, device, boot, seq, ...fields, offset, id });
+  };
+  if (body.type === "later")
+    return numbered("later", body.message, { kind: body.message.number, cbor: hexOf(rawMessage(bytes)) });
   if (body.type !== "message") return undefined;
   const { message } = body;
+  if (message.kind === "shadow")
+    return stamped("state", { timeMs: Math.round(record.wallMs), reported: entriesOf(message.entries) });
   if (!isTaken(message, "numbered")) return undefined;
-  const { kind, boot, seq } = message;
-  const shown = SHOWN[kind](row, message as never, { stamp, source });
-  return JSON.stringify({ type: kind, device, boot, seq, ...shown, offset });
+  return numbered(message.kind, message, SHOWN[message.kind](row, message as never, { stamp, source }));
 }
 
 /**
@@ -96,6 +107,8 @@ function hexOf(bytes: Uint8Array): string {
 
 interface Forwarded {
   readonly type: string;
+  /** It is absent in a packet that an earlier version has stored. */
+  readonly id?: string;
   readonly readings?: readonly unknown[];
   readonly histogram?: unknown;
   /** In a piece: index of its first reading, and how many the message has. */
@@ -114,10 +127,13 @@ export function splitMessage(
   const { readings, histogram, part, ...rest } = JSON.parse(new TextDecoder().decode(payload)) as Forwarded;
   if (rest.type !== "telemetry" || readings === undefined) return undefined;
   const { first, of } = part ?? { first: 0, of: readings.length };
+  const partAt = (at: number): object => ({
+    id: rest.id?.replace(/(\+\d+)?$/, `+${at}`),
+    part: { first: at, of },
+  });
   const piece = (from: number, to: number): Uint8Array =>
-    encode({ ...rest, readings: readings.slice(from, to), part: { first: first + from, of } });
-  const last =
-    histogram === undefined ? [] : [encode({ ...rest, readings: [], histogram, part: { first: of, of } })];
+    encode({ ...rest, readings: readings.slice(from, to), ...partAt(first + from) });
+  const last = histogram === undefined ? [] : [encode({ ...rest, readings: [], histogram, ...partAt(of) })];
   const pieces = [...piecesOf(readings, piece, payloadBytesMax), ...last];
   if (pieces.length < 2) return undefined;
   if (pieces.some(({ length }) => length <= payloadBytesMax)) return pieces;
@@ -132,12 +148,12 @@ function piecesOf(
   piece: (from: number, to: number) => Uint8Array,
   bytesMax: number,
 ): Uint8Array[] {
-  const frame = piece(0, 0).length;
+  // The index of the first reading has the most digits in the last piece.
+  const frame = piece(readings.length, readings.length).length;
   const pieces: Uint8Array[] = [];
   let [from, bytes] = [0, frame];
   for (const [at, reading] of readings.entries()) {
-    // With its comma, and a digit that the index of the first reading may grow by.
-    const more = encode(reading).length + 2;
+    const more = encode(reading).length + ",".length;
     if (at > from && bytes + more > bytesMax) {
       pieces.push(piece(from, at));
       [from, bytes] = [at, frame];

@@ -11,13 +11,13 @@
  * Exactly once ends where the receiving broker forgets its side of a flow (a restart without persistence):
  * what was in flight then may arrive twice. MQTT has no means against that.
  */
-import { deviceTopic } from "../../../../protocols/topic.ts";
 import type {
   Clock,
   Disk,
   Dispose,
   ExactlyOnceLink,
   Instead,
+  LiveTraffic,
   Logger,
   Meter,
   PacketRefusal,
@@ -30,9 +30,11 @@ import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 import type { GatewayInfo } from "../../service.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { Tracer } from "../../tracing/tracer.ts";
+import { Batch, type BatchOptions } from "./batch.ts";
 import type { FlowBook, FlowEvents } from "./flow-book.ts";
+import { FRAME_BYTES, nativeFormat, type UplinkFormat } from "./format.ts";
 import { openForwarderJournal } from "./forwarder-journal.ts";
-import { forwardedJson, type StoredRecord, splitMessage } from "./forwarder-message.ts";
+import { forwardedMessage, type StoredRecord, type UplinkMessage } from "./forwarder-message.ts";
 import type { Flow } from "./forwarder-records.ts";
 
 export const IN_FLIGHT_MAX = 64;
@@ -54,7 +56,16 @@ const NOTICES = [ALERT.missed, ALERT.forgotten] as const;
 export const NOTICE_MS = 3_600_000;
 
 export interface ForwarderOptions {
-  readonly link: (store: PacketStore) => ExactlyOnceLink;
+  readonly link: (store: PacketStore, live?: LiveTraffic) => ExactlyOnceLink;
+  /** The default is Tardigrade's own JSON on its own topics. */
+  readonly format?: UplinkFormat;
+  /** Without it, each message is a publish of its own. */
+  readonly batch?: BatchOptions | undefined;
+  /**
+   * Without it, only the messages on the topic `telemetry` are sent. A state waits while `sendsStates` is
+   * undefined.
+   */
+  readonly live?: (LiveTraffic & { readonly sendsStates: boolean | undefined }) | undefined;
   /** Shown to people; no credentials in it. */
   readonly target: string;
   readonly folder?: string;
@@ -119,16 +130,13 @@ export function flowEvents(open: () => Forwarder | undefined): FlowEvents {
 }
 
 /** What is sent of a record; undefined for one that stays at home. */
-export function publishOf(
-  { row, site, topicPrefix = "" }: Pick<ForwarderOptions, "row" | "site" | "topicPrefix">,
-  stored: StoredRecord,
-): { readonly topic: string; readonly payload: Uint8Array } | undefined {
-  const { device } = stored.record;
-  const known = row(device);
-  const json = known === undefined ? undefined : forwardedJson(known, stored);
-  if (json === undefined) return undefined;
-  const topic = `${topicPrefix}${deviceTopic(site, device, "telemetry")}`;
-  return { topic, payload: new TextEncoder().encode(json) };
+export function messageOf({ row }: ForwarderOptions, stored: StoredRecord): UplinkMessage | undefined {
+  const known = row(stored.record.device);
+  return known === undefined ? undefined : forwardedMessage(known, stored);
+}
+
+export function formatOf({ format, site, topicPrefix }: ForwarderOptions): UplinkFormat {
+  return format ?? nativeFormat(site, topicPrefix);
 }
 
 export class Forwarder {
@@ -136,6 +144,10 @@ export class Forwarder {
   readonly #journal: FlowBook;
   readonly #link: ExactlyOnceLink;
   readonly #inFlightMax: number;
+  readonly #format: UplinkFormat;
+  #batch: Batch | undefined;
+  /** The offsets of the records in each open batch, by that of its last one. */
+  readonly #batched = new Map<number, readonly number[]>();
   /** Where the log is read next, and the newest offset that was looked at. */
   #next: number;
   #seen: number;
@@ -156,6 +168,7 @@ export class Forwarder {
     const { log, clock, logger } = options;
     this.#options = options;
     this.#journal = journal;
+    this.#format = formatOf(options);
     this.#inFlightMax = options.inFlightMax ?? IN_FLIGHT_MAX;
     this.#seen = journal.lastOffset;
     if (this.#seen >= log.syncedEnd && this.#seen >= 0) {
@@ -172,7 +185,7 @@ export class Forwarder {
     this.#noticeMs = clock.monotonicMs();
     this.#passRemoved();
     this.#progressMs = clock.monotonicMs();
-    this.#link = options.link(journal);
+    this.#link = options.link(journal, options.live);
     this.#stopLink = [
       this.#link.onState((up) => {
         this.#up = up;
@@ -185,13 +198,13 @@ export class Forwarder {
 
   /** The log is needed from here on; what is below has become packets, which the journal keeps. */
   get cursor(): number {
-    return this.#page[0]?.offset ?? this.#next;
+    return (this.#batch?.records[0] ?? this.#page[0])?.offset ?? this.#next;
   }
 
   /** All that it was to forward has arrived. */
   get isDone(): boolean {
     const isRead = !this.#reading && this.#page.length === 0 && this.#next > this.#options.applied();
-    return isRead && this.outstandingCount === 0;
+    return isRead && this.#batch === undefined && this.outstandingCount === 0;
   }
 
   /** Packets whose flow is not complete. */
@@ -199,13 +212,19 @@ export class Forwarder {
     return this.#journal.outstandingCount;
   }
 
+  get link(): Pick<ExactlyOnceLink, "terms" | "wake"> {
+    return this.#link;
+  }
+
   info(): NonNullable<GatewayInfo["forwarder"]> {
+    const qos = this.#link.terms?.()?.qos;
     return {
       target: this.#options.target,
       connected: this.#up,
       cursor: this.cursor,
       backlogBytes: Math.max(this.#options.log.syncedEnd - this.cursor, 0),
       forwarded: this.#forwarded,
+      ...(qos !== undefined && { delivery: qos === 2 ? "exactly-once" : "at-least-once" }),
     };
   }
 
@@ -218,10 +237,11 @@ export class Forwarder {
 
   /** The journal's call: a flow is complete. */
   completed(offset: number): void {
-    this.#options.tracer?.forwarded(offset);
-    this.#forwarded += 1;
+    const offsets = this.#takeOffsets(offset);
+    for (const one of offsets) this.#options.tracer?.forwarded(one);
+    this.#forwarded += offsets.length;
     this.#progressMs = this.#options.clock.monotonicMs();
-    this.#options.meter.count("tardigrade_forwarded_total");
+    this.#options.meter.count("tardigrade_forwarded_total", undefined, offsets.length);
     this.#refusedInARow = 0;
     this.#alert(ALERT.blocked, undefined);
     if (this.#journal.aside.count === 0) this.#alert(ALERT.refused, undefined);
@@ -230,10 +250,11 @@ export class Forwarder {
 
   /** The journal's question: what becomes of a packet that the other side did not take. */
   refused(packet: Flow, { why, size, isDoubtful }: PacketRefusal): Instead {
-    const pieces = size === undefined ? undefined : splitMessage(packet.payload, size);
+    const pieces = size === undefined ? undefined : this.#format.split(packet.payload, size);
     if (pieces !== undefined) return pieces;
     if (isDoubtful === true) return "wait";
-    this.#options.tracer?.forwarded(packet.offset, why);
+    for (const offset of this.#batched.get(packet.offset) ?? [packet.offset])
+      this.#options.tracer?.forwarded(offset, why);
     this.#alert(
       ALERT.refused,
       `${this.#options.target} refuses messages, such as one of ${packet.payload.length} bytes on ` +
@@ -245,7 +266,7 @@ export class Forwarder {
     const { count, bytes } = this.#journal.aside;
     if (count >= ASIDE_MAX.count || bytes + packet.payload.length > ASIDE_MAX.bytes) {
       if (this.#refusedInARow >= count) return "wait";
-      this.#journal.dropAside();
+      this.#batched.delete(this.#journal.dropAside());
       meter.count("tardigrade_forward_given_up_total");
     }
     this.#refusedInARow += 1;
@@ -256,6 +277,7 @@ export class Forwarder {
   async close(): Promise<void> {
     this.#closed = true;
     this.#stop();
+    this.#batch?.close();
     for (const stop of this.#stopLink) stop?.();
     try {
       await this.#link.close();
@@ -313,7 +335,7 @@ export class Forwarder {
       .then(
         () => {
           this.#reading = false;
-          if (this.#page.length > 0 || this.#next <= this.#options.applied()) this.wake();
+          this.wake();
         },
         // Tried again with the next look: a disk that cannot be read would fail at once each time.
         (error: unknown) => {
@@ -325,15 +347,55 @@ export class Forwarder {
   }
 
   #send(): void {
-    while (this.#up && this.#page.length > 0 && this.#journal.outstandingCount < this.#inFlightMax) {
-      const stored = this.#page.shift() as StoredRecord;
-      const { offset } = stored;
-      this.#seen = offset;
-      const publish = publishOf(this.#options, stored);
-      if (publish === undefined) this.#journal.passed(offset);
-      else
-        this.#link.publish(publish.topic, publish.payload, offset, this.#options.tracer?.forwarding(stored));
+    const { batch, live, applied, tracer } = this.#options;
+    while (this.#up && this.#journal.outstandingCount < this.#inFlightMax) {
+      const [stored] = this.#page;
+      if (stored === undefined) {
+        if (this.#batch?.isDue && this.#next > applied()) this.#sendBatch(this.#batch);
+        return;
+      }
+      const made = messageOf(this.#options, stored);
+      if (made?.type === "state" && live !== undefined && live.sendsStates === undefined) return;
+      const message = made?.type === "state" && !live?.sendsStates ? undefined : made;
+      if (batch !== undefined && message !== undefined) this.#batch ??= this.#newBatch(batch);
+      if (this.#batch?.add(stored, message) === false) {
+        this.#sendBatch(this.#batch);
+        continue;
+      }
+      this.#page.shift();
+      this.#seen = stored.offset;
+      if (this.#batch !== undefined) continue;
+      if (message === undefined) this.#journal.passed(stored.offset);
+      else {
+        const { topic, payload } = this.#format.stored([message], false);
+        this.#link.publish(topic, payload, stored.offset, tracer?.forwarding(stored));
+      }
     }
+  }
+
+  #newBatch({ bytes, waitMs }: BatchOptions): Batch {
+    const { packetBytesMax = bytes } = this.#link.terms?.() ?? {};
+    const options = { bytes: Math.min(bytes, packetBytesMax) - FRAME_BYTES, waitMs };
+    return new Batch(options, this.#options.clock, () => this.wake());
+  }
+
+  #sendBatch({ records, messages, skipped, close }: Batch): void {
+    close();
+    this.#batch = undefined;
+    const offsets = records.map(({ offset }) => offset);
+    const last = Math.max(...offsets);
+    for (const stored of records) this.#options.tracer?.forwarding(stored);
+    this.#batched.set(last, offsets);
+    this.#journal.batched(offsets);
+    const { topic, payload } = this.#format.stored(messages, true);
+    this.#link.publish(topic, payload, last);
+    for (const offset of skipped) this.#journal.passed(offset);
+  }
+
+  #takeOffsets(last: number): readonly number[] {
+    const offsets = this.#batched.get(last) ?? [last];
+    this.#batched.delete(last);
+    return offsets;
   }
 
   #watch(): Dispose {
@@ -341,8 +403,10 @@ export class Forwarder {
     return clock.alarm(
       BLOCKED_MS / 2,
       () => {
-        const waits = this.#journal.outstandingCount > 0 || this.#next <= this.#options.applied();
-        if (!waits) {
+        const isUnsent =
+          this.#batch === undefined ? this.#next <= this.#options.applied() : this.#batch.isDue;
+        const waits = this.#journal.outstandingCount > 0 || isUnsent;
+        if (!waits || (this.#link.terms?.()?.isLiveFirst && !this.#options.monitor.isRaised(ALERT.blocked))) {
           this.#progressMs = clock.monotonicMs();
           this.#alert(ALERT.blocked, undefined);
         } else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {

@@ -3,6 +3,7 @@
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
 import { runSingleton, type Singleton, untilAborted } from "../../../cluster/coordination/singleton.ts";
+import type { LiveTraffic } from "../../../io/seams.ts";
 import { ALONE_MS } from "../../copies/copies.ts";
 import { every } from "../../every.ts";
 import type { Feature, GatewayHost, OpenFeature } from "../feature.ts";
@@ -12,7 +13,12 @@ import { openSharedForwarder } from "./shared-forwarder.ts";
 
 /** What the configuration says of it. */
 export interface ForwardingOptions
-  extends Pick<ForwarderOptions, "link" | "target" | "folder" | "inFlightMax" | "topicPrefix"> {
+  extends Pick<
+    ForwarderOptions,
+    "link" | "target" | "folder" | "inFlightMax" | "topicPrefix" | "format" | "batch"
+  > {
+  /** Opens what shares the connection with the stored messages: status, alerts and requests. */
+  readonly openLive?: (host: GatewayHost) => LiveSide;
   /**
    * Resolves when this gateway is the one that forwards for the site; each gateway for itself without.
    * Rejects with the signal's reason, or when it has to be asked again.
@@ -20,6 +26,18 @@ export interface ForwardingOptions
   readonly elect?: (signal: AbortSignal) => Promise<Lock>;
   /** Resolves when the store that elects can be reached now; rejects when not. */
   readonly reach?: () => Promise<unknown>;
+}
+
+/** It lives as long as one forwarder. */
+export interface LiveSide extends LiveTraffic, Required<Pick<OpenFeature, "applied" | "close">> {
+  readonly sendsStates: boolean | undefined;
+  start(forwarder: Forwarder): void;
+  presence(device: string): void;
+}
+
+interface Forwarding {
+  readonly forwarder: Forwarder | undefined;
+  readonly live: LiveSide | undefined;
 }
 
 export function forwarding(options: ForwardingOptions): Feature {
@@ -31,14 +49,19 @@ export function forwarding(options: ForwardingOptions): Feature {
       const elect = async (): Promise<Lock> => soleOffice(host.projection.forwarded.term);
       return sharedFeature(new SharedForwarding({ ...options, elect }, host), host);
     }
-    const forwarder = await openForwarder(partsOf(options, host));
-    return { ...answersOf(() => forwarder, host), close: () => forwarder.close() };
+    const live = options.openLive?.(host);
+    const forwarder = await openForwarder({ ...partsOf(options, host), live });
+    live?.start(forwarder);
+    return {
+      ...answersOf({ forwarder, live }, host),
+      close: () => forwarder.close().finally(() => live?.close()),
+    };
   };
 }
 
 function sharedFeature(shared: SharedForwarding, host: GatewayHost): OpenFeature {
   return {
-    ...answersOf(() => shared.forwarder, host),
+    ...answersOf(shared, host),
     ownershipGained: () => shared.makeWay(),
     close: () => shared.close(),
   };
@@ -80,21 +103,28 @@ function partsOf(options: ForwardingOptions, host: GatewayHost): ForwarderOption
   };
 }
 
-function answersOf(open: () => Forwarder | undefined, { monitor }: GatewayHost): OpenFeature {
+function answersOf(now: Forwarding, { monitor }: GatewayHost): OpenFeature {
+  const applied: OpenFeature["applied"] = (records) => {
+    now.live?.applied(records);
+    now.forwarder?.wake();
+  };
   return {
     name: "forwarder",
-    applied: () => open()?.wake(),
-    copied: () => open()?.wake(),
+    applied,
+    copied: applied,
+    presence: (device) => now.live?.presence(device),
+    presenceElsewhere: (device) => now.live?.presence(device),
     info: () => {
-      const forwarder = open();
+      const { forwarder } = now;
       return forwarder === undefined ? {} : { forwarder: forwarder.info() };
     },
     health: () => {
-      const forwarder = open();
+      const { forwarder } = now;
       if (forwarder === undefined)
         return { name: "forwarder", ok: true, detail: "another gateway of the site forwards" };
-      const { connected, backlogBytes } = forwarder.info();
-      const detail = `${connected ? "connected" : "not connected"}, ${backlogBytes} bytes behind`;
+      const { connected, backlogBytes, delivery } = forwarder.info();
+      const guarantee = delivery === undefined ? "" : `, delivers ${delivery.replaceAll("-", " ")}`;
+      const detail = `${connected ? "connected" : "not connected"}, ${backlogBytes} bytes behind${guarantee}`;
       return { name: "forwarder", ok: !monitor.isRaised("forward"), detail };
     },
   };
@@ -118,6 +148,7 @@ class SharedForwarding {
   readonly #closing = new AbortController();
   /** While this gateway has the office. */
   forwarder: Forwarder | undefined;
+  live: LiveSide | undefined;
   readonly #singleton: Singleton;
   #gateways: readonly string[] = [];
 
@@ -172,7 +203,13 @@ class SharedForwarding {
     const files = await disk.list(folder).catch((): readonly string[] => []);
     if (end === undefined || files.length === 0 || files.includes(PAST_DONE)) return;
     const parts = partsOf(this.#options, this.#host);
-    const forwarder = await openForwarder({ ...parts, applied: () => Math.min(end, projection.applied) });
+    // It is never started, so it sends nothing of its own. The site's forwarder does that.
+    const live = this.#options.openLive?.(this.#host);
+    const forwarder = await openForwarder({
+      ...parts,
+      live,
+      applied: () => Math.min(end, projection.applied),
+    });
     this.forwarder = forwarder;
     while (!forwarder.isDone && !signal.aborted) await look();
     this.forwarder = undefined;
@@ -241,8 +278,11 @@ class SharedForwarding {
       // Where that took too long, at least nothing goes out before.
       const mirrored = this.#mirrored();
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
-      const shared = await openSharedForwarder({ ...parts, appender, runs, forwarded, term, confirm });
+      const live = this.#options.openLive?.(this.#host);
+      const shared = await openSharedForwarder({ ...parts, live, appender, runs, forwarded, term, confirm });
       this.forwarder = shared.forwarder;
+      this.live = live;
+      live?.start(shared.forwarder);
       const stopLooking = every(AGAIN_MS, clock, () => {
         if (shared.needsNewTerm()) end();
       });
@@ -250,9 +290,10 @@ class SharedForwarding {
       stopLooking();
     } finally {
       stopWatching();
-      const { forwarder } = this;
+      const { forwarder, live } = this;
       this.forwarder = undefined;
-      await forwarder?.close();
+      this.live = undefined;
+      await forwarder?.close().finally(() => live?.close());
     }
   }
 }

@@ -10,12 +10,22 @@ import { decodeRecord, deviceOf } from "../../ingest/record.ts";
 import type { Forwarded, SharedFlow } from "../../state/forwarded.ts";
 import type { SiteRuns } from "../../state/site-runs.ts";
 import { isStored } from "../../state/stored-numbers.ts";
-import { Forwarder, type ForwarderOptions, flowEvents, publishOf } from "./forwarder.ts";
-import { numberOf, type RestoredFlow, SharedJournal } from "./shared-journal.ts";
+import { Forwarder, type ForwarderOptions, flowEvents, formatOf, messageOf } from "./forwarder.ts";
+import type { StoredRecord } from "./forwarder-message.ts";
+import {
+  namesOf,
+  numberOf,
+  type RestoredFlow,
+  SharedJournal,
+  type Source,
+  sourcesOf,
+} from "./shared-journal.ts";
 
 const READ_BYTES = 1024 * 1024;
 /** Beyond it the oldest are given up: their messages were lost with a disk and the device's power. */
 const WAITING_MAX = 256;
+/** The link takes its own packet ids from the blocks below the highest. */
+const SPARE_ID_MAX = 65_534;
 const NOTHING = new Uint8Array(0);
 
 export interface SharedForwarderOptions extends ForwarderOptions {
@@ -39,26 +49,51 @@ export async function openSharedForwarder(options: SharedForwarderOptions): Prom
   const { random, forwarded } = options;
   let forwarder: Forwarder | undefined;
   const unique = [random.u32(), random.u32()].map((part) => part.toString(36)).join("");
-  const isHere = (flow: SharedFlow): boolean => hasRecord(options, flow) || hasMessage(options, flow);
-  const waiting = forwarded.flows.filter((flow) => !isHere(flow)).slice(-WAITING_MAX);
-  const flows = await restored(options, forwarded.flows.filter(isHere));
+  const isHere = (source: Source): boolean => hasRecord(options, source) || hasMessage(options, source);
+  const { ready, waiting } = divided(forwarded.flows, isHere);
+  const flows = await restored(options, ready);
   const journal = new SharedJournal({ ...options, ...flowEvents(() => forwarder), unique, waiting }, flows);
   forwarder = new Forwarder(options, journal);
   options.logger.info("this gateway is now the site's forwarder", {
     target: options.target,
     outstanding: flows.length,
   });
-  return { forwarder, needsNewTerm: () => waiting.some(isHere) };
+  return { forwarder, needsNewTerm: () => waiting.flatMap(sourcesOf).some(isHere) };
 }
 
-function hasRecord({ runs }: SharedForwarderOptions, { run, place }: SharedFlow): boolean {
+/**
+ * Divides the flows into those whose records are here, and those that wait. A record that never comes must
+ * not hold up the rest of its batch, so what a batch lacks waits as a flow of its own. If the broker had
+ * received the whole batch, that part arrives twice.
+ */
+export function divided(
+  flows: readonly SharedFlow[],
+  isHere: (source: Source) => boolean,
+): { readonly ready: readonly SharedFlow[]; readonly waiting: readonly SharedFlow[] } {
+  const [ready, waiting]: [SharedFlow[], SharedFlow[]] = [[], []];
+  const used = new Set(flows.map(({ id }) => id));
+  let freeId = SPARE_ID_MAX;
+  for (const flow of flows) {
+    const { here, missing } = Object.groupBy(sourcesOf(flow), (one) => (isHere(one) ? "here" : "missing"));
+    if (missing === undefined) ready.push(flow);
+    else if (here === undefined) waiting.push(flow);
+    else {
+      ready.push({ id: flow.id, state: flow.state, ...namesOf(here, true) });
+      if (flow.state === "pubrel") continue;
+      while (used.has(freeId)) freeId -= 1;
+      used.add(freeId);
+      waiting.push({ id: freeId, state: flow.state, ...namesOf(missing, true) });
+    }
+  }
+  return { ready, waiting: waiting.slice(-WAITING_MAX) };
+}
+
+function hasRecord({ runs }: SharedForwarderOptions, { run, place }: Source): boolean {
   return place <= (runs.get(run)?.place ?? -1);
 }
 
-function hasMessage({ row }: SharedForwarderOptions, { message }: SharedFlow): boolean {
-  if (message === undefined) return false;
-  const [device, boot, seq] = message;
-  return isStored(row(device)?.numbers ?? [], { boot, seq });
+function hasMessage({ row }: SharedForwarderOptions, source: Source): boolean {
+  return source.seq > 0 && isStored(row(source.device)?.numbers ?? [], source);
 }
 
 /** What was on its way, with the contents made again. What the log has no more goes nowhere. */
@@ -66,14 +101,40 @@ async function restored(
   options: SharedForwarderOptions,
   open: readonly SharedFlow[],
 ): Promise<readonly RestoredFlow[]> {
-  const { log, runs } = options;
-  const byNumber = open.filter((flow) => !hasRecord(options, flow));
-  const devices = new Set(byNumber.map(({ message }) => message?.[0]));
-  const wanted = Map.groupBy(open, (flow) =>
-    byNumber.includes(flow) ? `${flow.message}` : `${flow.run} ${flow.place}`,
+  const named = open.map((flow) => ({ flow, sources: sourcesOf(flow) }));
+  const found = await recordsOf(
+    options,
+    named.flatMap(({ sources }) => sources),
   );
-  const flows: RestoredFlow[] = [];
-  let next = byNumber.length > 0 ? log.start : firstOffset(options, open);
+  const flows = named.flatMap(({ flow, sources }) => {
+    const records = sources.flatMap((source) => found.get(source) ?? []);
+    if (records.length === 0) return [];
+    const offset = Math.max(...records.map((one) => one.offset));
+    const { id: messageId, state, batch } = flow;
+    return {
+      offset,
+      sources,
+      messageId,
+      state,
+      isBatch: batch !== undefined,
+      ...contentOf(options, flow, records),
+    };
+  });
+  return flows.sort((a, b) => a.offset - b.offset);
+}
+
+async function recordsOf(
+  options: SharedForwarderOptions,
+  sources: readonly Source[],
+): Promise<ReadonlyMap<Source, StoredRecord>> {
+  const { log, runs } = options;
+  const byNumber = new Set(sources.filter((source) => !hasRecord(options, source)));
+  const devices = new Set([...byNumber].map(({ device }) => device));
+  const wanted = Map.groupBy(sources, (one) =>
+    byNumber.has(one) ? `${[one.device, one.boot, one.seq]}` : `${one.run} ${one.place}`,
+  );
+  const found = new Map<Source, StoredRecord>();
+  let next = byNumber.size > 0 ? log.start : firstOffset(options, sources);
   while (wanted.size > 0 && next < log.syncedEnd) {
     const page = await log.read(next, READ_BYTES);
     if (page.records.length === 0) break;
@@ -83,31 +144,28 @@ async function restored(
       if (!wanted.has(place) && !devices.has(deviceOf(payload))) continue;
       const record = decodeRecord(payload);
       const stored = { offset, record, bytes: payload, source: runs.sourceAt(offset, record.origin) };
-      const { device } = record;
-      const [boot, seq] = numberOf(record);
-      const key = wanted.has(place) ? place : `${[device, boot, seq]}`;
-      for (const flow of wanted.get(key) ?? []) {
-        const source = { run: flow.run, place: flow.place, device, boot, seq };
-        flows.push({ offset, source, ...contentOf(flow, publishOf(options, stored)) });
-      }
+      const key = wanted.has(place) ? place : `${[record.device, ...numberOf(record)]}`;
+      for (const source of wanted.get(key) ?? []) found.set(source, stored);
       wanted.delete(key);
     }
     next = page.next;
   }
-  return flows.sort((a, b) => a.offset - b.offset);
+  return found;
 }
 
 function contentOf(
-  { id, state, topic, text }: SharedFlow,
-  publish: ReturnType<typeof publishOf>,
-): Omit<RestoredFlow, "offset" | "source"> {
-  const own = { state, messageId: id } as const;
+  options: SharedForwarderOptions,
+  { topic, text, batch }: SharedFlow,
+  records: readonly StoredRecord[],
+): Pick<RestoredFlow, "topic" | "payload" | "isWhole"> {
   if (topic !== undefined && text !== undefined)
-    return { ...own, topic, payload: new TextEncoder().encode(text), isWhole: true };
-  return { ...own, topic: publish?.topic ?? "", payload: publish?.payload ?? NOTHING, isWhole: false };
+    return { topic, payload: new TextEncoder().encode(text), isWhole: true };
+  const messages = records.flatMap((stored) => messageOf(options, stored) ?? []);
+  if (messages.length === 0) return { topic: "", payload: NOTHING, isWhole: false };
+  return { ...formatOf(options).stored(messages, batch !== undefined), isWhole: false };
 }
 
-function firstOffset({ log, runs }: SharedForwarderOptions, open: readonly SharedFlow[]): number {
+function firstOffset({ log, runs }: SharedForwarderOptions, open: readonly Source[]): number {
   const offsets = open.flatMap(({ run, place }) => {
     const known = runs.get(run);
     return known === undefined ? [] : [runs.offsetBehind(known, place - 1)];

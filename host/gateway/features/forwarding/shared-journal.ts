@@ -9,7 +9,7 @@ import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import type { LogRecord, Origin } from "../../ingest/record.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
-import type { Forwarded, ForwardRecord, SharedFlow } from "../../state/forwarded.ts";
+import type { Forwarded, ForwardRecord, Member, SharedFlow } from "../../state/forwarded.ts";
 import { isPast, type SiteRuns } from "../../state/site-runs.ts";
 import { isStored, type StoredNumbers, storeNumbers } from "../../state/stored-numbers.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents } from "./flow-book.ts";
@@ -27,7 +27,8 @@ export interface Source extends Origin {
 }
 
 export interface RestoredFlow extends Flow {
-  readonly source: Source;
+  readonly sources: readonly Source[];
+  readonly isBatch: boolean;
   /** Told with its content. */
   readonly isWhole: boolean;
 }
@@ -60,8 +61,11 @@ export class SharedJournal extends FlowBook {
   /** Under ONE_COPY a forwarder sends what its own disk alone knows of. */
   readonly mayLackFlows = true;
   #session: string | undefined;
-  /** By their offsets in this log. */
-  readonly #sources = new Map<number, Source>();
+  /** By their offsets in this log. Those of a batch are all under the offset of its last record. */
+  readonly #sources = new Map<number, readonly Source[]>();
+  readonly #batches = new WeakSet<readonly Source[]>();
+  /** Reported states. A node of an earlier version could not make their packets again. */
+  readonly #states = new WeakSet<readonly Source[]>();
   readonly #numbers = new Map<string, StoredNumbers>();
   /** Places that are looked at, and those up to which all has been begun, by run. */
   readonly #looked: Map<number, number>;
@@ -83,16 +87,14 @@ export class SharedJournal extends FlowBook {
     this.#parts = parts;
     this.#looked = new Map(forwarded.seen);
     // Said again: another gateway may lack the record that began them, or take it as void.
-    const begun = flows.flatMap(({ source: { device, boot, seq } }) =>
-      seq > 0 ? [[device, boot, seq] as const] : [],
-    );
-    for (const { message } of waiting) if (message !== undefined) begun.push(message);
+    const begun = numbered([...flows.flatMap(({ sources }) => sources), ...waiting.flatMap(sourcesOf)]);
     for (const [device, boot, seq] of [...forwarded.recent, ...begun])
       storeNumbers(this.#numbersOf(device), boot, [seq, seq]);
     this.#session = forwarded.session;
     this.unique = forwarded.unique ?? parts.unique;
-    for (const { offset, source, messageId, isWhole } of flows) {
-      this.#sources.set(offset, source);
+    for (const { offset, sources, messageId, isWhole, isBatch } of flows) {
+      this.#sources.set(offset, sources);
+      if (isBatch) this.#batches.add(sources);
       if (isWhole) this.#whole.add(messageId);
     }
     const cut = forwarded.last === undefined ? {} : { cut: forwarded.last, cuts: forwarded.cuts };
@@ -131,7 +133,9 @@ export class SharedJournal extends FlowBook {
       if (isStored(numbers, { boot, seq })) return true;
       storeNumbers(numbers, boot, [seq, seq]);
     }
-    this.#sources.set(offset, { ...origin, device, boot, seq });
+    const sources = [{ ...origin, device, boot, seq }];
+    this.#sources.set(offset, sources);
+    if (record.body.type === "message" && record.body.message.kind === "shadow") this.#states.add(sources);
     return false;
   }
 
@@ -141,11 +145,17 @@ export class SharedJournal extends FlowBook {
     this.#sources.delete(offset);
   }
 
-  #begin(offset: number): Source | undefined {
-    const source = this.#sources.get(offset);
-    if (source !== undefined)
-      this.#seen.set(source.run, Math.max(this.#seen.get(source.run) ?? -1, source.place));
-    return source;
+  override batched(offsets: readonly number[]): void {
+    const sources = offsets.flatMap((offset) => this.#sources.get(offset) ?? []);
+    for (const offset of offsets) this.#sources.delete(offset);
+    this.#sources.set(Math.max(...offsets), sources);
+    this.#batches.add(sources);
+  }
+
+  #begin(offset: number): readonly Source[] {
+    const sources = this.#sources.get(offset) ?? [];
+    for (const { run, place } of sources) this.#seen.set(run, Math.max(this.#seen.get(run) ?? -1, place));
+    return sources;
   }
 
   outstanding(done: (packets: readonly OutgoingPacket[]) => void): void {
@@ -189,9 +199,7 @@ export class SharedJournal extends FlowBook {
       if (type === "part") this.#whole.add(flow.messageId);
       changed.set(flow.messageId, this.#shared(flow));
       removed.delete(flow.messageId);
-      if (type !== "publish") continue;
-      const source = this.#begin(flow.offset);
-      if (source !== undefined && source.seq > 0) begun.push([source.device, source.boot, source.seq]);
+      if (type === "publish") begun.push(...numbered(this.#begin(flow.offset)));
     }
     this.#append({ changed: [...changed.values()], removed: [...removed], begun }, (error) => {
       for (const { done } of pending) done?.(error);
@@ -237,10 +245,16 @@ export class SharedJournal extends FlowBook {
   }
 
   #shared({ messageId, state, offset, topic, payload }: Flow): SharedFlow {
-    const { run = 0, place = 0, device = "", boot = 0, seq = 0 } = this.#sources.get(offset) ?? {};
-    const message = seq > 0 ? { message: [device, boot, seq] as const } : {};
-    const content = this.#whole.has(messageId) ? { topic, text: new TextDecoder().decode(payload) } : {};
-    return { id: messageId, state, run, place, ...message, ...content };
+    const sources = this.#sources.get(offset) ?? [];
+    if (!this.#whole.has(messageId) && !this.#states.has(sources))
+      return { id: messageId, state, ...namesOf(sources, this.#batches.has(sources)) };
+    return {
+      id: messageId,
+      state,
+      ...namesOf(sources, false),
+      topic,
+      text: new TextDecoder().decode(payload),
+    };
   }
 
   #numbersOf(device: string): StoredNumbers {
@@ -251,6 +265,23 @@ export class SharedJournal extends FlowBook {
     }
     return numbers;
   }
+}
+
+/** Returns the fields with which a flow names its records. */
+export function namesOf(sources: readonly Source[], isBatch: boolean): Omit<SharedFlow, "id" | "state"> {
+  const { run = 0, place = 0, device = "", boot = 0, seq = 0 } = sources.at(-1) ?? {};
+  const batch = sources.map((one): Member => [one.run, one.place, one.device, one.boot, one.seq]);
+  return { run, place, ...(seq > 0 && { message: [device, boot, seq] }), ...(isBatch && { batch }) };
+}
+
+/** Returns the records that a flow names. */
+export function sourcesOf(flow: SharedFlow): readonly Source[] {
+  const members: readonly Member[] = flow.batch ?? [[flow.run, flow.place, ...(flow.message ?? ["", 0, 0])]];
+  return members.map(([run, place, device, boot, seq]) => ({ run, place, device, boot, seq }));
+}
+
+function numbered(sources: readonly Source[]): [device: string, boot: number, seq: number][] {
+  return sources.filter(({ seq }) => seq > 0).map(({ device, boot, seq }) => [device, boot, seq]);
 }
 
 /** Offset in this log from which on there may be something to begin. */

@@ -110,6 +110,7 @@ export const Info = Type.Object(
         cursor: Count,
         backlogBytes: Count,
         forwarded: Count,
+        delivery: Type.Optional(oneOf(["exactly-once", "at-least-once"])),
       }),
     ),
     shared: Type.Optional(

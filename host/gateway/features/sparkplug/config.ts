@@ -1,6 +1,7 @@
 /** The section `sparkplug` of tardigrade.yaml. */
 import { Type } from "typebox";
-import { closed, ENVIRONMENT_NAME, MQTT_URL, text } from "../../../io/yaml/schema-parts.ts";
+import { LOGIN_KEYS } from "../../../io/mqtt/login-config.ts";
+import { closed, MQTT_URL, text } from "../../../io/yaml/schema-parts.ts";
 
 const TOPIC_LEVEL = { pattern: "^[^/#+\\u0000]{1,64}$" };
 
@@ -15,11 +16,7 @@ export const Sparkplug = Type.Object(
         TOPIC_LEVEL,
       ),
     ),
-    username: Type.Optional(text("User name for logging in to the broker")),
-    password: Type.Optional(text("Password for the broker; prefer passwordEnv")),
-    passwordEnv: Type.Optional(
-      text("Name of an environment variable that holds the password", { pattern: ENVIRONMENT_NAME }),
-    ),
+    ...LOGIN_KEYS,
   },
   {
     ...closed,

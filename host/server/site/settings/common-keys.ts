@@ -5,6 +5,7 @@ import { parseAddress } from "../../../cluster/address.ts";
 import type { Member } from "../../../cluster/members/member.ts";
 import type { Config } from "../../../config/load.ts";
 import { DEFAULT_SETTINGS } from "../../../gateway/features/alerts/settings.ts";
+import type { BrokerLogin } from "../../../io/mqtt/login.ts";
 
 /** Of this machine alone. */
 const LOOPBACK = /^(?:localhost|127(?:\.[0-9]{1,3}){3}|\[::1\])$/;
@@ -22,7 +23,7 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     timeZone: config.timeZone,
     mqtt: {
       mode,
-      ...(mode === "external" ? { url: reachable(url, host) } : listener(mqtt)),
+      ...(mode === "external" ? { url: reachable(url, host), ...loginFor(mqtt) } : listener(mqtt)),
       username,
       password,
       role,
@@ -37,8 +38,8 @@ export function settingsFor(config: Config, own: Member): Readonly<Record<string
     appTopics: config.appTopics,
     tracing: config.tracing,
     otlp: config.otlp && { ...config.otlp, url: reachable(config.otlp.url, host) },
-    sparkplug: sparkplug && { ...sparkplug, url: reachable(sparkplug.url, host), passwordEnv: undefined },
-    forward: forward && { ...forward, url: reachable(forward.url, host), passwordEnv: undefined },
+    sparkplug: sparkplug && { ...sparkplug, url: reachable(sparkplug.url, host), ...loginFor(sparkplug) },
+    forward: forward && { ...forward, url: reachable(forward.url, host), ...loginFor(forward) },
   });
 }
 
@@ -48,6 +49,12 @@ function alertsFor({ alerts }: Config, host: string): Readonly<Record<string, un
   const all = { ...alerts, receivers: alerts.receivers.map((one) => receiverFor(one, host)) };
   const set = Object.entries(all).filter(([key, value]) => !isDeepStrictEqual(value, defaults[key]));
   return set.length === 0 ? undefined : Object.fromEntries(set);
+}
+
+/** The secrets go along in place of their variables. Of certificates, only the paths go along. */
+function loginFor({ token, proxy, tls }: Omit<BrokerLogin, "url">): object {
+  const variables = { passwordEnv: undefined, tokenEnv: undefined, proxyEnv: undefined };
+  return { token, proxy, tls: tls && { ...tls, passphraseEnv: undefined }, ...variables };
 }
 
 type Receiver = Config["alerts"]["receivers"][number];

@@ -1,0 +1,60 @@
+/** The messages that describe the present: a device's status, an alert, and the site's health. */
+import type { GatewayInfo } from "../../../service.ts";
+import type { AlertView } from "../../alerts/types.ts";
+import type { GatewayHost } from "../../feature.ts";
+import { type UplinkMessage, uplinkMessage } from "../forwarder-message.ts";
+
+export function deviceStatus(host: GatewayHost, device: string): UplinkMessage {
+  const head = { type: "status", device, timeMs: Math.round(host.clock.wallMs()) };
+  const [summary, row] = [host.queries.device(device), host.row(device)];
+  if (summary === undefined || row === undefined) return uplinkMessage({ ...head, presence: "removed" });
+  const { state, lastSeenMs, board, app, version, label, place, tags, commands } = summary;
+  return uplinkMessage({
+    ...head,
+    presence: state,
+    lastSeenMs: Math.round(lastSeenMs),
+    board,
+    app,
+    version,
+    label,
+    place,
+    tags,
+    commands,
+    values: row.values,
+    reported: row.reported.entries,
+    desired: row.desired.entries,
+  });
+}
+
+export function alertMessage(
+  { clock }: GatewayHost,
+  { history: _history, ...alert }: AlertView,
+): UplinkMessage {
+  return uplinkMessage({ type: "alert", timeMs: Math.round(clock.wallMs()), alert });
+}
+
+export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {
+  readonly delivery: string | undefined;
+  /** "failed" means that requests are turned on, but that the broker does not let them through. */
+  readonly requests: "off" | "viewer" | "operator" | "failed";
+}
+
+export function siteHealth({ site, clock, queries }: GatewayHost, uplink: UplinkState): UplinkMessage {
+  const { version, totals, shared } = queries.info();
+  const { state, checks, cluster, openAlerts = 0 } = queries.health();
+  const problems = [...checks, ...(cluster?.checks ?? [])].filter(({ ok }) => !ok);
+  return uplinkMessage({
+    type: "site",
+    site,
+    timeMs: Math.round(clock.wallMs()),
+    state: state === "ok" && problems.length > 0 ? "degraded" : state,
+    problems: problems.map(({ name, detail }) => `${name}: ${detail}`),
+    version,
+    node: shared?.gateway,
+    nodes: shared?.gateways,
+    devices: totals.devices,
+    online: totals.online,
+    openAlerts,
+    ...uplink,
+  });
+}

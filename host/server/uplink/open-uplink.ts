@@ -1,0 +1,47 @@
+/** The uplink on a real connection. It is loaded only if the configuration has the section `forward`. */
+import type { Audit } from "../../gateway/access/audit.ts";
+import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
+import type { ForwardingOptions } from "../../gateway/features/forwarding/forwarding.ts";
+import { UplinkLive } from "../../gateway/features/forwarding/live/live-side.ts";
+import { DEFAULT_CLIENT_ID, forwardLink } from "../../io/mqtt/forward-connection.ts";
+import { clientTlsOptions } from "../../io/tls/client-options.ts";
+import { withoutSecrets } from "../../io/yaml/secrets.ts";
+import { type BrokerParts, reconnects, suffixOf } from "../setup/broker.ts";
+import { planUplink } from "./plan.ts";
+
+/** The batches in the journal. Those that are held after their acknowledgement count too. */
+const OPEN_BATCHES_MAX = 24;
+
+export function uplinkOptions(
+  forward: ForwardConfig,
+  site: string,
+  { logger, core, shared, audit }: BrokerParts & { readonly audit: Audit },
+): ForwardingOptions {
+  const { link, format, batch } = planUplink(forward, site);
+  const { kinds, requests } = forward;
+  const [target, role] = [withoutSecrets(forward.url), requests === "off" ? undefined : requests];
+  try {
+    clientTlsOptions(link.tls);
+  } catch (error) {
+    // The gateway starts anyway, because storing readings matters more than forwarding them.
+    logger.error("this node cannot use the files in forward.tls", { problem: (error as Error).message });
+  }
+  // One after the other forwards for the site, and goes on with the flows of the last.
+  const suffix = shared?.copies === undefined ? suffixOf(shared) : "";
+  return {
+    target,
+    format,
+    batch,
+    ...(batch && { inFlightMax: OPEN_BATCHES_MAX }),
+    link: forwardLink({
+      ...link,
+      // A service knows a client by its exact id.
+      ...(link.clientId !== undefined &&
+        forward.preset === undefined && { clientId: `${link.clientId}${suffix}` }),
+      formerClientId: `${DEFAULT_CLIENT_ID}${suffix}`,
+      backoff: reconnects(core),
+      logger,
+    }),
+    openLive: (host) => new UplinkLive(host, { target, format, batch, kinds, role, audit }),
+  };
+}

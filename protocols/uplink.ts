@@ -1,0 +1,6 @@
+/** The times that a site and those who talk to it through its uplink must agree on. */
+
+/** A request that changes something must come back with its ticket within this time. */
+export const TICKET_MS = 10_000;
+/** A connected site reports its health at least this often. */
+export const HEARTBEAT_MS = 60_000;
