@@ -409,6 +409,8 @@ export interface MqttSession {
 export type ConnectOnce = (options: {
   readonly will: Parameters<MqttSession["publish"]>[0];
   readonly signal: AbortSignal;
+  /** Called if the attempt fails before a CONNECT can have reached the broker. */
+  readonly onUnreached?: () => void;
 }) => Promise<MqttSession>;
 
 /** Packets that may be lost, doubled or overtaken, and that come from holders of the group's key alone. */

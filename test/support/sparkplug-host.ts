@@ -99,6 +99,7 @@ export class SparkplugHost {
         rebirth?.datatype === 11 && rebirth.value === 0 && rebirth.alias === undefined,
         "Rebirth is false, without an alias",
       );
+      must(named("bdSeq")?.alias !== undefined, "bdSeq has an alias");
       this.#bdSeq = named("bdSeq")?.value;
       this.#aliases.clear();
       this.live.clear();
@@ -122,7 +123,7 @@ export class SparkplugHost {
           name === undefined && tag.startsWith(`${device}/`) && this.live.has(tag),
           "by the alias of a living birth alone",
         );
-        must(datatype === 10, "with a type, as some hosts need");
+        must(datatype !== undefined, "with a type, as some hosts need");
         this.data.push({ tag, value, isHistorical: isHistorical === 1 });
       }
       if (!isHistorical) this.live.set(tag, value);

@@ -18,7 +18,7 @@ const OPTIONS = {
 const END_MS = 1000;
 
 export function connectingOnce(login: BrokerLogin, clientId: string): ConnectOnce {
-  return async ({ will, signal }) => {
+  return async ({ will, signal, onUnreached }) => {
     signal.throwIfAborted();
     const client = connectBroker(login, {
       ...OPTIONS,
@@ -30,7 +30,13 @@ export function connectingOnce(login: BrokerLogin, clientId: string): ConnectOnc
     const waiting = new Set<(error: Error) => void>();
     let failure: Error | undefined;
     const cutSoon = (): void => void setTimeout(() => client.stream.destroy(), END_MS).unref();
+    let isReached = false;
+    // An empty write completes after the CONNECT before it has left, whatever kind of stream this is.
+    client.stream.write(new Uint8Array(0), (error) => {
+      isReached ||= !error;
+    });
     const fail = (cause: unknown): void => {
+      if (failure === undefined && !isReached) onUnreached?.();
       const { detail, advice } = loginProblem(cause, login);
       failure ??= new TardigradeError("BROKER_UNREACHABLE", `${detail}. ${advice}`, { cause });
       signal.removeEventListener("abort", cutSoon);

@@ -38,6 +38,10 @@ export class Cursor {
   /** Where the log ended, and how far this session had sent it, at each tick. */
   readonly #logged: Mark[] = [];
   #sent: Mark[] = [];
+  /** No broker has seen the present bdSeq. */
+  #isUnused = false;
+  /** A host may know the bdSeq that is on disk, or nothing is on disk yet. */
+  #needsFlush = true;
 
   /** The first time it begins at the log's end. */
   constructor(host: Host, site: Store | undefined) {
@@ -51,8 +55,16 @@ export class Cursor {
 
   async beginSession(): Promise<Kept> {
     this.#sent = [];
-    await this.#keep({ bdSeq: (this.#kept.bdSeq + 1) % 256 });
+    if (!this.#isUnused) await this.#keep({ bdSeq: (this.#kept.bdSeq + 1) % 256 });
+    this.#isUnused = false;
+    if (this.#needsFlush) await this.#host.state.flush();
+    this.#needsFlush = false;
     return this.#kept;
+  }
+
+  /** bdSeq rises with each CONNECT, and not with each attempt [tck-id-topics-nbirth-bdseq-increment]. */
+  unreached(): void {
+    this.#isUnused = true;
   }
 
   /** `sent`: how far the session is, where there is one. */
@@ -61,6 +73,7 @@ export class Cursor {
     const now = { wallMs: clock.wallMs(), monotonicMs: clock.monotonicMs() };
     if (this.#logged.push({ ...now, offset: log.syncedEnd }) > MARKS_MAX) this.#logged.shift();
     if (sent !== undefined) {
+      this.#needsFlush = true;
       const isOld = ({ monotonicMs }: Mark): boolean => monotonicMs <= now.monotonicMs - DELIVERED_MS;
       const delivered = this.#sent.findLast(isOld);
       this.#sent = [...this.#sent.filter((mark) => !isOld(mark)), { ...now, offset: sent }];

@@ -3,6 +3,7 @@
  * [tck-id-…] are the normative statements of Sparkplug 3.0.
  */
 
+import type { Value } from "../../../../protocols/messages.generated.ts";
 import { AHEAD_MS_MAX } from "../../state/device-row.ts";
 import type { DeviceSummary, MetricSummary } from "../devices/types.ts";
 import { DATA_TYPE, type Metric, type Payload } from "./payload.ts";
@@ -21,11 +22,27 @@ export interface Reading {
   readonly value: number;
 }
 
-type Device = Pick<DeviceSummary, "id" | "board" | "app" | "version" | "metrics">;
+type States = Readonly<Record<string, Value>>;
+
+export interface Device extends Pick<DeviceSummary, "id" | "board" | "app" | "version" | "metrics"> {
+  /** Its present states. */
+  readonly reported?: States;
+}
+
+interface BornState {
+  readonly alias: number;
+  readonly datatype: number;
+  /** What the host shows, and since when. */
+  live: Value | undefined;
+  liveMs: number;
+  /** Its value in the last report that was read from the log. */
+  logged?: Value;
+}
 
 interface Born {
   readonly firmware: string;
   readonly metrics: Map<string, { readonly alias: number; newestMs: number }>;
+  readonly states: Map<string, BornState>;
 }
 
 /** Without seq [tck-id-payloads-ndeath-seq]. */
@@ -47,7 +64,9 @@ export class EdgeNode {
     this.#seq = 0;
     // Hosts ask for a rebirth by name, so it has no alias.
     const rebirth = { name: REBIRTH, datatype: DATA_TYPE.boolean, booleanValue: false };
-    return { type: "NBIRTH", payload: this.#numbered([...nodeDeath(bdSeq).payload.metrics, rebirth], nowMs) };
+    // [tck-id-payloads-alias-birth-requirement]
+    const sequence = nodeDeath(bdSeq).payload.metrics.map((one) => ({ ...one, alias: this.#nextAlias() }));
+    return { type: "NBIRTH", payload: this.#numbered([...sequence, rebirth], nowMs) };
   }
 
   /** Births and deaths after which exactly these live. */
@@ -84,13 +103,53 @@ export class EdgeNode {
     yield { type: "DDATA", device: device.id, payload: this.#numbered(metrics, nowMs) };
   }
 
+  /** Sends the states that a report has changed. */
+  *states(
+    device: Device,
+    { entries, timeMs }: { readonly entries: States; readonly timeMs: number },
+    nowMs: number,
+  ): Generator<NodeMessage> {
+    if (Object.keys(entries).length === 0) return;
+    yield* this.#announced(device, nowMs, entries);
+    const metrics = Object.entries(entries).flatMap(([name, value]) => {
+      const known = this.#born.get(device.id)?.states.get(name);
+      if (known === undefined || known.logged === value) return [];
+      // A host that lacks the present value must get it, whatever the clocks say.
+      const isHistorical = timeMs <= known.liveMs && known.live === device.reported?.[name];
+      Object.assign(known, { logged: value }, !isHistorical && { live: value, liveMs: timeMs });
+      return {
+        alias: known.alias,
+        timestamp: Math.round(timeMs),
+        ...typed(value, known.datatype),
+        ...(isHistorical && { isHistorical }),
+      };
+    });
+    if (metrics.length > 0)
+      yield { type: "DDATA", device: device.id, payload: this.#numbered(metrics, nowMs) };
+  }
+
   /** A birth names every metric that data will have, so a device with another one is born again. */
-  *#announced({ id, board, app, version, metrics }: Device, nowMs: number): Generator<NodeMessage> {
+  *#announced(
+    { id, board, app, version, metrics, reported = {} }: Device,
+    nowMs: number,
+    earlier: States = {},
+  ): Generator<NodeMessage> {
     const known = this.#born.get(id);
     const firmware = `${app} ${version}`;
-    if (known?.firmware === firmware && metrics.every(({ name }) => known.metrics.has(name))) return;
+    const types = new Map(
+      known?.firmware === firmware ? [...known.states].map(([name, one]) => [name, one.datatype]) : [],
+    );
+    // A state whose values have several types is a string.
+    for (const [name, value] of [...Object.entries(reported), ...Object.entries(earlier)])
+      types.set(
+        name,
+        (types.get(name) ?? typeOf(value)) === typeOf(value) ? typeOf(value) : DATA_TYPE.string,
+      );
+    const hasStates = [...types].every(([name, datatype]) => known?.states.get(name)?.datatype === datatype);
+    if (known?.firmware === firmware && hasStates && metrics.every(({ name }) => known.metrics.has(name)))
+      return;
     if (known !== undefined) yield this.#death(id, nowMs);
-    const born: Born = { firmware, metrics: new Map() };
+    const born: Born = { firmware, metrics: new Map(), states: new Map() };
     this.#born.set(id, born);
     const about = Object.entries({ "Hardware Model": board, FW: app, "FW Version": version }).map(
       ([name, stringValue]) => ({
@@ -102,7 +161,12 @@ export class EdgeNode {
       born.metrics.set(metric.name, { alias, newestMs: metric.timeMs ?? 0 });
       return { ...declarationOf(metric), alias };
     });
-    yield { type: "DBIRTH", device: id, payload: this.#numbered([...about, ...declared], nowMs) };
+    const states = [...types].map(([name, datatype]) => {
+      const [alias, live] = [this.#nextAlias(), reported[name]];
+      born.states.set(name, { alias, datatype, live, liveMs: nowMs });
+      return { name: `States/${name}`, alias, ...typed(live, datatype) };
+    });
+    yield { type: "DBIRTH", device: id, payload: this.#numbered([...about, ...declared, ...states], nowMs) };
   }
 
   #nextAlias(): number {
@@ -120,6 +184,21 @@ export class EdgeNode {
     this.#seq = (seq + 1) % 256;
     return { timestamp, seq, metrics: metrics.map((metric) => ({ timestamp, ...metric })) };
   }
+}
+
+function typeOf(value: Value): number {
+  return typeof value === "boolean"
+    ? DATA_TYPE.boolean
+    : typeof value === "number"
+      ? DATA_TYPE.double
+      : DATA_TYPE.string;
+}
+
+function typed(value: Value | undefined, datatype: number): Metric {
+  if (value === undefined) return { datatype, isNull: true };
+  if (datatype === DATA_TYPE.string || typeof value === "string")
+    return { datatype, stringValue: String(value) };
+  return typeof value === "boolean" ? { datatype, booleanValue: value } : { datatype, doubleValue: value };
 }
 
 function declarationOf({ name, unit, value, timeMs }: MetricSummary): Metric {

@@ -1,19 +1,21 @@
 /** One MQTT connection of the edge node: waits for the primary host, is born, follows the log, and dies. */
 import type { ConnectOnce, MqttSession } from "../../../io/seams.ts";
 import { decodeRecord } from "../../ingest/record.ts";
-import { readingsOf } from "../../state/device-row.ts";
-import type { DeviceSummary } from "../devices/types.ts";
+import { entriesOf, readingsOf } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
-import { EdgeNode, type NodeMessage, nodeDeath, REBIRTH } from "./edge-node.ts";
+import { type Device, EdgeNode, type NodeMessage, nodeDeath, REBIRTH } from "./edge-node.ts";
 import { decodePayload, encodePayload } from "./payload.ts";
 
 const NAMESPACE = "spBv1.0";
 const READ_BYTES = 64 * 1024;
 /** Between two looks at the log, and so the most that a reading waits. */
 const PAUSE_MS = 100;
+/** A broker sends the retained STATE at once. After this time, the host is looked for at the next broker. */
+const HOST_MS = 3000;
 
 export interface SparkplugOptions {
-  readonly connect: ConnectOnce;
+  /** Each session uses the next one. */
+  readonly servers: readonly ConnectOnce[];
   readonly group: string;
   readonly node: string;
   /** Nothing is sent while that host is offline. */
@@ -49,8 +51,8 @@ export class NodeSession {
   }
 
   /** Rejects when the connection fails. */
-  async run(signal: AbortSignal): Promise<void> {
-    const { connect, group, node, primaryHost } = this.#options;
+  async run(connect: ConnectOnce, signal: AbortSignal): Promise<void> {
+    const { servers, group, node, primaryHost } = this.#options;
     const { clock, ownership } = this.#host;
     const will = this.#packetOf(nodeDeath(this.#bdSeq));
     const mqtt = await connect({ will, signal });
@@ -58,7 +60,9 @@ export class NodeSession {
       await mqtt.subscribe(`${NAMESPACE}/${group}/NCMD/${node}`, (payload) => this.#command(payload));
       if (primaryHost !== undefined)
         await mqtt.subscribe(`${NAMESPACE}/STATE/${primaryHost}`, (payload) => this.#hostState(payload));
+      const leaveMs = servers.length > 1 ? clock.monotonicMs() + HOST_MS : Number.POSITIVE_INFINITY;
       while (mqtt.isOpen && !signal.aborted && ownership.isSpokesman && this.#state !== "over") {
+        if (this.#state === "waiting" && clock.monotonicMs() > leaveMs) break;
         const hasMore = this.#state !== "waiting" && (await this.#step(mqtt));
         await new Promise<void>((resolve) => clock.alarm(hasMore ? 0 : PAUSE_MS, resolve));
       }
@@ -105,18 +109,30 @@ export class NodeSession {
     const page = await log.read(this.#next, READ_BYTES);
     for (const { offset, payload } of page.records) {
       if (offset > projection.applied) return { messages, next: offset, hasMore: false };
-      const { device: id, body, origin } = decodeRecord(payload);
-      if (body.type !== "message" || body.message.kind !== "telemetry") continue;
-      const [row, device] = [this.#host.row(id), queries.device(id)];
-      const readings = row ? readingsOf(row, body.message, projection.runs.sourceAt(offset, origin)) : [];
-      if (device !== undefined && readings.length > 0)
-        messages.push(...this.#node.data(device, readings, nowMs));
+      const { device: id, body, origin, wallMs } = decodeRecord(payload);
+      const message = body.type === "message" ? body.message : undefined;
+      if (message?.kind !== "telemetry" && message?.kind !== "shadow") continue;
+      const [row, summary] = [this.#host.row(id), queries.device(id)];
+      if (row === undefined || summary === undefined) continue;
+      const device = { ...summary, reported: row.reported.entries };
+      if (message.kind === "shadow")
+        messages.push(
+          ...this.#node.states(device, { entries: entriesOf(message.entries), timeMs: wallMs }, nowMs),
+        );
+      else if (message.readings.length > 0)
+        messages.push(
+          ...this.#node.data(
+            device,
+            readingsOf(row, message, projection.runs.sourceAt(offset, origin)),
+            nowMs,
+          ),
+        );
     }
     return { messages, next: page.next, hasMore: page.records.length > 0 && page.next < end };
   }
 
   /** Whether another box's device is there, the site's alerts say. */
-  #living(): readonly DeviceSummary[] {
+  #living(): readonly Device[] {
     const { queries } = this.#host;
     const silent = new Set(
       queries
@@ -127,7 +143,8 @@ export class NodeSession {
     );
     return queries
       .devices()
-      .filter(({ id, state, servedBy }) => (servedBy === undefined ? state === "online" : !silent.has(id)));
+      .filter(({ id, state, servedBy }) => (servedBy === undefined ? state === "online" : !silent.has(id)))
+      .map((device) => ({ ...device, reported: this.#host.row(device.id)?.reported.entries ?? {} }));
   }
 
   #command(payload: Uint8Array): void {

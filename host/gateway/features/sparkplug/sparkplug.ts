@@ -1,8 +1,9 @@
 /**
- * The site as one Sparkplug B edge node, run by the box that speaks for it. Readings go out; nothing is
+ * The site as one Sparkplug B edge node, run by the box that speaks for it. Values go out; nothing is
  * written.
  */
 import type { Store } from "../../../cluster/records/store.ts";
+import type { ConnectOnce } from "../../../io/seams.ts";
 import type { Feature } from "../feature.ts";
 import { Cursor } from "./cursor.ts";
 import { NodeSession, type SparkplugOptions } from "./session.ts";
@@ -19,11 +20,16 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
     let session: NodeSession | undefined;
     let running: Promise<void> | undefined;
     let failure: { readonly message: string; readonly atMs: number } | undefined;
+    let attempts = 0;
     let wellMs = clock.monotonicMs();
     const attempt = async (): Promise<void> => {
       if (!ownership.isSpokesman) return;
       session = new NodeSession(host, options, await cursor.beginSession());
-      await session.run(closing.signal);
+      const connect = options.servers[attempts++ % options.servers.length] as ConnectOnce;
+      await session.run(
+        (given) => connect({ ...given, onUnreached: () => cursor.unreached() }),
+        closing.signal,
+      );
     };
     const begin = (): void => {
       if (closing.signal.aborted) return;

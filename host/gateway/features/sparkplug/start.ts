@@ -14,8 +14,8 @@ export function startSparkplug(
 ): Feature {
   const { group, node = site } = config;
   // One client id for all boxes: the broker then ends a dead box's connection before the next one's birth.
-  return sparkplug(
-    { ...config, node, connect: connectingOnce(config, `tardigrade-${group}-${node}`) },
-    store,
+  const servers = [config.url, ...(config.standbyUrls ?? [])].map((url) =>
+    connectingOnce({ ...config, url }, `tardigrade-${group}-${node}`),
   );
+  return sparkplug({ ...config, node, servers }, store);
 }
