@@ -3,9 +3,14 @@ import papaparse from "papaparse";
 import type { Resolution, RollupPoint } from "../store/history/history.ts";
 import type { Series } from "../store/history/series.ts";
 
+export interface NamedSeries extends Series {
+  readonly site?: string | undefined;
+  readonly unit?: string | undefined;
+}
+
 export interface TextFormat {
   header(resolution: Resolution): string;
-  lines(series: Series, resolution: Resolution, points: readonly RollupPoint[]): string[];
+  lines(series: NamedSeries, resolution: Resolution, points: readonly RollupPoint[]): string[];
 }
 
 const csv: TextFormat = {
@@ -23,15 +28,21 @@ const csv: TextFormat = {
 
 const influx: TextFormat = {
   header: () => "",
-  lines({ device, metric }, resolution, points) {
+  lines({ device, metric, site, unit }, resolution, points) {
     const name = resolution === "raw" ? "reading" : `reading_${resolution}`;
-    const series = `${name},device=${tagValue(device)},metric=${tagValue(metric)}`;
+    const series = `${name},device=${tagValue(device)},metric=${tagValue(metric)}${site ? `,site=${tagValue(site)}` : ""}`;
+    // It is a field, so that it is no part of the series' identity.
+    const unitField = unit ? `,unit="${unit.replace(/["\\\p{Cc}]/gu, "_")}"` : "";
+    let [lastMs, ordinal] = [Number.NaN, 0];
     // The protocol has neither NaN nor infinity.
     const finite = points.filter(({ sum }) => Number.isFinite(sum));
     return finite.map(({ timeMs, sum, count, min, max }) => {
       const fields =
         resolution === "raw" ? `value=${sum}` : `mean=${sum / count},min=${min},max=${max},count=${count}i`;
-      return `${series} ${fields} ${Math.round(timeMs)}000000\n`;
+      // InfluxDB keeps one point for each time, so the readings of one millisecond are a nanosecond apart.
+      ordinal = Math.round(timeMs) === lastMs ? ordinal + 1 : 0;
+      lastMs = Math.round(timeMs);
+      return `${series} ${fields}${unitField} ${lastMs}${String(ordinal).padStart(6, "0")}\n`;
     });
   },
 };

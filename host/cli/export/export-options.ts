@@ -18,6 +18,7 @@ export function addExport(program: Command): void {
         .default("hour"),
     )
     .addOption(new Option("--format <name>", "file format").choices(["csv", "influx"]).default("csv"))
+    .option("--site <name>", "add the tag site and the field unit to the line protocol")
     .option(
       "--threads <n>",
       "number of worker threads (default: one per CPU core)",

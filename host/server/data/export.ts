@@ -5,6 +5,8 @@ import { rm, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
+import { decodeRow } from "../../gateway/state/device-row.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries } from "../../store/history/series.ts";
@@ -17,6 +19,8 @@ import { DATABASE, guardReading } from "./state-database.ts";
 
 export interface HistoryExport extends Omit<tasks.ExportJob, "path"> {
   readonly data: string;
+  /** Adds this tag, and each metric's unit, to the line protocol. */
+  readonly site?: string;
   readonly device?: readonly string[];
   readonly metric?: readonly string[];
   /** The default is one for each CPU core. */
@@ -32,6 +36,9 @@ export async function exportHistory(
   const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
   const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
   if (range.toMs <= range.fromMs) throw new TardigradeError("REQUEST_INVALID", "--to must be after --from.");
+  const { site } = options;
+  if (site !== undefined && format !== "influx")
+    throw new TardigradeError("REQUEST_INVALID", "--site needs --format influx.");
   const path = join(options.data, "state");
   if (!existsSync(join(path, DATABASE)))
     throw new TardigradeError(
@@ -41,7 +48,10 @@ export async function exportHistory(
   const state = await openLmdbState({ path, readOnly: true });
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
-  const queries = chooseSeries(allSeries(state), options).map((series) => ({ ...series, ...range }));
+  const queries = chooseSeries(allSeries(state), options).map((series) => {
+    const row = site === undefined ? undefined : state.get(DEVICE_PREFIX + series.device);
+    return { ...series, ...range, site, unit: row && decodeRow(row).values[series.metric]?.unit };
+  });
   const line = progress?.(`Exporting ${queries.length} series`);
   let rows = 0;
   async function* text(): AsyncGenerator<string | Uint8Array> {

@@ -4,6 +4,8 @@ import { join } from "node:path";
 import papaparse from "papaparse";
 import { afterAll, expect, test } from "vitest";
 import { exportCommand } from "../../../host/cli/export/export-command.ts";
+import { DEVICE_PREFIX } from "../../../host/gateway/state/checkpoint.ts";
+import { encodeRow, newRow } from "../../../host/gateway/state/device-row.ts";
 import { TEXT_FORMATS } from "../../../host/observe/history-text.ts";
 import { History } from "../../../host/store/history/history.ts";
 import { allSeries } from "../../../host/store/history/series.ts";
@@ -55,6 +57,17 @@ test("line protocol: a name stays one tag, and what is no number is left out", (
   expect(TEXT_FORMATS.influx.lines({ device: "a", metric: "x y,z=1\n\\" }, "raw", points)).toEqual([
     "reading,device=a,metric=x\\ y\\,z\\=1__ value=2 1000000\n",
   ]);
+});
+
+test("line protocol: sites and the readings of one millisecond stay apart", async () => {
+  const row = { ...newRow("shed"), values: { t: { value: 1, timeMs: 1, unit: "Cel" } } };
+  await state.transaction((changes) => changes.put(`${DEVICE_PREFIX}shed`, encodeRow(row)));
+  expect(await exported("--format", "influx", "--device", "shed", "--site", "north")).toMatch(
+    /^reading_hour,device=shed,metric=t,site=north mean=\S+,unit="Cel" /,
+  );
+  const points = [1, 1, 2].map((timeMs) => ({ timeMs, count: 1, sum: 5, min: 5, max: 5, last: 5 }));
+  const lines = TEXT_FORMATS.influx.lines({ device: "a", metric: "m" }, "raw", points);
+  expect(lines.map((line) => Number(line.split(" ")[2]))).toEqual([1_000_000, 1_000_001, 2_000_000]);
 });
 
 test("series of format 1 are found too", async () => {

@@ -40,7 +40,7 @@ for (const [name, box] of sites) {
 const measure = ({ host }: LanBox, value: number): Promise<string> =>
   within(host, ["mosquitto_pub", "-q", "1", "-t", "meter/one", "-m", `{"n":${value}}`]);
 async function sums(): Promise<string> {
-  const query = encodeURIComponent("SELECT sum(value) FROM readings GROUP BY site");
+  const query = encodeURIComponent("SELECT sum(value) FROM reading GROUP BY site");
   const answer = await fetch(`http://127.0.0.1:8086/query?db=sites&q=${query}`);
   type Series = { readonly tags: { readonly site: string }; readonly values: [[string, number]] };
   const { results } = (await answer.json()) as { readonly results: [{ readonly series: Series[] }] };
@@ -71,4 +71,17 @@ await step(
   "what was said while the store was away is stored",
   async () => (await sums()) === "north 11,south 22",
 );
+const burst = "for n in $(seq 200); do echo '{\"n\":1}'; done | mosquitto_pub -q 1 -t meter/one -l";
+await within(north.host, ["sh", "-c", burst]);
+await step("a burst is stored whole", async () => (await sums()) === "north 211,south 22");
+await step("the export has every reading", async () =>
+  /202 rows/.test(
+    await north.tardi(..."export out --format influx --resolution raw --site north".split(" ")),
+  ),
+);
+const posted = await fetch("http://127.0.0.1:8086/write?db=sites", {
+  method: "POST",
+  body: readFileSync(join(north.folder, "out")),
+});
+assert.deepEqual([posted.status, await sums()], [204, "north 211,south 22"]);
 process.exit(0);
