@@ -38,10 +38,29 @@ export function readManifest(appPath: string): Manifest {
     return parseManifest(JSON.parse(text), file);
   } catch (cause) {
     if (cause instanceof TardigradeError) throw cause;
-    throw new TardigradeError("BUILD_MANIFEST", `${file} is not valid JSON: ${(cause as Error).message}`, {
-      cause,
-    });
+    throw new TardigradeError(
+      "BUILD_MANIFEST",
+      `${file} is not valid JSON: ${mistakeIn(text) ?? (cause as Error).message}`,
+      {
+        cause,
+      },
+    );
   }
+}
+
+/** Names what JavaScript allows and JSON does not, or returns undefined. */
+function mistakeIn(text: string): string | undefined {
+  if (text.trim() === "") return `it is empty. Write it: ${EXAMPLE}`;
+  const outsideStrings = text.replace(/"(?:[^"\\\n]|\\.)*"/g, '""');
+  for (const [pattern, words] of [
+    [/\/[/*]|#/, "has a comment, which JSON does not allow. Remove it."],
+    [/,\s*[}\]]/, "has a comma after the last entry. Remove it."],
+    [/['“”]|\w\s*:/, 'needs straight double quotes (") around each key and string.'],
+  ] as const) {
+    const at = outsideStrings.search(pattern);
+    if (at >= 0) return `line ${outsideStrings.slice(0, at).split("\n").length} ${words}`;
+  }
+  return undefined;
 }
 
 export function parseManifest(value: unknown, file: string): Manifest {

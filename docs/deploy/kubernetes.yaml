@@ -1,6 +1,16 @@
 # Push the image of the Dockerfile to your registry and name it below, twice. Then:
 # kubectl create secret generic tardigrade --from-file=admin-password=FILE
 # kubectl apply --filename kubernetes.yaml
+# After a change of the ConfigMap: kubectl rollout restart statefulset tardigrade
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: tardigrade }
+data:
+  tardigrade.yaml: |
+    data: /data/gateway
+    mqtt: { host: 0.0.0.0 }
+    http: { host: 0.0.0.0 }
+---
 apiVersion: v1
 kind: Service
 metadata: { name: tardigrade }
@@ -43,11 +53,14 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/tardigrade }
             - { name: secret, mountPath: /secret }
       containers:
         - name: gateway
           image: registry.example.com/tardigrade:0.2.0
           securityContext: *confined
+          # The variables that keys such as passwordEnv name.
+          envFrom: [{ secretRef: { name: tardigrade-env, optional: true } }]
           resources:
             requests: { cpu: 100m, memory: 160Mi }
             limits: { memory: 512Mi }
@@ -57,8 +70,13 @@ spec:
           readinessProbe: { httpGet: { path: /readyz, port: 8080 }, timeoutSeconds: 10 }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/tardigrade }
+            - { name: tls, mountPath: /tls }
             - { name: tmp, mountPath: /tmp }
       volumes:
+        - { name: config, configMap: { name: tardigrade } }
+        # Certificates, such as those of forward.tls.
+        - { name: tls, secret: { secretName: tardigrade-tls, optional: true } }
         - { name: tmp, emptyDir: {} }
         - { name: secret, secret: { secretName: tardigrade } }
   volumeClaimTemplates:

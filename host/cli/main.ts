@@ -269,8 +269,7 @@ function addGateway(program: Command): void {
     .action(async (options) => {
       const { configOf } = await import("../config/config-file.ts");
       const { doctorCommand } = await import("./doctor-command.ts");
-      const { config: loaded, source } = configOf(options.config, options.data);
-      process.exitCode = await doctorCommand(loaded, source, options.json === true);
+      process.exitCode = await doctorCommand(configOf(options.config, options.data), options.json === true);
     });
   config(program.command("repair"))
     .description("check a stopped gateway's data for damage, and repair what can be repaired")

@@ -25,13 +25,18 @@ export interface ConfigPlace {
 export function configOf(
   path: string | undefined,
   data?: string,
-): { readonly config: Config; readonly source: string } {
+): { readonly config: Config } & Pick<ConfigFile, "source" | "warning"> {
   const file = openConfig({ ...(path === undefined ? {} : { config: path }), ...(data && { data }) });
-  return { config: file.load(effective(latest(readVersions(file.data)))).config, source: file.source };
+  return {
+    config: file.load(effective(latest(readVersions(file.data)))).config,
+    source: file.source,
+    warning: file.warning,
+  };
 }
 
 export interface ConfigFile {
   readonly source: string;
+  readonly warning: string | undefined;
   /** Folder in which the settings are. */
   readonly data: string;
   /** With these over it. Throws CONFIG_INVALID, AUTH_REQUIRED. */
@@ -51,7 +56,14 @@ export function openConfig(place: ConfigPlace, environment: Environment = proces
     const { data } = place;
     return data === undefined ? loaded : { ...loaded, config: { ...loaded.config, data } };
   };
-  return { source, load, data: place.data ?? dataIn(text, source, load) };
+  // An editor or a mount may have emptied the file.
+  const isEmpty = source !== "defaults" && /^(?:[\s-]|#.*\n)*$/.test(`${text}\n`);
+  return {
+    source,
+    warning: isEmpty ? `${source} is empty, so the defaults apply` : undefined,
+    load,
+    data: place.data ?? dataIn(text, source, load),
+  };
 }
 
 /** All that is wrong with the file is told at once, not the folder alone. */

@@ -15,6 +15,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { nearest } from "../../protocols/nearest.ts";
 import { SITE_TOKEN_CHARS_MIN } from "../gateway/features/enrolment/config.ts";
 import { dotted, type Path, shown } from "../io/yaml/path.ts";
+import { PATTERN_WORDS } from "../io/yaml/schema-parts.ts";
 import { HIDDEN, isSecretKey } from "../io/yaml/secrets.ts";
 import {
   NOWHERE,
@@ -273,12 +274,14 @@ function wrongValue(path: Path, found: unknown, schema: SchemaNode): string {
       if (found.length > (schema.maxLength ?? found.length)) {
         return `${name} must have at most ${schema.maxLength} characters`;
       }
+      const words = PATTERN_WORDS[schema.pattern ?? ""];
+      if (words !== undefined) return `${name} must be ${words}${not}`;
       return `${name} must match ${schema.pattern} (${schema.description})${not}`;
     }
   }
 }
 
-/** Takes passwordEnv, tokenEnv, passphraseEnv and proxyEnv from the environment. */
+/** Takes passwordEnv, tokenEnv, passphraseEnv, proxyEnv and urlEnv from the environment. */
 function withSecrets(config: Config, environment: Environment, places: Places, problems: Problem[]): Config {
   const take = (path: Path, name: string): string | undefined => {
     const keys = (valueAt(config, path) ?? {}) as Record<string, unknown>;
@@ -301,7 +304,7 @@ function withSecrets(config: Config, environment: Environment, places: Places, p
     ...config.alerts.receivers.map((_, index) => ["alerts", "receivers", index]),
   ];
   for (const path of sections)
-    for (const name of ["password", "token", "passphrase", "proxy"]) {
+    for (const name of ["password", "token", "passphrase", "proxy", "url"]) {
       const value = take(path, name);
       if (value !== undefined) Object.assign(Object(valueAt(filled, path)), { [name]: value });
     }

@@ -1,4 +1,7 @@
 /** One e-mail by SMTP. nodemailer is loaded with the first. */
+import { TardigradeError } from "../../protocols/error.ts";
+import { type ClientTls, clientTlsOptions } from "./tls/client-options.ts";
+
 const TIMEOUT_MS = 30_000;
 
 export interface MailServer {
@@ -6,6 +9,7 @@ export interface MailServer {
   readonly url: URL;
   readonly username?: string | undefined;
   readonly password?: string | undefined;
+  readonly tls?: ClientTls | undefined;
 }
 
 export interface Mail {
@@ -17,8 +21,9 @@ export interface Mail {
   readonly references: string;
 }
 
+/** Rejects with REQUEST_INVALID if the server's refusal is final. */
 export async function sendMail(
-  { url, username: user, password: pass = "" }: MailServer,
+  { url, username: user, password: pass = "", tls }: MailServer,
   mail: Mail,
 ): Promise<void> {
   const { createTransport } = await import("nodemailer");
@@ -28,11 +33,22 @@ export async function sendMail(
     ...{ host, secure, port: Number(url.port) || (secure ? 465 : user === undefined ? 25 : 587) },
     ...{ connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS },
     // A local relay's certificate is mostly self-signed. No password leaves the machine in clear.
-    ...(user === undefined ? { ignoreTLS: isLocal } : { auth: { user, pass }, requireTLS: !isLocal }),
+    tls: { ...clientTlsOptions(tls), rejectUnauthorized: !isLocal || tls !== undefined },
+    ignoreTLS: isLocal && (user ?? tls) === undefined,
+    requireTLS: tls !== undefined || (user !== undefined && !isLocal),
+    ...(user !== undefined && { auth: { user, pass } }),
   });
   try {
     // RFC 3834: no out-of-office answers.
     await transport.sendMail({ ...mail, headers: { "Auto-Submitted": "auto-generated" } });
+  } catch (cause) {
+    const { responseCode = 0, message } = cause as Error & { readonly responseCode?: number };
+    if (responseCode >= 500) throw new TardigradeError("REQUEST_INVALID", message, { cause });
+    if (!/certificate/i.test(message)) throw cause;
+    throw new Error(
+      `${url.host} is not trusted; check the receiver's tls.ca and tls.serverName (${message}).`,
+      { cause },
+    );
   } finally {
     transport.close();
   }

@@ -12,6 +12,12 @@ export function titleOf({ site, status, update, alert }: Notification): string {
   return oneLine(title).slice(0, TITLE_CHARS_MAX).toWellFormed();
 }
 
+export function textOf({ alert }: Notification, pageUrl?: string): string {
+  return [...factsOf(alert), ...(pageUrl ? [["Page", pageUrl]] : [])]
+    .map((line) => line.join(": "))
+    .join("\n");
+}
+
 /** Heading and text of each line. */
 export function factsOf(alert: AlertView): readonly (readonly [string, string])[] {
   const {

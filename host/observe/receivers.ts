@@ -3,10 +3,12 @@ import { crc32 } from "../../protocols/crc.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
 import type { Notification, Receiver } from "../gateway/features/alerts/settings.ts";
 import type { RECEIVER_TYPES } from "../gateway/features/alerts/types.ts";
-import type { postJson } from "../io/http/webhook.ts";
+import type { postWebhook, WebhookOptions } from "../io/http/webhook.ts";
 import type { sendMail } from "../io/mail.ts";
-import type { Clock } from "../io/seams.ts";
-import { factsOf, titleOf } from "./alert-text.ts";
+import type { Clock, Templates } from "../io/seams.ts";
+import { textOf, titleOf } from "./alert-text.ts";
+import { discordMessage, teamsMessage, telegramMessage } from "./chat-messages.ts";
+import { asHeaders, filledIn } from "./webhook-template.ts";
 
 /** Alertmanager ends what is not said again; this outlasts a restart and a takeover. */
 const FIRING_MS = 15 * 60_000;
@@ -14,7 +16,7 @@ const NTFY_PRIORITIES = { info: 2, warning: 3, error: 4, critical: 5, fatal: 5 }
 /** ntfy takes 4,096 bytes. */
 const NTFY_CHARS_MAX = 1300;
 
-export interface ReceiverConfig extends Omit<Receiver, "send" | "refresh"> {
+export interface ReceiverConfig extends Omit<Receiver, "send" | "refresh">, WebhookOptions {
   readonly type: (typeof RECEIVER_TYPES)[number];
   readonly url?: string;
   readonly from?: string;
@@ -23,12 +25,15 @@ export interface ReceiverConfig extends Omit<Receiver, "send" | "refresh"> {
   readonly username?: string;
   readonly password?: string;
   readonly token?: string;
+  readonly chat?: number | string;
+  readonly template?: object | string;
 }
 
 export interface Ways {
   readonly clock: Clock;
-  readonly post: typeof postJson;
+  readonly post: typeof postWebhook;
   readonly mail: typeof sendMail;
+  readonly templates: () => Promise<Templates>;
   /** Throws while the broker is away. */
   readonly publish: (topic: string, payload: string) => void;
   /** Where people reach the page. */
@@ -41,13 +46,52 @@ type Open = (
 ) => Pick<Receiver, "send" | "refresh">;
 
 const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
-  webhook: (config, { post, pageUrl }) => ({
-    send: (notification) =>
-      post(new URL(config.url), jsonOf(notification, pageUrl), {
-        ...loginOf(config),
-        "idempotency-key": notification.id,
-      }),
+  webhook: (config, { post, pageUrl, templates }) => ({
+    send: async (notification) => {
+      const { url, template, headers, token, tls } = config;
+      const variables = {
+        ...notification,
+        title: titleOf(notification),
+        text: textOf(notification),
+        pageUrl,
+        token,
+      };
+      const given = { template, headers };
+      const own =
+        (template ?? headers) === undefined ? given : filledIn(given, (await templates()).with(variables));
+      const isTokenPlaced = token !== undefined && JSON.stringify(own).includes(token);
+      return post(new URL(url), own.template ?? jsonOf(notification, pageUrl), {
+        tls,
+        headers: {
+          ...(!isTokenPlaced && loginOf(config)),
+          ...(typeof template === "string" && { "content-type": "text/plain; charset=utf-8" }),
+          "idempotency-key": notification.id,
+          ...asHeaders(own.headers ?? {}),
+        },
+      });
+    },
   }),
+
+  discord: ({ url, tls }, { post, pageUrl }) => {
+    const waiting = new URL(url);
+    // Otherwise Discord reports success also for a message that it does not save.
+    waiting.searchParams.set("wait", "true");
+    return { send: (notification) => post(waiting, discordMessage(notification, pageUrl), { tls }) };
+  },
+
+  teams: ({ url, tls }, { post, pageUrl }) => ({
+    send: (notification) => post(new URL(url), teamsMessage(notification, pageUrl), { tls }),
+  }),
+
+  telegram: ({ url, token, chat, tls }, { post, pageUrl }) => {
+    const method = new URL(url || "https://api.telegram.org");
+    if (token !== undefined)
+      method.pathname = `${method.pathname.replace(/\/$/, "")}/bot${token.replace(/^bot/, "")}/sendMessage`;
+    return {
+      send: (notification) =>
+        post(method, { chat_id: chat, ...telegramMessage(notification, pageUrl) }, { tls }),
+    };
+  },
 
   mqtt: ({ topic }, { publish, pageUrl }) => ({
     send: async (notification) =>
@@ -57,12 +101,12 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
       ),
   }),
 
-  email: ({ url, username, password, from = "", to = [] }, { mail, pageUrl }) => ({
+  email: ({ url, username, password, tls, from = "", to = [] }, { mail, pageUrl }) => ({
     send: (notification) => {
       const { id, site, alert } = notification;
       const domain = from.slice(from.lastIndexOf("@"));
       return mail(
-        { url: new URL(url), username, password },
+        { url: new URL(url), username, password, tls },
         {
           ...{ from, to: [...to], subject: titleOf(notification), messageId: `<${id}${domain}>` },
           text: `${titleOf(notification)}\n\n${textOf(notification, pageUrl)}\n`,
@@ -84,7 +128,7 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
         priority: NTFY_PRIORITIES[isOver ? "info" : notification.alert.severity],
         tags: [isOver ? "white_check_mark" : "warning"],
       };
-      return post(new URL(`./${url.search}`, url), body, loginOf(config));
+      return post(new URL(`./${url.search}`, url), body, { headers: loginOf(config), tls: config.tls });
     },
   }),
 
@@ -94,7 +138,7 @@ const TYPES: Readonly<Record<ReceiverConfig["type"], Open>> = {
       post(
         url,
         all.map((one) => ({ ...postableAlert(one, clock.wallMs()), generatorURL: pageUrl })),
-        loginOf(config),
+        { headers: loginOf(config), tls: config.tls },
       );
     const send = (one: Notification): Promise<void> => {
       const { replaces, alert } = one;
@@ -111,12 +155,6 @@ export function receiverOf(config: ReceiverConfig, ways: Ways): Receiver {
   return { ...config, ...TYPES[config.type]({ url: "", ...config }, ways) };
 }
 
-function textOf({ alert }: Notification, pageUrl?: string): string {
-  return [...factsOf(alert), ...(pageUrl ? [["Page", pageUrl]] : [])]
-    .map((line) => line.join(": "))
-    .join("\n");
-}
-
 /**
  * `text` is what the incoming webhooks of Slack and Mattermost show; there <…> would be a mention or a link.
  */
@@ -130,11 +168,13 @@ function jsonOf(notification: Notification, pageUrl: string | undefined): object
 
 /** Its labels are its identity there, so they hold nothing that changes while it lasts. */
 function postableAlert(notification: Notification, nowMs: number): object {
-  const { site, status, alert } = notification;
+  const { site, status, alert, labels = {} } = notification;
+  // With commas around each tag, as Prometheus writes lists, a route can match ".*,barn,.*".
+  const tags = labels.tags && `,${labels.tags.join()},`;
   const startMs = Math.min(alert.raisedMs, nowMs);
   const endMs = status === "firing" ? nowMs + FIRING_MS : Math.max(alert.clearedMs ?? nowMs, startMs);
   return {
-    labels: { alertname: alert.code, severity: alert.severity, site, alert: alert.id },
+    labels: { alertname: alert.code, severity: alert.severity, site, alert: alert.id, ...labels, tags },
     annotations: { summary: alert.summary ?? alert.message, description: textOf(notification) },
     startsAt: new Date(startMs).toISOString(),
     endsAt: new Date(endMs).toISOString(),

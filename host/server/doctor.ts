@@ -25,11 +25,11 @@ const SYNC_TRIES = 20;
 const SYNC_SLOW_MS = 50;
 
 /** Runs every check. `source` names the configuration file. */
-export async function examine(config: Config, source: string): Promise<readonly Finding[]> {
+export async function examine(config: Config, source: string, warning?: string): Promise<readonly Finding[]> {
   return [
     checkNode(),
     checkPlatform(config.data),
-    finding("configuration", "ok", source),
+    finding("configuration", warning ? "warning" : "ok", warning ?? source),
     // With a broker of its own a gateway opens no MQTT port: mosquitto may have it.
     config.mqtt.mode === "embedded"
       ? await checkPort("MQTT port", config.mqtt.host, config.mqtt.port, BROKER_THERE)

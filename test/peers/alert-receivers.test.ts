@@ -198,6 +198,9 @@ test("each receiver gets each alert once and in order, though the sender dies", 
   expect(
     bodies["/manager"]?.map(({ status, commonLabels }) => `${status} ${commonLabels.alert}`).sort(),
   ).toEqual(told);
+  expect(new Set(bodies["/manager"]?.map(({ commonLabels }) => commonLabels.device))).toEqual(
+    new Set(["cold-room"]),
+  );
   expect(bodies.mail?.map(([subject]) => subject)).toEqual(titles);
   expect(bodies.mail?.[0][1]).toMatch(/Since: .*Likely cause: .*Next step: <!channel> close it/s);
   const [first] = bodies["/hook"] ?? [];

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { RequestOptions } from "node:https";
 
-export interface PostOptions extends Pick<RequestOptions, "agent" | "signal"> {
+export interface PostOptions extends Pick<RequestOptions, "agent" | "signal" | "ca" | "servername"> {
   /** They are added to `content-type: application/json`, and may replace it. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Ends a connection on which nothing has moved for this long. */

@@ -1,27 +1,64 @@
 /** Posts a notification to a webhook. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import { post } from "./request.ts";
+import { type ClientTls, clientTlsOptions } from "../tls/client-options.ts";
+import { post, readText } from "./request.ts";
 
 const TIMEOUT_MS = 15_000;
-/** It is this body that the server does not want. */
-const REFUSED = [400, 413, 422];
+/** These pass by themselves. Any other status below 500 is final, a redirect included. */
+const TEMPORARY = [408, 409, 423, 425, 429];
+const ERROR_CHARS_MAX = 16_384;
 
-/** Resolves at a status of 2xx. Errors do not name the path, which is the secret of many webhooks. */
-export async function postJson(
+export interface WebhookOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly tls?: ClientTls | undefined;
+}
+
+/**
+ * Posts an object as JSON, or a string as it is, and resolves at a status of 2xx. Rejects with
+ * REQUEST_INVALID if the refusal is final. Errors do not name the path, which is the secret of many webhooks.
+ */
+export async function postWebhook(
   url: URL,
-  body: unknown,
-  headers: Readonly<Record<string, string>>,
+  body: object | string,
+  { headers, tls }: WebhookOptions,
 ): Promise<void> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
-  const options = { agent: false, signal, headers: { "user-agent": "tardigrade", ...headers } };
-  const response = await post(url, JSON.stringify(body), options).catch(
+  const options = {
+    ...clientTlsOptions(tls),
+    agent: false,
+    signal,
+    headers: { "user-agent": "tardigrade", ...headers },
+  };
+  const response = await post(url, typeof body === "string" ? body : JSON.stringify(body), options).catch(
     ({ code, message }: NodeJS.ErrnoException) => {
       const why = signal.aborted ? `no answer in ${TIMEOUT_MS / 1000} s` : (code ?? message);
       throw new Error(`${url.host} cannot be reached: ${why}.`);
     },
   );
-  const { statusCode = 0, statusMessage } = response.resume();
-  if (statusCode >= 200 && statusCode < 300) return;
-  const said = `${url.host} answered ${statusCode} ${statusMessage}.`;
-  throw REFUSED.includes(statusCode) ? new TardigradeError("REQUEST_INVALID", said) : new Error(said);
+  const { statusCode = 0, statusMessage } = response;
+  if (statusCode >= 200 && statusCode < 300) return void response.resume();
+  // Telegram explains a refusal in `description`, and may state its pause only in `parameters`.
+  const { description, parameters } = Object(
+    await readText(response, ERROR_CHARS_MAX)
+      .then(JSON.parse)
+      .catch(() => undefined),
+  );
+  const detail =
+    typeof description === "string" && /^[\w :',.]{1,120}$/.test(description) ? ` (${description})` : "";
+  const said = `${url.host} answered ${statusCode} ${statusMessage}${detail}.`;
+  const retryAfterMs = pauseMsOf(
+    response.headers["retry-after"] ?? `${parameters?.retry_after}`,
+    response.headers.date,
+  );
+  if (statusCode < 500 && !TEMPORARY.includes(statusCode) && !retryAfterMs)
+    throw new TardigradeError("REQUEST_INVALID", said);
+  throw Object.assign(new Error(said), { retryAfterMs });
+}
+
+/** Retry-After is a number of seconds, or a date by the server's clock (RFC 9110, section 10.2.3). */
+function pauseMsOf(retryAfter: string, date = ""): number {
+  const ms = /^[\d.]+$/.test(retryAfter)
+    ? 1000 * Number(retryAfter)
+    : Date.parse(retryAfter) - (Date.parse(date) || Date.now());
+  return ms > 0 ? ms : 0;
 }

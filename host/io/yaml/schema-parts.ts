@@ -20,6 +20,20 @@ export const section = <T extends Parameters<typeof Type.Object>[0]>(properties:
 
 export const ENVIRONMENT_NAME = "^[A-Za-z_][A-Za-z0-9_]*$";
 export const MQTT_URL = "^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$";
+export const LABEL = "^(?! )[^\\u0000-\\u001f\\u007f-\\u009f]{1,64}(?<! )$";
+export const TIME_OF_DAY = "^(([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00)$";
+
+/** What the common patterns demand, for messages. */
+export const PATTERN_WORDS: Readonly<Record<string, string>> = {
+  "^[a-z0-9][a-z0-9-]{0,30}$": "1 to 31 characters from a-z, 0-9 and -, beginning with a letter or digit",
+  "^[^\\s@<>,;]+@[^\\s@<>,;]+$": "one e-mail address, without a name",
+  "^(?!bridge$)[a-z0-9][a-z0-9-]{0,30}$":
+    "a name other than bridge, of 1 to 31 characters from a-z, 0-9 and -",
+  [ENVIRONMENT_NAME]: "the name of an environment variable, without $",
+  [MQTT_URL]: "a URL that begins with mqtt://, mqtts://, ws:// or wss://",
+  [LABEL]: "one line of at most 64 characters, without spaces around it",
+  [TIME_OF_DAY]: "a time from 00:00 to 24:00",
+};
 
 export const Tls = Type.Object(
   {

@@ -105,7 +105,7 @@ export class SettingsKeeper {
     const all = await this.#mark(file);
     const overrides = effective(this.#trial ?? inForce(all));
     try {
-      return { config: file.load(overrides).config, source: file.source };
+      return { config: file.load(overrides).config, source: file.warning ?? file.source };
     } catch (error) {
       if (await this.failed(error)) return this.begin();
       throw error;

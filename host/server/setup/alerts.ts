@@ -2,9 +2,9 @@
 
 import type { Config } from "../../config/load.ts";
 import type { AlertSettings, AlertsOptions } from "../../gateway/features/alerts/settings.ts";
-import { postJson } from "../../io/http/webhook.ts";
+import { postWebhook } from "../../io/http/webhook.ts";
 import { sendMail } from "../../io/mail.ts";
-import type { Broker } from "../../io/seams.ts";
+import type { Broker, Templates } from "../../io/seams.ts";
 import { receiverOf } from "../../observe/receivers.ts";
 import type { ShareParts } from "../site/device-ownership.ts";
 import type { SiteAccess } from "../site/site-access.ts";
@@ -30,7 +30,19 @@ export async function openAlerts(
     if (!isUp) throw new Error("The MQTT broker cannot be reached.");
     broker.publish(topic, payload, { qos: 1 });
   };
-  const ways = { clock, publish, post: postJson, mail: sendMail, pageUrl: config.http.publicUrl };
+  let engine: Templates | undefined;
+  const templates = async (): Promise<Templates> => {
+    engine ??= (await import("../../io/templates.ts")).openTemplates();
+    return engine;
+  };
+  const ways = {
+    clock,
+    publish,
+    templates,
+    post: postWebhook,
+    mail: sendMail,
+    pageUrl: config.http.publicUrl,
+  };
   const settingsOf = ({ alerts }: Config): AlertSettings => ({
     ...alerts,
     receivers: alerts.receivers.map((one) => receiverOf(one, ways)),

@@ -30,8 +30,20 @@ test.each([
   ["receivers: [{ name: a, type: ntfy, url: 'https://ntfy.example.com' }]", "topic in its url"],
   ["receivers: [{ name: a, type: mqtt, url: 'mqtt://other' }]", "which does not take url"],
   ["receivers: [{ name: a, type: webhook, url: 'https://example.com', tokenEnv: NONE }]", "NONE is not set"],
+  ["receivers: [{ name: a, type: telegram, tokenEnv: TOKEN }]", "needs chat"],
+  ["receivers: [{ name: a, type: telegram, chat: -100123 }]", "needs the bot's token"],
+  ["receivers: [{ name: a, type: teams, urlEnv: TOKEN }]", "needs a url that begins with http"],
+  ["receivers: [{ name: Büro, type: mqtt }]", "must be 1 to 31 characters from a-z"],
+  ["maintenance: [{ name: a, from: 10pm, to: 2:00 }]", "from must be a time from 00:00 to 24:00"],
+  ["maintenance: [{ name: a, from: 1:00, to: 2:00, timeZone: Berlin }]", "such as Europe/Berlin"],
   ["ignore: [{}]", "needs a code"],
 ])("%s", (line, says) => expect(() => load(line)).toThrow(says));
+
+test("a rule's name is any line of text", () => {
+  expect(load("rules: [{ name: Kühlhaus zu warm, metric: t, above: 8 }]").rules[0]?.name).toBe(
+    "Kühlhaus zu warm",
+  );
+});
 
 test("a token comes from the environment", () => {
   const { receivers } = load(

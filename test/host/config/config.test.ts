@@ -192,7 +192,7 @@ data: 5
 `;
     expect(transcript(text)).toMatchInlineSnapshot(`
       "CONFIG_INVALID
-      t.yaml:1:7: site must match ^[a-z0-9][a-z0-9-]{0,30}$ (Name of the site, which is part of its MQTT topics), not "Home"
+      t.yaml:1:7: site must be 1 to 31 characters from a-z, 0-9 and -, beginning with a letter or digit, not "Home"
       t.yaml:3:3: unknown key "prot" in mqtt. Did you mean "port"? Allowed: mode, host, port, url, username, password, passwordEnv, role, token, tokenEnv, tls, proxy, proxyEnv
       t.yaml:4:9: mqtt.port must be a whole number from 0 to 65535, not "abc"
       t.yaml:5:9: mqtt.mode must be one of embedded, external, not "externl"; did you mean "external"?
@@ -204,7 +204,7 @@ data: 5
       t.yaml:13:14: store.segmentMb must be a whole number from 1 to 1024, not 1.5
       t.yaml:14:12: store.history must be a section with keys (rawDays, minuteDays, hourDays), not 7
       t.yaml:15:9: store.state must be one of lmdb, memory, not empty
-      t.yaml:17:8: forward.url must match ^(mqtt|mqtts|ws|wss|tcp|tls)://[^\\s]+$ (URL of the upstream broker, such as mqtts://cloud:8883), not "cloud"
+      t.yaml:17:8: forward.url must be a URL that begins with mqtt://, mqtts://, ws:// or wss://, not "cloud"
       t.yaml:18:3: unknown key "clientID" in forward. Did you mean "clientId"? Allowed: url, preset, clientId, topicPrefix, username, password, passwordEnv, token, tokenEnv, tls, proxy, proxyEnv, qos, limits, batch, kinds, requests
       t.yaml:19:7: data must be a string, not 5; put it in quotes"
     `);

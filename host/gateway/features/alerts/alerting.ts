@@ -14,7 +14,7 @@ import { isOpen, keyOf } from "./records.ts";
 import type { AlertSettings, SiteAlerts } from "./settings.ts";
 import { checkedRemark } from "./silences.ts";
 import { SiteRecords } from "./site-records.ts";
-import type { AlertView, Remark } from "./types.ts";
+import type { AlertView, Remark, Silence } from "./types.ts";
 
 /** Changes are gathered for so long: a fleet that dies is judged once, not once a device. */
 const GATHER_MS = 100;
@@ -24,6 +24,7 @@ export interface AlertingOptions {
   readonly file: FileRecords;
   readonly site: SiteAlerts | undefined;
   readonly settings: () => AlertSettings;
+  readonly recurring: () => readonly Silence[];
   /** `isTurn`: it began or ended. */
   readonly onAlert: (alert: AlertView, isTurn: boolean) => void;
 }
@@ -41,7 +42,7 @@ export class Alerting {
   #isStepping = false;
   #isClosed = false;
 
-  constructor(host: GatewayHost, { file, site, settings, onAlert }: AlertingOptions) {
+  constructor(host: GatewayHost, { file, site, settings, recurring, onAlert }: AlertingOptions) {
     const { clock, projection } = host;
     this.#host = host;
     this.#onAlert = onAlert;
@@ -51,7 +52,8 @@ export class Alerting {
     };
     const parts = {
       ...{ ...host, settings, onChange },
-      silences: () => this.site.records.all("silences"),
+      silences: () =>
+        new Map([...this.site.records.all("silences"), ...recurring().map((one) => [one.id, one] as const)]),
       onDoubt: () => this.#leadership?.reload(),
     };
     this.own = new AlertManager({ ...parts, records: file, leads: () => true });

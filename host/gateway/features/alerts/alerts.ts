@@ -15,9 +15,10 @@ import { Alerting } from "./alerting.ts";
 import { DeviceErrors } from "./device-errors.ts";
 import { FileRecords } from "./file-records.ts";
 import { isOpen, keyOf } from "./records.ts";
+import { occurrences } from "./recurring.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
-import type { AlertService, ReceiverTest } from "./types.ts";
+import type { AlertService, ReceiverTest, Silence } from "./types.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
@@ -62,8 +63,10 @@ export function alerts(
     const logged = new Set(projection.alerts.map(keyOf));
     const alertLog = new AlertLog(appender, monitor);
     const topic = alertTopic(host, () => alerting.alerts());
+    const recurring = (): readonly Silence[] =>
+      occurrences(settings().maintenance, host.timeZone, host.clock.wallMs());
     const alerting: Alerting = new Alerting(host, {
-      ...{ file, site, settings },
+      ...{ file, site, settings, recurring },
       onAlert: (alert, isTurn) => {
         events.emit({ type: "alert", offset: -1, alert });
         topic.changed();
@@ -78,7 +81,7 @@ export function alerts(
     const findings = new Findings(host, alerting.site.conditions, site?.gateway);
     const watches = WATCHES.map((open) => open({ host, findings, alerting, settings, site, machine }));
     const deviceErrors = new DeviceErrors(monitor);
-    const silences = new Silences(alerting.site.records, host);
+    const silences = new Silences(alerting.site.records, host, recurring);
     alerting.step();
     return {
       name: "alerts",

@@ -1,10 +1,23 @@
 /** The section `alerts` of tardigrade.yaml, and what one of its keys means for another. */
 import { type Static, Type } from "typebox";
 import { ERRORS, type ErrorCode, SEVERITIES, type Severity } from "../../../../protocols/table.ts";
+import { isTimeZone } from "../../../core/time-zone.ts";
+import { CLIENT_TLS_KEYS } from "../../../io/mqtt/login-config.ts";
 import { dotted, type Path } from "../../../io/yaml/path.ts";
-import { closed, ENVIRONMENT_NAME, FAR, oneOf, section, text, whole } from "../../../io/yaml/schema-parts.ts";
+import {
+  closed,
+  ENVIRONMENT_NAME,
+  FAR,
+  LABEL,
+  oneOf,
+  section,
+  TIME_OF_DAY,
+  text,
+  whole,
+} from "../../../io/yaml/schema-parts.ts";
 import { KINDS } from "./kinds.ts";
-import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS } from "./settings.ts";
+import { receiverProblem } from "./receiver-config.ts";
+import { DEFAULT_SETTINGS, EVENT_HOLD_SECONDS, WEEKDAYS } from "./settings.ts";
 import { RECEIVER_TYPES } from "./types.ts";
 
 const NAME = { pattern: "^[a-z0-9][a-z0-9-]{0,30}$" };
@@ -47,7 +60,7 @@ const Threshold = Type.Object(
 
 const Rule = Type.Object(
   {
-    name: text("Name of the rule, shown in its alerts", NAME),
+    name: text("Name of the rule, shown in its alerts", { pattern: LABEL }),
     metric: Type.Optional(text("Metric that the rule checks; a rule needs a metric, a state or an event")),
     state: Type.Optional(text("Reported state that the rule checks")),
     event: Type.Optional(text("Event that the rule counts")),
@@ -101,6 +114,26 @@ const Ignored = Type.Object(
   closed,
 );
 
+const Window = Type.Object(
+  {
+    name: text("Name of the window, shown in the alerts that it silences", { pattern: LABEL }),
+    days: Type.Optional(
+      Type.Array(oneOf(WEEKDAYS, { description: "A day of the week" }), {
+        minItems: 1,
+        maxItems: 7,
+        description: "Days on which the window begins (default: every day)",
+      }),
+    ),
+    from: text("Local time at which the window begins, such as 22:00", { pattern: TIME_OF_DAY }),
+    to: text("Local time at which it ends; a time that is not after from is on the next day", {
+      pattern: TIME_OF_DAY,
+    }),
+    timeZone: Type.Optional(text("IANA time zone of those times (default: the site's timeZone)")),
+    ...Ignored.properties,
+  },
+  closed,
+);
+
 const Receiver = Type.Object(
   {
     name: text("Name of the receiver, shown in the alert history", NAME),
@@ -110,6 +143,29 @@ const Receiver = Type.Object(
         "Where to send notifications, such as https://example.com/hook, https://ntfy.sh/TOPIC, " +
           "http://alertmanager:9093, smtp://host:587 or smtps://host",
       ),
+    ),
+    urlEnv: variable("URL of a webhook, which is often a secret"),
+    tls: Type.Optional(
+      Type.Object(
+        { ca: CLIENT_TLS_KEYS.ca, serverName: CLIENT_TLS_KEYS.serverName },
+        { ...closed, description: "How to check the certificate of a server with its own authority" },
+      ),
+    ),
+    chat: Type.Optional(
+      Type.Union([Type.Integer(), Type.String()], {
+        description: "Id of the Telegram chat, or @NAME of a channel",
+      }),
+    ),
+    template: Type.Optional(
+      Type.Union([Type.String(), Type.Record(Type.String(), Type.Unknown()), Type.Array(Type.Unknown())], {
+        description:
+          "Body of a webhook: a Jinja template, or a structure that is sent as JSON and whose strings are templates",
+      }),
+    ),
+    headers: Type.Optional(
+      Type.Record(Type.String(), Type.String(), {
+        description: "Further headers of a webhook; their values are templates",
+      }),
     ),
     from: Type.Optional(text("Sender address of the e-mail, such as gateway@example.com", ADDRESS)),
     to: Type.Optional(
@@ -127,7 +183,9 @@ const Receiver = Type.Object(
     username: Type.Optional(text("User name for logging in to the server")),
     password: Type.Optional(text("Password for the server; prefer passwordEnv")),
     passwordEnv: variable("password"),
-    token: Type.Optional(text("Bearer token; prefer tokenEnv", { pattern: "^[!-~]+$" })),
+    token: Type.Optional(
+      text("Bearer token, or the token of a Telegram bot; prefer tokenEnv", { pattern: "^[!-~]+$" }),
+    ),
     tokenEnv: variable("token"),
     severity: severity("Lowest severity that this receiver is notified of", "warning"),
     afterMinutes: whole(
@@ -156,6 +214,12 @@ export const Alerts = section(
       description: "Rules that raise an alert about a reading, a state or an event",
     }),
     ignore: Type.Array(Ignored, { maxItems: 200, default: [], description: "Alerts that are never raised" }),
+    maintenance: Type.Optional(
+      Type.Array(Window, {
+        maxItems: 50,
+        description: "Recurring windows in which no notifications are sent",
+      }),
+    ),
     silentSeconds: whole("Minimum number of seconds that a device must be silent before an alert is raised", {
       minimum: 1,
       maximum: WEEK_SECONDS,
@@ -203,6 +267,11 @@ export function checkAlerts(alerts: Static<typeof Alerts>, add: (path: Path, mes
   check("ignore", alerts.ignore, (one) =>
     Object.keys(one).length > 0 ? undefined : "needs a code, device, tag or place",
   );
+  check("maintenance", alerts.maintenance ?? [], ({ timeZone }) =>
+    timeZone === undefined || isTimeZone(timeZone)
+      ? undefined
+      : "needs a timeZone such as Europe/Berlin or UTC",
+  );
   check("rules", alerts.rules, ruleProblem);
   check("receivers", alerts.receivers, receiverProblem);
 }
@@ -226,6 +295,8 @@ function ruleProblem(rule: Static<typeof Rule>): string | undefined {
   const { above, below, equals, notEquals, count = 1, withinSeconds, forSeconds } = rule;
   const [subject, second] = (["metric", "state", "event"] as const).filter((key) => key in rule);
   if (subject === undefined || second !== undefined) return "needs exactly one of metric, state and event";
+  // The built-in alerts on states have ids that begin with "state of".
+  if (rule.name.startsWith("of ")) return 'cannot have a name that begins with the word "of"';
   const stray = FOREIGN_KEYS[subject].find((key) => key in rule);
   if (stray !== undefined) {
     const fitting = Object.entries(FOREIGN_KEYS).filter(([, keys]) => !keys.some((key) => key === stray));
@@ -250,28 +321,5 @@ function metricRuleProblem(rule: Static<typeof Rule>): string | undefined {
     return "needs above, below, risesPerMinute, fallsPerMinute or staleSeconds";
   return bound === undefined && rule.objective !== undefined
     ? "has an objective, but no limit for it to apply to"
-    : undefined;
-}
-
-function receiverProblem(receiver: Static<typeof Receiver>): string | undefined {
-  const { type, url = "", from, to, username, password, passwordEnv } = receiver;
-  const foreign =
-    type === "mqtt"
-      ? ["url", "from", "to", "username", "token"]
-      : type === "email"
-        ? ["topic", "token"]
-        : ["topic", "from", "to"];
-  const stray = foreign.find((key) => key in receiver);
-  if (stray !== undefined) return `is of type ${type}, which does not take ${stray}`;
-  if ((username === undefined) !== ((password ?? passwordEnv) === undefined))
-    return "needs username and password, or neither";
-  if (type === "mqtt") return undefined;
-  const [parsed, scheme] = [URL.parse(url), type === "email" ? "smtp" : "http"];
-  if (!parsed?.hostname || ![`${scheme}:`, `${scheme}s:`].includes(parsed.protocol))
-    return `needs a url that begins with ${scheme}:// or ${scheme}s://`;
-  if (parsed.username !== "") return "has a user in its url; give username and passwordEnv instead";
-  if (type === "email" && (from === undefined || to === undefined)) return "needs from and to";
-  return type === "ntfy" && parsed.pathname === "/"
-    ? "needs the topic in its url: https://ntfy.sh/TOPIC"
     : undefined;
 }

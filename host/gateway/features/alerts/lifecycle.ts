@@ -11,7 +11,7 @@ import { matches, rankOf } from "./match.ts";
 import { type Condition, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
 import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
-import { describe } from "./wording.ts";
+import { describe, labelsOf } from "./wording.ts";
 
 /** Beyond it the oldest step that nobody is sent makes room. */
 const STEPS_MAX = 48;
@@ -98,12 +98,14 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
     update || (notifiedAs && !alert.notified)
       ? notifiedOf(members, facts.nowMs, (alert.notified?.updates ?? -1) + 1)
       : alert.notified;
+  const labels = isAnnounced && alert.notifiedAs === undefined ? labelsOf(members) : alert.labels;
   return {
     ...{ id, ...described, raisedMs, sinceMs, group },
     state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
     ...(silence && { silence: silence.id }),
     ...(notifiedAs && { notifiedAs }),
     ...(notified && { notified }),
+    ...(labels && { labels }),
     explains: [
       ...[...incident.explains].map((cause) => [cause, null] as const),
       ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),

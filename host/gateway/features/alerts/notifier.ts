@@ -9,6 +9,8 @@ import { isOpen, type KeptAlert, type KeptStep, type Records, viewOf } from "./r
 import type { Notification, Receiver } from "./settings.ts";
 
 const RETRY_MS = { first: 1_000, most: 60_000 };
+/** A receiver that asks for a longer pause is tried again after this one. */
+const RETRY_AFTER_MS_MAX = 3_600_000;
 const REFRESH_MS = 60_000;
 /** A notification that fails for so long no longer holds up the ones behind it. */
 const GIVE_UP_MS = { unreached: 86_400_000, refused: 600_000 };
@@ -37,6 +39,8 @@ interface Line {
   running?: Promise<void> | undefined;
   stopRetry?: Dispose | undefined;
   failure?: Failure | undefined;
+  /** The receiver has refused everything since then. A change of the settings makes it another object. */
+  refusing?: { readonly sinceMs: number; readonly receiver: Receiver } | undefined;
 }
 
 export class Notifier {
@@ -88,17 +92,23 @@ export class Notifier {
       await records.flush().catch(() => undefined);
       const receiver = receivers().find((one) => one.name === name);
       if (receiver === undefined || this.#isClosed || !leads()) return;
+      if (line.refusing?.receiver !== receiver) line.refusing = undefined;
       if (next === undefined) return this.#refresh(receiver, line);
       try {
         await receiver.send(this.#notificationOf(...next));
         meter.count("tardigrade_notifications_total", { receiver: name, outcome: "sent" });
+        line.refusing = undefined;
       } catch (error) {
-        const giveUpMs = GIVE_UP_MS[codeOf(error) === "REQUEST_INVALID" ? "refused" : "unreached"];
-        if (clock.monotonicMs() - (line.failure?.sinceMs ?? Number.POSITIVE_INFINITY) < giveUpMs) throw error;
+        const nowMs = clock.monotonicMs();
+        const isRefused = codeOf(error) === "REQUEST_INVALID";
+        line.refusing = isRefused ? (line.refusing ?? { sinceMs: nowMs, receiver }) : undefined;
+        const { sinceMs = nowMs } = line.refusing ?? line.failure ?? {};
+        if (nowMs - sinceMs < GIVE_UP_MS[isRefused ? "refused" : "unreached"]) throw error;
         logger.error("gave up sending an alert notification", { receiver: name, alert: next[0].id });
         meter.count("tardigrade_notifications_total", { receiver: name, outcome: "dropped" });
       }
-      line.failure = undefined;
+      // While the receiver refuses, each further notification gets one attempt, and its alert stays open.
+      if (line.refusing === undefined) line.failure = undefined;
       line.sent = next[1].serial ?? 0;
     }
   }
@@ -113,7 +123,7 @@ export class Notifier {
       if (firing.length > 0) await receiver.refresh(firing);
       line.refreshedMs = clock.monotonicMs();
     }
-    line.failure = undefined;
+    if (line.refusing === undefined) line.failure = undefined;
   }
 
   #isDue({ to, serial = 0 }: KeptStep, name: string): boolean {
@@ -138,6 +148,7 @@ export class Notifier {
       status,
       ...(update && { update }),
       ...(replaces && { replaces }),
+      ...(alert.labels && { labels: alert.labels }),
       alert: { ...viewOf(alert), ...alert.notifiedAs },
     };
   }
@@ -155,7 +166,9 @@ export class Notifier {
       line.stopRetry = undefined;
       this.wake();
     };
-    line.stopRetry = clock.alarm(Math.min(RETRY_MS.first * 2 ** count, RETRY_MS.most), again, {
+    const askedMs = Math.min(Number(Object(error).retryAfterMs) || 0, RETRY_AFTER_MS_MAX);
+    const waitMs = Math.max(askedMs, Math.min(RETRY_MS.first * 2 ** count, RETRY_MS.most));
+    line.stopRetry = clock.alarm(waitMs, again, {
       background: true,
     });
   }

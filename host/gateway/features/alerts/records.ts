@@ -1,6 +1,6 @@
 /** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
 import type { Severity } from "../../../../protocols/table.ts";
-import type { AlertStep, AlertView, LastValue, Remark, Silence } from "./types.ts";
+import type { AlertLabels, AlertStep, AlertView, LastValue, Remark, Silence } from "./types.ts";
 
 /** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
 export interface Condition {
@@ -61,6 +61,7 @@ export interface KeptAlert extends AlertView {
   readonly history: readonly KeptStep[];
   readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
   readonly notified?: Notified;
+  readonly labels?: AlertLabels;
 }
 
 /** After which silence a device is missed: while its connection stands, and after that ended. */
@@ -109,7 +110,15 @@ export function isOpen({ clearedMs }: AlertView): boolean {
   return clearedMs === undefined;
 }
 
-export function viewOf({ group, explains, notifiedAs, notified, history, ...view }: KeptAlert): AlertView {
+export function viewOf({
+  group,
+  explains,
+  notifiedAs,
+  notified,
+  labels,
+  history,
+  ...view
+}: KeptAlert): AlertView {
   return { ...view, history: history.map(({ serial, replaces, ...step }) => step) };
 }
 

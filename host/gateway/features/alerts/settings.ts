@@ -1,7 +1,7 @@
 /** What people set of alerts, and what the feature needs from outside the gateway. */
 import type { Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
-import type { AlertMatch, AlertUpdate, AlertView } from "./types.ts";
+import type { AlertLabels, AlertMatch, AlertUpdate, AlertView } from "./types.ts";
 
 export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
 
@@ -36,6 +36,21 @@ export interface Rule extends DeviceMatch {
 
 export const EVENT_HOLD_SECONDS = 300;
 
+/** In the order of Date's getUTCDay(). */
+export const WEEKDAYS = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;
+
+/** A maintenance window that comes back every day or week. */
+export interface RecurringWindow extends DeviceMatch, Pick<AlertMatch, "code"> {
+  readonly name: string;
+  /** The days on which it begins. The default is every day. */
+  readonly days?: readonly (typeof WEEKDAYS)[number][];
+  /** Local times such as 22:00. If `to` is not after `from`, it is on the next day. */
+  readonly from: string;
+  readonly to: string;
+  /** The default is the site's. */
+  readonly timeZone?: string;
+}
+
 export interface Notification {
   /** The notification's id, which is the same for every delivery attempt from any node. */
   readonly id: string;
@@ -45,6 +60,8 @@ export interface Notification {
   readonly update?: AlertUpdate;
   /** The code and severity that the alert had before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
+  /** What all devices of the alert had in common when it was first sent. It never changes afterwards. */
+  readonly labels?: AlertLabels;
   /** The alert. Its code and severity change only when it worsens, because receivers identify it by them. */
   readonly alert: AlertView;
 }
@@ -57,7 +74,7 @@ export interface Receiver extends DeviceMatch {
   readonly afterMinutes?: number;
   /**
    * Resolves when the notification is delivered. It must time out by itself. Reject with REQUEST_INVALID if a
-   * retry cannot succeed.
+   * retry cannot succeed. An error with the field `retryAfterMs` delays the next attempt.
    */
   send(notification: Notification): Promise<void>;
   /** Called every minute with the open alerts, for a receiver that lets alerts expire. */
@@ -76,6 +93,7 @@ export interface AlertSettings {
   readonly rules: readonly Rule[];
   readonly ignore: readonly AlertMatch[];
   readonly receivers: readonly Receiver[];
+  readonly maintenance?: readonly RecurringWindow[];
 }
 
 export const DEFAULT_SETTINGS: AlertSettings = {

@@ -16,8 +16,10 @@ const ENDED_KEPT_MS = 600_000;
 export class Silences {
   readonly #records: Records;
   readonly #host: GatewayHost;
+  readonly #recurring: () => readonly Silence[];
 
-  constructor(records: Records, host: GatewayHost) {
+  constructor(records: Records, host: GatewayHost, recurring: () => readonly Silence[]) {
+    this.#recurring = recurring;
     this.#records = records;
     this.#host = host;
   }
@@ -26,6 +28,7 @@ export class Silences {
     const nowMs = this.#host.clock.wallMs();
     return [...this.#records.all("silences").values()]
       .filter(({ untilMs, endedBy }) => endedBy === undefined && untilMs > nowMs)
+      .concat(this.#recurring())
       .sort((a, b) => a.fromMs - b.fromMs);
   }
 
@@ -65,6 +68,8 @@ export class Silences {
   }
 
   async end(id: string, { by }: Remark): Promise<void> {
+    if (this.#recurring().some((one) => one.id === id))
+      throw invalid("This maintenance window recurs. To end it, change the setting alerts.maintenance.");
     const silence = this.list().find((one) => one.id === id);
     if (silence === undefined)
       throw new TardigradeError("NOT_FOUND", `There is no silence "${id.slice(0, 40)}"; it may have ended.`);

@@ -69,6 +69,12 @@ export interface AlertView {
   readonly history?: readonly AlertStep[];
 }
 
+export interface AlertLabels {
+  readonly device?: string;
+  readonly place?: string;
+  readonly tags?: readonly string[];
+}
+
 /** Selects alerts. All given fields must match, and an empty object matches the whole site. */
 export interface AlertMatch {
   /** An alert's id. */
@@ -126,4 +132,13 @@ export const SILENCE_MS_MAX = 366 * 86_400_000;
 
 export const COMMENT_CHARS_MAX = 200;
 
-export const RECEIVER_TYPES = ["webhook", "email", "alertmanager", "ntfy", "mqtt"] as const;
+export const RECEIVER_TYPES = [
+  "webhook",
+  "email",
+  "alertmanager",
+  "ntfy",
+  "mqtt",
+  "discord",
+  "teams",
+  "telegram",
+] as const;

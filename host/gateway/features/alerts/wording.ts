@@ -4,7 +4,7 @@ import type { Incident } from "./grouping.ts";
 import { KINDS, type Kind } from "./kinds.ts";
 import { rankOf } from "./match.ts";
 import type { Condition } from "./records.ts";
-import type { AlertView } from "./types.ts";
+import type { AlertLabels, AlertView } from "./types.ts";
 
 const DEVICES_MAX = 100;
 const NAMED_MAX = 3;
@@ -34,6 +34,17 @@ export function describe({ members, effects }: Incident): Omit<AlertView, "id" |
     ...(gateways.length > 0 && { gateways }),
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
     ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
+  };
+}
+
+/** Returns what all of these conditions have in common. */
+export function labelsOf(members: readonly Condition[]): AlertLabels {
+  const [[device, second], place] = [namesOf(members, "device"), commonPlace(members)];
+  const tags = members[0]?.tags?.filter((tag) => members.every((one) => one.tags?.includes(tag))) ?? [];
+  return {
+    ...(device && !second && { device }),
+    ...(place && { place }),
+    ...(tags.length > 0 && { tags: tags.sort() }),
   };
 }
 

@@ -60,7 +60,7 @@ function loginFor({ token, proxy, tls }: Omit<BrokerLogin, "url">): object {
 type Receiver = Config["alerts"]["receivers"][number];
 
 /** The secrets themselves go along, since the new node does not have this one's environment variables. */
-function receiverFor({ passwordEnv, tokenEnv, ...receiver }: Receiver, host: string): Receiver {
+function receiverFor({ passwordEnv, tokenEnv, urlEnv, ...receiver }: Receiver, host: string): Receiver {
   return receiver.url === undefined ? receiver : { ...receiver, url: reachable(receiver.url, host) };
 }
 

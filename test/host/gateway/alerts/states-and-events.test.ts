@@ -255,7 +255,13 @@ describe("an alert is sent again", () => {
     const settings: Partial<AlertSettings> & { rules: Rule[] } = { rules: [rule] };
     const { world, port, pass, phone } = await rigOf(settings);
     const post = async (_url: URL, body: unknown) => void posts.push(body as (typeof posts)[number]);
-    const ways = { clock: world.clock, post, mail: async () => undefined, publish: () => undefined };
+    const ways = {
+      clock: world.clock,
+      post,
+      mail: async () => undefined,
+      publish: () => undefined,
+      templates: () => Promise.reject(),
+    };
     port("door").report({ open: true });
     await pass(2 * MINUTE);
     settings.rules = [{ ...rule, severity: "critical" }];
