@@ -17,6 +17,7 @@ const READINGS_PER_SECOND = 5000;
 const DEVICES = 50;
 const LIMITS = { publishesPerSecond: 100 };
 const PHASE_MS = 15_000;
+const CATCH_UP_MS_MAX = 45_000;
 const PATIENT = { limitMs: 300_000 };
 
 interface Round {
@@ -26,6 +27,8 @@ interface Round {
   readonly catchUpMs: number;
   readonly produced: number;
   readonly discarded: number;
+  /** The share of a core that the gateway needs at that rate, for storing and forwarding. */
+  readonly cpuPercent: number;
 }
 
 export async function uplinkSuite(options: SuiteOptions): Promise<BenchRow[]> {
@@ -50,14 +53,14 @@ export async function uplinkSuite(options: SuiteOptions): Promise<BenchRow[]> {
         claim: `steady, ${perMessage} in each message`,
         ours: middle("steady"),
         goal: 0.98,
-        note: `the broker discarded ${middle("discarded")} publishes`,
+        note: `the broker discarded ${middle("discarded")} publishes; the gateway needs ${middle("cpuPercent")} % of a core`,
       }),
       benchRow({
         ...common,
         claim: `catching up, ${perMessage} in each message`,
         ours: middle("catchingUp"),
         goal: 1,
-        note: `in sync ${seconds(middle("catchUpMs"))} after reconnecting from an outage of ${seconds(PHASE_MS * options.scale)} or more`,
+        note: `${middle("catchUpMs") < CATCH_UP_MS_MAX ? "in sync" : "still behind"} ${seconds(middle("catchUpMs"))} after reconnecting from an outage of ${seconds(PHASE_MS * options.scale)} or more`,
       }),
     );
   }
@@ -83,6 +86,7 @@ async function measure({ folder, cli, scale }: SuiteOptions, perMessage: number)
       connectDevice({ port: gateway.port, site: SITE, id: `load-${at}`, ringMax: 1e6 }),
     ),
   );
+  const startCpuS = gateway.child.usage().cpuS;
   let produced = 0;
   const beganMs = performance.now();
   const producing = setInterval(() => {
@@ -91,12 +95,11 @@ async function measure({ folder, cli, scale }: SuiteOptions, perMessage: number)
         Array.from({ length: perMessage }, () => ++produced),
       );
   }, 20);
-  const inSync = (): Promise<void> =>
-    until(
-      "the site is in sync",
-      () => arrived.size > 0 && produced - arrived.size < READINGS_PER_SECOND / 4,
-      PATIENT,
-    );
+  // A machine that is too slow never gets there, which the rates then show.
+  const inSync = (limitMs: number): Promise<void> =>
+    until("in sync", () => arrived.size > 0 && produced - arrived.size < READINGS_PER_SECOND / 4, {
+      limitMs,
+    }).catch(() => undefined);
   const rateDuring = async (phase: Promise<void>): Promise<readonly [rate: number, ms: number]> => {
     const [before, fromMs] = [arrived.size, performance.now()];
     await phase;
@@ -104,17 +107,20 @@ async function measure({ folder, cli, scale }: SuiteOptions, perMessage: number)
     return [(1000 * (arrived.size - before)) / ms, ms];
   };
   try {
-    await inSync();
+    await inSync(PHASE_MS);
     const [steady] = await rateDuring(sleep(PHASE_MS * scale));
     broker.setUp(false);
     await sleep(PHASE_MS * scale);
     const before = arrived.size;
     broker.setUp(true);
     await until("the site is connected again", () => arrived.size > before, PATIENT);
-    const [catchingUp, catchUpMs] = await rateDuring(inSync());
+    const [catchingUp, catchUpMs] = await rateDuring(inSync(CATCH_UP_MS_MAX));
     clearInterval(producing);
     await until("every reading has arrived", () => arrived.size === produced, PATIENT);
-    return { steady, catchingUp, catchUpMs, produced, discarded: broker.discarded };
+    const cpuPercent = Math.round(
+      (100 * (gateway.child.usage().cpuS - startCpuS) * READINGS_PER_SECOND) / produced,
+    );
+    return { cpuPercent, steady, catchingUp, catchUpMs, produced, discarded: broker.discarded };
   } finally {
     clearInterval(producing);
     await Promise.all([...devices.map((device) => device.close()), gateway.child.stop()]);
