@@ -45,7 +45,7 @@ export interface KvNodeOptions
   /** Durable after flush(). It is written behind the log: what it lacks after a crash comes from there. */
   readonly store: StateStore;
   /** How much of it is kept in memory alone. */
-  readonly behind?: Pick<WriteBehindOptions, "keysMax">;
+  readonly behind?: Pick<WriteBehindOptions, "keysMax" | "delayMs">;
   /** Addresses of nodes, until the store has them; a leader writes the missing ones there. */
   readonly nodes?: ReadonlyMap<number, NodeAddresses>;
   /** How often a leader gives the log its time, while there are leases. */
@@ -288,6 +288,8 @@ export class KvNode {
     this.#base = undefined;
     if (!leading) return;
     this.#armTick();
+    // Leases do not age until the new leader's first tick.
+    this.#tick();
     this.#identities.write();
     for (const [id, addresses] of this.#nodes) {
       if (this.#machine.get(`${CLIENTS}${id}`) !== undefined) continue;

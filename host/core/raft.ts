@@ -89,6 +89,7 @@ const ENTRY_LENGTH = 8;
 export class Raft implements Disposable {
   readonly id: number;
   readonly #core: Core;
+  readonly #settings: readonly [heartbeatMs: number, leaseMs: number, entries: number, bytes: number];
   readonly #region: Region;
   readonly #scratch: Region;
   readonly #at: number;
@@ -117,7 +118,13 @@ export class Raft implements Disposable {
     this.#chunkBytesMax = messageBytes - MESSAGE_HEADER_BYTES - CONFIG_BYTES_MAX;
     this.#must(raw.raftInit(this.#at, id, entries, payloadBytes, reads, outboxBytes, messageBytes));
     const inFlight = [Math.max(entries / 4, 1), Math.max(payloadBytes / 4, 1)] as const;
-    this.#must(raw.raftConfigure(this.#at, electionMs, heartbeatMs, leaseMs, ...inFlight));
+    this.#settings = [heartbeatMs, leaseMs, ...inFlight];
+    this.setElectionMs(electionMs);
+  }
+
+  /** Changes the election timeout. It must stay above the read lease of every node. Throws ARGUMENT. */
+  setElectionMs(electionMs: number): void {
+    this.#must(this.#core.raw.raftConfigure(this.#at, electionMs, ...this.#settings));
   }
 
   [Symbol.dispose](): void {

@@ -105,6 +105,7 @@ const OWNERSHIP: Kinds<DeviceOwnershipOptions> = {
   id: "string",
   weight: "number",
   leaseMs: "number",
+  quickLeaseMs: "number",
   renewals: "number",
   clockShare: "number",
   formerLease: "number",

@@ -22,6 +22,9 @@ import type { Logger, Network } from "../io/seams.ts";
 import { openLmdbState } from "../store/lmdb-state.ts";
 import { keepPrivate } from "./data/private-files.ts";
 
+/** Leases change the state several times a second. The log has those changes, so the state can wait. */
+const STATE_BEHIND_MS = 60_000;
+
 export interface ClusterNodeOptions {
   readonly id: number;
   /** Every node that this one knows, itself too. */
@@ -36,6 +39,7 @@ export interface ClusterNodeOptions {
   /** File with this node's key, for PBFT. */
   readonly key?: string;
   readonly electionMs: number;
+  readonly quickElectionMs?: number;
   readonly heartbeatMs: number;
   /** Entries held in memory, a power of two. */
   readonly entries: number;
@@ -100,6 +104,8 @@ export async function openClusterNode(options: ClusterNodeOptions): Promise<Clus
       members: options.join
         ? []
         : [...nodes.keys()].map((member) => ({ id: member, role: "voter" }) as const),
+      quickElectionMs: options.quickElectionMs,
+      behind: { delayMs: STATE_BEHIND_MS },
       raft: { electionMs, heartbeatMs, entries, payloadBytes: entries * PAYLOAD_BYTES_AN_ENTRY },
     });
     closers.push(() => node.stop());

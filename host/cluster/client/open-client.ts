@@ -21,10 +21,15 @@ export function openClient(
   endpoints: readonly string[],
   timeoutMs = 10_000,
   network: Network = nodeNetwork(),
+  leader?: () => string | undefined,
 ): KvClient {
   const random = systemRandom();
   return new KvClient({
-    ...{ endpoints, timeoutMs, clock: systemClock(), open: streamChannels(network) },
+    endpoints,
+    timeoutMs,
+    leader,
+    clock: systemClock(),
+    open: streamChannels(network),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
   });
 }

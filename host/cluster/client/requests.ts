@@ -28,6 +28,11 @@ export interface RequestsOptions {
   readonly timeoutMs?: number;
   /** A connection on which nothing is answered for so long is given up; 2 s by default. */
   readonly silenceMs?: number;
+  /**
+   * Returns the leader's address, where a node in this process knows it. After an election the client then
+   * moves at once, instead of waiting for a dead leader's connection to time out.
+   */
+  readonly leader?: (() => string | undefined) | undefined;
   readonly logger?: Logger;
 }
 
@@ -73,7 +78,11 @@ export class Requests {
   #state: "idle" | "connecting" | "up" | "waiting" | "closed" = "idle";
   #attempt = 0;
   #endpoint = 0;
+  /** Where the last connection went. */
+  #address = "";
   #leader: string | undefined;
+  /** What `options.leader` last returned. */
+  #knownLeader: string | undefined;
   #failures = 0;
   #waitMs = 0;
   #nextId = 1;
@@ -150,6 +159,7 @@ export class Requests {
     const { endpoints, open, clock } = this.#options;
     const address = this.#leader ?? (endpoints[this.#endpoint % endpoints.length] as string);
     this.#leader = undefined;
+    this.#address = address;
     this.#channelAlarm = clock.alarm(this.#silenceMs, () => this.#failed(), { background: true });
     open(address).then(
       (channel) => {
@@ -307,6 +317,17 @@ export class Requests {
     this.#heardMs = nowMs;
   }
 
+  #followLeader(): void {
+    const leader = this.#options.leader?.();
+    if (leader === undefined || leader === this.#knownLeader) return;
+    const isElected = this.#knownLeader !== undefined;
+    this.#knownLeader = leader;
+    if (!isElected || this.pending === 0 || (this.#address === leader && this.#state !== "waiting")) return;
+    this.#drop();
+    this.#leader = leader;
+    this.#connect();
+  }
+
   /** Now and then: whose time is over, and whether the connection is silent. */
   #look(): void {
     const nowMs = this.#options.clock.monotonicMs();
@@ -318,6 +339,7 @@ export class Requests {
     const late = this.#waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     if (late.length > 0) this.#waiting = this.#waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
     for (const { reject } of late) reject(timedOut());
+    this.#followLeader();
     const isAsked = [...this.#underWay.values()].some(({ hasBegun }) => !hasBegun);
     if (this.#state === "up" && isAsked && nowMs - this.#heardMs > this.#silenceMs) this.#failed();
     else if (this.#state === "up" && this.#underWay.size > 0 && !isAsked) this.#probe(nowMs);

@@ -23,6 +23,7 @@ export type ConsensusNode = Pick<
 > & {
   /** `from`: whose connection brought it. */
   step(message: Uint8Array, nowMs: number, from: number): ReturnType<Raft["step"]>;
+  setElectionMs?(electionMs: number): void;
 };
 
 export type MessageKind = "campaign" | "answer" | "read" | "other";

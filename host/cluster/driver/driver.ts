@@ -12,12 +12,14 @@
  * committed is told with them. Saving, sending and applying overlap: Raft holds back the messages that say
  * what is not durable yet.
  */
+
 import type { RaftMember } from "../../core/raft.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import { openRaft } from "../protocols/raft.ts";
 import type { PeerAddress } from "../transport/peer-transport.ts";
 import { Applier } from "./applier.ts";
 import type { Consensus, ConsensusNode } from "./consensus.ts";
+import { ElectionTimeout } from "./election-timeout.ts";
 import { Fitness } from "./fitness.ts";
 import { DRIVER_DEFAULTS, type DriverOptions, type DriverStatus } from "./options.ts";
 import { Outbox } from "./outbox.ts";
@@ -35,6 +37,7 @@ export class ConsensusDriver<Results> {
   readonly #machine: ReplicatedMachine<Results>;
   readonly #clock: Clock;
   readonly #electionMs: number;
+  readonly #timeout: ElectionTimeout | undefined;
   readonly #tickMs: number;
   readonly #proposals = new Proposals<Results>();
   readonly #reads: ReadQueue;
@@ -70,6 +73,9 @@ export class ConsensusDriver<Results> {
     this.#machine = machine;
     this.#clock = clock;
     this.#electionMs = electionMs;
+    const { quickElectionMs } = options;
+    this.#timeout =
+      quickElectionMs === undefined ? undefined : new ElectionTimeout(electionMs, quickElectionMs);
     this.#tickMs = options.tickMs ?? heartbeatMs / 3;
     this.#reads = new ReadQueue(random);
     this.#fitness = new Fitness({ id, log, electionMs });
@@ -238,6 +244,7 @@ export class ConsensusDriver<Results> {
     const { isFit } = this.#fitness;
     const isLeading = this.#node.role === "leader";
     if (isLeading && !isFit) this.#handOver(nowMs);
+    if (this.#timeout !== undefined) this.#node.setElectionMs?.(this.#timeout.tick(nowMs, this.#node));
     // Time alone makes others than a leader campaign.
     if (isLeading || isFit) this.#node.tick(nowMs, this.#options.random.u32());
     this.#reads.expire(nowMs - this.#electionMs, nowMs - this.#electionMs / 4);

@@ -28,6 +28,8 @@ export interface DriverOptions<Results> {
   /** Raft by default. All nodes of a cluster have the same, for as long as it lives. */
   readonly protocol?: OpenConsensus;
   readonly raft?: Omit<RaftOptions, "id">;
+  /** A shorter election timeout for Raft while all is calm (election-timeout.ts). Not with read leases. */
+  readonly quickElectionMs?: number | undefined;
   /** How often Raft is told the time; a third of the heartbeat by default. */
   readonly tickMs?: number;
   /** Largest snapshot that is taken over from a leader; 256 MiB by default. */

@@ -21,11 +21,14 @@
  * at most. One whose `release` does not resolve holds that up for as long as it lives. Other devices do not
  * wait for either. Without the store nothing changes hands, and everybody stops when their leases end.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
 import { type Observable, Reporter } from "../../core/policy/events.ts";
 import { argument, type PolicySeams, whole } from "../../core/policy/policy.ts";
 import { Assignment } from "./assignment.ts";
+import { LeaseLength } from "./lease-length.ts";
+import { MemberLease } from "./member-lease.ts";
 import {
   encodeMember,
   encodeMembership,
@@ -45,14 +48,8 @@ import type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./
 
 export type { DeviceOwnershipOptions, OwnershipEvents, OwnershipState } from "./ownership-options.ts";
 
-interface Lease {
-  readonly id: number;
-  /** Belief ends here. */
-  untilMs: number;
-  /** Revision of this member's key. */
-  revision: number;
-}
-
+/** Each renewal is a write to the disks of the store, so a short lease gets no more than these. */
+const QUICK_RENEWALS_MAX = 5;
 const PREFIX_CHARS_MAX = 200;
 const LOOKS_DURING_HANDOVER = 5;
 /** Time for the store's answers when a member leaves: its lease ends by itself. */
@@ -67,15 +64,17 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   readonly #prefix: string;
   readonly #weight: number;
   readonly #leaseMs: number;
-  readonly #beliefMs: number;
-  readonly #renewalMs: number;
+  readonly #clockShare: number;
+  readonly #renewals: number;
+  readonly #length: LeaseLength;
   readonly #lookMs: number;
   readonly #assignment: Assignment;
   readonly #backoff;
-  #lease: Lease | undefined;
+  #lease: MemberLease | undefined;
+  /** While the key moves to this lease, it may be under either one, so both must be believed. */
+  #nextLease: MemberLease | undefined;
   /** Id of a lease that may still stand in the store and does not count here. */
   #stale = 0;
-  #renewal: (() => void) | undefined;
   #former: number | undefined;
   /** Time since when the membership differs from the members that are alive. */
   #differsMs: number | undefined;
@@ -97,7 +96,13 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     this.#reporter = new Reporter("device-ownership", options);
     const { name } = this.#reporter;
     const { prefix = "ownership", id, weight = 1 } = options;
-    const { leaseMs = 10_000, clockShare = 0.05, lookMs = 500, renewals = 4 } = options;
+    const {
+      leaseMs = 10_000,
+      clockShare = 0.05,
+      lookMs = 500,
+      renewals = 4,
+      quickLeaseMs = leaseMs,
+    } = options;
     if (!isMemberId(id))
       throw argument(name, "A gateway's id must have 1 to 63 letters, digits, dots, underscores and dashes.");
     if (prefix.length < 1 || prefix.length > PREFIX_CHARS_MAX || prefix.startsWith("$"))
@@ -107,13 +112,15 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     whole(name, "leaseMs", leaseMs, { min: 1_000, max: 600_000 });
     whole(name, "lookMs", lookMs, { min: 20, max: 60_000 });
     whole(name, "renewals", renewals, { min: 2, max: 20 });
-    this.#renewalMs = leaseMs / renewals;
+    whole(name, "quickLeaseMs", quickLeaseMs, { min: 1_000, max: leaseMs });
+    this.#renewals = renewals;
+    this.#length = new LeaseLength(leaseMs, quickLeaseMs);
     this.#seams = seams;
     this.#options = options;
     this.#prefix = prefix;
     this.#weight = weight;
     this.#leaseMs = leaseMs;
-    this.#beliefMs = leaseMs * (1 - clockShare);
+    this.#clockShare = clockShare;
     this.#lookMs = lookMs;
     this.#former = options.formerLease;
     this.#assignment = new Assignment(seams.core, id);
@@ -192,7 +199,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     return this.#seams.clock.monotonicMs();
   }
   get #isBelieved(): boolean {
-    return this.#lease !== undefined && this.#nowMs < this.#lease.untilMs;
+    return this.#lease?.isBelieved === true && this.#nextLease?.isBelieved !== false;
   }
 
   async #run(): Promise<void> {
@@ -239,6 +246,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
       return;
     }
     if (membership.revision > 0 && !this.#assignment.isSettled) this.#settle(view);
+    if (lease.leaseMs !== this.#length.wantedMs) return this.#exchange(lease);
     if (this.#isLookDue) return;
     const isCalm = this.#assignment.isSettled && this.#differsMs === undefined;
     this.#isResting = true;
@@ -272,8 +280,7 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
     if (!this.#isOpen) return;
     this.#stale = 0;
     this.#options.onLease?.(lease);
-    this.#lease = { id: lease, untilMs: sentMs + this.#beliefMs, revision: put.revision };
-    this.#keepUp(this.#lease);
+    this.#lease = this.#hold(lease, this.#leaseMs, sentMs);
   }
 
   /** Another store may have given its number to somebody else: only what stands under the own name counts. */
@@ -334,19 +341,16 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
   }
 
   /** When nothing is done any more for what it does not give. */
-  async #sayAdopted(lease: Lease): Promise<void> {
-    const { membership } = this.#assignment;
+  async #sayAdopted(lease: MemberLease): Promise<void> {
     await this.#release();
-    if (this.#lease !== lease) return;
-    const value = encodeMember({
-      weight: this.#weight,
-      serving: membership.revision,
-      local: this.#local(),
-    });
-    await this.#options.kv.put(memberKey(this.#prefix, this.#options.id), value, {
-      lease: lease.id,
-      when: { revision: lease.revision },
-    });
+    if (this.#lease === lease) await this.#putOwnKey(lease);
+  }
+
+  async #putOwnKey({ id: lease, revision }: MemberLease): Promise<boolean> {
+    const { kv, id } = this.#options;
+    const serving = this.#assignment.membership.revision;
+    const value = encodeMember({ weight: this.#weight, serving, local: this.#local() });
+    return (await kv.put(memberKey(this.#prefix, id), value, { lease, when: { revision } })).done;
   }
 
   /** Devices of devices() that are assigned here, whatever the clock says. Never throws. */
@@ -383,42 +387,49 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
 
   // ---- the lease
 
-  #keepUp(lease: Lease): void {
-    const { clock, random } = this.#seams;
-    const inMs = Math.min(
-      this.#renewalMs * (0.75 + random.u32() / 2 ** 33),
-      // The end is told of when it comes.
-      Math.max(0, lease.untilMs - this.#nowMs),
-    );
-    this.#renewal = clock.alarm(
-      inMs,
-      () => {
-        if (this.#lease !== lease) return;
-        if (this.#nowMs >= lease.untilMs) this.#lost();
-        else {
-          void this.#renew(lease);
-          this.#keepUp(lease);
-        }
+  #hold(id: number, leaseMs: number, askedMs: number): MemberLease {
+    const isQuick = leaseMs < this.#leaseMs;
+    return new MemberLease(this.#seams, {
+      kv: this.#options.kv,
+      id,
+      leaseMs,
+      askedMs,
+      clockShare: this.#clockShare,
+      renewals: isQuick ? Math.min(this.#renewals, QUICK_RENEWALS_MAX) : this.#renewals,
+      onRenewed: (dueMs) => {
+        this.#length.renewed(dueMs, this.#nowMs);
+        if (this.#length.wantedMs !== leaseMs) this.look();
       },
-      { background: true },
-    );
+      onProblem: (error) => this.#reporter.tell("problem", { error }, "problem"),
+      onLost: () => this.#lost(),
+    });
   }
 
-  async #renew(lease: Lease): Promise<void> {
-    const sentMs = this.#nowMs;
-    try {
-      await this.#options.kv.keepAlive(lease.id);
-      // An answer that comes when nobody believes in it any more comes too late: what it was for is let go.
-      if (this.#lease === lease && this.#nowMs < lease.untilMs)
-        lease.untilMs = Math.max(lease.untilMs, sentMs + this.#beliefMs);
-    } catch (error) {
-      if (this.#lease !== lease) return;
-      this.#reporter.tell("problem", { error: error as Error }, "problem");
-      if (error instanceof TardigradeError && error.code === "KV_REFUSED") this.#lost();
-    }
+  /** Moves this member's key to a lease of the wanted length. No device changes hands. */
+  async #exchange(old: MemberLease): Promise<void> {
+    const { kv, onLease } = this.#options;
+    const [leaseMs, askedMs] = [this.#length.wantedMs, this.#nowMs];
+    const id = await kv.grantLease(leaseMs);
+    if (this.#lease !== old) return;
+    const next = this.#hold(id, leaseMs, askedMs);
+    next.revision = old.revision;
+    this.#nextLease = next;
+    const isMoved = await this.#putOwnKey(next).catch(() => false);
+    const isExchanged = isMoved && this.#lease === old && this.#isBelieved;
+    if (isExchanged) {
+      old.close();
+      [this.#lease, this.#nextLease] = [next, undefined];
+      onLease?.(id);
+    } else if (this.#lease === old) this.#lost();
+    // Other members may take the devices as soon as the key is gone.
+    await this.#release();
+    await kv.revokeLease(isExchanged ? old.id : id).catch(() => undefined);
   }
 
   #lost(): void {
+    this.#length.lost(
+      Math.min(...[this.#lease, this.#nextLease].map((one) => one?.leaseMs ?? this.#leaseMs)),
+    );
     this.#letGo();
     this.#reporter.tell("lost", {}, "lost");
     this.#wake?.();
@@ -426,7 +437,9 @@ export class DeviceOwnership implements Observable<OwnershipEvents>, AsyncDispos
 
   #letGo(): void {
     for (const device of this.#served()) this.#leaving.add(device);
-    this.#renewal?.();
+    this.#lease?.close();
+    this.#nextLease?.close();
+    this.#nextLease = undefined;
     if (this.#lease !== undefined) this.#stale = this.#lease.id;
     this.#lease = undefined;
     this.#differsMs = undefined;

@@ -28,6 +28,11 @@ export interface DeviceOwnershipOptions extends CommonOptions {
    */
   readonly leaseMs?: number;
   /**
+   * A shorter lease, from 1,000 ms to `leaseMs`, for as long as the renewals are punctual. The store must be
+   * able to elect a new leader within half of this time. By default the lease is always `leaseMs`.
+   */
+  readonly quickLeaseMs?: number;
+  /**
    * How often the lease is renewed within its duration, from 2 to 20 (default 4). More renewals survive a
    * longer outage of the store.
    */

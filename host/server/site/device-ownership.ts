@@ -51,7 +51,7 @@ export interface ShareParts {
 
 export function shareOf(
   site: string,
-  { gateway, weight, leaseSeconds, openKv }: SiteAccess,
+  { gateway, weight, leaseSeconds, quickLeaseMs, openKv }: SiteAccess,
   { data, core, clock, logger, meter }: ShareParts,
 ): OpenShare {
   return ({ devices, local, release }): DeviceShare => {
@@ -61,6 +61,7 @@ export function shareOf(
       {
         ...{ kv, id: gateway, weight, prefix: prefixOf(site) },
         ...leaseOf(leaseSeconds),
+        ...(quickLeaseMs === undefined ? {} : { quickLeaseMs }),
         ...{ devices, local, release, meter, name: "device-ownership" },
         ...keptLease(data),
       },

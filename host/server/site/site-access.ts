@@ -49,6 +49,8 @@ export interface SiteAccess {
   readonly gateway: string;
   readonly weight: number;
   readonly leaseSeconds: number;
+  /** The lease on the devices while this node and the store are punctual. */
+  readonly quickLeaseMs?: number;
   /** To be closed by who opened it. */
   readonly openKv: () => SharedStore;
   /** Without it each gateway has its own readings alone. */

@@ -8,6 +8,8 @@ import type { SiteAccess } from "./site-access.ts";
 import { openSiteBox, type SiteBoxParts } from "./site-node.ts";
 
 const LEASE_SECONDS = 10;
+/** The store ends a lease at one of its ticks, which come every 500 ms. This ends at the fourth. */
+const QUICK_LEASE_MS = 1_900;
 
 /** Throws MEMBER_INVALID, CONFIG_INVALID. */
 export async function openMember(
@@ -34,5 +36,8 @@ export async function openMember(
     brokerUrl: (own) => (config.mqtt.mode === "embedded" ? embeddedUrl(config.mqtt, own) : undefined),
   });
   const { close, ...reached } = box;
-  return { access: { gateway, weight: 1, leaseSeconds: LEASE_SECONDS, ...reached }, close };
+  return {
+    access: { gateway, weight: 1, leaseSeconds: LEASE_SECONDS, quickLeaseMs: QUICK_LEASE_MS, ...reached },
+    close,
+  };
 }

@@ -33,7 +33,8 @@ import { shareUsers } from "./shared-users.ts";
 import type { NodeGateway, SiteAccess } from "./site-access.ts";
 import { keepVoters } from "./voter-keeper.ts";
 
-const NODE = { electionMs: 1_000, heartbeatMs: 100, entries: 8_192 } as const;
+/** A quick election must be over well within a quick lease (site-member.ts). */
+const NODE = { electionMs: 1_000, quickElectionMs: 350, heartbeatMs: 100, entries: 8_192 } as const;
 
 export interface SiteBoxParts {
   readonly core: Core;
@@ -88,8 +89,14 @@ export async function openSiteBox(
     closers.push(() => running.close());
     running.failed.then(onFatal);
     const others = () => members.filter((member) => member.gateway !== gateway);
+    const leader = (): string | undefined => running.node.clientAddress(running.node.driver.leader);
     const openKv = () =>
-      openClient([`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)], undefined, stores);
+      openClient(
+        [`127.0.0.1:${port.port}`, ...others().map(({ address }) => address)],
+        undefined,
+        stores,
+        leader,
+      );
     const kv = openKv();
     closers.push(() => kv.close());
     const coordination = new KvCoordination({ core, clock, random: systemRandom() }, { kv, site });

@@ -63,7 +63,7 @@ function mortal({ context: { kv } }: Site, isDead: () => boolean): DeviceOwnersh
 }
 
 /** Runs a story in virtual time; what it expects and does not find is thrown here. */
-async function story(tell: (site: Site) => Promise<void>): Promise<void> {
+async function story(tell: (site: Site) => Promise<void>, forMs = 60_000): Promise<void> {
   let failure: unknown;
   const user = async (context: WorldUserContext) => {
     await tell(new Site(context)).catch((error: unknown) => {
@@ -71,7 +71,7 @@ async function story(tell: (site: Site) => Promise<void>): Promise<void> {
     });
   };
   const { violation } = await runWorld(core, {
-    ...{ seed: 7, nodes: 3, forMs: 60_000, clients: 0, users: [user], faults: "none" },
+    ...{ seed: 7, nodes: 3, forMs, clients: 0, users: [user], faults: "none" },
   });
   if (failure !== undefined) throw failure;
   expect(violation).toBeUndefined();
@@ -348,4 +348,59 @@ test.each([
     random: { u32: () => 0 },
   };
   expect(codeOf(() => new DeviceOwnership(seams, { id: "a", kv: {} as never, ...options }))).toBe("ARGUMENT");
+});
+
+describe("with a quick lease", () => {
+  const QUICK = { ...leaseOf(10), quickLeaseMs: 1_900 };
+
+  test("a punctual member changes to it unnoticed, and its devices move within three seconds", () =>
+    story(async (site) => {
+      let isDead = false;
+      const [a, b] = [site.join("a", { ...QUICK, kv: mortal(site, () => isDead) }), site.join("b", QUICK)];
+      await site.context.sleep(2_000);
+      const before = [[...a.told], DEVICES.map((device) => a.ownership.epoch(device))];
+      await site.context.sleep(40_000);
+      expect([a.told, DEVICES.map((device) => a.ownership.epoch(device))]).toEqual(before);
+      isDead = true;
+      await site.until("b has all", () => b.owned().length === DEVICES.length, 3_000);
+      expect(a.owned()).toEqual([]);
+      await Promise.all([a.ownership.close(), b.ownership.close()]);
+    }));
+
+  test.each([
+    ["from the start never loses its lease", 0, 0],
+    ["after a calm time loses it once", 40_000, 1],
+  ])("a member that stalls for 3 s again and again %s", (_, calmMs, losses) =>
+    story(async (site) => {
+      const { kv, nowMs, sleep } = site.context;
+      let stalledUntilMs = 0;
+      const keepAlive = (lease: number) =>
+        sleep(Math.max(0, stalledUntilMs - nowMs())).then(() => kv.keepAlive(lease));
+      const a = site.join("a", { ...QUICK, lookMs: 1000, kv: { ...mortal(site, () => false), keepAlive } });
+      await sleep(calmMs);
+      for (let stall = 0; stall < 3; stall += 1) {
+        stalledUntilMs = nowMs() + 3_000;
+        await sleep(20_000 + calmMs / 2);
+      }
+      expect(a.told.filter((event) => event === "lost")).toHaveLength(losses);
+      await a.ownership.close();
+    }, 170_000),
+  );
+
+  test("a member that is cut off while its key moves stops before another begins", () =>
+    story(async (site) => {
+      let [isArmed, isDead] = [false, false];
+      const kv = mortal(site, () => isDead);
+      const put: typeof kv.put = async (...how) => {
+        const result = await kv.put(...how);
+        isDead = isArmed;
+        return isDead ? new Promise(() => undefined) : result;
+      };
+      const [a, b] = [site.join("a", { ...QUICK, kv: { ...kv, put } }), site.join("b", QUICK)];
+      await site.context.sleep(2_000);
+      isArmed = true;
+      await site.until("b has all", () => b.owned().length === DEVICES.length, 40_000);
+      expect(a.owned()).toEqual([]);
+      await Promise.all([a.ownership.close(), b.ownership.close()]);
+    }));
 });
