@@ -3,6 +3,11 @@ export interface MachineResources {
   /** The data folder's file system. */
   readonly diskFreeBytes?: number;
   readonly diskBytes?: number;
+  /** What all programs have written to its disk, over the last day. */
+  readonly diskWrittenPerDayBytes?: number;
+  /** For an SD card or eMMC: the wear that it reports, and an estimate of how long it lasts at that rate. */
+  readonly cardWornShare?: number;
+  readonly cardLifeLeftYears?: number;
   /** The machine's, or the container's where that has less. */
   readonly memoryFreeBytes?: number;
   readonly memoryBytes?: number;

@@ -72,7 +72,7 @@ function printHealth(head: string, checks: readonly HealthCheck[], history: read
 function printResources(resources: object = {}): void {
   const rows = Object.entries(resources).map(([name, value]: [string, number]) => {
     if (name === "timeMs") return ["told", ago(value)];
-    const [, what = name, unit = ""] = /^(.*?)(Bytes|Share|Ms|C|V)?$/.exec(name) ?? [];
+    const [, what = name, unit = ""] = /^(.*?)(Bytes|Share|Years|Ms|C|V)?$/.exec(name) ?? [];
     return [
       what.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`),
       UNITS[unit]?.(value) ?? `${value}`,
@@ -85,6 +85,7 @@ function printResources(resources: object = {}): void {
 const UNITS: Readonly<Record<string, (value: number) => string>> = {
   Bytes: (value) => (value < 1e6 ? `${value} B` : `${Math.round(value / 1e6)} MB`),
   Share: (value) => `${(value * 100).toFixed(1)} %`,
+  Years: (value) => `about ${value} years, at this rate of writing`,
   Ms: (value) => `${value} ms`,
   C: (value) => `${value} °C`,
   V: (value) => `${value} V`,

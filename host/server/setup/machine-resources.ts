@@ -1,13 +1,17 @@
 /** What the real machine has left, sampled in the background so that whoever asks has it at once. */
+
 import { statfs } from "node:fs/promises";
-import { cpus, freemem, totalmem } from "node:os";
+import { cpus, freemem, totalmem, uptime } from "node:os";
 import { every } from "../../gateway/every.ts";
 import type { MachineResources } from "../../gateway/machine.ts";
 import { memoryLimits, processorLimit } from "../../io/machine/cgroup.ts";
+import { blockDeviceOf, DiskWear } from "../../io/machine/disk-wear.ts";
+import { detectPlatform } from "../../io/machine/platform.ts";
 import { systemProbe } from "../../io/machine/process-probe.ts";
 import type { Clock } from "../../io/seams.ts";
 
 export const SAMPLE_MS = 5000;
+const WEAR_MS = 60_000;
 
 export interface MachineWatch {
   readonly resources: () => MachineResources;
@@ -17,6 +21,11 @@ export interface MachineWatch {
 /** Shares and the delay are absent until the second sample. */
 export async function watchMachine(data: string, clock: Clock): Promise<MachineWatch> {
   let disk: MachineResources = await diskOf(data);
+  const wear = new DiskWear(blockDeviceOf(data), detectPlatform(data).storage === "SD card");
+  let worn = wear.sample(uptime());
+  const stopWear = every(WEAR_MS, clock, () => {
+    worn = wear.sample(uptime());
+  });
   let isAsking = false;
   // Not that of the metrics, whose every scrape begins a new interval.
   const probe = systemProbe();
@@ -57,9 +66,10 @@ export async function watchMachine(data: string, clock: Clock): Promise<MachineW
     isAsking = false;
   });
   return {
-    resources: () => ({ ...disk, ...figures }),
+    resources: () => ({ ...disk, ...worn, ...figures }),
     close: () => {
       stop();
+      stopWear();
       probe.close();
     },
   };

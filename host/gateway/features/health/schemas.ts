@@ -17,6 +17,11 @@ const probes = {
 const MachineResources = Type.Object({
   diskFreeBytes: figure("Free space on the disk that holds the data folder"),
   diskBytes: Type.Optional(Count),
+  diskWrittenPerDayBytes: figure("Bytes that all programs write to the data folder's disk in a day"),
+  cardWornShare: figure("The used share of its life that an eMMC reports, 0 to 1"),
+  cardLifeLeftYears: figure(
+    "Estimated life of the SD card or eMMC at that rate; an SD card is taken to be new",
+  ),
   memoryFreeBytes: figure("Available memory of the machine, or of the container if that is less"),
   memoryBytes: Type.Optional(Count),
   residentBytes: figure("Resident memory of the gateway process"),
