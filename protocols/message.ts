@@ -204,14 +204,18 @@ function invalid(code: ErrorCode, path: string, problem: string): TardigradeErro
 }
 
 function writeField(value: unknown, field: Field, parent: string): void {
-  const path = `${parent}.${field.name}`;
   const max = field.gatewayMax ?? field.max ?? Number.MAX_SAFE_INTEGER;
+  // Nearly all fields are valid numbers, which need no path for an error message.
+  if (typeof value === "number") {
+    if (field.type === "float") return writer.float(value);
+    if (field.type === "uint" && Number.isSafeInteger(value) && value >= 0 && value <= max)
+      return writer.head(MAJOR.uint, value);
+  }
+  const path = `${parent}.${field.name}`;
   switch (field.type) {
     case "uint":
       if (!Number.isSafeInteger(value)) throw invalid("CBOR_TYPE", path, "must be an integer");
-      if ((value as number) < 0 || (value as number) > max)
-        throw invalid("CBOR_RANGE", path, `must be 0 to ${max}`);
-      return writer.head(MAJOR.uint, value as number);
+      throw invalid("CBOR_RANGE", path, `must be 0 to ${max}`);
     case "int":
       if (!Number.isSafeInteger(value))
         throw invalid("CBOR_TYPE", path, "must be an integer within 2^53 - 1");
@@ -221,8 +225,7 @@ function writeField(value: unknown, field: Field, parent: string): void {
       if (value < 0n || value >= 1n << 64n) throw invalid("CBOR_RANGE", path, "must be 0 to 2^64 - 1");
       return writer.u64(value);
     case "float":
-      if (typeof value !== "number") throw invalid("CBOR_TYPE", path, "must be a number");
-      return writer.float(value);
+      throw invalid("CBOR_TYPE", path, "must be a number");
     case "bool":
       if (typeof value !== "boolean") throw invalid("CBOR_TYPE", path, "must be a boolean");
       return writer.bool(value);

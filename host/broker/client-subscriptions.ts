@@ -77,13 +77,12 @@ export class ClientSubscriptions {
 
   /** Retained messages go out as fast as the client reads; which ones is looked up when its turn comes. */
   replay(): void {
-    const { router, session, clock } = this.#options;
+    const { router, session } = this.#options;
     while (this.isReplaying && session.isIdle && !this.#link.isClogged) {
       const replay = this.#replays[0] as Replay;
       const { subscription } = replay;
       const isAlive = session.subscriptions.get(subscription.text) === subscription;
-      const messages =
-        replay.messages ?? (isAlive ? router.retained.match(subscription.filter, clock.monotonicMs()) : []);
+      const messages = replay.messages ?? (isAlive ? router.retainedFor(subscription.filter) : []);
       const count = router.replay(session, subscription, messages);
       if (count === messages.length) this.#replays.shift();
       else replay.messages = messages.slice(count);

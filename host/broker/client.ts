@@ -22,6 +22,7 @@ import {
   type Version,
 } from "./packets.ts";
 import { ProtocolError } from "./protocol-error.ts";
+import { SenderPace } from "./sender-pace.ts";
 import type { Entry, Link, Session } from "./session.ts";
 import { TopicNames } from "./topic-names.ts";
 
@@ -78,6 +79,7 @@ export class Client implements Link {
     this.#options.onShed();
   };
   #answers: Answer[] = [];
+  #pace: SenderPace | undefined;
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -157,7 +159,10 @@ export class Client implements Link {
       if (this.#isShed) return;
       count += 1;
     }
-    if (count > 0) this.#answers.splice(0, count);
+    if (count > 0) {
+      this.#answers.splice(0, count);
+      this.#pace?.acknowledged(clock.monotonicMs());
+    }
     session.pump(clock.monotonicMs());
     this.#subscriptions.replay();
   }
@@ -167,16 +172,15 @@ export class Client implements Link {
     const { message, qos, retain, id, isRepeated, identifiers } = entry;
     const { expiresMs } = message;
     const packet = {
-      ...{
-        topic: message.topicBytes,
-        payload: message.payload,
-        qos,
-        retain,
-        messageId: id,
-        isRepeated,
-        identifiers,
-      },
-      ...{ properties: version === 5 ? message.properties : undefined, alias: 0 },
+      topic: message.topicBytes,
+      payload: message.payload,
+      qos,
+      retain,
+      messageId: id,
+      isRepeated,
+      identifiers,
+      properties: version === 5 ? message.properties : undefined,
+      alias: 0,
       // [MQTT-3.3.2-6].
       expiryS:
         expiresMs === undefined
@@ -209,12 +213,19 @@ export class Client implements Link {
       if (qos === 2) this.#refuse(messageId, reason);
       return;
     }
-    const ticket = router.accept(packet, { who, decision, session, shed: this.#shed });
+    const isPatient = qos === 0 || (decision === "route" && this.#mayWait());
+    const ticket = router.accept(packet, { who, decision, session, shed: this.#shed, isPatient });
     if (qos === 0) return;
     const stored = router.takeHeld();
     const reason = this.#options.version === 5 && !router.isHeard && qos === 1 ? NOBODY_HEARS : 0;
     const noted = qos === 2 ? this.#noteIncoming(messageId, stored) : 0;
     this.#answerWhenStored(stored, packet, { ticket: Math.max(ticket, noted), reason });
+  }
+
+  #mayWait(): boolean {
+    const inFlight = this.#answers.length + 1;
+    this.#pace ??= new SenderPace();
+    return this.#pace.arrived(this.#options.clock.monotonicMs(), inFlight) && inFlight < RECEIVE_MAX;
   }
 
   /**

@@ -3,6 +3,7 @@
  * (connection.ts), which become clients (client.ts), whose messages a router passes on (router.ts). With a
  * folder, retained messages and sessions outlive the process (journal.ts).
  */
+
 import { createServer, type Server, type Socket } from "node:net";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { ErrorCode } from "../../protocols/table.ts";
@@ -25,6 +26,7 @@ import type {
 import { type ServerTls, tlsServer } from "../io/tls/server-options.ts";
 import { type ClientSocket, StreamSocket } from "./client-socket.ts";
 import { Connection, type ConnectionHost } from "./connection.ts";
+import type { PayloadOf } from "./lazy-retained.ts";
 import { ChunkPool } from "./outbox.ts";
 import { type BrokerStorage, openJournal } from "./restore.ts";
 import { Router } from "./router.ts";
@@ -232,14 +234,22 @@ class BrokerServer<P> implements EmbeddedBroker<P>, ConnectionHost {
     ...[topic, payload, { qos = 0, retain = false, isRelayed = false } = {}]: Parameters<Broker["publish"]>
   ): void {
     const packet = {
-      ...{ topic, payload: toBuffer(payload), qos, retain },
-      ...{ expiryS: undefined, properties: undefined },
+      topic,
+      payload: toBuffer(payload),
+      qos,
+      retain,
+      expiryS: undefined,
+      properties: undefined,
     };
     const { router } = this;
     // The router accepts one message at a time, and this call may come from inside that.
     if (isRelayed) queueMicrotask(() => router.accept(packet, RELAYED));
     else if (router.relay === undefined) router.route(packet, undefined, true);
     else router.relay.publish(packet, undefined);
+  }
+
+  retainLazily(topic: string, payloadOf: PayloadOf): boolean {
+    return this.router.retainLazily(topic, payloadOf);
   }
 
   async subscribe(filter: string, handler: (delivery: Delivery) => void): Promise<Dispose> {

@@ -19,8 +19,9 @@ interface Node<T> {
   readonly open: Set<T>;
 }
 
-/** Topics whose result is remembered; all are forgotten beyond it. */
-const REMEMBERED_MAX = 10_000;
+/** Topics whose result is remembered; all are forgotten beyond it. 20,000 devices use about 60,000. */
+const REMEMBERED_MAX = 65_536;
+const REMEMBERED_CHARS_MAX = 256;
 /** 200 slashes, as many as mosquitto takes. */
 export const LEVELS_MAX = 201;
 
@@ -80,7 +81,9 @@ export class FilterIndex<T, R> {
       const first = this.#root.children.get(levels[0] as string);
       if (first !== undefined) collect(first, levels, { at: 1, matches });
     } else collect(this.#root, levels, { at: 0, matches });
-    const result = this.#resultOf(topic, matches);
+    // A list that has grown has spare room, and its copy has none.
+    const result = this.#resultOf(topic, matches.slice());
+    if (topic.length > REMEMBERED_CHARS_MAX) return result;
     if (this.#remembered.size >= REMEMBERED_MAX) this.#remembered.clear();
     this.#remembered.set(topic, result);
     return result;

@@ -5,10 +5,12 @@
  * A publish returns a ticket: what it stands for is on the disk before the publisher hears that its message
  * was taken. For most messages nothing is noted, and the ticket is 0.
  */
+
 import type { BrokerRules, Clock, Delivery, Dispose, Logger, Meter } from "../io/seams.ts";
 import { BrokerStore } from "./broker-store.ts";
 import { FilterIndex } from "./filter-index.ts";
 import type { Identity } from "./identity.ts";
+import { LazyRetained, type PayloadOf } from "./lazy-retained.ts";
 import { HeldMessages, type Message, type Stamp } from "./message.ts";
 import type { Qos, Will } from "./packets.ts";
 import { Retained, type RetainedLimits } from "./retained.ts";
@@ -50,6 +52,7 @@ export interface Origin {
   readonly session: Session | undefined;
   /** Disconnects the client. */
   readonly shed?: () => void;
+  readonly isPatient?: boolean;
 }
 
 /** Links to other brokers (mesh/mesh.ts). */
@@ -73,8 +76,6 @@ export interface Scope {
   readonly publishedMs?: number | undefined;
 }
 
-const NOT_HOLDING = {};
-
 type Handler = (delivery: Delivery) => void;
 
 export class Router {
@@ -97,6 +98,7 @@ export class Router {
   /** The message that accept() took last is in the hands of the gateway until these are settled. */
   #held: Promise<void>[] = [];
   readonly #holding = { hold: (stored: Promise<void>): void => this.hold(stored) };
+  readonly #lazy = new LazyRetained();
   #order = 0;
 
   constructor(options: RouterOptions) {
@@ -128,15 +130,16 @@ export class Router {
     if (this.#held.length > 0) this.#held = [];
     // What is passed on to a subscription that was there is new, whatever its sender wants kept
     // [MQTT-3.3.1-9].
-    const delivery = {
+    const delivery: { -readonly [Key in keyof Delivery]: Delivery[Key] } = {
       topic,
       payload,
       retain: false,
       clientId: who.id,
       sender: who.sender,
       address: who.address,
-      ...(packet.qos > 0 ? this.#holding : NOT_HOLDING),
+      isPatient: origin.isPatient === true,
     };
+    if (packet.qos > 0) delivery.hold = this.#holding.hold;
     if (this.relay !== undefined) {
       if (decision === "route" && who.principal !== undefined)
         this.#options.onRouted?.(delivery, who.principal);
@@ -187,17 +190,14 @@ export class Router {
   /** Passes a message on to subscribed clients. */
   route(packet: Published, from: Session | undefined, isOwn = false, scope?: Scope): number {
     const { store } = this;
-    const { topic, payload, qos, retain, expiryS, properties } = packet;
-    const nowMs = this.#options.clock.monotonicMs();
+    const { topic, retain } = packet;
     const { topicBytes, targets, groups } = this.sessions.route(topic);
     const isWanted = targets.length > 0 || groups.length > 0;
     if (isWanted) this.isHeard = true;
     else if (!retain) return 0;
-    const message: Message = {
-      ...{ topic, topicBytes, payload, qos, retain, properties, order: this.#order, holders: 0 },
-      expiresMs: expiryS === undefined ? undefined : nowMs + expiryS * 1000,
-    };
-    this.#order += 1;
+    const nowMs = this.#options.clock.monotonicMs();
+    const message = this.#messageOf(packet, topicBytes ?? Buffer.from(topic), nowMs);
+    if (retain) this.#lazy.delete(topic);
     store.ticket = 0;
     if (retain && !this.retained.put(message, { isStored: !isOwn, stamp: scope?.stamp })) this.#dropped();
     for (const target of targets) {
@@ -211,6 +211,44 @@ export class Router {
       if (member !== undefined) this.#deliverShared(message, member, nowMs);
     }
     return store.ticket;
+  }
+
+  /**
+   * Implements Broker.retainLazily(). Linked brokers need every retained message, and so does the journal.
+   */
+  retainLazily(topic: string, payloadOf: PayloadOf): boolean {
+    if (this.relay !== undefined || this.retained.get(topic)?.isStored === true) return false;
+    const { targets, groups } = this.sessions.route(topic);
+    if (targets.length > 0 || groups.length > 0) return false;
+    this.#lazy.set(topic, payloadOf);
+    return true;
+  }
+
+  /** Returns the retained messages for a new subscription. */
+  retainedFor(filter: string): Message[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [topic, text] of this.#lazy.take(filter)) {
+      const payload = Buffer.from(text);
+      const packet: Published = {
+        topic,
+        payload,
+        qos: 1,
+        retain: true,
+        expiryS: undefined,
+        properties: undefined,
+      };
+      const message = this.#messageOf(packet, Buffer.from(topic), nowMs);
+      if (!this.retained.put(message, { isStored: false })) this.#dropped();
+    }
+    return this.retained.match(filter, nowMs);
+  }
+
+  #messageOf(packet: Published, topicBytes: Buffer, nowMs: number): Message {
+    const { topic, payload, qos, retain, expiryS, properties } = packet;
+    const expiresMs = expiryS === undefined ? undefined : nowMs + expiryS * 1000;
+    const order = this.#order;
+    this.#order += 1;
+    return { topic, topicBytes, payload, qos, retain, properties, order, holders: 0, expiresMs };
   }
 
   /** A subscription with wildcards may bring what its client may not have. */
@@ -230,8 +268,7 @@ export class Router {
   handle(filter: string, handler: Handler): Dispose {
     this.#handlers.add(filter, handler);
     this.relay?.subscribed(filter, 1);
-    for (const { topic, payload } of this.retained.match(filter, this.#options.clock.monotonicMs()))
-      handler({ topic, payload, retain: true });
+    for (const { topic, payload } of this.retainedFor(filter)) handler({ topic, payload, retain: true });
     let isOpen = true;
     return () => {
       if (isOpen) this.relay?.subscribed(filter, -1);

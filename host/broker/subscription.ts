@@ -19,12 +19,16 @@ export interface Target {
 }
 
 export interface Route {
-  readonly topicBytes: Buffer;
+  /** It is undefined if nobody subscribes. */
+  readonly topicBytes: Buffer | undefined;
   readonly targets: readonly Target[];
   readonly groups: readonly ShareGroup[];
 }
 
+const NOWHERE: Route = { topicBytes: undefined, targets: [], groups: [] };
+
 export function routeOf(topic: string, matches: readonly Subscription[]): Route {
+  if (matches.length === 0) return NOWHERE;
   const bySession = new Map<Session, Subscription[]>();
   const groups = new Set<ShareGroup>();
   for (const subscription of matches) {

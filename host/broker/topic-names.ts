@@ -27,7 +27,7 @@ export class TopicNames {
   decode(bytes: Buffer): string {
     if (bytes.equals(this.#lastTopic)) return this.#lastName;
     const name = topicOf(bytes);
-    if (name.split("/").length > LEVELS_MAX)
+    if (name.length >= LEVELS_MAX && name.split("/").length > LEVELS_MAX)
       throw new ProtocolError(REASON.topicInvalid, "a topic has too many levels");
     this.#lastTopic = Buffer.from(bytes);
     this.#lastName = name;

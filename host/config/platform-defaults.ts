@@ -26,7 +26,7 @@ export const CHOICES: readonly Choice[] = [
   {
     where: "data on an SD card",
     holds: ({ storage }) => storage === "SD card",
-    settings: { "store.syncPauseMs": 100, "store.stateSeconds": 30 },
+    settings: { "store.syncPauseMs": 100 },
     why: "fewer, larger writes wear the card less; acknowledgements come up to 0.1 s later",
   },
   {

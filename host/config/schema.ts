@@ -161,12 +161,20 @@ const Store = section(
         default: 0,
       },
     ),
+    syncDelayMs: whole(
+      "Milliseconds that a steady stream of readings may wait for a shared sync to disk; senders that wait for each acknowledgement are not delayed",
+      {
+        minimum: 0,
+        maximum: 1000,
+        default: 750,
+      },
+    ),
     stateSeconds: whole(
-      "Seconds between two writes of the state to disk; after a crash, the rest is rebuilt from the log",
+      "Longest time between two checkpoints of the state, in seconds; after a crash, the rest is rebuilt from the log",
       {
         minimum: 1,
         maximum: 300,
-        default: 1,
+        default: 300,
       },
     ),
     history: section(

@@ -72,7 +72,7 @@ export async function openGatewayWith(given: GatewayOptions, more: readonly Feat
       settled: () => projection.idle(),
       isShedding: () => all.storing.isShedding,
       retire: () => retire(options, all),
-      close: () => close(options, all, disposers),
+      close: () => close(all, disposers),
     };
   } catch (error) {
     await abandon(layers, disposers);
@@ -115,9 +115,9 @@ async function start(
     await projection.idle();
     takeSessions();
   };
-  const { state, version, machine } = options;
+  const { version, machine } = options;
   const sitePresence = new SitePresence(clock, (device) => features.presenceElsewhere(device));
-  const queries = new Queries({ ...layers, site, clock, state, version, machine, sitePresence });
+  const queries = new Queries({ ...layers, site, clock, version, machine, sitePresence });
   const neighbours = new Neighbours(options);
   disposers.push(() => neighbours.close());
   const operations = new Dispatcher({
@@ -214,11 +214,7 @@ async function retire(
   }
 }
 
-async function close(
-  { state }: GatewayOptions,
-  layers: Layers,
-  disposers: readonly Dispose[],
-): Promise<void> {
+async function close(layers: Layers, disposers: readonly Dispose[]): Promise<void> {
   const { log, stamps, monitor, appender, ingest, projection, presence, links, proxies, ownership } = layers;
   if (layers.life.isOver) return;
   // While the log takes what it has: others wait for that.
@@ -239,7 +235,7 @@ async function close(
   layers.discards.close();
   monitor.close();
   appender.close();
-  await state.flush();
+  await layers.state.flush();
 }
 
 /** The start failed half-way. */

@@ -8,6 +8,7 @@ import { encodeMessage } from "../../protocols/message.ts";
 import type { Message } from "../../protocols/messages.generated.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
 import { History, RETENTION_MS } from "../store/history/history.ts";
+import { RecentReadings } from "../store/history/recent.ts";
 import { Copies } from "./copies/copies.ts";
 import type { SiteClock } from "./copies/site-clock.ts";
 import { DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
@@ -53,7 +54,7 @@ export function layersOf(
   { log, stamps }: Storage,
   siteClock: SiteClock | undefined,
 ) {
-  const { site, clock, meter, logger, broker, state, thresholds = DEFAULT_THRESHOLDS } = options;
+  const { site, clock, meter, logger, broker, thresholds = DEFAULT_THRESHOLDS } = options;
   const limits: GatewayLimits = { ...DEFAULT_LIMITS, ...options.limits };
   const retentionMs = { ...RETENTION_MS, ...options.retentionMs };
   const history = new History({ retentionMs });
@@ -137,6 +138,7 @@ export function layersOf(
   const appender: LogAppender = new LogAppender({
     ...{ log, stamps, clock },
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
+    syncDelayMs: limits.syncDelayMs,
     floors: new StampFloors(row, options.random),
     onStep: (stepMs) => {
       logger.warn(
@@ -184,7 +186,14 @@ export function layersOf(
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });
   const projection: Projection = new Projection({
-    ...{ log, state, history, clock, meter, logger },
+    log,
+    history,
+    clock,
+    meter,
+    logger,
+    store: options.state,
+    recent: new RecentReadings(),
+    checkpointMs: limits.checkpointMs,
     onFull: (full) => storageAlerts.full("state", full),
     onApplied: (applied: readonly Applied[]) => {
       for (const { type, row } of applied) if (type === "edited" && row.isRemoved) presence.leave(row.id);
@@ -197,6 +206,7 @@ export function layersOf(
     onFailed: ended,
     duplicatesOf: (device) => ingest.duplicatesOf(device),
   });
+  const { state } = projection;
   if (tracer !== undefined) {
     appender.onDurable((entries) => tracer.synced(entries));
     if (options.copies !== undefined) appender.onSafe((entries) => tracer.covered(entries));
@@ -251,6 +261,7 @@ export function layersOf(
     ...{ appender, ingest, projection, copies, presence, events, links, proxies, tracer },
     storing,
     discards,
+    state,
     meanings: new Meanings(options.meanings),
   };
 }

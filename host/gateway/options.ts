@@ -32,6 +32,10 @@ export interface GatewayLimits {
   readonly stateIntervalMs: number;
   /** The log is kept up to this size; a forwarder that is further behind misses the rest, and says so. */
   readonly logBytesMax: number;
+  /** The longest time between two checkpoints of the state. A start applies the log after the last one. */
+  readonly checkpointMs: number;
+  /** How long readings may wait for a shared sync, if their sender does not wait for the acknowledgement. */
+  readonly syncDelayMs: number;
 }
 
 export const DEFAULT_LIMITS: GatewayLimits = {
@@ -39,6 +43,8 @@ export const DEFAULT_LIMITS: GatewayLimits = {
   silenceMs: 60_000,
   stateIntervalMs: 250,
   logBytesMax: 4 * 1024 ** 3,
+  checkpointMs: 300_000,
+  syncDelayMs: 0,
 };
 
 export interface GatewayOptions {

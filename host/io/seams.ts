@@ -196,6 +196,8 @@ export interface Delivery {
    * external broker, which has acknowledged the message already.
    */
   readonly hold?: (stored: Promise<void>) => void;
+  /** The sender does not wait for an acknowledgement, so the message may share a later sync to disk. */
+  readonly isPatient?: boolean;
   /**
    * Where brokers are linked, the node that acknowledges a message also stores it. "here" means that the
    * sender is connected to this node, and "elsewhere" that it is connected to another. If this is absent,
@@ -238,6 +240,11 @@ export interface Broker {
     payload: Uint8Array | string,
     options?: { readonly retain?: boolean; readonly qos?: 0 | 1; readonly isRelayed?: boolean },
   ): void;
+  /**
+   * Retains a message at QoS 1 whose payload is built only when a client subscribes to it. Returns false, and
+   * does nothing, if somebody may have subscribed already; the caller then publishes as usual.
+   */
+  retainLazily?(topic: string, payloadOf: (topic: string) => string | undefined): boolean;
   /**
    * MQTT filter with + and #. The handler must not throw. With `isRepeated` the senders repeat what gets
    * lost, so a broker elsewhere need neither keep it for us nor wait until we confirm it. With `isTemporary`,

@@ -87,7 +87,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
     const state: OpenedState =
       config.store.state === "memory"
         ? { store: memoryState(), setAside: undefined, close: async () => undefined }
-        : await openState(resolve(config.data), { clock, logger, delayMs: config.store.stateSeconds * 1000 });
+        : await openState(resolve(config.data), { clock, logger });
     closers.unshift(() => state.close());
     setMark(config.data, "ran-alone", shared === undefined);
     const options = await gatewayOptions(config, { clock, logger, core, shared, audit: parts.audit });
@@ -276,7 +276,12 @@ async function gatewayOptions(
       segmentBytesMax: Math.min(store.retentionMb / 8, 256) * MB,
       pendingBytesMax: config.limits.pendingMb * MB,
     },
-    limits: { devicesMax: config.limits.devices, logBytesMax: store.retentionMb * MB },
+    limits: {
+      devicesMax: config.limits.devices,
+      logBytesMax: store.retentionMb * MB,
+      syncDelayMs: store.syncDelayMs,
+      checkpointMs: store.stateSeconds * 1000,
+    },
     thresholds: [...config.alerts.thresholds, ...DEFAULT_THRESHOLDS],
     ...(forward === undefined
       ? {}

@@ -11,16 +11,17 @@
  * Where it ends: a full disk stops commits, and with them acknowledgements, until there is room; a failed
  * sync is fatal, because nobody can know what of the file is on the disk. Reading goes on in both.
  */
+
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { DiskFile, Dispose } from "../io/seams.ts";
-import { Batch, BatchBuffers, type BatchPlace } from "./batch.ts";
+import type { Batch } from "./batch.ts";
 import { DiskSpaceWaiter } from "./disk-space-waiter.ts";
+import { FillAhead } from "./fill-ahead.ts";
 import { Listeners, OffsetWaiters } from "./log-listeners.ts";
+import { PendingBatches } from "./pending-batches.ts";
 import type { Recovered, Segment } from "./recovery.ts";
 import {
   BATCH_HEADER_BYTES,
-  padded,
-  RECORD_HEADER_BYTES,
   SEGMENT_HEADER_BYTES,
   type SegmentHeader,
   saltOf,
@@ -35,7 +36,6 @@ import {
   type SegmentLogOptions,
 } from "./segment-log-types.ts";
 import { type LogPage, noteBatch, SegmentReader } from "./segment-reader.ts";
-import { SegmentSizes } from "./segment-sizes.ts";
 import { SpareSegment } from "./spare-segment.ts";
 
 interface Write {
@@ -51,30 +51,24 @@ export class LogWriter implements SegmentLog {
   readonly #reader: SegmentReader;
   readonly #spare: SpareSegment;
   readonly #room: DiskSpaceWaiter;
-  readonly #buffers: BatchBuffers;
+  readonly #pending: PendingBatches;
   readonly #segmentBytes: number;
-  readonly #sizes: SegmentSizes;
-  readonly #recordBytesMax: number;
-  readonly #pendingBytesMax: number;
   readonly #durable = new Listeners<number>();
   readonly #states = new Listeners<LogState>();
   readonly #fatal = new Listeners<Error>();
+  readonly #fillAhead = new FillAhead();
   readonly #waiters = new OffsetWaiters();
 
   /** The current segment's file, which the last one of #segments describes. */
   #file: DiskFile;
   #syncedEnd: number;
-  /** Position of the next batch: base and size of its segment, position in it. */
-  #tail: { base: number; bytes: number; position: number };
-  /** Filled batches, oldest first, and the one being filled. */
-  #filled: Batch[] = [];
-  #open: Batch | undefined;
-  #pendingBytes = 0;
   #state: LogState = "ok";
   #needsSpare = false;
   /** Whether all batches are proven by a later one. */
   #proven: boolean;
   #proofWanted = false;
+  /** Whether the batch that is being filled is to be committed. */
+  #isCommitWanted = false;
   #proofAlarm: Dispose = () => undefined;
   #committing: Promise<void> | undefined;
   #removing: Promise<void> = Promise.resolve();
@@ -90,17 +84,8 @@ export class LogWriter implements SegmentLog {
     this.#file = recovered.file;
     this.#proven = recovered.proven;
     this.#segmentBytes = options.segmentBytes ?? LOG_DEFAULTS.segmentBytes;
-    this.#sizes = new SegmentSizes(this.#segmentBytes, options.segmentBytesMax);
-    this.#recordBytesMax = Math.min(
-      options.recordBytesMax ?? Number.POSITIVE_INFINITY,
-      recordRoom(this.#segmentBytes),
-    );
-    this.#pendingBytesMax = options.pendingBytesMax ?? LOG_DEFAULTS.pendingBytesMax;
-    this.#tail = { base: last.base, bytes: last.bytes, position: last.end };
+    this.#pending = new PendingBatches(options, last);
     this.#syncedEnd = last.base + last.end;
-    this.#buffers = new BatchBuffers(
-      Math.min(options.batchBytesMax ?? LOG_DEFAULTS.batchBytesMax, this.#segmentBytes),
-    );
     this.#reader = new SegmentReader({ disk, folder, segments: this.#segments });
     const retryMs = options.fullRetryMs ?? LOG_DEFAULTS.fullRetryMs;
     this.#room = new DiskSpaceWaiter({ clock, retryMs, onChange: () => this.#updateState() });
@@ -108,6 +93,7 @@ export class LogWriter implements SegmentLog {
       disk,
       folder,
       room: this.#room,
+      filledBytesMax: this.#segmentBytes,
       onFailure: (error) => this.#onSpareFailure(error),
     });
     this.openReport = {
@@ -126,46 +112,38 @@ export class LogWriter implements SegmentLog {
     return this.#syncedEnd;
   }
   get end(): number {
-    return this.#open?.next ?? this.#tail.base + this.#tail.position;
+    return this.#pending.end;
   }
   get state(): LogState {
     return this.#state;
   }
   get pendingBytes(): number {
-    return this.#pendingBytes;
+    return this.#pending.bytes;
   }
   get recordBytesMax(): number {
-    return this.#recordBytesMax;
+    return this.#pending.recordBytesMax;
   }
   get pendingBytesMax(): number {
-    return this.#pendingBytesMax;
+    return this.#pending.pendingBytesMax;
   }
 
   append(payload: Uint8Array, subject?: string): number {
-    const bytes = payload.length;
+    const offset = this.stage(payload, subject);
+    this.commit();
+    return offset;
+  }
+
+  commit(): void {
+    if (!this.#pending.isFilling || this.#failure !== undefined) return;
+    this.#isCommitWanted = true;
+    if (this.#committing === undefined) this.#startCommit();
+  }
+
+  stage(payload: Uint8Array, subject?: string): number {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#closing !== undefined)
       throw new TardigradeError("DISK_IO", "The log is closed; open it again to append.");
-    if (bytes > this.#recordBytesMax) {
-      throw new TardigradeError(
-        "RECORD_OVERSIZE",
-        `A record of ${bytes} bytes exceeds the log's limit of ${this.#recordBytesMax}; split it.`,
-      );
-    }
-    const takes = bytes + RECORD_HEADER_BYTES;
-    if (this.#pendingBytes + takes > this.#pendingBytesMax) {
-      throw new TardigradeError(
-        "QUEUE_FULL",
-        "Too much data is waiting to be written to the log; try again shortly.",
-      );
-    }
-    let batch = this.#open;
-    if (batch === undefined || !batch.fits(bytes)) batch = this.#begin(bytes);
-    if (subject !== undefined) batch = this.#introduce(subject, batch, bytes);
-    const offset = batch.append(payload);
-    this.#pendingBytes += takes;
-    if (this.#committing === undefined) this.#startCommit();
-    return offset;
+    return this.#pending.add(payload, subject);
   }
 
   onDurable(listener: (syncedEnd: number) => void): Dispose {
@@ -182,6 +160,7 @@ export class LogWriter implements SegmentLog {
     if (offset < this.#syncedEnd) return;
     if (this.#failure !== undefined) throw this.#failure;
     if (offset >= this.end) throw new RangeError(`no record has offset ${offset}`);
+    this.commit();
     await this.#waiters.wait(offset);
   }
 
@@ -211,46 +190,6 @@ export class LogWriter implements SegmentLog {
     return this.#closing;
   }
 
-  /** Writes what the record's segment needs to know first; returns the batch that then takes the record. */
-  #introduce(subject: string, batch: Batch, recordBytes: number): Batch {
-    const first = this.#options.introduce?.(subject, batch.base);
-    if (first === undefined) return batch;
-    const bytes = first.length + RECORD_HEADER_BYTES + recordBytes;
-    if (bytes > this.#recordBytesMax) return batch;
-    const both = batch.fits(bytes) ? batch : this.#begin(bytes);
-    both.append(first);
-    this.#sizes.introduced(both.base, first.length);
-    this.#pendingBytes += first.length + RECORD_HEADER_BYTES;
-    return both;
-  }
-
-  /** Closes the batch being filled and begins one with room for a record of `bytes`. */
-  #begin(bytes: number): Batch {
-    this.#closeBatch();
-    const batchBytes = BATCH_HEADER_BYTES + padded(RECORD_HEADER_BYTES + bytes);
-    let roomBytes = batchRoom(this.#tail);
-    if (batchBytes > roomBytes) {
-      this.#tail = {
-        base: this.#tail.base + this.#tail.bytes,
-        bytes: this.#sizes.after(this.#tail),
-        position: SEGMENT_HEADER_BYTES,
-      };
-      roomBytes = batchRoom(this.#tail);
-    }
-    const place: BatchPlace = { base: this.#tail.base, position: this.#tail.position, roomBytes };
-    const batch = new Batch(place, this.#buffers.take(batchBytes));
-    this.#open = batch;
-    return batch;
-  }
-
-  #closeBatch(): void {
-    const batch = this.#open;
-    if (batch === undefined) return;
-    this.#open = undefined;
-    this.#filled.push(batch);
-    this.#tail = { ...this.#tail, position: batch.position + batch.sizeBytes };
-  }
-
   #startCommit(): void {
     this.#proofAlarm();
     // A microtask later, so that what one turn of the event loop appends goes into one batch.
@@ -260,15 +199,16 @@ export class LogWriter implements SegmentLog {
       .then(() => {
         this.#committing = undefined;
         // An append may have come after the loop's last look and before this.
-        if (this.#open !== undefined && this.#failure === undefined) this.#startCommit();
+        if (this.#isCommitWanted && this.#failure === undefined) this.#startCommit();
         else this.#armProof();
       });
   }
 
   async #commit(): Promise<void> {
     while (this.#failure === undefined) {
-      this.#closeBatch();
-      if (this.#filled.length > 0) await this.#commitFilled();
+      if (this.#isCommitWanted) this.#pending.closeBatch();
+      this.#isCommitWanted = false;
+      if (this.#pending.filled.length > 0) await this.#commitFilled();
       else if (this.#proofWanted && !this.#proven) await this.#commitProof();
       else return;
       const { syncPauseMs, clock } = this.#options;
@@ -279,26 +219,24 @@ export class LogWriter implements SegmentLog {
 
   /** Writes the filled batches that belong to one segment, syncs once and tells. */
   async #commitFilled(): Promise<void> {
-    const first = this.#filled[0] as Batch;
+    const first = this.#pending.filled[0] as Batch;
     if (first.base !== this.#current.base) await this.#rotate();
     const segment = this.#current;
     const writes: Write[] = [];
     let bodyBytes = 0;
     let records = 0;
-    for (const batch of this.#filled) {
+    for (const batch of this.#pending.filled) {
       if (batch.base !== segment.base) break;
       writes.push({ position: batch.position, bytes: batch.seal(segment, this.#syncedEnd) });
       bodyBytes += batch.bodyBytes;
       records += batch.records;
     }
+    if (segment.bytes > this.#segmentBytes) this.#fillBehind(writes.at(-1) as Write, bodyBytes);
     await this.#writeAndSync(writes);
-    const done = this.#filled.splice(0, writes.length);
-    for (const batch of done) {
+    for (const batch of this.#pending.take(writes.length)) {
       noteBatch(segment, batch.position);
       segment.end = batch.position + batch.sizeBytes;
-      this.#buffers.give(batch.buffer);
     }
-    this.#pendingBytes -= bodyBytes;
     this.#proven = false;
     this.#options.meter?.count("log_batches", {}, writes.length);
     this.#options.meter?.count("log_records", {}, records);
@@ -307,13 +245,24 @@ export class LogWriter implements SegmentLog {
     if (segment.end > segment.bytes / 2) this.#spare.prepare(this.#nextHeader());
   }
 
+  #fillBehind(last: Write, bodyBytes: number): void {
+    const { base, bytes } = this.#current;
+    const end = last.position + last.bytes.length;
+    const zeros = this.#fillAhead.after(base + end, bodyBytes, bytes - end);
+    try {
+      if (zeros > 0) this.#file.write(end, new Uint8Array(zeros));
+    } catch (error) {
+      // The batches themselves may still fit.
+      if (!isDiskFull(error)) throw error;
+    }
+  }
+
   /** An empty batch, for which every segment keeps room at its end. */
   async #commitProof(): Promise<void> {
     this.#proofWanted = false;
     const segment = this.#current;
     const position = segment.end;
-    if (this.#tail.base !== segment.base || position + BATCH_HEADER_BYTES > segment.bytes) return;
-    this.#tail = { ...this.#tail, position: position + BATCH_HEADER_BYTES };
+    if (!this.#pending.reserveProof(segment)) return;
     const bytes = new Uint8Array(BATCH_HEADER_BYTES);
     sealBatch(bytes, { records: 0, proven: this.#syncedEnd, salt: saltOf(segment, position) });
     await this.#writeAndSync([{ position, bytes }]);
@@ -327,7 +276,7 @@ export class LogWriter implements SegmentLog {
     this.#needsSpare = true;
     this.#updateState();
     const file = await this.#spare.take(header);
-    this.#sizes.opened(header.base);
+    this.#pending.sizes.opened(header.base);
     this.#needsSpare = false;
     this.#updateState();
     const { disk, folder } = this.#options;
@@ -386,6 +335,7 @@ export class LogWriter implements SegmentLog {
   async #close(): Promise<void> {
     this.#proofAlarm();
     this.#room.close();
+    this.commit();
     while (this.#committing !== undefined) await this.#committing;
     if (this.#failure === undefined && !this.#proven) {
       this.#proofWanted = true;
@@ -450,17 +400,8 @@ export class LogWriter implements SegmentLog {
 
   #nextHeader(): SegmentHeader {
     const { base, bytes, logId } = this.#current;
-    return { base: base + bytes, bytes: this.#sizes.after({ base, bytes }), logId };
+    return { base: base + bytes, bytes: this.#pending.sizes.after({ base, bytes }), logId };
   }
-}
-
-/** What a batch may take: the end of a segment is kept for a proof. */
-function batchRoom(tail: { readonly bytes: number; readonly position: number }): number {
-  return tail.bytes - BATCH_HEADER_BYTES - tail.position;
-}
-
-function recordRoom(segmentBytes: number): number {
-  return segmentBytes - SEGMENT_HEADER_BYTES - 2 * BATCH_HEADER_BYTES - RECORD_HEADER_BYTES - 8;
 }
 
 function isDiskFull(error: unknown): boolean {

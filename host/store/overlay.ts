@@ -3,7 +3,7 @@
  * that throws leaves nothing. What is deleted here hides what is below.
  */
 import { compareKeys, OrderedMap } from "./ordered-map.ts";
-import type { StateReader, StateTransaction } from "./state-store.ts";
+import { handOver, type StateReader, type StateTransaction } from "./state-store.ts";
 
 /** What is kept for a key that was deleted: known by identity. */
 const DELETED = new Uint8Array(0);
@@ -62,7 +62,7 @@ export class Overlay implements StateReader {
   }
 
   /** Runs `work` over both layers; its changes stay here, or none when it throws. */
-  transact(work: (transaction: StateTransaction) => void): void {
+  transact<Result>(work: (transaction: StateTransaction) => Result): Result {
     if (this.#inTransaction) throw new Error("a transaction is already running");
     const undo: [key: string, before: Uint8Array | undefined][] = [];
     const bytes = this.#bytes;
@@ -73,10 +73,11 @@ export class Overlay implements StateReader {
     };
     this.#inTransaction = true;
     try {
-      work({
+      return work({
         get: (key) => this.get(key),
         range: (options) => this.range(options),
         put: (key, value) => change(key, value.slice()),
+        adopt: change,
         delete: (key) => change(key, DELETED),
       });
     } catch (error) {
@@ -96,6 +97,21 @@ export class Overlay implements StateReader {
     this.#changes.forEach((key, value) => {
       visit(key, value === DELETED ? undefined : value);
     });
+  }
+
+  writeTo(transaction: StateTransaction): void {
+    this.forEach((key, value) => {
+      if (value === undefined) transaction.delete(key);
+      else handOver(transaction, key, value);
+    });
+  }
+
+  sharesKeyWith(other: Overlay): boolean {
+    let isShared = false;
+    this.#changes.forEach((key) => {
+      isShared ||= other.#changes.get(key) !== undefined;
+    });
+    return isShared;
   }
 
   /** Takes over what `later` changed, which stood over this. */

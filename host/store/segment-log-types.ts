@@ -77,6 +77,10 @@ export interface SegmentLog {
    * QUEUE_FULL, RECORD_OVERSIZE, or the error that ended the log. `subject` is who it is about.
    */
   append(payload: Uint8Array, subject?: string): number;
+  /** Like append(), but the record may stay in memory until the next commit(), append() or close(). */
+  stage(payload: Uint8Array, subject?: string): number;
+  /** Begins to write and sync the staged records. */
+  commit(): void;
   onDurable(listener: (syncedEnd: number) => void): Dispose;
   /** Resolves when the record at `offset` is durable. For hot paths onDurable() is cheaper. */
   durable(offset: number): Promise<void>;

@@ -4,7 +4,7 @@
  * segment is larger while they take much of a segment, and smaller again when they do not.
  */
 /** Introductions may take this share of a segment. They come early, so half a segment is enough to judge. */
-const SHARE_MAX = 1 / 4;
+const SHARE_MAX = 1 / 16;
 
 export class SegmentSizes {
   readonly #least: number;

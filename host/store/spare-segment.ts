@@ -1,7 +1,8 @@
 /**
  * The next segment, prepared ahead: zero-filled, synced, and waiting under a name that recovery throws away.
  * Writing into bytes that are allocated already lets fdatasync leave the file's metadata alone, which is what
- * makes commits fast; and a full disk shows here, before a batch needs the room.
+ * makes commits fast; and a full disk shows here, before a batch needs the room. A segment that has
+ * grown for a large fleet is only given its size, because filling doubles what is written (fill-ahead.ts).
  *
  * A segment gets its real name only when it is whole and synced. So a segment that recovery finds under its
  * name has a whole header, or the disk is damaged.
@@ -26,6 +27,7 @@ export class SpareSegment {
   readonly #path: string;
   readonly #room: DiskSpaceWaiter;
   readonly #onFailure: (error: unknown) => void;
+  readonly #filledBytesMax: number;
   #prepared: Prepared | undefined;
   #closing = false;
 
@@ -33,10 +35,13 @@ export class SpareSegment {
     readonly disk: Disk;
     readonly folder: string;
     readonly room: DiskSpaceWaiter;
+    /** Larger segments are not filled. */
+    readonly filledBytesMax?: number;
     readonly onFailure: (error: unknown) => void;
   }) {
     this.#disk = options.disk;
     this.#path = `${options.folder}/${SPARE_NAME}`;
+    this.#filledBytesMax = options.filledBytesMax ?? Number.POSITIVE_INFINITY;
     this.#room = options.room;
     this.#onFailure = options.onFailure;
   }
@@ -73,6 +78,12 @@ export class SpareSegment {
   async #fill(header: SegmentHeader): Promise<DiskFile> {
     const file = await this.#whenRoom(() => this.#disk.open(this.#path, { create: true }));
     try {
+      if (header.bytes > this.#filledBytesMax) {
+        await this.#whenRoom(() => file.write(0, encodeSegmentHeader(header)));
+        await this.#whenRoom(() => file.write(header.bytes - 1, new Uint8Array(1)));
+        await file.sync();
+        return file;
+      }
       for (let at = 0; at < header.bytes; at += FILL_CHUNK_BYTES) {
         const chunk = new Uint8Array(Math.min(FILL_CHUNK_BYTES, header.bytes - at));
         if (at === 0) chunk.set(encodeSegmentHeader(header));

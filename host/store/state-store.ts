@@ -17,6 +17,8 @@ export interface StateReader {
 
 export interface StateTransaction extends StateReader {
   put(key: string, value: Uint8Array): void;
+  /** Like put(), but the caller never changes the value again, so the store need not copy it. */
+  adopt?(key: string, value: Uint8Array): void;
   delete(key: string): void;
 }
 
@@ -32,4 +34,10 @@ export interface StateStore extends StateReader {
   /** Resolves when everything committed before is durable. */
   flush(): Promise<void>;
   close(): Promise<void>;
+}
+
+/** Puts a value that the caller never changes again. A checkpoint would otherwise be in memory four times. */
+export function handOver(transaction: StateTransaction, key: string, value: Uint8Array): void {
+  if (transaction.adopt === undefined) transaction.put(key, value);
+  else transaction.adopt(key, value);
 }

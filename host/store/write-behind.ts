@@ -103,12 +103,7 @@ class WriteBehind implements StateStore {
     if (written.size === 0) return;
     this.#changes = new Overlay(written);
     const done = this.#below
-      .transaction((transaction) => {
-        written.forEach((key, value) => {
-          if (value === undefined) transaction.delete(key);
-          else transaction.put(key, value);
-        });
-      })
+      .transaction((transaction) => written.writeTo(transaction))
       .then(
         () => {
           this.#changes.below = this.#below;

@@ -175,7 +175,7 @@ export class Mesh implements Relay {
    */
   #storeHere(
     { packet, publisher }: Envelope,
-    { shed }: Pick<Origin, "shed">,
+    { shed, isPatient = false }: Pick<Origin, "shed" | "isPatient">,
     more?: Pick<Delivery, "keep" | "isRedelivered">,
   ): Promise<void> | undefined {
     const { topic, payload, qos } = packet;
@@ -188,6 +188,7 @@ export class Mesh implements Relay {
       payload,
       retain: false,
       storeAt: "here",
+      isPatient,
       ...publisher,
       ...more,
       ...(shed === undefined ? {} : { shed }),

@@ -42,6 +42,11 @@ const FIRST_MS = 20_000;
 /** The pause between two rounds is at least this, and PAUSE_FACTOR times as long as the round. */
 export const ROUND_PAUSE_MS = 60_000;
 const PAUSE_FACTOR = 3;
+/**
+ * A round reads the whole history. So while the nodes keep running and agreeing, each round doubles the
+ * pause, up to this many times.
+ */
+const CALM_FACTOR_MAX = 32;
 /** Limits the CPU time that a round takes from the devices. */
 export const COMPARED_PER_SECOND = 100_000;
 /** Newer readings are still being copied. */
@@ -93,6 +98,10 @@ export class Comparison {
   #asked: { readonly peer: CopyPeer; readonly id: number; answer?: Answer } | undefined;
   #lastId = 0;
   #nextMs: number;
+  #pauseMs = 0;
+  #calmFactor = 1;
+  /** The runs of the other nodes at the last tick. */
+  #nodes = "";
   #isClosed = false;
 
   constructor(parts: ComparisonParts) {
@@ -107,15 +116,21 @@ export class Comparison {
 
   /** Begins a round when one is due. */
   tick(): void {
-    const { clock, onError } = this.#parts;
+    const { clock, peers, onError } = this.#parts;
     const beganMs = clock.monotonicMs();
-    if (beganMs < this.#nextMs) return;
+    const nodes = peers()
+      .map(({ run, isHeard }) => (isHeard ? run : 0))
+      .join();
+    if (nodes !== this.#nodes) [this.#nodes, this.#calmFactor] = [nodes, 1];
+    if (beganMs < this.#nextMs + (this.#calmFactor - 1) * this.#pauseMs) return;
+    if (this.#pauseMs > 0) this.#calmFactor = Math.min(2 * this.#calmFactor, CALM_FACTOR_MAX);
     this.#nextMs = Number.POSITIVE_INFINITY;
     this.#compareAll()
       .catch(onError)
       .finally(() => {
         const nowMs = clock.monotonicMs();
-        this.#nextMs = nowMs + Math.max(ROUND_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
+        this.#pauseMs = Math.max(ROUND_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
+        this.#nextMs = nowMs + this.#pauseMs;
       });
   }
 
@@ -160,6 +175,7 @@ export class Comparison {
       try {
         this.#report(await this.#compare(peer));
       } catch (error) {
+        this.#calmFactor = 1;
         if (error instanceof Interrupted || this.#isClosed) continue;
         this.#differing.add(peer);
         const cause = error instanceof Error ? error.message : String(error);
@@ -268,6 +284,7 @@ export class Comparison {
     const { clock, logger, monitor } = this.#parts;
     if (added > 0)
       logger.warn("added readings that only another node had", { node: peer.gateway, readings: added });
+    if (added > 0 || misplaced.size > 0) this.#calmFactor = 1;
     peer.comparedMs = clock.wallMs();
     if (misplaced.size === 0) return this.#agree(peer);
     this.#differing.add(peer);

@@ -240,7 +240,11 @@ export class Copies implements Cover {
   appended(offset: number, record: Uint8Array, body: RecordBody): void {
     this.#held.set(this.#run, offset);
     this.#fanout.add(offset, record);
-    if (isWaitedFor({ body })) this.#fanout.flush();
+    if (isWaitedFor({ body })) this.#fanout.sendToAll();
+  }
+
+  committed(): void {
+    this.#fanout.send();
   }
 
   synced(entries: readonly Entry[]): void {
@@ -290,7 +294,7 @@ export class Copies implements Cover {
   close(): void {
     this.#isClosed = true;
     this.#stopTick();
-    this.#fanout.flush();
+    this.#fanout.sendToAll();
     for (const dispose of this.#disposers) dispose();
     this.#mirrors.close();
     this.#backfill.close();

@@ -17,6 +17,8 @@ export class Fanout {
   readonly #clock: Clock;
   readonly #run: number;
   readonly #peers: ReadonlyMap<number, CopyPeer>;
+  /** Records that wait for a shared sync. Another node would sync each as it arrives. */
+  readonly #staged: Parameters<RecentRecords["add"]>[0][] = [];
   #first: CopyPeer | undefined;
   #isFlushing = false;
   #stopBatch: Dispose | undefined;
@@ -28,14 +30,18 @@ export class Fanout {
   }
 
   add(place: number, record: Uint8Array): void {
-    this.recent.add({ place, record: copyOf(record, { run: this.#run, place }) });
+    this.#staged.push({ place, record: copyOf(record, { run: this.#run, place }) });
+  }
+
+  send(): void {
+    this.#release();
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     queueMicrotask(() => {
       this.#isFlushing = false;
       this.#first?.flush();
     });
-    this.#stopBatch ??= this.#clock.alarm(BATCH_MS, () => this.flush(), { background: true });
+    this.#stopBatch ??= this.#clock.alarm(BATCH_MS, () => this.#flush(), { background: true });
   }
 
   /** It has said what it has. */
@@ -45,8 +51,17 @@ export class Fanout {
     if (peer === this.#first || this.#stopBatch === undefined) peer.flush();
   }
 
-  /** To all, now. */
-  flush(): void {
+  sendToAll(): void {
+    this.#release();
+    this.#flush();
+  }
+
+  #release(): void {
+    for (const written of this.#staged) this.recent.add(written);
+    this.#staged.length = 0;
+  }
+
+  #flush(): void {
     this.#stopBatch?.();
     this.#stopBatch = undefined;
     const peers = [...this.#peers.values()];

@@ -1,8 +1,11 @@
 /**
- * What is done now and then: history beyond its retention is removed, and log that no reader needs any more.
+ * Background work on the store: it merges recent readings into the history, removes history beyond its
+ * retention, and removes log that no reader needs any more.
  */
+
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { History } from "../../store/history/history.ts";
+import { dueBatch, mergeStep } from "../../store/history/merge.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { every } from "../every.ts";
@@ -11,15 +14,22 @@ import { RetentionTime } from "../state/retention-time.ts";
 import type { Feature } from "./feature.ts";
 
 export const TICK_MS = 10_000;
-/** Between two looks at all of history for what is past its time. */
+/** The least time between two searches for expired history. A search reads a chunk of every series. */
 export const EXPIRE_MS = 600_000;
+/** The pause after a long search, for each of its steps of 2,000 chunks. */
+const EXPIRE_STEP_MS = 120_000;
+const EXPIRE_MS_MAX = 6 * 3_600_000;
+
+/** A merge works for this share of each tick. */
+const MERGE_SHARE = 0.8;
 
 export function maintenance({ logBytesMax }: { readonly logBytesMax: number }): Feature {
   return ({ clock, log, state, history, projection, appender, monitor }) => {
     const open = new Maintenance({
       ...{ clock, log, state, history, logBytesMax },
       applied: () => projection.applied,
-      firstClock: () => projection.clocks.first,
+      firstClock: () => projection.firstClock,
+      saveThrough: (offset) => projection.saveThrough(offset),
       clockIsKnown: () => appender.clockIsKnown(projection.applied),
       onError: (error) => reportError(monitor, "maintenance", error),
     });
@@ -35,7 +45,9 @@ export interface MaintenanceOptions {
   readonly logBytesMax: number;
   /** Offset of the last record applied, -1 before the first. */
   readonly applied: () => number;
-  /** Names the first clock of this run. */
+  /** Resolves when the state on disk has the records up to this offset. */
+  readonly saveThrough: (offset: number) => Promise<void>;
+  /** The corrections of earlier clocks are final. */
   readonly firstClock: () => number;
   /**
    * Whether history has moved with all steps of the wall clock; until then what is young may look old. Asked
@@ -51,6 +63,8 @@ export class Maintenance {
   readonly #stop: Dispose;
   #running: Promise<void> | undefined;
   #expireMs = 0;
+  /** The newest batch of the merge that is under way. */
+  #merging: number | undefined;
   #closed = false;
 
   constructor(options: MaintenanceOptions) {
@@ -73,6 +87,7 @@ export class Maintenance {
 
   async run(): Promise<void> {
     try {
+      await this.#merge();
       await this.#expire();
     } finally {
       // History that cannot be read must not let the log fill the disk.
@@ -81,13 +96,27 @@ export class Maintenance {
   }
 
   async #trim(): Promise<void> {
-    const { log, state, logBytesMax, applied } = this.#options;
+    const { log, saveThrough, logBytesMax, applied } = this.#options;
     // The state may only lean on a log that it has outlived: what is removed must be in the store, on disk.
     // The forwarder has the bound to catch up, or a broker that is away for good would fill the disk.
     const upTo = Math.min(applied(), log.startOfNewest(logBytesMax));
     if (upTo <= log.start) return;
-    await state.flush();
+    await saveThrough(upTo);
     await log.removeBefore(upTo);
+  }
+
+  /** A large merge takes many ticks, so that the log is trimmed in between. */
+  async #merge(): Promise<void> {
+    const { clock, state, history } = this.#options;
+    this.#merging ??= dueBatch(state, clock.wallMs(), history.retentionMs.raw / 2);
+    const endMs = clock.monotonicMs() + TICK_MS * MERGE_SHARE;
+    while (this.#merging !== undefined && !this.#closed && clock.monotonicMs() < endMs) {
+      const last = this.#merging;
+      await state.transaction((transaction) => {
+        if (mergeStep(transaction, last)) this.#merging = undefined;
+      });
+      await new Promise<void>((resolve) => clock.alarm(0, resolve));
+    }
   }
 
   /** History that is too old, all of it: a fleet of thousands of devices outgrows a fixed number a round. */
@@ -95,6 +124,7 @@ export class Maintenance {
     const { clock, state, history, firstClock, clockIsKnown } = this.#options;
     let [isKnown, isDone] = [clockIsKnown(), false];
     if (clock.monotonicMs() < this.#expireMs) return;
+    let pauseMs = 0;
     while (isKnown && !isDone && !this.#closed) {
       await state.transaction((transaction) => {
         isKnown = clockIsKnown();
@@ -102,9 +132,10 @@ export class Maintenance {
         isDone = history.expire(transaction, this.#time.nowMs(), { firstClock: firstClock() });
         if (isDone) this.#time.save(transaction);
       });
+      pauseMs = Math.min(pauseMs + EXPIRE_STEP_MS, EXPIRE_MS_MAX);
       // What came meanwhile goes first.
       await new Promise<void>((resolve) => clock.alarm(0, resolve));
     }
-    if (isDone) this.#expireMs = clock.monotonicMs() + EXPIRE_MS;
+    if (isDone) this.#expireMs = clock.monotonicMs() + Math.max(pauseMs, EXPIRE_MS);
   }
 }

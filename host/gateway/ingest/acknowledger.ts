@@ -72,6 +72,7 @@ export class Acknowledger {
         session.wallToldMs = nowMs;
         send(device, { kind: "durableAck", boot, seq, wallMs: clock.wallMs() });
       }
+      session.acknowledgedMs = nowMs;
       onSent(session);
     }
     this.#due.clear();

@@ -6,6 +6,7 @@
  * message. Whatever is wrong with a payload becomes a code in the error monitor; nothing is thrown at the
  * broker.
  */
+
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../protocols/message.ts";
 import type { Drop, Hello, Shadow } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
@@ -32,6 +33,7 @@ import {
   syncedHello,
   type Watermark,
 } from "./session.ts";
+import { mayWaitForSync } from "./sync-urgency.ts";
 import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
 
 /**
@@ -151,13 +153,13 @@ export class Ingest {
     this.#acknowledger.close();
   }
 
-  #sequenced(device: string, message: Numbered, payload: Uint8Array): void {
+  #sequenced(device: string, message: Numbered, payload: Uint8Array, isPatient?: boolean): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
     this.#heard(device);
     switch (judge(session, message)) {
       case "accept":
-        return this.#accept(session, message, payload);
+        return this.#accept(session, message, payload, isPatient);
       case "duplicate":
         return this.#duplicate(session, message);
       case "stale":
@@ -182,7 +184,7 @@ export class Ingest {
     }
   }
 
-  #accept(session: Session, message: Numbered, payload: Uint8Array): void {
+  #accept(session: Session, message: Numbered, payload: Uint8Array, isPatient?: boolean): void {
     if (!this.#options.appender.accepts) this.#requests.hold(session);
     if (session.pendingCount >= DEVICE_PENDING_MAX) {
       this.#refuse(
@@ -194,7 +196,8 @@ export class Ingest {
     }
     if (message.kind === "later") return this.#later(session, message, payload);
     const heard = message.hlc === undefined || this.#options.appender.receiveStamp(message.hlc);
-    if (!this.#append(session, { type: "message", message }, payload)) return;
+    const mayWait = mayWaitForSync(session, message, this.#options.clock.monotonicMs(), isPatient);
+    if (!this.#append(session, { type: "message", message }, payload, mayWait)) return;
     advance(session, message);
     this.#hearUptime(session, message);
     this.#origins.accepted(session.device, message);
@@ -250,10 +253,10 @@ export class Ingest {
     if (this.#append(session, { type: "gap", gap })) advance(session, drop);
   }
 
-  #append(session: Session, body: Entry["body"], raw?: Uint8Array): boolean {
+  #append(session: Session, body: Entry["body"], raw?: Uint8Array, mayWait = false): boolean {
     const { device } = session;
     try {
-      this.#options.appender.append(body, raw === undefined ? { device, session } : { device, session, raw });
+      this.#options.appender.append(body, { device, session, raw, mayWait });
       return true;
     } catch (error) {
       this.#refuseFor(error, device);
@@ -388,6 +391,12 @@ export class Ingest {
     this.#greet(session, hello, verdict);
   }
 
+  /** A message of such an adapter. `isPatient` says that its sender does not wait for it to be stored. */
+  adapterMessage(device: string, message: Numbered, payload: Uint8Array, isPatient: boolean): void {
+    this.#lookAtSleep();
+    this.#sequenced(device, message, payload, isPatient);
+  }
+
   /** The states of a third-party device, which may be more than a message of the protocol can hold. */
   adapterReport(device: string, shadow: Shadow): void {
     this.#unsequenced(device, shadow);
@@ -414,6 +423,7 @@ export class Ingest {
   #welcome(session: Session, hello: Hello, refused: ErrorCode | undefined): void {
     const { clock, appender, send, sampling } = this.#options;
     session.wallToldMs = clock.monotonicMs();
+    session.acknowledgedMs = session.wallToldMs;
     const welcome = welcomeTo(session, hello, { refused, wallMs: clock.wallMs(), hlc: appender.lastStamp });
     send(session.device, { ...welcome, ...sampling(session.device) });
   }
@@ -432,7 +442,7 @@ export class Ingest {
     const isChange = reportCrc !== undefined && reportCrc !== (session.reportCrc ?? reportCrc);
     if (!takeUnsequenced(this.#options, device, message) && !isChange) return;
     try {
-      appender.append({ type: "message", message }, { device, ...(raw && { raw }) });
+      appender.append({ type: "message", message }, { device, raw, mayWait: message.kind === "resources" });
       if (reportCrc !== undefined) session.reportCrc = reportCrc;
     } catch (error) {
       this.#refuseFor(error, device);

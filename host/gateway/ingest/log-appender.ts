@@ -5,12 +5,14 @@
  * Memory is bounded by the log's own bound on unsynced bytes, by ENTRIES_MAX, and by `hold`: while a reader
  * behind the log is too far back, append() refuses with QUEUE_FULL and the device keeps its message.
  */
+
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { Stamps } from "../ports.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
 import type { Session } from "./session.ts";
+import { SharedSyncs } from "./shared-syncs.ts";
 import { AHEAD_MS, COUNT_MS, DEVICE_AHEAD_MS } from "./stamps.ts";
 import { WallSteps } from "./wall-steps.ts";
 
@@ -21,6 +23,15 @@ export interface Entry extends LogRecord {
   readonly offset: number;
   /** Whose watermark a sequenced message moves. */
   readonly session: Session | undefined;
+}
+
+export interface AppendOptions {
+  readonly device: string;
+  /** The body's message as it came. */
+  readonly raw?: Uint8Array | undefined;
+  readonly session?: Session;
+  /** Nobody is held up if the record waits for a shared sync (shared-syncs.ts). */
+  readonly mayWait?: boolean;
 }
 
 /** What a segment needs to know before a record of a device: state/introductions.ts. */
@@ -39,6 +50,8 @@ export interface Cover {
   readonly end: number;
   /** This gateway has written a record. */
   appended(offset: number, record: Uint8Array, body: RecordBody): void;
+  /** The records so far are being synced, and the other disks should get them now. */
+  committed(): void;
   /** These are on this disk, and nobody else has heard of it yet. */
   synced(entries: readonly Entry[]): void;
 }
@@ -56,6 +69,7 @@ export class LogAppender {
   /** The log refused; until its next sync it will again. */
   #refused = false;
 
+  readonly #syncs: SharedSyncs;
   readonly #steps: WallSteps;
   readonly #onStep: (stepMs: number) => void;
   /** How far the clock was set, and the log does not know. */
@@ -79,9 +93,14 @@ export class LogAppender {
     readonly clock: Clock;
     readonly introductions: Introducer;
     readonly floors?: Floors;
+    readonly syncDelayMs?: number;
     /** The wall clock was set by so much. */
     readonly onStep: (stepMs: number) => void;
   }) {
+    this.#syncs = new SharedSyncs(options.clock, options.syncDelayMs ?? 0, () => {
+      this.log.commit();
+      this.#cover?.committed();
+    });
     this.#steps = new WallSteps(options.clock);
     this.#onStep = options.onStep;
     this.#introductions = options.introductions;
@@ -121,11 +140,8 @@ export class LogAppender {
     return msOf(stamp) <= this.#restartLeadMs + COUNT_MS;
   }
 
-  /** Returns the offset. Throws QUEUE_FULL. `raw` is the body's message as it came. */
-  append(
-    body: RecordBody,
-    options: { readonly device: string; readonly raw?: Uint8Array; readonly session?: Session },
-  ): number {
+  /** Returns the offset. Throws QUEUE_FULL. */
+  append(body: RecordBody, options: AppendOptions): number {
     // Before its first record a step would belong to the last run, whose end the others know already.
     if (body.type !== "run") this.#lookAtClock();
     return this.#append(body, options);
@@ -166,6 +182,7 @@ export class LogAppender {
     if (!this.#stamps.receive(stamp)) this.#noteRestartLead(stamp);
     const offset = this.#write(bytes, device, true);
     this.#tail.push({ device, stamp, wallMs, body, origin, offset, session: undefined });
+    this.log.commit();
     return offset;
   }
 
@@ -183,10 +200,7 @@ export class LogAppender {
       );
   }
 
-  #append(
-    body: RecordBody,
-    options: { readonly device: string; readonly raw?: Uint8Array; readonly session?: Session },
-  ): number {
+  #append(body: RecordBody, options: AppendOptions): number {
     this.#mustHaveRoom();
     const stamp = this.#stamps.next();
     const raised = this.#floors?.raise(options.device, body, stamp);
@@ -209,6 +223,8 @@ export class LogAppender {
       offset,
       session: options.session,
     });
+    if (options.mayWait === true) this.#syncs.soon();
+    else this.#syncs.now();
     return offset;
   }
 
@@ -245,6 +261,7 @@ export class LogAppender {
   close(): void {
     const closing = new TardigradeError("LINK_DOWN", "The gateway is closing.");
     for (const waiter of this.#waiting.splice(0)) waiter.reject(closing);
+    this.#syncs.close();
     this.#stop();
     this.#listeners.length = 0;
     this.#safeListeners.length = 0;
@@ -260,7 +277,7 @@ export class LogAppender {
   #write(payload: Uint8Array, device: string, keepsStamp: boolean): number {
     this.#record = keepsStamp ? undefined : payload;
     try {
-      return this.log.append(payload, device);
+      return this.log.stage(payload, device);
     } catch (error) {
       this.#refused = isTardigradeError(error) && error.code === "QUEUE_FULL";
       throw error;

@@ -57,6 +57,8 @@ export interface Session {
   minor: number;
   /** When the device was last told the wall clock. */
   wallToldMs: number;
+  /** When it last got an acknowledgement or a welcome. */
+  acknowledgedMs: number;
   /** A message of a newer boot came: a hello is asked for as soon as what precedes it is on disk. */
   helloWanted: boolean;
   /** Session of a hello that is answered as soon as all that is known of the device is on two disks. */
@@ -85,6 +87,7 @@ export function newSession(device: string): Session {
     helloAskedMs: Number.NEGATIVE_INFINITY,
     heldUntilMs: Number.NEGATIVE_INFINITY,
     minor: 0,
+    acknowledgedMs: 0,
     wallToldMs: Number.NEGATIVE_INFINITY,
     helloWanted: false,
     greeting: undefined,

@@ -62,3 +62,12 @@ export function helloMetrics({ metrics }: DeviceModel): Hello["metrics"] {
   }
   return listed;
 }
+
+const places = new WeakMap<DeviceModel["metrics"], ReadonlyMap<string, number>>();
+
+/** Returns the place of each metric by its name. Devices that share the list also share the result. */
+export function placesOf(metrics: DeviceModel["metrics"]): ReadonlyMap<string, number> {
+  const found = places.get(metrics) ?? new Map(metrics.map(({ name }, place) => [name, place]));
+  places.set(metrics, found);
+  return found;
+}

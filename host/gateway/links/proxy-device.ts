@@ -12,6 +12,7 @@
  * readings are dropped beyond QUEUE_MAX; an alert reports that, and a drop record states how many when there
  * is room.
  */
+
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
 import type {
@@ -25,11 +26,13 @@ import type {
 import { CAPABILITIES, ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock, Meter, Random } from "../../io/seams.ts";
 import type { DeviceModel } from "../device-model.ts";
+import type { Numbered } from "../ingest/session.ts";
 import { passedMs } from "../ingest/wall-steps.ts";
+import { interned } from "../interned.ts";
 import { problemOf } from "../outside-values.ts";
 import type { DeviceLink } from "./device-links.ts";
 import { NamedAlarms } from "./named-alarms.ts";
-import { checkedDescription, helloMetrics, modelIn } from "./proxy-description.ts";
+import { checkedDescription, helloMetrics, modelIn, placesOf } from "./proxy-description.ts";
 import { BACKFILL_DAYS, type ProxyDescription, type ProxyHandlers, type ProxyPort } from "./proxy-port.ts";
 
 /** Messages without a durable acknowledgement, of one device. */
@@ -38,8 +41,8 @@ export const QUEUE_MAX = 256;
 const AWAITED_MAX = 20_000;
 /** Readings gather for so long, so that one payload with ten values is one message. */
 export const BATCH_MS = 50;
-/** Without progress for so long, what is in flight is sent again. */
-export const RESEND_MS = 1000;
+/** Without progress for so long, what is in flight is sent again. It is longer than a sync is delayed. */
+export const RESEND_MS = 1500;
 /** Commands whose answer is remembered: the gateway repeats until it is answered. */
 const ANSWERS_MAX = 16;
 const REASON_POWER_ON = 0;
@@ -47,6 +50,9 @@ const REASON_POWER_ON = 0;
 const REACH_MS = BACKFILL_DAYS * 86_400_000;
 /** A reading's time behind its message's, in 32 bits. */
 const OFFSET_US_MAX = 0xffff_ffff;
+
+/** Readings this close together get one time, which is the shortest to store. */
+const SAME_TIME_US = 500;
 
 const CAPABILITY_BITS =
   (1 << CAPABILITIES.telemetry) |
@@ -64,6 +70,7 @@ export interface ProxyDeviceOptions {
   readonly meter: Meter;
   /** Into ingest. */
   readonly receive: (payload: Uint8Array) => void;
+  readonly store: (message: Numbered, payload: Uint8Array, isPatient: boolean) => void;
   readonly greet: (hello: Hello, model: DeviceModel) => void;
   readonly report: (shadow: Shadow) => void;
   readonly heard: () => void;
@@ -75,7 +82,9 @@ export interface ProxyDeviceOptions {
 
 interface Queued {
   readonly seq: number;
+  readonly message: Numbered;
   readonly payload: Uint8Array;
+  readonly isPatient: boolean;
 }
 
 interface Begun {
@@ -96,7 +105,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   readonly #startMs: number;
   #description: ProxyDescription | undefined;
   /** The place of each metric in the description. */
-  readonly #places = new Map<string, number>();
+  #places: ReadonlyMap<string, number> | undefined;
   /** Welcome came for the newest hello. */
   #welcomed = false;
   /** Before it was welcome. */
@@ -105,9 +114,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #seq = 0;
   readonly #queue: Queued[] = [];
   /** Whose senders wait, in the order of their numbers. */
-  readonly #untilStored: (PromiseWithResolvers<void> & { readonly seq: number })[] = [];
-  /** Between reserve() and stored(). */
-  #isAwaited = false;
+  readonly #untilStored: (Omit<PromiseWithResolvers<void>, "promise"> & { readonly seq: number })[] = [];
+  /** The uptime at reserve(), until stored(). */
+  #awaitedUs: number | undefined;
+  #isPatient = true;
   /** The gateway has no room for another device. */
   #isRefused = false;
   /** How many of the queue, from its front. */
@@ -162,19 +172,23 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
         "QUEUE_FULL",
         `Too many messages from ${this.device} are waiting to be written to disk.`,
       );
-    this.#isAwaited = true;
+    this.#awaitedUs = this.#uptimeUs();
+  }
+
+  setPatient(isPatient: boolean): void {
+    this.#isPatient = isPatient;
   }
 
   describe(description: ProxyDescription): void {
     const before = this.#description;
     // Numbers of metrics stay: a message in the log names one by its place.
     const all = [...(before?.metrics ?? []), ...description.metrics];
-    const metrics = [...new Map(all.map((metric) => [metric.name, metric])).values()];
+    const metrics = interned([...new Map(all.map((metric) => [metric.name, metric])).values()]);
     const next = checkedDescription({ ...description, metrics }, this.device);
     if (before !== undefined && JSON.stringify(before) === JSON.stringify(next)) return;
     this.#flushBatch();
     this.#description = next;
-    for (const [place, { name }] of metrics.entries()) this.#places.set(name, place);
+    this.#places = placesOf(metrics);
     this.#hello();
   }
 
@@ -184,20 +198,22 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   reading(metric: string, value: number, timeMs?: number): void {
-    const index = this.#places.get(metric) ?? -1;
+    const index = this.#places?.get(metric) ?? -1;
     if (index < 0 || !Number.isFinite(value)) {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
       return;
     }
     if (!this.#hasRoom()) return;
     if (timeMs === undefined && this.#batch === undefined) this.heard();
-    const uptimeUs = this.#uptimeAt(timeMs);
+    // Between reserve() and stored(), all readings come from one payload.
+    const uptimeUs = (timeMs === undefined ? this.#awaitedUs : undefined) ?? this.#uptimeAt(timeMs);
     const offsetUs = uptimeUs - (this.#batch?.uptimeUs ?? uptimeUs);
-    if (offsetUs < 0 || offsetUs > OFFSET_US_MAX) this.#flushBatch();
+    if (offsetUs <= -SAME_TIME_US || offsetUs > OFFSET_US_MAX) this.#flushBatch();
     this.#batch ??= { uptimeUs, readings: [] };
-    this.#batch.readings.push({ metric: index, offsetUs: uptimeUs - this.#batch.uptimeUs, value });
+    const laterUs = uptimeUs - this.#batch.uptimeUs;
+    this.#batch.readings.push({ metric: index, offsetUs: laterUs < SAME_TIME_US ? 0 : laterUs, value });
     if (this.#batch.readings.length >= LIMITS.READINGS_MAX) this.#flushBatch();
-    else this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
+    else if (this.#awaitedUs === undefined) this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
   }
 
   event(name: string, value: Value | undefined, timeMs?: number): void {
@@ -210,7 +226,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   /** Counts a reading or an event as dropped if there is none. */
   #hasRoom(): boolean {
-    if (this.#queue.length < QUEUE_MAX || this.#isAwaited) return true;
+    if (this.#queue.length < QUEUE_MAX || this.#awaitedUs !== undefined) return true;
     this.#dropped += 1;
     this.#options.onDropped();
     this.#options.meter.count("tardigrade_proxy_readings_dropped_total");
@@ -223,12 +239,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   }
 
   stored(): Promise<void> {
-    this.#isAwaited = false;
+    this.#awaitedUs = undefined;
     this.#flushBatch();
     if (this.#queue.length === 0) return Promise.resolve();
-    const waiting = { ...Promise.withResolvers<void>(), seq: this.#seq };
-    this.#untilStored.push(waiting);
-    return waiting.promise;
+    return new Promise((resolve, reject) => this.#untilStored.push({ seq: this.#seq, resolve, reject }));
   }
 
   /** Something that it said is not on the disk. */
@@ -285,6 +299,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
         if (message.boot !== this.#boot) return;
         this.#forget(message.seq);
         if (message.resend === true) this.#inFlight = 0;
+        if (this.#queue.length === 0 && this.#dropped === 0) return;
         return this.#alarms.once("pump", 0, () => this.#pump());
       case "shadow":
         return this.#alarms.newest("shadow", () => this.#desiredIs(message.version, message.entries));
@@ -329,7 +344,13 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#batch = undefined;
     if (this.#closed || (batch === undefined && this.#late === 0)) return;
     if (batch !== undefined)
-      this.#enqueue({ kind: "telemetry", boot: this.#boot, seq: this.#seq + 1, ...batch });
+      this.#enqueue({
+        kind: "telemetry",
+        boot: this.#boot,
+        seq: this.#seq + 1,
+        uptimeUs: batch.uptimeUs,
+        readings: batch.readings,
+      });
     if (this.#late > 0) {
       const head = { boot: this.#boot, seq: this.#seq + 1, uptimeUs: this.#uptimeUs() };
       this.#enqueue({ kind: "event", ...head, name: "came-late", severity: 0, value: this.#late });
@@ -338,9 +359,14 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#pump();
   }
 
-  #enqueue(message: Message & { readonly seq: number }): void {
+  #enqueue(message: Message & Numbered): void {
     this.#seq = message.seq;
-    this.#queue.push({ seq: message.seq, payload: encodeMessage(message) });
+    this.#queue.push({
+      seq: message.seq,
+      message,
+      payload: encodeMessage(message),
+      isPatient: this.#isPatient,
+    });
   }
 
   #pump(): void {
@@ -354,7 +380,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     while (this.#inFlight < Math.min(this.#queue.length, LIMITS.MESSAGE_WINDOW_MAX)) {
       const next = this.#queue[this.#inFlight] as Queued;
       this.#inFlight += 1;
-      this.#options.receive(next.payload);
+      this.#options.store(next.message, next.payload, next.isPatient);
     }
     if (this.#queue.length > 0) this.#alarms.once("resend", RESEND_MS, () => this.#again());
     else this.#alarms.cancel("resend");

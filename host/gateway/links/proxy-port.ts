@@ -51,6 +51,8 @@ export interface ProxyPort {
    * sender must then not be acknowledged.
    */
   reserve(): void;
+  /** Says whether the readings from now on may wait for a shared sync. At first they may. */
+  setPatient?(isPatient: boolean): void;
   /** Resolves when every reading so far is on the disk. Rejects if this node gives up on storing them. */
   stored(): Promise<void>;
   /**

@@ -38,14 +38,15 @@ export class Rhythm {
 
   /** `floorMs` is the least that counts as silence; `isFree` is for a device that speaks when it likes. */
   silenceMs(floorMs: number, isFree = false): number {
-    const sorted = this.#pausesMs.toSorted((a, b) => a - b);
-    const [shortestMs = 0] = sorted;
-    const longestMs = sorted.at(-1) ?? 0;
+    const longestMs = Math.max(...this.#pausesMs);
     if (isFree) {
-      const isSteady = sorted.length === PAUSES_KEPT && longestMs <= shortestMs * STEADY;
+      const isSteady =
+        this.#pausesMs.length === PAUSES_KEPT && longestMs <= Math.min(...this.#pausesMs) * STEADY;
       return isSteady ? Math.max(floorMs, OUTAGE * longestMs) : NO_RHYTHM_MS;
     }
-    if (sorted.length < PAUSES_MIN) return Math.max(floorMs, UNKNOWN_MS);
+    if (!this.isKnown) return Math.max(floorMs, UNKNOWN_MS);
+    if (PATIENCE * longestMs <= floorMs) return floorMs;
+    const sorted = this.#pausesMs.toSorted((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1] as number;
     const usualMs = sorted.findLast((pauseMs) => pauseMs <= medianMs * OUTAGE) as number;
     return Math.max(floorMs, PATIENCE * usualMs);

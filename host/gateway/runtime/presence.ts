@@ -64,7 +64,8 @@ export class PresenceBoard {
       this.#devices.set(device, { state: "unknown", heardMs: nowMs, isGone: false, rhythm: new Rhythm() });
     else {
       if (!presence.isGone) presence.rhythm.add(nowMs - presence.heardMs);
-      Object.assign(presence, { heardMs: nowMs, isGone: false });
+      presence.heardMs = nowMs;
+      presence.isGone = false;
     }
     if (presence?.state !== "online") this.#set(device, "online");
   }

@@ -3,7 +3,7 @@
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { LOG_LEVELS, SEVERITIES } from "../../../protocols/table.ts";
-import type { Reading } from "../../store/history/history.ts";
+import type { DeviceReadings } from "../../store/history/recent.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
 import { timeOf } from "./boot-clocks.ts";
@@ -85,7 +85,7 @@ export type Applied =
 export interface Effects {
   readonly touched: Set<DeviceRow>;
   readonly applied: Applied[];
-  readonly readings: Reading[];
+  readonly readings: DeviceReadings[];
   readonly histograms: Histograms;
 }
 
@@ -101,9 +101,7 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     if (!applySequence(row, message)) return;
     const readings = readingsOf(row, message, source);
     applyReadings(row, readings, wallMs);
-    for (const { metric, timeMs, value } of readings) {
-      effects.readings.push({ device: row.id, metric, timeMs, value });
-    }
+    effects.readings.push({ device: row.id, readings });
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings });
     const problem = effects.histograms.apply(row, message, { offset, source });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });

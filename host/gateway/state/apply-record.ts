@@ -1,4 +1,5 @@
 /** What one record of the log does to its device's row. */
+import { interned } from "../interned.ts";
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
 import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
 import {
@@ -9,6 +10,7 @@ import {
   applySequence,
   type DeviceRow,
   entriesOf,
+  internedModel,
   isNewest,
   mapBoot,
   type Stamped,
@@ -35,8 +37,9 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       return;
     case "model": {
       const clock = row.boots.find(({ boot }) => boot === body.boot);
-      if (clock !== undefined) clock.metrics = body.model.metrics.map(({ name, unit }) => ({ name, unit }));
-      if (isNews("model")) row.model = body.model;
+      if (clock !== undefined)
+        clock.metrics = interned(body.model.metrics.map(({ name, unit }) => ({ name, unit })));
+      if (isNews("model")) row.model = internedModel(body.model);
       effects.applied.push({ type: "model", offset, row });
       return;
     }

@@ -1,6 +1,6 @@
 /** Where a projection stands in the state store. */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { StateStore } from "../../store/state-store.ts";
+import type { StateReader } from "../../store/state-store.ts";
 
 export const APPLIED_KEY = "gateway/applied";
 export const ALERTS_KEY = "gateway/alerts";
@@ -8,11 +8,14 @@ export const DEVICE_PREFIX = "gateway/device/";
 /** "0" is the character after "/": the end of the range of keys with the prefix. */
 export const DEVICE_END = "gateway/device0";
 
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
 /**
  * Offset behind the last record that a state has applied, which was on the disk by then; 0 for a new state.
  * Throws STATE_CORRUPT.
  */
-export function appliedEnd(state: StateStore): number {
+export function appliedEnd(state: StateReader): number {
   try {
     return Number(decodeJson(state.get(APPLIED_KEY)) ?? -1) + 1;
   } catch (cause) {
@@ -29,9 +32,9 @@ export function foreignState(cause: unknown): TardigradeError {
 }
 
 export function encodeJson(value: unknown): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(value));
+  return encoder.encode(JSON.stringify(value));
 }
 
 export function decodeJson(bytes: Uint8Array | undefined): unknown {
-  return bytes === undefined ? undefined : JSON.parse(new TextDecoder().decode(bytes));
+  return bytes === undefined ? undefined : JSON.parse(decoder.decode(bytes));
 }

@@ -12,6 +12,7 @@ import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
+import { interned } from "../interned.ts";
 import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { StatedLoss } from "./stated-losses.ts";
@@ -79,8 +80,8 @@ export interface DeviceRow {
   heardBy?: string;
   /** When what a site's gateways may tell in another order was said: stamps in hexadecimal. */
   stamps?: Partial<Record<Stamped, string>>;
-  /** Newest reading by metric. */
-  values: Record<string, { readonly value: number; readonly timeMs: number; readonly unit: string }>;
+  /** Newest reading by metric. The entries are changed in place, which spares the garbage collector. */
+  values: Record<string, { value: number; timeMs: number; unit: string }>;
   desired: Reported;
   /** Who wrote which key of it, where a site's gateways merge them. */
   replica?: DesiredReplica;
@@ -164,7 +165,15 @@ export function encodeRow(row: DeviceRow): Uint8Array {
 }
 
 export function decodeRow(bytes: Uint8Array): DeviceRow {
-  return parseRow(new TextDecoder().decode(bytes));
+  const row = parseRow(new TextDecoder().decode(bytes));
+  for (const boot of row.boots) boot.metrics = interned(boot.metrics);
+  if (row.model !== undefined) row.model = internedModel(row.model);
+  return row;
+}
+
+export function internedModel(model: DeviceModel): DeviceModel {
+  const { metrics, states } = model;
+  return { ...model, metrics: interned(metrics), ...(states && { states: interned(states) }) };
 }
 
 /** Rows of older versions know their last number alone. */
@@ -241,7 +250,8 @@ export function mapBoot(
   // A later hello of the same boot maps better: it knows how far the device's crystal has strayed since.
   const originMs = record.origins?.[0]?.originMs ?? wallMs - hello.uptimeUs / 1000;
   const known = row.boots.find((boot) => boot.boot === hello.boot);
-  const { app, version, metrics } = hello;
+  const { app, version } = hello;
+  const metrics = interned(hello.metrics);
   // Each node must go on from the same origin, in whatever order the hellos were copied to it.
   const isOutdated = isSuperseded && (known?.mappedMs ?? 0) > wallMs;
   const mapped = {
@@ -347,8 +357,12 @@ export function applyReadings(row: DeviceRow, readings: readonly TimedReading[],
   for (const { metric, unit, timeMs, value } of readings) {
     if (metric === "__proto__") continue;
     const known = row.values[metric];
-    if (known === undefined || timeMs >= known.timeMs || known.timeMs > wallMs + AHEAD_MS_MAX)
-      row.values[metric] = { value, timeMs, unit };
+    if (typeof known !== "object") row.values[metric] = { value, timeMs, unit };
+    else if (timeMs >= known.timeMs || known.timeMs > wallMs + AHEAD_MS_MAX) {
+      known.value = value;
+      known.timeMs = timeMs;
+      known.unit = unit;
+    }
   }
 }
 

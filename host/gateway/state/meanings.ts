@@ -2,7 +2,7 @@
  * Answers what a metric or a state of a device means. The setting `meanings` decides first, then what the
  * device declares, and last the unit and the name.
  */
-import type { DeviceModel, MetricMeaning, StateModel } from "../device-model.ts";
+import type { MetricMeaning, StateModel } from "../device-model.ts";
 import { meaningOf, overridden } from "./metric-meaning.ts";
 
 /** An entry of the setting `meanings`. It applies to the devices that match all of device, tag and app. */
@@ -30,7 +30,7 @@ const USUAL_STATES = new Map([
   ["battery-low", "battery"],
 ]);
 
-const indexes = new WeakMap<DeviceModel, ReadonlyMap<string, StateModel>>();
+const indexes = new WeakMap<readonly StateModel[], ReadonlyMap<string, StateModel>>();
 
 export class Meanings {
   readonly #metrics: ReadonlyMap<string | undefined, readonly GivenMeaning[]>;
@@ -48,7 +48,10 @@ export class Meanings {
   }
 
   ofState(row: Described, name: string): StateModel {
-    const declared: StateModel = (row.model && indexOf(row.model).get(name)) ?? { name, kind: "state" };
+    const declared: StateModel = (row.model?.states && indexOf(row.model.states).get(name)) ?? {
+      name,
+      kind: "state",
+    };
     const given = firstFor(row, this.#states.get(name.toLowerCase()));
     if (given?.class !== undefined)
       return { ...declared, class: given.class, isInverted: !!given.isInverted };
@@ -64,8 +67,8 @@ function firstFor(row: Described, entries: readonly GivenMeaning[] | undefined):
   );
 }
 
-function indexOf(model: DeviceModel): ReadonlyMap<string, StateModel> {
-  const index = indexes.get(model) ?? new Map(model.states?.map((state) => [state.name, state]));
-  indexes.set(model, index);
+function indexOf(states: readonly StateModel[]): ReadonlyMap<string, StateModel> {
+  const index = indexes.get(states) ?? new Map(states.map((state) => [state.name, state]));
+  indexes.set(states, index);
   return index;
 }

@@ -8,7 +8,7 @@ interface Modelled {
   readonly values: Readonly<Record<string, { readonly unit: string }>>;
 }
 
-const indexes = new WeakMap<DeviceModel, ReadonlyMap<string, MetricModel>>();
+const indexes = new WeakMap<DeviceModel["metrics"], ReadonlyMap<string, MetricModel>>();
 
 /** Words that make an amount of energy or a volume a level, and not the reading of a meter. */
 const LEVEL_WORDS = new Set(
@@ -37,9 +37,9 @@ export function overridden(meaning: MetricMeaning, said: MetricMeaning): MetricM
   };
 }
 
-function indexOf(model: DeviceModel): ReadonlyMap<string, MetricModel> {
-  const index = indexes.get(model) ?? new Map(model.metrics.map((metric) => [metric.name, metric]));
-  indexes.set(model, index);
+function indexOf({ metrics }: DeviceModel): ReadonlyMap<string, MetricModel> {
+  const index = indexes.get(metrics) ?? new Map(metrics.map((metric) => [metric.name, metric]));
+  indexes.set(metrics, index);
   return index;
 }
 

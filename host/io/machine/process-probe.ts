@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 
 /** Finer resolutions wake the process more often: 20 times a second costs 0.1 % of a core. */
-const DELAY_RESOLUTION_MS = 50;
+const DELAY_RESOLUTION_MS = 100;
 
 export interface SystemProbe {
   sample(): {
@@ -20,10 +20,11 @@ export interface SystemProbe {
 
 export function systemProbe(): SystemProbe {
   const delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
-  delay.enable();
   let before = performance.eventLoopUtilization();
   return {
     sample: () => {
+      // A probe that nobody asks does not wake the process.
+      delay.enable();
       const memory = process.memoryUsage();
       const cpu = process.cpuUsage();
       const now = performance.eventLoopUtilization();

@@ -108,6 +108,8 @@ class ExternalBroker implements ExternalBrokerLink {
         topic,
         payload,
         retain: packet.retain,
+        // The broker has acknowledged any other message, and a delay would put that at risk for longer.
+        isPatient: packet.qos === 0,
         isLate: performance.now() < this.#lateUntilMs,
       };
       this.#subscriptions.deliver(delivery);

@@ -5,8 +5,6 @@ import { rm, writeFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
-import { DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
-import { decodeRow } from "../../gateway/state/device-row.ts";
 import { TEXT_FORMATS } from "../../observe/history-text.ts";
 import { TIME_MS_MAX } from "../../store/history/history.ts";
 import { allSeries } from "../../store/history/series.ts";
@@ -16,8 +14,10 @@ import { EXPORT_THREADS_MAX } from "./export-limits.ts";
 import type * as tasks from "./export-tasks.ts";
 import { chooseSeries, pagesOf } from "./history-pages.ts";
 import { DATABASE, guardReading } from "./state-database.ts";
+import { readUnsavedHistory } from "./unsaved-history.ts";
+import { withUnsaved } from "./with-unsaved.ts";
 
-export interface HistoryExport extends Omit<tasks.ExportJob, "path"> {
+export interface HistoryExport extends Omit<tasks.ExportJob, "path" | "unsaved"> {
   readonly data: string;
   /** Adds this tag, and each metric's unit, to the line protocol. */
   readonly site?: string;
@@ -48,15 +48,16 @@ export async function exportHistory(
   const state = await openLmdbState({ path, readOnly: true });
   await using _state = { [Symbol.asyncDispose]: () => state.close() };
   const mustBeUndisturbed = guardReading(path);
-  const queries = chooseSeries(allSeries(state), options).map((series) => {
-    const row = site === undefined ? undefined : state.get(DEVICE_PREFIX + series.device);
-    return { ...series, ...range, site, unit: row && decodeRow(row).values[series.metric]?.unit };
+  const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
+  const queries = chooseSeries(allSeries(withUnsaved(state, unsaved)()), options).map((series) => {
+    const row = site === undefined ? undefined : devices.get(series.device);
+    return { ...series, ...range, site, unit: row?.values[series.metric]?.unit };
   });
   const line = progress?.(`Exporting ${queries.length} series`);
   let rows = 0;
   async function* text(): AsyncGenerator<string | Uint8Array> {
     yield TEXT_FORMATS[format].header(resolution);
-    for await (const page of pagesOf(queries, { path, resolution, format }, threads)) {
+    for await (const page of pagesOf(queries, { path, unsaved, resolution, format }, threads)) {
       rows += page.rows;
       line?.update(counted(rows, "row"));
       yield page.text;

@@ -6,13 +6,15 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { SavedRows } from "../../gateway/state/saved-rows.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import type { Disk } from "../../io/seams.ts";
 import { createLogger } from "../../observe/logger.ts";
-import { clockOf, salvageChunk } from "../../store/history/salvage.ts";
+import { BLOCKS_PREFIX } from "../../store/history/batches.ts";
+import { mergeAll } from "../../store/history/merge.ts";
+import { clockOf, salvageBlock, salvageChunk } from "../../store/history/salvage.ts";
 import { entriesOfPages } from "../../store/lmdb-pages.ts";
-import { recover, segmentNames } from "../../store/recovery.ts";
+import { examineLog } from "../../store/read-only-log.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import { green, print, printJson, progress, red, table, yellow } from "../../terminal/output.ts";
 import { DATABASE, isStateWhole, openState } from "./state-database.ts";
@@ -22,7 +24,7 @@ const DATA = ["log", "state", "forwarder"] as const;
 const HISTORY = "readings/";
 const CLOCK = "readings/clock/";
 /** History of both formats, and devices that the log says nothing of any more. */
-const SALVAGED = [HISTORY, "history/", "gateway/device/"];
+const SALVAGED = [HISTORY, BLOCKS_PREFIX, "history/", "gateway/device/"];
 const BATCH = 500;
 const READ_BYTES = 64 * 2 ** 20;
 
@@ -35,7 +37,12 @@ interface Part {
 
 export async function repairCommand(
   folder: string,
-  options: { readonly salvage?: boolean; readonly fresh?: boolean; readonly json?: boolean },
+  options: {
+    readonly salvage?: boolean;
+    readonly fresh?: boolean;
+    readonly merge?: boolean;
+    readonly json?: boolean;
+  },
 ): Promise<number> {
   const data = resolve(folder);
   if (!existsSync(join(data, "log")) && !existsSync(join(data, "state")))
@@ -48,6 +55,7 @@ export async function repairCommand(
   try {
     if (options.fresh) await startAfresh(data);
     if (options.salvage) await salvage(data);
+    if (options.merge) await merge(data);
     const parts = [await logPart(data), await statePart(data), ...asidePart(data)];
     if (options.json) printJson({ data, parts });
     else
@@ -70,11 +78,7 @@ export async function repairCommand(
 
 /** Reads as a start does, and writes nothing. */
 async function logPart(data: string): Promise<Part> {
-  const disk = nodeDisk(data);
-  const names = segmentNames(await disk.list("log"));
-  const recovered = await recover(unwritten(disk), "log", { names, syncedEnd: 0, onDamage: "skip" });
-  await recovered?.file.close();
-  const { damage = [], records = 0, segments = [] } = recovered ?? {};
+  const { damage = [], records = 0, segments = [] } = (await examineLog(nodeDisk(data), "log")) ?? {};
   const places = damage.map(({ segment, position, bytes }) => `${bytes} bytes of ${segment} at ${position}`);
   const found = `${records} records in ${segments.length} segments`;
   return {
@@ -112,24 +116,6 @@ function asidePart(data: string): Part[] {
   ];
 }
 
-function unwritten(disk: Disk): Disk {
-  return {
-    ...disk,
-    rename: async () => undefined,
-    remove: async () => undefined,
-    open: async (path) => {
-      const file = await disk.open(path);
-      return {
-        sizeBytes: () => file.sizeBytes(),
-        read: (offset, length) => file.read(offset, length),
-        write: () => undefined,
-        sync: async () => undefined,
-        close: () => file.close(),
-      };
-    },
-  };
-}
-
 async function startAfresh(data: string): Promise<void> {
   const to = join(data, `set-aside-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`);
   mkdirSync(to);
@@ -138,6 +124,23 @@ async function startAfresh(data: string): Promise<void> {
   print(
     `The old log and state were moved to ${to}, and the gateway will start empty. Users, keys and the audit log are kept.`,
   );
+}
+
+/** Leaves the state in the form that version 0.2.0 reads. */
+async function merge(data: string): Promise<void> {
+  const clock = systemClock();
+  const { store, close } = await openState(data, { clock, logger: createLogger({ level: "warn", clock }) });
+  try {
+    const line = progress("Merging recent readings into the history");
+    const rows = new SavedRows();
+    rows.load(store);
+    await store.transaction((transaction) => rows.saveInFull(transaction));
+    await mergeAll(store);
+    await store.flush();
+    line.done("done");
+  } finally {
+    await close();
+  }
 }
 
 async function salvage(data: string): Promise<void> {
@@ -169,12 +172,15 @@ async function salvageFrom(path: string, store: StateStore): Promise<number> {
   const entries = [...found].filter(([key]) => !key.startsWith(CLOCK));
   // Roll-ups first: they are compared with what is there, which readings would change.
   const isRollup = (key: string): boolean => /^readings\/([hm]\/|open\/.*\/[hm][^/]*$)/.test(key);
-  entries.sort(([a], [b]) => Number(isRollup(b)) - Number(isRollup(a)));
+  // Blocks last: a free page may still hold one that was merged into the chunks.
+  const rankOf = (key: string): number => Number(key.startsWith(BLOCKS_PREFIX)) - Number(isRollup(key));
+  entries.sort(([a], [b]) => rankOf(a) - rankOf(b));
   let added = 0;
   for (let from = 0; from < entries.length; from += BATCH)
     await store.transaction((transaction) => {
       for (const [key, chunk] of entries.slice(from, from + BATCH)) {
-        if (key.startsWith(HISTORY)) {
+        if (key.startsWith(BLOCKS_PREFIX)) added += salvageBlock(transaction, { key, block: chunk, offMs });
+        else if (key.startsWith(HISTORY)) {
           const off = offMs.get(clockOf(chunk)) ?? 0;
           added += salvageChunk(transaction, { key, chunk, offMs: off });
         } else if (transaction.get(key) === undefined) transaction.put(key, chunk);

@@ -3,7 +3,9 @@
  * NOT_READ when something beside the file keeps it shut. LMDB trusts its file: damage can end the process
  * that reads it, which is why the gateway lets another one go first.
  */
+
 import { isTardigradeError } from "../../../protocols/error.ts";
+import { readBatches } from "../../store/history/batches.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 
 const PAGE_KEYS = 1000;
@@ -17,12 +19,13 @@ async function check(path: string): Promise<void> {
     let count = 0;
     for (const [key, value] of store.range({ from, to: "\u{10ffff}", limit: PAGE_KEYS })) {
       // The gateway's own words about itself and its devices; history is decoded when it is asked for.
-      if (/^gateway\/(applied$|alerts$|device\/)/.test(key)) JSON.parse(decoder.decode(value));
+      if (/^gateway\/(applied$|alerts$|device(-update)?\/)/.test(key)) JSON.parse(decoder.decode(value));
       from = `${key}\0`;
       count += 1;
     }
     more = count === PAGE_KEYS;
   }
+  readBatches(store);
   await store.close();
 }
 

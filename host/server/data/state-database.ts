@@ -53,7 +53,7 @@ export function guardReading(path: string): () => void {
 /** The caller holds the data folder. */
 export async function openState(
   data: string,
-  { clock, logger, ...timing }: { readonly clock: Clock; readonly logger: Logger; readonly delayMs?: number },
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<OpenedState> {
   const path = join(data, "state");
   // LMDB maps its lock file: where the disk has no page for that, the process ends, and the database would
@@ -76,7 +76,7 @@ export async function openState(
     below = await openLmdbState(options);
   }
   rmSync(join(path, CLOSED), { force: true });
-  const store = writeBehind({ store: below, clock, ...STATE_BEHIND, ...timing });
+  const store = writeBehind({ store: below, clock, ...STATE_BEHIND });
   const close = async (): Promise<void> => {
     let isWritten = true;
     await store.close().catch((error: unknown) => {

@@ -1,12 +1,20 @@
 /** Restarts the process in place: with a small nursery, or to be rid of what does not end. */
 
 /**
- * Node's default nursery (three spaces of 16 MB) makes a gateway half as large again for nothing, since its
- * garbage is young and small; one of 1 MB is too small, and what outlives it fills the old space. And V8's
- * four helper threads cost memory that one need not. Left alone, the heap grows to four times what lives in
- * it. All three are fixed when the process begins, so the process begins again, in place, with the flags.
+ * These flags are fixed when the process begins, so the process begins again with them, in place.
+ *
+ * - The young generation must be large enough for messages to die in it while they wait for a shared sync.
+ *   Node's default is several times larger, and mostly holds garbage. A quiet gateway's shrinks by itself.
+ * - Because messages wait, V8 would take them for long-lived, and allocate them in the old generation.
+ * - V8's four helper threads cost memory that one does not.
+ * - Left alone, the heap grows to four times what lives in it.
  */
-const FLAGS = ["--max-semi-space-size=2", "--v8-pool-size=1", "--heap-growing-percent=50"];
+const FLAGS = [
+  "--max-semi-space-size=8",
+  "--no-allocation-site-pretenuring",
+  "--v8-pool-size=1",
+  "--heap-growing-percent=20",
+];
 /**
  * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of
  * them that are never used stay resident then depends on when the collector ran. At 128 KB, and not 4 MB,

@@ -12,25 +12,23 @@
  * may have given different readings the same number. The last kind of folder has also continued the site's
  * record of what was forwarded, which would cancel what the site has recorded since.
  */
+
 import { existsSync, renameSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { join } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { decodeRecord } from "../../gateway/ingest/record.ts";
 import { chipIdOf } from "../../gateway/ingest/session.ts";
 import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
 import { decodeRow } from "../../gateway/state/device-row.ts";
 import { SiteRuns } from "../../gateway/state/site-runs.ts";
-import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
-import { openSegmentLog } from "../../store/segment-log.ts";
+import { readLogFrom } from "../../store/read-only-log.ts";
 import { note } from "../../terminal/output.ts";
 import { hasMark } from "../data/folder-marks.ts";
 import { DATABASE } from "../data/state-database.ts";
 import { accessPath, noteAuthentication, readAuthentication } from "../setup/access.ts";
 import { isMember } from "./membership-file.ts";
-
-const READ_BYTES = 1024 * 1024;
 
 export interface UsedFolder {
   /** Devices without a chip ID that it heard alone. The site must know none of them. */
@@ -54,7 +52,7 @@ export async function examineFolder(data: string): Promise<UsedFolder> {
 export function unmergeable(data: string, reason: string): TardigradeError {
   return new TardigradeError(
     "REQUEST_INVALID",
-    `The data in ${data} cannot be merged into the site. ${reason} Stop the folder's gateway (if it was killed, start it once more first, so that its history is complete), rename the folder to ${data}.old, ` +
+    `The data in ${data} cannot be merged into the site. ${reason} Stop the folder's gateway, rename the folder to ${data}.old, ` +
       `and run this command again; the invitation is still good. \`tardi export old.csv --data ${data}.old\` reads the old readings.`,
   );
 }
@@ -96,25 +94,10 @@ async function readState(data: string, contents: Contents): Promise<number> {
 }
 
 async function readLog(data: string, from: number, contents: Contents): Promise<void> {
-  if (!existsSync(join(data, "log"))) return;
-  const disk = nodeDisk(resolve(data));
-  const log = await openSegmentLog({ disk, folder: "log", clock: systemClock() }).catch((error: unknown) => {
-    // Its gateway runs, so the state is at most a few seconds behind.
-    if (!isTardigradeError(error) || error.code !== "LOG_LOCKED") throw error;
-  });
-  if (log === undefined) return;
-  try {
-    for (let at = Math.max(from, log.start); at < log.syncedEnd; ) {
-      const { records, next } = await log.read(at, READ_BYTES);
-      for (const { payload } of records) {
-        const { device, body } = decodeRecord(payload);
-        if (body.type === "run") contents.wasInSite = true;
-        if (body.type === "hello" && chipIdOf(body.hello) === "") contents.devices.add(device);
-      }
-      if (next <= at) break;
-      at = next;
+  for await (const records of readLogFrom(nodeDisk(data), "log", from))
+    for (const { payload } of records) {
+      const { device, body } = decodeRecord(payload);
+      if (body.type === "run") contents.wasInSite = true;
+      if (body.type === "hello" && chipIdOf(body.hello) === "") contents.devices.add(device);
     }
-  } finally {
-    await log.close();
-  }
 }

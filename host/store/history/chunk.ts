@@ -22,6 +22,11 @@ const HEADER_BYTES = 20;
 /** A chunk that has grown to this gets no more entries. */
 export const CHUNK_BYTES_MAX = 600;
 const ENTRY_BYTES_MAX = 5 * VALUE_BYTES_MAX + 16;
+/**
+ * The same for a large merge. LMDB gives such a chunk a page of its own, of 4,096 bytes with a header of 24,
+ * whereas it leaves the pages of small chunks half empty.
+ */
+export const PAGE_CHUNK_BYTES_MAX = 4096 - 24 - ENTRY_BYTES_MAX;
 
 export interface ChunkHeader {
   readonly count: number;
@@ -127,6 +132,9 @@ export class ChunkBuilder {
 
   get isFull(): boolean {
     return this.#end >= CHUNK_BYTES_MAX;
+  }
+  get sizeBytes(): number {
+    return this.#end;
   }
   get isEmpty(): boolean {
     return this.#count === 0;

@@ -6,9 +6,8 @@
  * up. Times are those of the clock that gave them; what a clock was found to be off is added when they are
  * read (clocks.ts), so that a clock that is put right costs one entry, however much was stored under it.
  *
- * A projection should collect readings and hand them over together, in the transaction that also notes its
- * place in the log: each call costs a read and a write for each series and stream, however many readings it
- * brings.
+ * Each call of appendAll() costs a read and a write for each series and stream, however many readings it
+ * brings. The gateway therefore adds its readings through recent.ts.
  */
 import type { StateReader, StateTransaction } from "../state-store.ts";
 import { correctClock, correctionOf } from "./clocks.ts";

@@ -1,8 +1,10 @@
 /** Reads a range of one series from all its chunks, in order. */
+
 import type { StateReader } from "../state-store.ts";
 import { headerOf, mergeRollup, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
 import { Corrections } from "./clocks.ts";
 import { oldBounds, oldReadings, oldRollups } from "./format1.ts";
+import { type Points, recentPoints } from "./read-recent.ts";
 import {
   digitsOf,
   endOf,
@@ -50,11 +52,13 @@ export class SeriesReader {
   readonly #series: string;
   readonly #corrections: Corrections;
   readonly #growing = new Map<Stream, Found[]>();
+  readonly #recent: readonly Points[];
 
   constructor(reader: StateReader, series: string) {
     this.#reader = reader;
     this.#series = series;
     this.#corrections = new Corrections(reader);
+    this.#recent = recentPoints(reader, series, this.#corrections);
   }
 
   /** The spans of a range that may hold something, oldest first, cut to it. */
@@ -77,7 +81,7 @@ export class SeriesReader {
     for (let number = -1; number < found.length; number += 1) {
       const one = found[number];
       if (one !== undefined) {
-        const points = rawEntries(one.chunk).map(({ at, value }) => ({ timeMs: one.startMs + at, value }));
+        const points = one.read();
         held = held.length === 0 ? points : [...held, ...points].sort((a, b) => a.timeMs - b.timeMs);
       }
       // What is before the next chunk is complete.
@@ -107,8 +111,8 @@ export class SeriesReader {
     for (const rollup of oldRollups(this.#reader, this.#series, { ...span, resolution }))
       sums.add(rollup, rollup.at * unitMs);
     const wide = { fromMs: span.fromMs, toMs: span.toMs + unitMs };
-    for (const { chunk, startMs } of this.#readings(resolution, wide))
-      for (const { at, value } of rawEntries(chunk)) sums.addReading(startMs + at, value);
+    for (const points of this.#readings(resolution, wide))
+      for (const { timeMs, value } of points.read()) sums.addReading(timeMs, value);
     const known = resolution === "hour" ? this.#addFiner(sums, wide) : new Set<string>();
     for (const { chunk, startMs, clock } of this.#find(stream, wide))
       for (const rollup of rollupEntries(chunk)) {
@@ -138,10 +142,12 @@ export class SeriesReader {
     return known;
   }
 
-  /** Chunks of readings that answer for the resolution. */
-  #readings(resolution: Resolution, span: Span): Found[] {
+  /** Returns the readings that answer for the resolution, because no roll-up counts them. */
+  #readings(resolution: Resolution, span: Span): Points[] {
     const full = READINGS_OF[resolution].flatMap((stream) => this.#full(stream, span));
-    return [...full, ...this.#open(RAW)].filter((one) => isWithin(one, span));
+    return [...[...full, ...this.#open(RAW)].map(pointsOf), ...this.#recent].filter((one) =>
+      isWithin(one, span),
+    );
   }
 
   #find(stream: Stream, span: Span): Found[] {
@@ -208,12 +214,18 @@ export class SeriesReader {
     for (const stream of [...READINGS_OF[resolution], ...rollups])
       for (const span of this.#numbers(stream, wide))
         for (const offMs of this.#corrections.values) yield spanFrom(span * stream.spanMs + offMs, stream);
+    for (const { fromMs, toMs } of this.#recent) yield { fromMs: fromMs - HOURS.unitMs, toMs };
     const old = oldBounds(this.#reader, resolution);
     if (old !== undefined) yield old;
   }
 }
 
-function isWithin(found: Found, { fromMs, toMs }: Span): boolean {
+function pointsOf({ fromMs, toMs, startMs, chunk }: Found): Points {
+  const read = (): RawPoint[] => rawEntries(chunk).map(({ at, value }) => ({ timeMs: startMs + at, value }));
+  return { fromMs, toMs, read };
+}
+
+function isWithin(found: Span, { fromMs, toMs }: Span): boolean {
   return found.fromMs < toMs && found.toMs > fromMs;
 }
 

@@ -3,9 +3,12 @@
  * it has the newest readings, but not what is older than the log: of each chunk only what is missing is
  * added.
  */
+
 import type { StateTransaction } from "../state-store.ts";
+import { deviceOfBlock } from "./batches.ts";
+import { seriesOfBlocks } from "./block.ts";
 import { ChunkBuilder, headerOf, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
-import { type RollupPoint, SeriesReader } from "./read.ts";
+import { type RawPoint, type RollupPoint, SeriesReader } from "./read.ts";
 import { fullKey, HOURS, type Place, placeOf, type Stream } from "./streams.ts";
 import { keepFull, writeSeries } from "./write.ts";
 
@@ -20,6 +23,22 @@ export function salvageChunk(
   return place.stream.unitMs === 1
     ? addReadings(transaction, place, { ...entry, startMs })
     : addRollups(transaction, place, { ...entry, startMs });
+}
+
+/** Does the same for a block of recent readings. `offMs` has what each clock was off. */
+export function salvageBlock(
+  transaction: StateTransaction,
+  entry: { readonly key: string; readonly block: Uint8Array; readonly offMs: ReadonlyMap<number, number> },
+): number {
+  let added = 0;
+  for (const { metric, clock, points } of seriesOfBlocks([entry.block])) {
+    const [series, offMs] = [`${deviceOfBlock(entry.key)}/${metric}`, entry.offMs.get(clock) ?? 0];
+    const readings = points.map(({ timeMs, value }) => ({ timeMs: timeMs + offMs, value }));
+    const missing = missingOf(transaction, series, readings);
+    writeSeries({ transaction, series, clock: 0 }, missing);
+    added += missing.length;
+  }
+  return added;
 }
 
 /** The clock that gave a chunk its times. */
@@ -38,15 +57,17 @@ function isPlaced({ timeMs }: { readonly timeMs: number }): boolean {
   return timeMs >= 0;
 }
 
-function addReadings(transaction: StateTransaction, place: Place, { key, chunk, startMs }: Placed): number {
-  const readings = rawEntries(chunk)
-    .map(({ at, value }) => ({ timeMs: startMs + at, value }))
-    .filter(isPlaced);
+function missingOf(transaction: StateTransaction, series: string, all: readonly RawPoint[]): RawPoint[] {
+  const readings = all.filter(isPlaced);
   const span = { fromMs: readings[0]?.timeMs ?? 0, toMs: (readings.at(-1)?.timeMs ?? 0) + 1 };
-  const nameOf = ({ timeMs, value }: { readonly timeMs: number; readonly value: number }) =>
-    `${timeMs}:${value}`;
-  const known = new Set([...new SeriesReader(transaction, place.series).raw(span)].map(nameOf));
-  const missing = readings.filter((reading) => !known.has(nameOf(reading)));
+  const nameOf = ({ timeMs, value }: RawPoint): string => `${timeMs}:${value}`;
+  const known = new Set([...new SeriesReader(transaction, series).raw(span)].map(nameOf));
+  return readings.filter((reading) => !known.has(nameOf(reading)));
+}
+
+function addReadings(transaction: StateTransaction, place: Place, { key, chunk, startMs }: Placed): number {
+  const readings = rawEntries(chunk).map(({ at, value }) => ({ timeMs: startMs + at, value }));
+  const missing = missingOf(transaction, place.series, readings);
   if (missing.length === 0) return 0;
   // One that grew was not rolled up yet.
   if (key.includes("/open/")) writeSeries({ transaction, series: place.series, clock: 0 }, missing);

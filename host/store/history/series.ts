@@ -1,5 +1,8 @@
 /** Which series the history holds, those of removed devices too. */
+
 import type { StateReader } from "../state-store.ts";
+import { BLOCKS_PREFIX, deviceOfBlock } from "./batches.ts";
+import { seriesOfBlocks } from "./block.ts";
 import { endOf, placeOf, ROOT } from "./streams.ts";
 
 export interface Series {
@@ -12,23 +15,25 @@ const PAGE_KEYS = 1000;
 /** Sorted. There is no index, so it reads every key. */
 export function allSeries(reader: StateReader): Series[] {
   const found = new Set<string>();
-  for (const key of keysUnder(reader, ROOT)) {
+  for (const [key] of entriesUnder(reader, ROOT)) {
     const place = placeOf(key);
     if (place !== undefined) found.add(place.series);
   }
+  for (const [key, block] of entriesUnder(reader, BLOCKS_PREFIX))
+    for (const { metric } of seriesOfBlocks([block])) found.add(`${deviceOfBlock(key)}/${metric}`);
   // The keys of format1.ts.
-  for (const key of keysUnder(reader, "history/")) found.add(key.split("/").slice(3).join("/"));
+  for (const [key] of entriesUnder(reader, "history/")) found.add(key.split("/").slice(3).join("/"));
   return [...found].sort().flatMap((series) => {
     const [device = "", metric] = series.split("/");
     return metric === undefined ? [] : { device, metric: decodeURIComponent(metric) };
   });
 }
 
-function* keysUnder(reader: StateReader, prefix: string): Generator<string> {
+function* entriesUnder(reader: StateReader, prefix: string): Generator<readonly [string, Uint8Array]> {
   for (let from = prefix; ; ) {
-    const keys = Array.from(reader.range({ from, to: endOf(prefix), limit: PAGE_KEYS }), ([key]) => key);
-    yield* keys;
-    if (keys.length < PAGE_KEYS) return;
-    from = `${keys.at(-1)}\0`;
+    const entries = [...reader.range({ from, to: endOf(prefix), limit: PAGE_KEYS })];
+    yield* entries;
+    if (entries.length < PAGE_KEYS) return;
+    from = `${entries.at(-1)?.[0]}\0`;
   }
 }

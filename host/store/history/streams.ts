@@ -108,7 +108,11 @@ export function endOf(prefix: string): string {
   return `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`;
 }
 
-/** A metric's name may hold any character; escaped, it cannot be taken for a part of another key. */
 export function seriesKey(device: string, metric: string): string {
-  return `${device}/${encodeURIComponent(metric.toWellFormed())}`;
+  return `${device}/${escapedMetric(metric)}`;
+}
+
+/** A metric's name may hold any character; escaped, it cannot be taken for a part of another key. */
+export function escapedMetric(metric: string): string {
+  return encodeURIComponent(metric.toWellFormed());
 }

@@ -77,6 +77,13 @@ export class ValueReader {
     return tag === F32 ? scratch.getFloat32(0, true) : scratch.getFloat64(0, true);
   }
 
+  /** Reads ASCII. */
+  text(length: number): string {
+    let text = "";
+    while (text.length < length) text += String.fromCharCode(this.#next());
+    return text;
+  }
+
   /** Damage ends a list early; it must not read for ever. */
   #next(): number {
     const byte = this.#bytes[this.at];

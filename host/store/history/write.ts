@@ -1,6 +1,13 @@
 /** Adds readings of one series to its chunks, and rolls up the ones that are full. */
 import type { StateTransaction } from "../state-store.ts";
-import { addToRollup, ChunkBuilder, headerOf, type Rollup, rawEntries } from "./chunk.ts";
+import {
+  addToRollup,
+  ChunkBuilder,
+  headerOf,
+  PAGE_CHUNK_BYTES_MAX,
+  type Rollup,
+  rawEntries,
+} from "./chunk.ts";
 import {
   DAY_MS,
   digitsOf,
@@ -27,6 +34,8 @@ interface Writing {
   readonly series: string;
   /** Number of the clock that gave the times. */
   readonly clock: number;
+  /** So much is written at once that chunks of readings and of minutes may each fill a page. */
+  readonly isBulk?: boolean;
 }
 
 /** `readings` in the order of time. Returns how many the raw stream had no room for. */
@@ -37,7 +46,8 @@ export function writeSeries(writing: Writing, readings: readonly Timed[]): numbe
     const span = Math.floor(reading.timeMs / DAY_MS);
     const at = Math.floor(reading.timeMs) - span * DAY_MS;
     const { last, burst } = writer.at(span);
-    const [minute, newest] = [Math.floor(at / MINUTE_MS), Math.floor(last / MINUTE_MS)];
+    const minute = Math.floor(at / MINUTE_MS);
+    const newest = Math.floor(last / MINUTE_MS);
     const before = minute > newest ? 0 : burst;
     if (minute >= newest && before >= RAW_READINGS_PER_MINUTE_MAX) left.push(reading);
     else writer.withRoom(span).addRaw({ at, value: reading.value }, minute < newest ? before : before + 1);
@@ -52,6 +62,7 @@ export function closeChunk(
   transaction: StateTransaction,
   place: { readonly stream: Stream; readonly span: number; readonly series: string },
   chunk: Uint8Array,
+  isBulk = false,
 ): void {
   const { span, series } = place;
   const { clock } = headerOf(chunk);
@@ -60,7 +71,7 @@ export function closeChunk(
     const readings = rawEntries(chunk).map(({ at, value }) => ({ timeMs: span * DAY_MS + at, value }));
     stream = streamOf(readings.map(({ timeMs }) => timeMs));
     const missing = { raw: [MINUTES, HOURS], minute: [HOURS], hour: [] }[stream.keptAs];
-    rollUp({ transaction, series, clock }, readings, missing);
+    rollUp({ transaction, series, clock, isBulk }, readings, missing);
   }
   keepFull(transaction, fullKey(stream, span, series), chunk);
 }
@@ -131,7 +142,8 @@ class StreamWriter {
    */
   withRoom(span: number): ChunkBuilder {
     const builder = this.at(span);
-    if (!builder.isFull) return builder;
+    const fillsPage = this.#writing.isBulk === true && this.#stream !== HOURS;
+    if (fillsPage ? builder.sizeBytes < PAGE_CHUNK_BYTES_MAX : !builder.isFull) return builder;
     this.#settle(span, builder.chunk());
     this.#builder = new ChunkBuilder(this.#writing.clock);
     return this.#builder;
@@ -162,7 +174,7 @@ class StreamWriter {
   }
 
   #settle(span: number, chunk: Uint8Array): void {
-    const { transaction, series } = this.#writing;
-    closeChunk(transaction, { stream: this.#stream, span, series }, chunk);
+    const { transaction, series, isBulk } = this.#writing;
+    closeChunk(transaction, { stream: this.#stream, span, series }, chunk, isBulk);
   }
 }

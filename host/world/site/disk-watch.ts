@@ -2,10 +2,11 @@
  * Knows which disks of a copied site have synced what. So "durable" is checked at the moment when a board
  * hears it, and a disk is destroyed whenever the site has promised to survive that, not only when it is calm.
  */
+
 import { every } from "../../gateway/every.ts";
 import type { Feature, GatewayHost } from "../../gateway/features/feature.ts";
-import { DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/checkpoint.ts";
-import { type DeviceRow, decodeRow } from "../../gateway/state/device-row.ts";
+import type { DeviceRow } from "../../gateway/state/device-row.ts";
+import { SavedRows } from "../../gateway/state/saved-rows.ts";
 import { isStored } from "../../gateway/state/stored-numbers.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { StateReader } from "../../store/state-store.ts";
@@ -71,7 +72,7 @@ export class DiskWatch {
 
   startFailed(gateway: number, state: StateReader): void {
     const disk = this.#disks.get(gateway);
-    const rows = [...state.range({ from: DEVICE_PREFIX, to: DEVICE_END })].map(([, row]) => decodeRow(row));
+    const rows = [...new SavedRows().load(state).values()];
     if (disk !== undefined && rows.length > 0) disk.recovered = rows;
   }
 

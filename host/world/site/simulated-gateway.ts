@@ -27,6 +27,8 @@ import { METER_METRIC, meterDecoder } from "./simulated-meter.ts";
 
 const SEGMENT_BYTES = 64 * 1024;
 const READ_BYTES = 1024 * 1024;
+/** Checkpoints come often, so that faults hit them. Syncs are shared as in a real gateway. */
+const LIMITS = { checkpointMs: 3000, syncDelayMs: 750 };
 /** Share of the starts at which the state is gone, and made anew from the log. */
 const REBUILT = 0.25;
 const nothing = (): void => undefined;
@@ -188,6 +190,7 @@ export class SimulatedGateway {
       serial: { ports: this.#serial.ports(), links: this.#links, backoff },
       sources: shared?.linked === undefined ? [] : [new PlainSource([meterDecoder()])],
       log: { segmentBytes: SEGMENT_BYTES },
+      limits: LIMITS,
       onFatal: (error) => {
         if (isAlive()) this.#options.onEnd(error);
       },

@@ -2,7 +2,9 @@
  * A disk with room for the log and none for the state: what is acknowledged is shown as soon as there is
  * room, and nothing ends.
  */
+
 import { expect, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../../host/gateway/options.ts";
 import type { StateStore } from "../../../host/store/state-store.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
@@ -30,10 +32,13 @@ test("waits for room, says so, and goes on by itself", async () => {
   device.connect();
   await world.clock.advance(100);
   isFull = true;
-  for (let value = 0; value < 5; value += 1) device.telemetry([value]);
+  device.telemetry([0]);
+  // The store is next written at the checkpoint.
+  await world.clock.advance(DEFAULT_LIMITS.checkpointMs);
+  for (let value = 1; value < 5; value += 1) device.telemetry([value]);
   await world.clock.advance(5000);
   const alert = () => gateway.alerts().find(({ id }) => id === "disk-full");
-  expect([device.held, gateway.device("pot")?.counts.readings]).toEqual([0, 0]);
+  expect([device.held, gateway.device("pot")?.counts.readings]).toEqual([0, 1]);
   expect(alert()).toMatchObject({ code: "DISK_FULL" });
   isFull = false;
   await world.clock.advance(2000);

@@ -19,7 +19,12 @@ test("5,000 devices' readings of a day that is over", async () => {
   const errors: unknown[] = [];
   const maintenance = new Maintenance({
     ...{ clock, state, history, logBytesMax: 1e9, log: await world().open() },
-    ...{ applied: () => 0, firstClock: () => 0, clockIsKnown: () => true },
+    ...{
+      applied: () => 0,
+      firstClock: () => 0,
+      saveThrough: async () => undefined,
+      clockIsKnown: () => true,
+    },
     onError: (error) => errors.push(error),
   });
   // Steps of less than what a clock may jump.
@@ -58,7 +63,12 @@ test("the log keeps to its bound where history cannot be read", async () => {
   const errors: unknown[] = [];
   const maintenance = new Maintenance({
     ...{ clock, history, log, state: memoryState(), logBytesMax: 8192 },
-    ...{ applied: () => log.end - 1, firstClock: () => 0, clockIsKnown: () => true },
+    ...{
+      applied: () => log.end - 1,
+      firstClock: () => 0,
+      saveThrough: async () => undefined,
+      clockIsKnown: () => true,
+    },
     onError: (error) => errors.push(error),
   });
   await clock.advance(TICK_MS + 100);
@@ -79,7 +89,12 @@ test("what a log lost at its end costs nothing of the rest", async () => {
   const log = await open({ syncedEnd: before.end + 5000, onDamage: "skip" });
   const maintenance = new Maintenance({
     ...{ clock, history: new History(), log, state: memoryState(), logBytesMax: 2 ** 20 },
-    ...{ applied: () => log.end - 1, firstClock: () => 0, clockIsKnown: () => true },
+    ...{
+      applied: () => log.end - 1,
+      firstClock: () => 0,
+      saveThrough: async () => undefined,
+      clockIsKnown: () => true,
+    },
     onError: () => {},
   });
   await clock.advance(2 * TICK_MS);

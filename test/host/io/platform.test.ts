@@ -44,7 +44,7 @@ test.each(RECORDED)("$source: $found", ({ files, variables = {}, machine, data, 
 });
 
 test.each([
-  ["bare Linux, 4 cores, 4096 MB, data on SD card", platform(PI), "store.syncPauseMs,store.stateSeconds"],
+  ["bare Linux, 4 cores, 4096 MB, data on SD card", platform(PI), "store.syncPauseMs"],
   [
     "bare Linux, 4 cores, 4096 MB, data on disk",
     platform(mounted(PI, "9 20 8:2 / /data/my\\040site rw - ext4 /dev/sda2 rw")),
@@ -58,7 +58,7 @@ test.each([
       "/sys/dev/block/254:1/slaves": "dm-0",
       "/sys/class/block/dm-0/slaves": "mmcblk0p3",
     }),
-    "store.syncPauseMs,store.stateSeconds",
+    "store.syncPauseMs",
   ],
   [
     "container, 4 cores, 4096 MB, data on disk",
@@ -123,10 +123,10 @@ test.each([
 
 test("the configuration overrules a choice, also with the usual default", () => {
   const { config, chosen } = loadLayers("store: { syncPauseMs: 0 }", "t.yaml", {
-    choicesAt: () => choicesFor(platform(PI)),
+    choicesAt: () => choicesFor({ ...platform(PI), memoryMb: 512 }),
   });
-  expect(config.store).toMatchObject({ syncPauseMs: 0, stateSeconds: 30, segmentMb: 16 });
-  expect(chosen).toEqual({ "store.stateSeconds": 30 });
+  expect(config).toMatchObject({ store: { syncPauseMs: 0, segmentMb: 16 }, limits: { pendingMb: 4 } });
+  expect(chosen).toEqual({ "limits.pendingMb": 4 });
 });
 
 test("a small container samples less, and traces only where it is told to", () => {

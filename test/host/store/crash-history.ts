@@ -14,6 +14,7 @@ import { type CrashKind, SimulatedCrash, SimulatedDisk } from "../../../host/wor
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 
 const SYNC_MS = 10;
+const INTRODUCTION = new Uint8Array(272).fill(0xff);
 
 interface Appended {
   readonly id: number;
@@ -129,6 +130,9 @@ class History {
       random: this.#random,
       segmentBytes: this.#segmentBytes,
       batchBytesMax: this.#batchBytesMax,
+      // A segment that has grown is not filled with zeros beforehand.
+      segmentBytesMax: this.#segmentBytes * pick(this.#random, [1, 2]),
+      introduce: () => INTRODUCTION,
     });
     await this.#check(log);
     log.onDurable((end) => {
@@ -158,7 +162,10 @@ class History {
     const id = this.#nextId;
     this.#nextId += 1;
     const payload = payloadOf(id);
-    const offset = log.append(payload);
+    const offset = log[this.#random.chance(0.3) ? "stage" : "append"](
+      payload,
+      id % 8 === 1 ? "subject" : undefined,
+    );
     payload.fill(0xee);
     this.#fresh.push({ id, offset, process: this.#process });
     return offset;
@@ -207,7 +214,9 @@ export async function readAll(
   for (;;) {
     const page = await log.read(from, 1 + random.below(400));
     if (page.records.length === 0) return found;
-    for (const record of page.records) found.push({ id: idOf(record.payload), offset: record.offset });
+    for (const record of page.records)
+      if (Buffer.compare(record.payload, INTRODUCTION) !== 0)
+        found.push({ id: idOf(record.payload), offset: record.offset });
     if (page.next <= from) throw new Error(`the reader does not move on from ${from}`);
     from = page.next;
   }

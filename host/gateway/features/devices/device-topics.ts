@@ -66,13 +66,25 @@ export class DeviceTopics {
   }
 
   publish(device: string): void {
-    const row = this.#options.rows.get(device);
-    if (row === undefined || row.isRemoved || !this.#options.isCurrent(device)) return;
-    this.#retain(stateTopic(this.#options.site, device), stateJson(row, this.#options.stateOf(device)));
+    const { site, broker } = this.#options;
+    const topic = stateTopic(site, device);
+    if (this.#currentRow(device) === undefined || broker.retainLazily?.(topic, this.#stateAt)) return;
+    this.#retain(topic, this.#stateAt(topic) as string);
   }
 
   available(device: string, state: DeviceState): void {
-    this.#retain(deviceTopic(this.#options.site, device, "availability"), state);
+    const topic = deviceTopic(this.#options.site, device, "availability");
+    if (!this.#options.broker.retainLazily?.(topic, () => state)) this.#retain(topic, state);
+  }
+
+  readonly #stateAt = (topic: string): string | undefined => {
+    const row = this.#currentRow(topic.slice(topic.lastIndexOf("/") + 1));
+    return row && stateJson(row, this.#options.stateOf(row.id));
+  };
+
+  #currentRow(device: string): DeviceRow | undefined {
+    const row = this.#options.rows.get(device);
+    return row === undefined || row.isRemoved || !this.#options.isCurrent(device) ? undefined : row;
   }
 
   /** A broker that was away may have forgotten what it retained. */

@@ -6,6 +6,7 @@
  * - A metric keeps its unit. A value in another unit is converted, or else starts a metric of its own.
  * - What a device has declared still holds while its description is missing.
  */
+
 import anyAscii from "any-ascii";
 import { LIMITS } from "../../../../protocols/table.ts";
 import {
@@ -15,6 +16,7 @@ import {
   MODEL_VALUES_MAX,
   type StateModel,
 } from "../../device-model.ts";
+import { interned } from "../../interned.ts";
 import type { KnownDevice } from "../proxy-port.ts";
 import { type DecodedEvent, type DecodedReading, type DecodedState, slugOf } from "./decoder.ts";
 import { hashed } from "./names.ts";
@@ -40,58 +42,76 @@ interface Named {
 
 /** The metrics, the states or the events of one device. */
 class Entries<Entry extends Named> {
-  readonly #byField = new Map<string, Entry>();
-  readonly #names = new Set<string>();
+  /** The collections exist only while they are needed, because most devices have no states or events. */
+  #byField: Map<string, Entry> | undefined;
+  #takenNames: Set<string> | undefined;
+  #deleted: Set<string> | undefined;
   /** Names with a history. Early versions cut long names, and those stay. */
   readonly #stored: readonly string[];
-  readonly #deleted = new Set<string>();
-  isChanged = false;
+  #isChanged = false;
 
   constructor(stored: readonly string[]) {
     this.#stored = stored.filter((name) => name.length === NAME_CHARS_MAX);
   }
 
   get all(): Entry[] {
-    return [...this.#byField.values()];
+    return [...(this.#byField?.values() ?? [])];
   }
 
   of(field: string): Entry | undefined {
-    return this.#byField.get(field);
+    return this.#byField?.get(field);
+  }
+
+  /** Returns whether an entry has changed since the last call. */
+  takeChanged(): boolean {
+    const isChanged = this.#isChanged;
+    this.#isChanged = false;
+    this.#takenNames = undefined;
+    return isChanged;
   }
 
   /** Adds the entries that it lacks. */
   absorb(entries: readonly Entry[] = []): void {
     for (const entry of entries) {
       const field = entry.field ?? entry.name;
-      if (this.#byField.has(field) || this.#names.has(entry.name) || this.#isFull) continue;
-      if (this.#deleted.has(field)) continue;
-      this.#byField.set(field, entry);
-      this.#names.add(entry.name);
+      if (this.of(field) !== undefined || this.#names.has(entry.name) || this.#isFull) continue;
+      if (!this.#deleted?.has(field)) this.#set(field, entry);
     }
   }
 
   /** Adds or replaces the entry of a field. Returns undefined if there is no room for it. */
   put(field: string, wanted: string, meaning: Omit<Entry, keyof Named>, isNamed = false): Entry | undefined {
-    const known = this.#byField.get(field);
+    const known = this.of(field);
     if (known === undefined && this.#isFull) return undefined;
     const name = known?.name ?? (isNamed ? wanted : this.#freeName(wanted, field));
     const given = Object.entries(meaning).filter(([, value]) => value !== undefined);
     const entry = { name, ...Object.fromEntries(given), ...(field === name ? {} : { field }) } as Entry;
-    this.#byField.set(field, entry);
-    this.#names.add(name);
-    this.isChanged = true;
+    this.#set(field, interned(entry));
+    this.#isChanged = true;
     return entry;
   }
 
   delete(field: string): void {
-    this.#names.delete(this.#byField.get(field)?.name ?? "");
-    this.#byField.delete(field);
+    this.#names.delete(this.of(field)?.name ?? "");
+    this.#byField?.delete(field);
+    this.#deleted ??= new Set();
     this.#deleted.add(field);
-    this.isChanged = true;
+    this.#isChanged = true;
+  }
+
+  #set(field: string, entry: Entry): void {
+    this.#byField ??= new Map();
+    this.#byField.set(field, entry);
+    this.#names.add(entry.name);
+  }
+
+  get #names(): Set<string> {
+    this.#takenNames ??= new Set(this.all.map(({ name }) => name));
+    return this.#takenNames;
   }
 
   get #isFull(): boolean {
-    return this.#byField.size >= MODEL_VALUES_MAX;
+    return (this.#byField?.size ?? 0) >= MODEL_VALUES_MAX;
   }
 
   #freeName(wanted: string, field: string): string {
@@ -146,10 +166,9 @@ export class DeviceValues {
 
   /** Returns whether the model has changed since the last call. */
   takeChanged(): boolean {
-    const lists = [this.#metrics, this.#states, this.#events];
-    const isChanged = lists.some((list) => list.isChanged);
-    for (const list of lists) list.isChanged = false;
-    return isChanged;
+    return [this.#metrics.takeChanged(), this.#states.takeChanged(), this.#events.takeChanged()].includes(
+      true,
+    );
   }
 
   get model(): Required<Pick<DeviceModel, "metrics" | "states" | "events">> {

@@ -26,27 +26,33 @@ export interface KeptMessage {
   readonly isStored: boolean;
 }
 
+/** A payload is kept as text where it is text, which takes half the memory of a small typed array. */
+type Packed = Omit<KeptMessage, "payload"> & { readonly payload: Uint8Array | string };
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
 export class KeptMessages {
   /** The oldest is first. */
-  readonly #messages: KeptMessage[] = [];
+  readonly #messages: Packed[] = [];
   #bytes = 0;
 
   get newestFirst(): readonly KeptMessage[] {
-    return this.#messages.toReversed();
+    return this.#messages.toReversed().map(unpacked);
   }
 
   /** Returns the last message of each topic, the oldest first. */
   get lastOfTopics(): readonly KeptMessage[] {
-    return this.#messages.filter(
-      ({ topic }, at) => this.#messages.findLastIndex((one) => one.topic === topic) === at,
-    );
+    return this.#messages
+      .filter(({ topic }, at) => this.#messages.findLastIndex((one) => one.topic === topic) === at)
+      .map(unpacked);
   }
 
   add(message: KeptMessage): void {
     const messages = this.#messages;
-    // The payload is a view of the socket's whole buffer.
-    messages.push({ ...message, payload: new Uint8Array(message.payload) });
-    this.#bytes += message.payload.length;
+    const kept = packed(message, messages.at(-1)?.topic);
+    messages.push(kept);
+    this.#bytes += kept.payload.length;
     const ofTopic = messages.reduce((count, { topic }) => count + Number(topic === message.topic), 0);
     const isTight = this.#bytes > EARLIER_BYTES_MAX || messages.length > MESSAGES_MAX;
     if (ofTopic > (isTight ? 1 : OF_TOPIC_MAX))
@@ -57,4 +63,18 @@ export class KeptMessages {
   #drop(at: number): void {
     this.#bytes -= this.#messages.splice(at, 1)[0]?.payload.length ?? 0;
   }
+}
+
+function packed(message: KeptMessage, lastTopic: string | undefined): Packed {
+  const { timeMs, isRetained, statesMs, decode, note, isStored } = message;
+  const text = decoder.decode(message.payload);
+  // The payload is a view of the socket's whole buffer.
+  const payload = text.includes("\ufffd") ? new Uint8Array(message.payload) : text;
+  // Equal topics share one string.
+  const topic = message.topic === lastTopic ? lastTopic : message.topic;
+  return { topic, payload, timeMs, isRetained, statesMs, decode, note, isStored };
+}
+
+function unpacked({ payload, ...rest }: Packed): KeptMessage {
+  return { ...rest, payload: typeof payload === "string" ? encoder.encode(payload) : payload };
 }

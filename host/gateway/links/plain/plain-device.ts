@@ -112,7 +112,9 @@ export class PlainDevice implements ControlledDevice {
   describe(decoded: Decoded, { address, via = this.via }: Identity): void {
     const { values } = this;
     const { board, app, name, version = this.#version, isDiscovered } = decoded;
-    const dropped = decoded.readings.flatMap((reading) => values.dropSetting(reading) ?? []);
+    const dropped = decoded.readings
+      .map((reading) => values.dropSetting(reading))
+      .filter((name) => name !== undefined);
     for (const state of dropped) delete this.states[state];
     for (const reading of decoded.readings) values.place(reading);
     for (const state of decoded.states) values.state(state);

@@ -135,14 +135,16 @@ export class PlainDevices {
       return undefined;
     }
     const device = this.#devices.get(id) ?? this.#welcome(id, decoded, received.decoder);
-    return this.#apply(device, decoded, { ...received, isAttended, isStoredHere });
+    return this.#apply(device, decoded, received, { isAttended, isStoredHere });
   }
 
   #apply(
     device: PlainDevice,
     message: Decoded,
-    { delivery, waitedMs, isAttended, isStoredHere, ...how }: Received & Duties,
+    received: Received,
+    { isAttended, isStoredHere }: Duties,
   ): Promise<void> | undefined {
+    const { delivery, waitedMs } = received;
     const { retain, isLate = false, isRedelivered = false, hold } = delivery;
     const decoded = device.withNewEvents(this.#describe(device, message));
     const arrivedMs = this.#host.clock.wallMs() - waitedMs;
@@ -152,12 +154,13 @@ export class PlainDevices {
     const isStored = isStoredHere && freshness !== "repeated";
     const isAwaited = isStored && hold !== undefined;
     if (isAwaited) device.port.reserve();
+    device.port.setPatient?.(delivery.isPatient === true);
     if (isStored)
       device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
     const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
     if (isAttended && statesMs !== undefined) device.report(decoded, statesMs);
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
-    this.#keep(device, decoded, { ...how, delivery, waitedMs }, { unstored, time, statesMs });
+    this.#keep(device, decoded, received, { unstored, time, statesMs });
     return isAwaited ? device.port.stored() : undefined;
   }
 

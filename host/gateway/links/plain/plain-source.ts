@@ -206,6 +206,7 @@ export class PlainSource implements ProxySource {
 
   /** Returns a promise that the message is on the disk, if its sender waits for that. */
   #take(result: DecodeResult, heard: Heard, waitedMs: number): Promise<unknown> | undefined {
+    const { decoder, decode, delivery } = heard;
     const all = listOf(result);
     const isUnused =
       all.length > 0 && all.every((one) => isEmpty(one) && !this.#devices?.knownId(one.app, one));
@@ -213,7 +214,7 @@ export class PlainSource implements ProxySource {
     else this.#used(heard.delivery);
     const stored: Promise<void>[] = [];
     for (const decoded of all) {
-      const one = this.#devices?.take(decoded, { ...heard, waitedMs });
+      const one = this.#devices?.take(decoded, { decoder, decode, delivery, waitedMs });
       // The next device may throw before anybody waits for this one.
       if (one !== undefined && all.length > 1) one.catch(() => undefined);
       if (one !== undefined) stored.push(one);

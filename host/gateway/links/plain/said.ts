@@ -39,6 +39,7 @@ export interface Measuring extends Naming, MetricMeaning {
 
 export type Stating = Naming & StateMeaning;
 
+type Writable<Fields> = { -readonly [Key in keyof Fields]: Fields[Key] };
 type About = Pick<Decoded, "address" | "via" | "isDiscovered" | "cached" | "possibleEvents">;
 
 export class Said {
@@ -67,10 +68,28 @@ export class Said {
       if (value === null || isNoNumber(value)) this.ignore(measuring.path ?? field, NO_VALUE);
       return false;
     }
-    const { name = field, unit = "", scale = 1, ...meaning } = measuring;
+    const {
+      name = field,
+      unit = "",
+      scale = 1,
+      path,
+      kind,
+      class: named,
+      wrapsAt,
+      timeMs,
+      isUndeclared,
+    } = measuring;
     const scaled = scale === 1 ? number : rounded(number * scale);
     const code = shortText(ucumOf(unit), MODEL_UNIT_BYTES_MAX);
-    this.#readings.push({ field, metric: name, unit: code, value: scaled, ...meaning });
+    // Every value of every message passes here, and spreading the options would cost more than all the rest.
+    const reading: Writable<DecodedReading> = { field, metric: name, unit: code, value: scaled };
+    if (path !== undefined) reading.path = path;
+    if (isUndeclared !== undefined) reading.isUndeclared = isUndeclared;
+    if (kind !== undefined) reading.kind = kind;
+    if (named !== undefined) reading.class = named;
+    if (wrapsAt !== undefined) reading.wrapsAt = wrapsAt;
+    if (timeMs !== undefined) reading.timeMs = timeMs;
+    this.#readings.push(reading);
     return true;
   }
 
@@ -144,20 +163,20 @@ export class Said {
 
   /** Returns what was said about this device, and then about its children. */
   decoded(): readonly Decoded[] {
-    const own: Decoded = {
+    const own: Writable<Decoded> = {
       device: (this.#about.isDiscovered ? prefixedIdOf : deviceIdOf)(this.#family, this.#name),
       name: this.#name,
       board: this.#family,
       app: this.#family,
-      ...this.#about,
       readings: this.#readings,
       states: this.#states,
       events: this.#events,
       notes: this.#notes,
-      ...(this.#version === undefined ? {} : { version: this.#version }),
-      ...(this.#time === undefined ? {} : { time: this.#time }),
-      ...(this.#presence === undefined ? {} : { presence: this.#presence }),
+      ...this.#about,
     };
+    if (this.#version !== undefined) own.version = this.#version;
+    if (this.#time !== undefined) own.time = this.#time;
+    if (this.#presence !== undefined) own.presence = this.#presence;
     return [own, ...this.#children.flatMap((child) => child.decoded())];
   }
 

@@ -40,6 +40,11 @@ export class Findings {
     return this.conditions.get(key) !== undefined;
   }
 
+  /** Returns the devices that have a condition. Nothing needs to be cleared for the others. */
+  devices(): ReadonlySet<string | undefined> {
+    return new Set(Array.from(this.conditions.all(), ([, { device }]) => device));
+  }
+
   ofBox(id: string, finding: Finding): void {
     this.#set(this.own(id), id, { ...finding, ...(this.#gateway && { gateway: this.#gateway }) });
   }

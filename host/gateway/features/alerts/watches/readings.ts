@@ -11,20 +11,27 @@ interface Watched {
   readonly metrics: Map<string, readonly Check[]>;
   /** What decides on its checks; they are made anew when that changes. */
   madeFor?: Basis;
+  /** Its count of readings at the last look, if only another reading can change a verdict. */
+  calmAt?: number | undefined;
 }
 
+/** Other firmware has other habits, so everything is learnt again. The other fields only choose the rules. */
 interface Basis {
-  /** Another has other habits: all is learnt anew. */
-  readonly firmware: string;
-  /** These alone change; what is known of the sensors stays. */
-  readonly rules: string;
+  readonly app: string;
+  readonly version: string;
+  readonly tags: DeviceRow["tags"];
+  readonly place: DeviceRow["place"];
+  readonly rulesVersion: number;
 }
+
+const NO_CHECKS: readonly Check[] = [];
 
 export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
   const devices = new PerDevice<Watched>(() => ({ metrics: new Map() }));
   let rules = settings().rules;
   let rulesVersion = 0;
   const batteryLowPercent = (): number => settings().batteryLowPercent;
+  let lowPercent = batteryLowPercent();
 
   const rulesOf = (row: DeviceRow, metric: string): readonly Rule[] =>
     rules.filter(
@@ -33,8 +40,11 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
     );
 
   const basisOf = ({ app, version, tags, place }: DeviceRow): Basis => ({
-    firmware: `${app} ${version}`,
-    rules: `${rulesVersion} ${tags} ${place}`,
+    app,
+    version,
+    tags,
+    place,
+    rulesVersion,
   });
 
   const ruleChecks = (row: DeviceRow, metric: string): readonly Check[] =>
@@ -54,28 +64,47 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
       name: metric,
       unit: row.values[metric]?.unit ?? "",
     };
-    const checks = [...builtInChecks(described, batteryLowPercent), ...ruleChecks(row, metric)];
+    const all = builtInChecks(described, batteryLowPercent).concat(ruleChecks(row, metric));
+    const checks = all.length === 0 ? NO_CHECKS : all;
     devices.of(row.id).madeFor ??= basisOf(row);
     devices.of(row.id).metrics.set(metric, checks);
     return checks;
   };
 
-  const lookAt = (row: DeviceRow, nowMs: number): void => {
+  /** Returns false if the device's checks are still the right ones. */
+  const renew = (row: DeviceRow, watched: Watched): boolean => {
+    const { madeFor } = watched;
+    if (madeFor?.app !== row.app || madeFor.version !== row.version) watched.metrics.clear();
+    else if (
+      madeFor.rulesVersion !== rulesVersion ||
+      madeFor.place !== row.place ||
+      `${madeFor.tags}` !== `${row.tags}`
+    )
+      renewRules(row, watched);
+    else return false;
+    watched.madeFor = basisOf(row);
+    return true;
+  };
+
+  /** `isDue`: the device has conditions that may have ended, or a setting has changed. */
+  const lookAt = (row: DeviceRow, nowMs: number, isDue: boolean): void => {
     const watched = devices.of(row.id);
-    const madeFor = basisOf(row);
-    if (watched.madeFor?.firmware !== madeFor.firmware) watched.metrics.clear();
-    else if (watched.madeFor.rules !== madeFor.rules) renewRules(row, watched);
-    watched.madeFor = madeFor;
-    let newestMs = 0;
-    for (const [metric, { value, timeMs }] of Object.entries(row.values)) {
-      newestMs = Math.max(newestMs, timeMs);
+    if (!renew(row, watched) && !isDue && watched.calmAt === row.counts.readings) return;
+    watched.calmAt = row.counts.readings;
+    const times = { newestMs: 0, nowMs };
+    for (const metric in row.values) {
+      const { value, timeMs } = row.values[metric] as DeviceRow["values"][string];
+      times.newestMs = Math.max(times.newestMs, timeMs);
       if (!watched.metrics.has(metric)) for (const check of begin(row, metric)) check.add(value, timeMs);
     }
     for (const [metric, checks] of watched.metrics)
       for (const check of checks) {
-        const [id, verdict] = [`${check.name} ${row.id} ${metric}`, check.verdict({ newestMs, nowMs })];
+        const verdict = check.verdict(times);
+        if (check instanceof RuleCheck || verdict !== "well") watched.calmAt = undefined;
+        if (verdict === undefined || (verdict === "well" && !isDue)) continue;
+        const id = `${check.name} ${row.id} ${metric}`;
         if (verdict === "well") findings.clear(id);
-        else if (verdict !== undefined)
+        else
           findings.ofDevice(id, row, {
             ...{ ...verdict, group: check.name, values: valuesOf(row, metric) },
             summary: `${metric} of ${nameOf(row)} ${verdict.summary}`,
@@ -111,8 +140,11 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
       if (wanted !== rules && JSON.stringify(wanted) !== JSON.stringify(rules)) rulesVersion += 1;
       rules = wanted;
       devices.keepOnly(served);
-      for (const row of served) lookAt(row, host.clock.wallMs());
-      dropOrphans(served);
+      const [nowMs, troubled] = [host.clock.wallMs(), findings.devices()];
+      const isChanged = lowPercent !== batteryLowPercent();
+      lowPercent = batteryLowPercent();
+      for (const row of served) lookAt(row, nowMs, isChanged || troubled.has(row.id));
+      dropOrphans(served.filter(({ id }) => troubled.has(id)));
     },
   };
 }

@@ -19,6 +19,8 @@ const PATIENCE = 3;
 const AWAKE_MS_MAX = 5 * MINUTE_MS;
 /** For a device to find a gateway that has just begun to serve it. */
 const ARRIVAL_MS = 2 * MINUTE_MS;
+/** The patience with a well-known device that is online is worked out again this often. */
+const RELEARN_MS = 5 * MINUTE_MS;
 const FLAPS = 5;
 const FLAP_WINDOW_MS = 10 * MINUTE_MS;
 const NEVER = Number.MAX_SAFE_INTEGER;
@@ -28,6 +30,7 @@ interface Habit {
   readonly servedMs: number;
   heardMs?: number;
   cameMs: number;
+  relearnMs: number;
   /** It was seen to stay connected longer than a sleeper does. */
   stays: boolean;
   wasGone: boolean;
@@ -43,7 +46,15 @@ export function silenceWatch(parts: WatchParts): Watch {
   const kept = new WriteBehind(alerting.site.records, "patience");
   const habits = new PerDevice<Habit>(() => {
     const nowMs = clock.monotonicMs();
-    return { servedMs: nowMs, cameMs: nowMs, stays: false, wasGone: false, pausesMs: [], dropsMs: [] };
+    return {
+      servedMs: nowMs,
+      cameMs: nowMs,
+      relearnMs: 0,
+      stays: false,
+      wasGone: false,
+      pausesMs: [],
+      dropsMs: [],
+    };
   });
   const causesOf = ({ id, board, heardBy }: DeviceRow): string[] => [
     ...[`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"].map(
@@ -70,12 +81,19 @@ export function silenceWatch(parts: WatchParts): Watch {
     return learnt;
   };
 
-  const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number): void => {
-    const [id, heard, nowMs] = [`silent ${row.id}`, host.heard(row.id), clock.monotonicMs()];
+  const lookForSilence = (row: DeviceRow, habit: Habit, floorMs: number, isTroubled: boolean): void => {
+    const heard = host.heard(row.id);
     const isOnline = host.presence(row.id) === "online";
+    const isWell = isOnline && !isTroubled;
+    // There is nothing to learn until the device is heard again.
+    if (isWell && heard?.atMs === habit.heardMs) return;
     if (heard !== undefined) learn(habit, heard);
     if (isOnline && (heard?.atMs ?? 0) - habit.cameMs >= AWAKE_MS_MAX) habit.stays = true;
+    if (isWell && habit.pausesMs.length === PAUSES_KEPT && clock.monotonicMs() < habit.relearnMs) return;
+    habit.relearnMs = clock.monotonicMs() + RELEARN_MS;
     const { quietMs, goneMs } = patienceOf(row, habit, heard);
+    if (isWell) return;
+    const [id, nowMs] = [`silent ${row.id}`, clock.monotonicMs()];
     if (isOnline) return findings.clear(id);
     if (findings.has(id) || (heard === undefined && nowMs - habit.servedMs < ARRIVAL_MS)) return;
     const isGone = host.isGone(row.id);
@@ -135,9 +153,11 @@ export function silenceWatch(parts: WatchParts): Watch {
       if (!alerting.site.records.isLoaded) return;
       partition.look();
       const floorMs = settings().silentSeconds * 1000;
+      const troubled = findings.devices();
       for (const row of served) {
-        lookForSilence(row, habits.of(row.id), floorMs);
-        lookForFlaps(row, habits.of(row.id));
+        const [habit, isTroubled] = [habits.of(row.id), troubled.has(row.id)];
+        lookForSilence(row, habit, floorMs, isTroubled);
+        if (isTroubled || habit.dropsMs.length >= FLAPS) lookForFlaps(row, habit);
       }
       void kept.write();
     },

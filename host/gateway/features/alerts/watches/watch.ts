@@ -45,6 +45,7 @@ export class PerDevice<T> {
   }
 
   keepOnly(served: readonly DeviceRow[]): void {
+    if (served.length === this.#known.size && served.every(({ id }) => this.#known.has(id))) return;
     const ids = new Set(served.map(({ id }) => id));
     for (const id of this.#known.keys()) if (!ids.has(id)) this.#known.delete(id);
   }

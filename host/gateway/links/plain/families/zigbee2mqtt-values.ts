@@ -29,7 +29,8 @@ export function readValues(said: Said, payload: Payload, exposes: Exposes | unde
       for (const [key, inner] of Object.entries(value)) take(`${path}.${key}`, inner, depth + 1);
     else readValue(said, { path, name: nameOf(path, payload), value }, exposed, exposes === undefined);
   };
-  for (const [property, value] of Object.entries(payload)) {
+  for (const property of Object.keys(payload)) {
+    const value = payload[property] as Json;
     const reason = exposes?.has(property) ? undefined : OF_BRIDGE.get(property);
     if (property === "last_seen") said.time(property, value);
     else if (reason !== undefined) said.ignore(property, reason);
@@ -76,7 +77,7 @@ function readValue(
     name,
     path,
     isUndeclared,
-    ...(unit === undefined ? {} : { unit }),
+    unit: unit ?? "",
     ...metricMeaningOf(path),
   };
   if (!isSettable && exposed?.type !== "binary" && said.measure(field, value, measuring)) return;
@@ -93,7 +94,7 @@ function readValue(
  */
 function truthOf(value: Value, exposed: Exposed | undefined): boolean | undefined {
   if (exposed?.type !== "binary")
-    return typeof value === "boolean" || /^(?:ON|OFF|true|false)$/.test(String(value))
+    return typeof value === "boolean" || (typeof value === "string" && /^(?:ON|OFF|true|false)$/.test(value))
       ? literalTruth(value)
       : undefined;
   const literal = literalTruth(value);

@@ -1,0 +1,80 @@
+/**
+ * Moves batches of recent readings into the chunks of their series, which also rolls them up. Each step adds
+ * readings and deletes their blocks in one transaction, so a crash neither loses nor repeats any.
+ */
+import type { StateReader, StateStore, StateTransaction } from "../state-store.ts";
+import { BLOCKS_PREFIX, batchPrefix, deviceOfBlock, readBatches, writeBatches } from "./batches.ts";
+import { seriesOfBlocks } from "./block.ts";
+import { DAY_MS, endOf, MINUTE_MS } from "./streams.ts";
+import { writeSeries } from "./write.ts";
+
+/** A merge rewrites about three pages for each series. With this pause, that comes to 100 MB a day. */
+const PAUSE_MS_PER_SERIES = 10_000;
+const PAUSE_MS_MIN = 10 * MINUTE_MS;
+/** A query looks into every batch of its range. This many are a day of checkpoints. */
+export const BATCHES_MAX = 288;
+/** A merge of this many batches writes larger chunks. */
+const BULK_BATCHES = 32;
+/** A step reads this much, which is some 18,000 readings. Each series counts for SERIES_BYTES more. */
+const STEP_BYTES = 64 * 1024;
+const SERIES_BYTES = 256;
+
+/**
+ * Returns the number of the newest batch if it is time to merge. Batches are kept for `keptMsMax` at most.
+ */
+export function dueBatch(reader: StateReader, nowMs: number, keptMsMax = DAY_MS): number | undefined {
+  const batches = readBatches(reader);
+  const pauseMs = Math.max(PAUSE_MS_MIN, ...batches.map(({ series }) => series * PAUSE_MS_PER_SERIES));
+  // A clock that was set back must not put the merge off.
+  const ageMs = Math.abs(nowMs - (batches[0]?.savedMs ?? nowMs));
+  const isDue = batches.length >= BATCHES_MAX || ageMs >= Math.min(pauseMs, keptMsMax, DAY_MS);
+  return isDue ? batches.at(-1)?.number : undefined;
+}
+
+/** Merges some blocks of the batches up to the number `last`. Returns true when none is left. */
+export function mergeStep(transaction: StateTransaction, last: number): boolean {
+  const batches = readBatches(transaction);
+  const prefixes = batches.filter(({ number }) => number <= last).map(({ number }) => batchPrefix(number));
+  const to = endOf(batchPrefix(last));
+  for (let [from, bytes] = [BLOCKS_PREFIX, 0]; bytes < STEP_BYTES; ) {
+    const [first] = transaction.range({ from, to, limit: 1 });
+    if (first === undefined) {
+      writeBatches(transaction, batches.slice(prefixes.length));
+      return true;
+    }
+    const device = deviceOfBlock(first[0]);
+    const blocks: Uint8Array[] = [];
+    for (const key of new Set([first[0], ...prefixes.map((prefix) => prefix + device)])) {
+      const block = bytes < STEP_BYTES ? transaction.get(key) : undefined;
+      if (block === undefined) continue;
+      transaction.delete(key);
+      blocks.push(block);
+      bytes += block.length;
+    }
+    bytes += SERIES_BYTES * mergeBlocks(transaction, device, blocks, prefixes.length >= BULK_BATCHES);
+    from = `${first[0]}\0`;
+  }
+  return false;
+}
+
+/** Merges every saved batch. */
+export async function mergeAll(state: StateStore): Promise<void> {
+  const last = readBatches(state).at(-1)?.number;
+  for (let isDone = false; last !== undefined && !isDone; )
+    await state.transaction((transaction) => {
+      isDone = mergeStep(transaction, last);
+    });
+}
+
+/** Adds one device's blocks to its chunks, and returns the number of their series. */
+export function mergeBlocks(
+  transaction: StateTransaction,
+  device: string,
+  blocks: readonly Uint8Array[],
+  isBulk = false,
+): number {
+  const all = seriesOfBlocks(blocks);
+  for (const { metric, clock, points } of all)
+    writeSeries({ transaction, series: `${device}/${metric}`, clock, isBulk }, points);
+  return all.length;
+}

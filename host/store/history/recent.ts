@@ -1,0 +1,103 @@
+/**
+ * Takes the readings of a whole fleet cheaply. Adding a reading to its series' chunk rewrites a page of the
+ * database, and a fleet has thousands of series. So readings first collect in memory, each checkpoint saves
+ * them as one batch (batches.ts), and merge.ts later moves many batches into the chunks together. Queries see
+ * readings at every stage.
+ */
+import { handOver, type StateReader, type StateTransaction } from "../state-store.ts";
+import { batchPrefix, readBatches, UNSAVED_PREFIX, writeBatches } from "./batches.ts";
+import { BlockBuilder } from "./block.ts";
+import { correctionOf } from "./clocks.ts";
+import { type Reading, TIME_MS_MAX } from "./history.ts";
+import { mergeBlocks } from "./merge.ts";
+
+/**
+ * A device that sends this much between two checkpoints fills pages by itself, so its readings go straight
+ * into chunks. That also limits what a query has to read.
+ */
+export const BLOCK_BYTES_MAX = 16 * 1024;
+
+/** Readings that one device sent together. */
+export interface DeviceReadings {
+  readonly device: string;
+  readonly readings: readonly Omit<Reading, "device">[];
+}
+
+export class RecentReadings {
+  readonly #blockBytesMax: number;
+  readonly #blocks = new Map<string, BlockBuilder>();
+  readonly #busyDevices = new Set<string>();
+  readonly #parts = new Map<number, { readonly clock: number; fromMs: number; toMs: number }>();
+  #bytes = 0;
+
+  constructor(blockBytesMax = BLOCK_BYTES_MAX) {
+    this.#blockBytesMax = blockBytesMax;
+  }
+
+  get unsavedBytes(): number {
+    return this.#bytes;
+  }
+
+  /** Like History.appendAll(). The transaction must not be saved without a call of save(). */
+  add(transaction: StateTransaction, all: readonly DeviceReadings[], clock: number): void {
+    if (all.length === 0) return;
+    const offMs = correctionOf(transaction, clock);
+    const part = this.#parts.get(clock) ?? { clock, fromMs: TIME_MS_MAX, toMs: 0 };
+    this.#parts.set(clock, part);
+    for (const { device, readings } of all) {
+      const block = this.#blocks.get(device) ?? this.#begin(device);
+      this.#bytes -= block.sizeBytes;
+      for (const reading of readings) {
+        const timeMs = Math.floor(reading.timeMs - offMs);
+        if (!(timeMs >= 0 && timeMs <= TIME_MS_MAX)) continue;
+        block.add(reading.metric, clock, timeMs, reading.value);
+        if (timeMs < part.fromMs) part.fromMs = timeMs;
+        if (timeMs >= part.toMs) part.toMs = timeMs + 1;
+      }
+      if (block.sizeBytes < this.#blockBytesMax) this.#bytes += block.sizeBytes;
+      else {
+        mergeBlocks(transaction, device, [block.block()]);
+        this.#blocks.delete(device);
+        this.#busyDevices.add(device);
+      }
+    }
+  }
+
+  /** Returns the value of a key that exists only in memory. */
+  get(key: string): Uint8Array | undefined {
+    if (!key.startsWith(UNSAVED_PREFIX)) return undefined;
+    return this.#blocks.get(key.slice(UNSAVED_PREFIX.length))?.block();
+  }
+
+  /** Returns the lowest number of a clock whose readings are not all in chunks yet. */
+  firstClock(reader: StateReader): number {
+    const saved = readBatches(reader).flatMap(({ parts }) => parts.map(({ clock }) => clock));
+    return Math.min(...saved, ...this.#parts.keys());
+  }
+
+  save(transaction: StateTransaction, savedMs: number): void {
+    const batches = readBatches(transaction);
+    const number = (batches.at(-1)?.number ?? 0) + 1;
+    const prefix = batchPrefix(number);
+    const batch = { number, savedMs, series: 0, bytes: 0, parts: [...this.#parts.values()] };
+    for (const [device, block] of this.#blocks) {
+      if (this.#busyDevices.has(device)) mergeBlocks(transaction, device, [block.block()]);
+      else if (block.sizeBytes > 0) {
+        handOver(transaction, prefix + device, block.block());
+        batch.series += block.metrics.length;
+        batch.bytes += block.sizeBytes;
+      }
+    }
+    if (batch.bytes > 0) writeBatches(transaction, [...batches, batch]);
+    this.#blocks.clear();
+    this.#busyDevices.clear();
+    this.#parts.clear();
+    this.#bytes = 0;
+  }
+
+  #begin(device: string): BlockBuilder {
+    const block = new BlockBuilder();
+    this.#blocks.set(device, block);
+    return block;
+  }
+}

@@ -1,0 +1,57 @@
+/** Reads a segment log without its lock and without changing it, also while another process appends. */
+import type { Disk } from "../io/seams.ts";
+import { type Recovered, recover, segmentNames } from "./recovery.ts";
+import { baseOfName } from "./segment.ts";
+import { type LogRecord, SegmentReader } from "./segment-reader.ts";
+
+const PAGE_BYTES = 256 * 1024;
+
+/** Checks the segments from the offset `from` on, as a start does. Returns undefined if there are none. */
+export async function examineLog(
+  disk: Disk,
+  folder: string,
+  from = 0,
+): Promise<Omit<Recovered, "file"> | undefined> {
+  const all = segmentNames(await disk.list(folder));
+  const first = all.findLastIndex((name) => (baseOfName(name) as number) <= from);
+  const names = all.slice(Math.max(first, 0));
+  const recovered = await recover(unwritten(disk), folder, { names, syncedEnd: 0, onDamage: "skip" });
+  await recovered?.file.close();
+  return recovered;
+}
+
+/** Yields the records from the offset `from` to where the log ended at the call, a page at a time. */
+export async function* readLogFrom(disk: Disk, folder: string, from: number): AsyncGenerator<LogRecord[]> {
+  const { segments = [] } = (await examineLog(disk, folder, from)) ?? {};
+  const last = segments.at(-1);
+  if (last === undefined) return;
+  const reader = new SegmentReader({ disk, folder, segments });
+  try {
+    for (let at = from; ; ) {
+      const { records, next } = await reader.read(at, { bytes: PAGE_BYTES, syncedEnd: last.base + last.end });
+      if (records.length === 0) return;
+      yield records;
+      at = next;
+    }
+  } finally {
+    await reader.close();
+  }
+}
+
+function unwritten(disk: Disk): Disk {
+  return {
+    ...disk,
+    rename: async () => undefined,
+    remove: async () => undefined,
+    open: async (path) => {
+      const file = await disk.open(path);
+      return {
+        sizeBytes: () => file.sizeBytes(),
+        read: (offset, length) => file.read(offset, length),
+        write: () => undefined,
+        sync: async () => undefined,
+        close: () => file.close(),
+      };
+    },
+  };
+}

@@ -1,0 +1,116 @@
+/** A gateway writes rarely under a steady trickle, and a crash at any of those writes loses nothing. */
+import { expect, test } from "vitest";
+import {
+  APPLIED_KEY,
+  appliedEnd,
+  DEVICE_PREFIX,
+  encodeJson,
+} from "../../../host/gateway/state/checkpoint.ts";
+import { decodeRow } from "../../../host/gateway/state/device-row.ts";
+import { SavedRows } from "../../../host/gateway/state/saved-rows.ts";
+import { readBatches } from "../../../host/store/history/batches.ts";
+import { History, TIME_MS_MAX } from "../../../host/store/history/history.ts";
+import { allSeries } from "../../../host/store/history/series.ts";
+import { memoryState } from "../../../host/store/memory-state.ts";
+import type { StateStore } from "../../../host/store/state-store.ts";
+import { GatewayWorld } from "../../support/gateway-world.ts";
+
+const EVERYTHING = { from: "a", to: "z" };
+
+/** Keeps a copy of the store after each transaction that changed it. A crash can leave any of them. */
+function recorded(store: StateStore, copies: StateStore[]): StateStore {
+  let last = "";
+  return {
+    get: (key) => store.get(key),
+    range: (range) => store.range(range),
+    flush: () => store.flush(),
+    close: () => store.close(),
+    transaction: async (work) => {
+      await store.transaction(work);
+      const [entries, copy] = [[...store.range(EVERYTHING)], memoryState()];
+      if (String(entries) === last) return;
+      last = String(entries);
+      await copy.transaction((transaction) => entries.map(([key, value]) => transaction.put(key, value)));
+      copies.push(copy);
+    },
+  };
+}
+
+async function fleet(world: GatewayWorld, count: number) {
+  const devices = await Promise.all(Array.from({ length: count }, (_, at) => world.device(`d${at}`)));
+  for (const device of devices) device.connect();
+  await world.clock.advance(500);
+  return devices;
+}
+
+test("a start from any state that a crash can leave has each reading once", async () => {
+  const world = new GatewayWorld();
+  const copies: StateStore[] = [];
+  const gateway = await world.open({ state: recorded(world.state, copies) });
+  const devices = await fleet(world, 3);
+  const values = Array.from({ length: 200 }, (_, at) => at);
+  for (const value of values) {
+    for (const device of devices) device.telemetry([value]);
+    await world.clock.advance(10_000);
+  }
+  const { metrics, counts, seq } = gateway.device("d1") ?? {};
+  await world.settle(gateway.close());
+  // In 33 minutes there were a few checkpoints, and merges between them.
+  expect(copies.length).toBeLessThan(25);
+  expect(copies.map((copy) => readBatches(copy).length).join("")).toMatch(/1+2+3*0+1/);
+  for (const state of copies) {
+    const again = await world.open({ state });
+    expect(again.device("d1")).toMatchObject({ metrics, counts, seq });
+    await world.settle(again.close());
+    const stored = allSeries(state).map((series) =>
+      new History().raw(state, { ...series, fromMs: 0, toMs: TIME_MS_MAX }).points.map(({ value }) => value),
+    );
+    expect(stored).toEqual([values, values, values]);
+  }
+});
+
+test("a shutdown leaves what version 0.2.0 reads, and updates from before a downgrade are ignored", async () => {
+  const world = new GatewayWorld();
+  const copies: StateStore[] = [];
+  const gateway = await world.open({ state: recorded(world.state, copies), limits: { checkpointMs: 1000 } });
+  const [device] = await fleet(world, 1);
+  for (const value of [1, 2, 3]) {
+    device?.telemetry([value]);
+    await world.clock.advance(2000);
+  }
+  const crashed = copies.at(-1) as StateStore;
+  const seqOf = (state: StateStore) => new SavedRows().load(state).get("d0")?.seq;
+  expect(seqOf(crashed)).toBe(3);
+  await crashed.transaction((transaction) => transaction.put(APPLIED_KEY, encodeJson(appliedEnd(crashed))));
+  expect(seqOf(crashed)).toBe(1);
+  await world.settle(gateway.close());
+  expect(decodeRow(world.state.get(`${DEVICE_PREFIX}d0`) as Uint8Array).seq).toBe(3);
+  expect([...world.state.range(EVERYTHING)].filter(([key]) => /^recent|update/.test(key))).toEqual([]);
+});
+
+test("a trickle shares its syncs and is acknowledged in time, but a board that waits is not delayed", async () => {
+  const world = new GatewayWorld();
+  await world.open({ limits: { syncDelayMs: 750 } });
+  const devices = await fleet(world, 8);
+  const trickle = async (messages: number) => {
+    const before = world.disk.operations;
+    for (let at = 0; at < messages; at += 1) {
+      devices[at % 8]?.telemetry([at]);
+      await world.clock.advance(125);
+      // This one sent 875 ms ago.
+      expect(devices[(at + 2) % 8]?.held).toBe(0);
+    }
+    return world.disk.operations - before;
+  };
+  // A quiet gateway has saved syncs up. Each is a write and a sync.
+  expect(await trickle(96)).toBeGreaterThanOrEqual(2 * 96);
+  await trickle(96);
+  expect(await trickle(96)).toBeLessThan(48);
+  const waiting = await world.device("waiting");
+  waiting.connect();
+  for (let at = 0; at < 50; at += 1) {
+    await world.clock.advance(20);
+    expect(waiting.held).toBe(0);
+    waiting.telemetry([at]);
+  }
+});

@@ -1,0 +1,54 @@
+/** An export has the readings that a running gateway has acknowledged since its last checkpoint. */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connectAsync } from "mqtt";
+import { expect, onTestFinished, test } from "vitest";
+import { startGateway } from "../../../bench/gateway-process.ts";
+import { APPLIED_KEY, encodeJson } from "../../../host/gateway/state/checkpoint.ts";
+import { withUnsaved } from "../../../host/server/data/with-unsaved.ts";
+import { openLmdbState } from "../../../host/store/lmdb-state.ts";
+import { memoryState } from "../../../host/store/memory-state.ts";
+import { MAIN, run } from "../../support/processes.ts";
+
+test("beside a gateway, after it was killed, and after `tardi repair --merge`", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-unsaved-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const [data, file] = [join(folder, "gateway"), join(folder, "out.csv")];
+  const tardi = async (...args: string[]) =>
+    expect(await run(process.execPath, [MAIN, ...args, "--data", data])).toMatchObject({ code: 0 });
+  const exported = async () => {
+    await tardi("export", file, "--resolution", "raw", "--threads", "1");
+    return readFileSync(file, "utf8").match(/\d+$/gm);
+  };
+  for (const power of [1, 2]) {
+    const { child, port } = await startGateway({
+      folder,
+      cli: MAIN,
+      config: ["plain: { families: [zigbee2mqtt] }"],
+    });
+    onTestFinished(() => child.kill());
+    const client = await connectAsync(`mqtt://127.0.0.1:${port}`);
+    await client.publishAsync("zigbee2mqtt/plug", JSON.stringify({ power }), { qos: 1 });
+    await client.endAsync();
+    if (power === 2) expect(await exported()).toEqual(["1", "2"]);
+    await child.kill();
+  }
+  const hasBatches = async () => {
+    const state = await openLmdbState({ path: join(data, "state"), readOnly: true });
+    const found = [...state.range({ from: "recent/", to: "recent0" })];
+    await state.close();
+    return found.length > 0;
+  };
+  expect(await hasBatches()).toBe(true);
+  await tardi("repair", "--merge");
+  expect([await hasBatches(), await exported()]).toEqual([false, ["1", "2"]]);
+});
+
+test("what was read from the log is dropped when the gateway saves it meanwhile", async () => {
+  const saved = memoryState();
+  const reader = withUnsaved(saved, { after: 0, changes: [["key", Uint8Array.of(1)]] });
+  expect(reader().get("key")).toBeDefined();
+  await saved.transaction((transaction) => transaction.put(APPLIED_KEY, encodeJson(100)));
+  expect(reader().get("key")).toBeUndefined();
+});
