@@ -39,6 +39,7 @@ export interface GatewayProcessOptions {
   readonly forward?: string;
   /** Port of the devices' broker; by default the gateway's own serves them. */
   readonly brokerPort?: number;
+  readonly httpPort?: number;
   /** More lines of tardigrade.yaml. */
   readonly config?: readonly string[];
 }
@@ -55,7 +56,13 @@ export async function startGateway(options: GatewayProcessOptions): Promise<Gate
   const lines = [`site: ${SITE}`, `data: ${JSON.stringify(data)}`, "mqtt:"];
   if (options.brokerPort === undefined) lines.push(`  port: ${port}`);
   else lines.push("  mode: external", `  url: mqtt://127.0.0.1:${port}`);
-  lines.push("http:", "  port: 0", "log:", "  level: error", ...(options.config ?? []));
+  lines.push(
+    "http:",
+    `  port: ${options.httpPort ?? 0}`,
+    "log:",
+    "  level: error",
+    ...(options.config ?? []),
+  );
   if (options.forward !== undefined) lines.push("forward:", `  url: ${options.forward}`);
   writeFileSync(config, `${lines.join("\n")}\n`);
   const child = Child.node("gateway", [...nodeArgs, cli, "gateway", "run", "--config", config, "--announce"]);

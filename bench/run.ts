@@ -23,6 +23,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./ingest.ts")).ingestSuite,
   },
+  steady: {
+    about:
+      "CPU, memory and disk writes at the rates of real sites, beside mosquitto and InfluxDB (35 minutes, as root; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./steady/steady.ts")).steadySuite,
+  },
   virtual: {
     about:
       "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",
@@ -119,6 +125,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     about: "5,000 readings a second through a model broker that allows 100 publishes a second, and an outage",
     rounds: 3,
     load: async () => (await import("./uplink.ts")).uplinkSuite,
+  },
+  "site-failover": {
+    about: "from the failure of one of three nodes to new owners for its devices, with default settings",
+    rounds: 5,
+    load: async () => (await import("./site/failover.ts")).siteFailoverSuite,
   },
   transactions: {
     about: "commits of three processes with synced disks; locks beside their servers' own clients",

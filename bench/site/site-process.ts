@@ -2,16 +2,16 @@
  * A site of three gateways that copy each other's logs, as docs/guides/sites.md sets it up: each a process,
  * three nodes of the replicated store, and a broker that all devices are at.
  */
+
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { systemClock } from "../../host/io/clock.ts";
 import { Child, ROOT, SOURCE_CLI } from "../child.ts";
 import { startCluster } from "../cluster-process.ts";
 import { type GatewayProcess, startGateway } from "../gateway-process.ts";
+import { until } from "../until.ts";
+import { untilShared } from "./joined-site.ts";
 
 const GATEWAYS = 3;
-const LOOK_MS = 20;
-const LIMIT_MS = 180_000;
 
 export interface SiteOptions {
   readonly folder: string;
@@ -89,11 +89,7 @@ export async function startSite(options: SiteOptions): Promise<Site> {
       gateways[at] = await open(at);
       live.add(gateways[at]);
     },
-    settled: (count = GATEWAYS) =>
-      until(`${count} gateways share the devices`, async () => {
-        const views = await Promise.all([...live].map((gateway) => gateway.info()));
-        return views.every(({ shared }) => shared?.isSettled === true && shared.gateways.length === count);
-      }),
+    settled: (count = GATEWAYS) => untilShared([...live], count),
     level: (messages) =>
       until(`every gateway has ${messages} messages`, async () => {
         const views = await Promise.all([...live].map((gateway) => gateway.info()));
@@ -105,13 +101,4 @@ export async function startSite(options: SiteOptions): Promise<Site> {
       await Promise.all([broker.child, ...nodes.children].map((child) => child.stop()));
     },
   };
-}
-
-async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  const clock = systemClock();
-  const endMs = clock.monotonicMs() + LIMIT_MS;
-  while (!(await isSo())) {
-    if (clock.monotonicMs() > endMs) throw new Error(`In ${LIMIT_MS / 1000} s it did not come that ${what}.`);
-    await new Promise<void>((resolve) => clock.alarm(LOOK_MS, resolve));
-  }
 }

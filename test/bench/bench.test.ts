@@ -18,7 +18,9 @@ import { ArrivalBook } from "../../bench/punctuality.ts";
 import { raftSuite } from "../../bench/raft.ts";
 import { benchRow, formatRows } from "../../bench/rows.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
+import { siteFailoverSuite } from "../../bench/site/failover.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
+import { steadySuite } from "../../bench/steady/steady.ts";
 import { thirdPartySuite } from "../../bench/third-party.ts";
 import { commitRows } from "../../bench/transactions/transactions.ts";
 import { virtualSuite } from "../../bench/virtual.ts";
@@ -52,6 +54,19 @@ describe("suites, small", () => {
     expectRows(rows);
     expect(rows.some(({ claim }) => claim.includes("memory, peak"))).toBe(true);
     expect(rows.some(({ claim }) => claim.startsWith("3 boards at 1 Hz"))).toBe(true);
+  });
+
+  long(
+    "steady: every side stores all messages",
+    async () => {
+      const rows = await steadySuite(options);
+      expect(rows.filter(({ unit, ours }) => unit === "GB" && ours > 0)).toHaveLength(10);
+    },
+    600_000,
+  );
+
+  long("site-failover: the other nodes take over", async () => {
+    expect(await siteFailoverSuite(options)).toHaveLength(2);
   });
 
   long("third-party: all readings of both workloads are stored", async () => {

@@ -1,0 +1,124 @@
+/** Devices that send at their own pace, evenly spread over the period, and time their acknowledgements. */
+import { connectAsync, type MqttClient } from "mqtt";
+import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
+import type { Hello } from "../../protocols/messages.generated.ts";
+import { deviceTopic } from "../../protocols/topic.ts";
+import { SITE } from "../gateway-process.ts";
+import { helloOf } from "../load-messages.ts";
+import { METRICS, PERIOD_MS, valuesOf } from "./values.ts";
+
+/** A Zigbee network is seldom larger, and its list of devices then still fits an MQTT packet of 1 MB. */
+const BRIDGE_DEVICES = 500;
+const TICK_MS = 2;
+const HELLO_MS = 2000;
+
+export interface Senders {
+  /** Resolves when the message is acknowledged. */
+  send(device: number, round: number): Promise<unknown>;
+  readonly clients: readonly MqttClient[];
+}
+
+export function bridgesOf(devices: number): string[] {
+  return Array.from({ length: Math.ceil(devices / BRIDGE_DEVICES) }, (_, at) => `zigbee${at}`);
+}
+
+function connect(ports: readonly number[], number: number, clientId: string): Promise<MqttClient> {
+  const url = `mqtt://127.0.0.1:${ports[number % ports.length]}`;
+  return connectAsync(url, { clientId, reconnectPeriod: 0 });
+}
+
+/** Zigbee2MQTT bridges, which describe their devices and then publish JSON at QoS 1. */
+export async function zigbeeSenders(ports: readonly number[], devices: number): Promise<Senders> {
+  const bridges = bridgesOf(devices);
+  const clients = await Promise.all(bridges.map((bridge, at) => connect(ports, at, bridge)));
+  const exposes = METRICS.map(({ name, unit }) => ({
+    type: "numeric",
+    name,
+    property: name,
+    unit,
+    access: 1,
+  }));
+  const all = Array.from({ length: devices }, (_, device) => ({
+    friendly_name: `sensor${device}`,
+    ieee_address: `0x${device.toString(16).padStart(16, "0")}`,
+    definition: { exposes },
+  }));
+  for (const [at, client] of clients.entries()) {
+    const list = JSON.stringify(all.filter((_, device) => device % bridges.length === at));
+    await client.publishAsync(`${bridges[at]}/bridge/devices`, list, { qos: 1, retain: true });
+  }
+  return {
+    clients,
+    send: (device, round) => {
+      const at = device % bridges.length;
+      const payload = JSON.stringify(Object.fromEntries(valuesOf(device, round)));
+      return (clients[at] as MqttClient).publishAsync(`${bridges[at]}/sensor${device}`, payload, { qos: 1 });
+    },
+  };
+}
+
+/** Boards that speak Tardigrade's protocol, each on its own connection. */
+export async function boardSenders(ports: readonly number[], devices: number): Promise<Senders> {
+  const bootMs = performance.now();
+  const uptimeUs = (): number => Math.round((performance.now() - bootMs) * 1000);
+  const metrics = METRICS.map(({ name }) => ({ name, unit: "1" }));
+  const clients: MqttClient[] = [];
+  const waiting = Array.from({ length: devices }, () => new Map<number, (value: unknown) => void>());
+  const up = (device: number, payload: Uint8Array): void =>
+    void clients[device]?.publish(deviceTopic(SITE, `board${device}`, "up"), Buffer.from(payload));
+  for (const [device, bySeq] of waiting.entries()) {
+    const client = await connect(ports, device, `board${device}`);
+    clients.push(client);
+    client.on("message", (_, payload) => {
+      const decoded = decodeMessage(payload);
+      if (!decoded.ok || (decoded.message.kind !== "welcome" && decoded.message.kind !== "durableAck"))
+        return;
+      for (const [seq, resolve] of bySeq) if (seq <= decoded.message.seq && bySeq.delete(seq)) resolve(seq);
+    });
+    await client.subscribeAsync(deviceTopic(SITE, `board${device}`, "down"));
+    const greet = (): void =>
+      up(device, encodeMessage({ ...(helloOf(1) as Hello), uptimeUs: uptimeUs(), metrics }));
+    using _again = setInterval(greet, HELLO_MS);
+    greet();
+    await new Promise((resolve) => bySeq.set(0, resolve));
+  }
+  return {
+    clients,
+    send: (device, round) => {
+      const readings = valuesOf(device, round).map(([, value], metric) => ({ metric, offsetUs: 0, value }));
+      up(
+        device,
+        encodeMessage({ kind: "telemetry", boot: 1, seq: round + 1, uptimeUs: uptimeUs(), readings }),
+      );
+      return new Promise((resolve) => waiting[device]?.set(round + 1, resolve));
+    },
+  };
+}
+
+export class SteadyLoad {
+  sent = 0;
+  acknowledged = 0;
+  /** How long each acknowledgement took. The caller may empty it. */
+  readonly delaysMs: number[] = [];
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(senders: Senders, devices: number) {
+    const startMs = performance.now();
+    this.#timer = setInterval(() => {
+      const nowMs = performance.now();
+      for (; this.sent < ((nowMs - startMs) / PERIOD_MS) * devices; this.sent += 1)
+        senders.send(this.sent % devices, Math.floor(this.sent / devices)).then(
+          () => {
+            this.acknowledged += 1;
+            this.delaysMs.push(performance.now() - nowMs);
+          },
+          // The caller compares `acknowledged` with `sent`.
+          () => undefined,
+        );
+    }, TICK_MS);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * What a gateway costs at the rates of real sites, beside mosquitto, a small subscriber and InfluxDB. The
+ * sides of one comparison run at the same time, each on a file system of its own, so they share every
+ * disturbance.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../child.ts";
+import { type SuiteOptions, scaled } from "../measure.ts";
+import { type BenchRow, benchRow } from "../rows.ts";
+import { dailyWork } from "./daily-work.ts";
+import { boardSenders, bridgesOf, zigbeeSenders } from "./senders.ts";
+import { oneGateway, peer, threeNodes } from "./sides.ts";
+import { PERIOD_MS } from "./values.ts";
+import { type Cost, costOf } from "./window.ts";
+
+/**
+ * The window has two checkpoints, and ends shortly before the next, when a crash costs the longest restart.
+ */
+const WARM_UP_S = 270;
+const WINDOW_S = 600;
+/** The daily work is measured on this many devices, because its cost for each message is the same. */
+const DAILY_DEVICES = 50;
+const SIDES = { "one gateway": oneGateway, "each of three nodes": threeNodes, peer };
+
+interface Case {
+  readonly devices: number;
+  readonly kind: "Zigbee devices" | "boards";
+  readonly side: keyof typeof SIDES;
+  /** "peer" means less than the peer needs. */
+  readonly goals?: { readonly [Figure in keyof Cost]?: number | "peer" };
+}
+
+const FIGURES: readonly (readonly [keyof Cost, name: string, unit: string])[] = [
+  ["cpuUs", "CPU for each message", "µs"],
+  ["gbPerDay", "written in a day", "GB"],
+  ["memoryMb", "memory", "MB"],
+  ["delayMs", "acknowledgement, 99th percentile", "ms"],
+  ["delayMsMax", "slowest acknowledgement", "ms"],
+  ["restartS", "restart", "s"],
+  ["crashRestartS", "restart after kill -9", "s"],
+];
+
+function comparison(devices: number, gbPerDay: number): Case[] {
+  const goals = {
+    cpuUs: "peer",
+    memoryMb: "peer",
+    gbPerDay,
+    delayMsMax: 1000,
+    restartS: 5,
+    crashRestartS: 5,
+  } as const;
+  return [
+    { devices, kind: "Zigbee devices", side: "one gateway", goals },
+    { devices, kind: "Zigbee devices", side: "peer" },
+    { devices, kind: "Zigbee devices", side: "each of three nodes" },
+    { devices, kind: "boards", side: "one gateway" },
+    { devices, kind: "boards", side: "each of three nodes" },
+  ];
+}
+
+const GROUPS: readonly (readonly Case[])[] = [
+  [
+    ...comparison(100, 1.5),
+    { devices: 10, kind: "boards", side: "one gateway", goals: { memoryMb: 100 } },
+    // One core has 500 µs for each of 2,000 messages a second.
+    { devices: 20_000, kind: "Zigbee devices", side: "one gateway", goals: { cpuUs: 500, memoryMb: 600 } },
+  ],
+  comparison(4900, 15),
+];
+
+export async function steadySuite(options: SuiteOptions): Promise<BenchRow[]> {
+  const { cli = join(ROOT, "dist/cli.js"), say, scale } = options;
+  if (!existsSync(cli)) throw new Error("This suite runs the gateway from dist/. Run `npm run build` first.");
+  const rows: BenchRow[] = [];
+  for (const cases of GROUPS) {
+    const sizes = [...new Set(cases.map(({ devices }) => devices))];
+    say(`${sizes.join(", ")} devices, for ${scaled(WARM_UP_S + WINDOW_S, scale)} s`);
+    const runs = cases.map((one) => measure(one, { ...options, cli }));
+    // Every side must have stopped its processes before a failure ends the suite.
+    await Promise.allSettled(runs);
+    const costs = await Promise.all(runs);
+    for (const fleet of sizes) {
+      const devices = scaled(Math.min(fleet, DAILY_DEVICES), scale);
+      const daily = await dailyWork({ folder: join(options.folder, `daily-${fleet}`), devices, fleet });
+      const extra = { cpuUs: daily.cpuUs, gbPerDay: (daily.bytes * fleet * 86_400_000) / PERIOD_MS / 1e9 };
+      const ofPeer = costs[cases.findIndex((one) => one.side === "peer" && one.devices === fleet)];
+      for (const [at, one] of cases.entries())
+        if (one.devices === fleet && one.side !== "peer")
+          rows.push(...rowsOf(one, costs[at] as Cost, extra, ofPeer));
+    }
+  }
+  return rows;
+}
+
+function measure(one: Case, { folder, cli, scale }: SuiteOptions & { readonly cli: string }): Promise<Cost> {
+  const devices = Math.max(scaled(one.devices, scale), 10);
+  const zigbee = `plain: { families: [zigbee2mqtt], topics: { zigbee2mqtt: [${bridgesOf(devices)}] } }`;
+  return costOf({
+    cli,
+    devices,
+    folder: join(folder, `${one.devices} ${one.kind} ${one.side}`.replaceAll(" ", "-")),
+    config: one.kind === "boards" ? [] : [zigbee, `limits: { devices: ${Math.max(devices, 5000)} }`],
+    open: SIDES[one.side],
+    connect: one.kind === "boards" ? boardSenders : zigbeeSenders,
+    warmUpS: WARM_UP_S * scale,
+    windowS: Math.max(WINDOW_S * scale, 3),
+  });
+}
+
+function rowsOf(one: Case, cost: Cost, daily: Partial<Cost>, ofPeer: Cost | undefined): BenchRow[] {
+  return FIGURES.flatMap(([figure, name, unit]) => {
+    const [measured, extra, goal, theirs] = [
+      cost[figure],
+      daily[figure],
+      one.goals?.[figure],
+      ofPeer?.[figure],
+    ];
+    if (measured === undefined || (goal ?? theirs ?? extra) === undefined) return [];
+    const notes = [
+      ...(extra === undefined ? [] : [`${extra.toPrecision(2)} of it is the daily work`]),
+      ...(typeof goal === "number" && theirs !== undefined ? [`the peer has ${theirs.toPrecision(3)}`] : []),
+    ];
+    return benchRow({
+      claim: `${one.devices} ${one.kind}, ${one.side}: ${name}`,
+      unit,
+      ours: measured + (extra ?? 0),
+      peer:
+        typeof goal === "number"
+          ? { name: "goal", version: "", value: goal }
+          : {
+              name: theirs === undefined ? "none" : "mosquitto and InfluxDB",
+              version: "",
+              value: theirs ?? 0,
+            },
+      better: "less",
+      ...(goal === undefined ? {} : { goal: 1 }),
+      checksum: String(cost.messages),
+      note: goal === undefined ? "" : notes.join("; "),
+    });
+  });
+}

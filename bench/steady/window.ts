@@ -1,0 +1,88 @@
+/** Measures what one side costs under the steady workload. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { median } from "../measure.ts";
+import { until } from "../until.ts";
+import { ownDisk } from "./own-disk.ts";
+import { type Senders, SteadyLoad } from "./senders.ts";
+import { oneGateway, type Side, type SideOptions } from "./sides.ts";
+
+const DAY_S = 86_400;
+
+export interface Run extends SideOptions {
+  readonly open: (options: SideOptions, stack: AsyncDisposableStack) => Promise<Side>;
+  readonly connect: (ports: readonly number[], devices: number) => Promise<Senders>;
+  readonly devices: number;
+  readonly warmUpS: number;
+  readonly windowS: number;
+}
+
+/** The figures of one machine. */
+export interface Cost {
+  readonly messages: number;
+  readonly cpuUs: number;
+  readonly gbPerDay: number;
+  readonly memoryMb: number;
+  /** The 99th percentile and the maximum of the time to an acknowledgement. */
+  readonly delayMs: number;
+  readonly delayMsMax: number;
+  /** From the start of the process until it serves, after a graceful stop and after `kill -9`. */
+  readonly restartS?: number;
+  readonly crashRestartS?: number;
+}
+
+export async function costOf(run: Run): Promise<Cost> {
+  await using stack = new AsyncDisposableStack();
+  const disk = stack.use(ownDisk(run.folder));
+  const side = await run.open(run, stack);
+  const senders = await run.connect(side.ports, run.devices);
+  const load = new SteadyLoad(senders, run.devices);
+  const disconnect = (): void => {
+    load.stop();
+    for (const client of senders.clients) client.end(true);
+  };
+  stack.defer(disconnect);
+  const used = (what: "cpuS" | "rssBytes"): number =>
+    side.children.reduce((sum, child) => sum + child.usage()[what], 0) / side.machines;
+  const look = () => ({
+    atS: performance.now() / 1000,
+    cpuS: used("cpuS"),
+    bytes: disk.writtenBytes() / side.machines,
+    sent: load.sent,
+  });
+  await sleep(run.warmUpS * 1000);
+  const before = look();
+  load.delaysMs.length = 0;
+  const memoryMb: number[] = [];
+  while (performance.now() / 1000 < before.atS + run.windowS) {
+    await sleep(1000);
+    memoryMb.push(used("rssBytes") / 2 ** 20);
+  }
+  const after = look();
+  load.stop();
+  const hasAll = async (one: Side): Promise<boolean> =>
+    (await one.stored()).every((count) => count === load.sent);
+  await until(`${load.sent} messages are acknowledged`, () => load.acknowledged === load.sent);
+  await until(`${load.sent} messages are stored`, () => hasAll(side));
+  disconnect();
+  const delaysMs = load.delaysMs.sort((a, b) => a - b);
+  const cost = {
+    cpuUs: ((after.cpuS - before.cpuS) * 1e6) / (after.sent - before.sent),
+    gbPerDay: ((after.bytes - before.bytes) / (after.atS - before.atS) / 1e9) * DAY_S,
+    memoryMb: median(memoryMb),
+    messages: load.sent,
+    delayMs: delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0,
+    delayMsMax: delaysMs.at(-1) ?? 0,
+  };
+  if (run.open !== oneGateway) return cost;
+  let running = side;
+  const restart = async (how: "kill" | "stop"): Promise<number> => {
+    await running.children[0]?.[how]();
+    const startMs = performance.now();
+    running = await oneGateway(run, stack);
+    const seconds = (performance.now() - startMs) / 1000;
+    if (!(await hasAll(running))) throw new Error("The gateway has other readings after a restart.");
+    return seconds;
+  };
+  return { ...cost, crashRestartS: await restart("kill"), restartS: await restart("stop") };
+}
