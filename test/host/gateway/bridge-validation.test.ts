@@ -99,7 +99,7 @@ test("every verb refuses an unknown field, and each of its fields with a wrong t
 test("a refused request reaches neither the device nor its shadow", async () => {
   const { world, model, ask } = await started();
   expect((await ask("command", { device, name: "water", arguments: { seconds: 1 } })).error?.message).toBe(
-    'request: unknown "arguments". The fields of command are: device, tag, name, args, timeoutMs, idempotencyKey, transaction.',
+    'request: unknown "arguments". The fields of command are: device, tag, name, args, timeoutMs, idempotencyKey, traceparent, transaction.',
   );
   for (const [verb, request] of [
     ["command", { name: "water", args: null }],
