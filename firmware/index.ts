@@ -8,6 +8,7 @@ export {
   COMMAND_FAILED,
   INPUT_LOST,
   JOURNAL_FAILED,
+  KEY_MISSING,
   LINK_DOWN,
   NOT_SUPPORTED,
   OUTPUT_TRIPPED,
@@ -20,6 +21,8 @@ export {
   POOL_FULL,
   QUEUE_FULL,
   SENSOR_RANGE,
+  STORAGE_FULL,
+  STORAGE_WEAR,
 } from "../assembly/errors/codes.generated";
 export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";
 export { AnomalyMonitor, FALLEN, RISEN, Seasonal, SPIKE } from "./sdk/anomaly";
@@ -40,9 +43,11 @@ export { EdgeListener, Edges } from "./sdk/edges";
 export { Fade } from "./sdk/fade";
 export { callHost, callHostWith, onHostCall } from "./sdk/host";
 export { I2c } from "./sdk/i2c";
+export { Storage } from "./sdk/key-value";
 export { FixedWindow, Gcra, SlidingCounter, SlidingLog, TokenBucket } from "./sdk/limiters";
-export { LocalTime, wallMs } from "./sdk/local-time";
+export { LocalTime, setClock, wallMs } from "./sdk/local-time";
 export { OneWire } from "./sdk/one-wire";
+export { keepOffline, sendWithin } from "./sdk/outbox";
 export { Analog, HIGH, Input, LOW, Output, Pin, PULL_DOWN, PULL_UP, Pwm, RELEASED } from "./sdk/pins";
 export { HashRing, hashOf, jumpBucket, Maglev, Nodes, Rendezvous } from "./sdk/placement";
 export {

@@ -25,6 +25,7 @@ export const KINDS = {
   handshake: 22,
   sealed: 23,
   topic: 24,
+  backlog: 25,
 } as const;
 
 export type Kind = keyof typeof KINDS;
@@ -165,6 +166,12 @@ export interface Telemetry {
    * time.
    */
   readonly hlc?: bigint;
+  /**
+   * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
+   */
+  readonly originMs?: number;
+  /** Only in the gateway's log, for a message of a backlog: the backlog's metricNames. */
+  readonly metricNames?: Uint8Array;
 }
 
 /** A named event that the app reports. (up) */
@@ -187,6 +194,10 @@ export interface Event {
    * time.
    */
   readonly hlc?: bigint;
+  /**
+   * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
+   */
+  readonly originMs?: number;
 }
 
 /** A line of the device's log. (up) */
@@ -207,6 +218,10 @@ export interface Log {
    * time.
    */
   readonly hlc?: bigint;
+  /**
+   * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
+   */
+  readonly originMs?: number;
 }
 
 /** An error record of the device. (up) */
@@ -250,6 +265,10 @@ export interface Error {
     /** An additional number, or 0 for none. */
     readonly detail: number;
   }[];
+  /**
+   * Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.
+   */
+  readonly originMs?: number;
 }
 
 /**
@@ -513,6 +532,30 @@ export interface Topic {
   readonly payload: Uint8Array;
 }
 
+/**
+ * Carries a numbered message that the device has kept in flash. From the gateway, it confirms that all of
+ * them up to an index are on disk. (both)
+ */
+export interface Backlog {
+  readonly kind: "backlog";
+  /** The hello's session. */
+  readonly session: number;
+  /** Counts the backlog's messages in this session, from 1. */
+  readonly index: number;
+  /** The encoded message. */
+  readonly message?: Uint8Array;
+  /**
+   * When the message's boot began, in milliseconds since 1970, or 0 if only the gateway knows. If it is
+   * absent, the last one applies.
+   */
+  readonly originMs?: number;
+  /**
+   * The name and the unit of each metric in that boot, each after its length in one byte. If it is absent,
+   * the last one applies.
+   */
+  readonly metricNames?: Uint8Array;
+}
+
 export type Message =
   | Hello
   | Welcome
@@ -534,4 +577,5 @@ export type Message =
   | UpdateStatus
   | Handshake
   | Sealed
-  | Topic;
+  | Topic
+  | Backlog;

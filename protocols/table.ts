@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 13;
+export const PROTOCOL_MINOR = 14;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -66,6 +66,10 @@ export const LIMITS = {
   STORED_MAX: 16,
   /** Writes of all of them together. Four sectors of 100,000 erases take 21,000 a day for ten years. */
   STORED_WRITES_A_DAY_MAX: 10_000,
+  /** The app's key-value storage: a key, a value, and all entries with 9 more bytes for each. */
+  STORAGE_KEY_BYTES_MAX: 32,
+  STORAGE_VALUE_BYTES_MAX: 512,
+  STORAGE_BYTES_MAX: 24_576,
   /** Longest transfer on a bus, and each ring of the app's UART. */
   TRANSFER_BYTES_MAX: 256,
   /** Edges that wait between interrupt and app. */
@@ -86,6 +90,8 @@ export const LIMITS = {
   TAKES_UPDATES_BIT: 30,
   /** In a hello's capabilities: the board can be enrolled. */
   HAS_KEY_BIT: 29,
+  /** In a hello's capabilities: messages that are older than the outbox wait in the board's flash. */
+  HAS_BACKLOG_BIT: 28,
 } as const;
 
 /** What an app may declare that it uses; bit positions of hello's `capabilities`. */
@@ -431,6 +437,37 @@ export const ERRORS = {
     "degrade",
     "Input edges or bytes were garbled, or arrived faster than the app handled them. Check the baud " +
       "rate, and shorten the callbacks.",
+  ),
+  KEY_MISSING: device(230, "info", "ignore", "The board's key-value storage has no entry with that key."),
+  STORAGE_FULL: device(
+    231,
+    "error",
+    "escalate",
+    "The board's key-value storage is full. Remove entries, or store shorter values.",
+  ),
+  STORAGE_WEAR: device(
+    232,
+    "error",
+    "retry",
+    "The app writes to its key-value storage so often that the flash would wear out. Write less often.",
+  ),
+  BACKLOG_WAITS: device(
+    233,
+    "error",
+    "escalate",
+    "The board has messages in flash that this gateway is too old to receive. They stay there; update the gateway.",
+  ),
+  BACKLOG_DAMAGED: device(
+    234,
+    "warning",
+    "ignore",
+    "Up to 32 messages in the board's flash are unreadable. The power failed while they were written, or the flash is faulty.",
+  ),
+  TIME_ESTIMATED: device(
+    235,
+    "warning",
+    "ignore",
+    "The board restarted without a clock while it was offline, so the times of some readings are estimates. The detail, if any, is the largest possible error in seconds.",
   ),
   APP_HEAP_HIGH: device(
     237,
@@ -1286,6 +1323,22 @@ const stampUp = stamp(
 );
 const stampDown = stamp("The gateway's hybrid logical clock; the device's later timestamps must be higher.");
 
+/** The gateway adds these to a message from a board's flash, before it logs that message. */
+const bootOrigin = later(14, {
+  key: 13,
+  name: "originMs",
+  type: "float",
+  doc: "Only in the gateway's log, for a message of a backlog: when its boot began, in milliseconds since 1970.",
+});
+const metricNames = (key: number, doc: string): Field =>
+  later(14, {
+    key,
+    name: "metricNames",
+    type: "bytes",
+    max: LIMITS.METRICS_MAX * (2 + LIMITS.METRIC_NAME_BYTES_MAX + LIMITS.UNIT_BYTES_MAX),
+    doc,
+  });
+
 /** The head of every sequenced message; a reading's identity is (boot, seq, index). */
 const sequenced: readonly Field[] = [
   uint(1, "boot", U32, "Boot counter of the device."),
@@ -1494,6 +1547,8 @@ export const MESSAGES = [
       ),
       later(12, uint(8, "batchUs", SAFE, "For a traced batch, the time from uptimeUs until it was closed.")),
       stampUp,
+      bootOrigin,
+      metricNames(14, "Only in the gateway's log, for a message of a backlog: the backlog's metricNames."),
     ],
   },
   {
@@ -1507,6 +1562,7 @@ export const MESSAGES = [
       uint(5, "severity", SEVERITIES.length - 1, "Index into SEVERITIES."),
       { key: 6, name: "value", type: "value", optional: true, doc: "Data that accompanies the event." },
       stampUp,
+      bootOrigin,
     ],
   },
   {
@@ -1519,6 +1575,7 @@ export const MESSAGES = [
       uint(4, "level", LOG_LEVELS.length - 1, "Index into LOG_LEVELS."),
       text(5, "text", LIMITS.LOG_BYTES_MAX, "The line."),
       stampUp,
+      bootOrigin,
     ],
   },
   {
@@ -1557,6 +1614,7 @@ export const MESSAGES = [
           "The crash log: errors of the boot before this one, newest first.",
         ),
       ),
+      bootOrigin,
     ],
   },
   {
@@ -1883,6 +1941,32 @@ export const MESSAGES = [
         max: LIMITS.TOPIC_PAYLOAD_BYTES_MAX,
         doc: "The payload; empty for a subscription.",
       },
+    ],
+  },
+  {
+    kind: 25,
+    name: "backlog",
+    direction: "both",
+    since: 14,
+    doc:
+      "Carries a numbered message that the device has kept in flash. From the gateway, it confirms that " +
+      "all of them up to an index are on disk.",
+    fields: [
+      uint(4, "session", U32, "The hello's session."),
+      uint(5, "index", U32, "Counts the backlog's messages in this session, from 1."),
+      optional({ key: 6, name: "message", type: "bytes", max: 1024, doc: "The encoded message." }),
+      optional(
+        uint(
+          7,
+          "originMs",
+          SAFE,
+          "When the message's boot began, in milliseconds since 1970, or 0 if only the gateway knows. If it is absent, the last one applies.",
+        ),
+      ),
+      metricNames(
+        8,
+        "The name and the unit of each metric in that boot, each after its length in one byte. If it is absent, the last one applies.",
+      ),
     ],
   },
 ] as const satisfies readonly MessageRow[];

@@ -5,6 +5,7 @@ import { BOARDS, boardNamed } from "../boards/definitions/definition.ts";
 import { compileOwn } from "../boards/toolchain/build.ts";
 import { baseRecipe, buildBase } from "../boards/toolchain/native/gcc.ts";
 import { buildLoader, loaderRecipe } from "../boards/toolchain/native/loader.ts";
+import { baseKindsOf } from "../boards/toolchain/native/module.ts";
 import { armTools } from "../boards/toolchain/native/tools.ts";
 import { type Digests, prebuiltPath, sha256, sourcesDigest } from "../boards/toolchain/prebuilt.ts";
 
@@ -27,9 +28,8 @@ export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> 
   for (const [name, { wasm, ...facts }] of Object.entries(modules))
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);
   for (const board of BOARDS.map(boardNamed).filter((one) => one.kind === "native"))
-    for (const kind of ["small", "full", "updatable"] as const) {
+    for (const kind of baseKindsOf(board)) {
       if (kind === "updatable") {
-        if (board.flash.updates === undefined) continue;
         const { bytes, ...facts } = await buildLoader(board);
         add(`${board.name}-loader.bin`, bytes, loaderRecipe(board).digest, { compiler, ...facts });
       }

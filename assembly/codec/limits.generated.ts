@@ -31,6 +31,9 @@ export const SEQUENCE_RESERVE: i32 = 1024;
 export const SHADOW_TEXTS_MAX: i32 = 4;
 export const STORED_MAX: i32 = 16;
 export const STORED_WRITES_A_DAY_MAX: i32 = 10000;
+export const STORAGE_KEY_BYTES_MAX: i32 = 32;
+export const STORAGE_VALUE_BYTES_MAX: i32 = 512;
+export const STORAGE_BYTES_MAX: i32 = 24576;
 export const TRANSFER_BYTES_MAX: i32 = 256;
 export const EDGES_MAX: i32 = 512;
 export const STRIP_PIXELS_MAX: i32 = 1024;
@@ -42,6 +45,7 @@ export const UPDATE_SECTOR_BYTES: i32 = 4096;
 export const UPDATE_TRIAL_BOOTS_MAX: i32 = 3;
 export const TAKES_UPDATES_BIT: i32 = 30;
 export const HAS_KEY_BIT: i32 = 29;
+export const HAS_BACKLOG_BIT: i32 = 28;
 
 export const CAPABILITY_TELEMETRY: u32 = 1 << 0;
 export const CAPABILITY_EVENTS: u32 = 1 << 1;

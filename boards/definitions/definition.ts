@@ -69,6 +69,9 @@ export interface NativeDefinition extends Common {
      * stored images. The third is the spare one (firmware/system/update/spare.ts), one sector larger.
      */
     readonly updates?: { readonly base: FlashRegion; readonly slots: readonly FlashRegion[] };
+    /** The app's key-value storage. A board without it has no backlog in flash either. */
+    readonly values?: FlashRegion;
+    /** The first part of the backlog, or the journal of a board that runs Raft. */
     readonly storage: FlashRegion;
     /** Settings of a Wi-Fi module, which no image overwrites. */
     readonly wifi?: FlashRegion;
@@ -180,6 +183,7 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
           slots: list(object(flash, "updates"), "slots").map(area),
         },
       }),
+      ...("values" in flash && { values: area(object(flash, "values")) }),
       storage: area(object(flash, "storage")),
       ...("wifi" in flash && { wifi: area(object(flash, "wifi")) }),
     },
@@ -198,7 +202,7 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
       uf2: { family: number(top, "uf2Family"), boardId: text(top, "uf2BoardId") },
     }),
   };
-  const { base, metadata, journal, slots, storage, updates, wifi } = definition.flash;
+  const { base, metadata, journal, slots, storage, values, updates, wifi } = definition.flash;
   const inFlash = [
     base,
     ...metadata,
@@ -206,6 +210,7 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     ...slots,
     storage,
     ...(updates ? [updates.base, ...updates.slots] : []),
+    ...(values ? [values] : []),
     ...(wifi ? [wifi] : []),
   ];
   if (inFlash.some(({ offset, bytes }) => offset % SECTOR !== 0 || bytes % SECTOR !== 0 || bytes === 0))
@@ -218,6 +223,17 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
   if (definition.stackReserveBytes >= definition.stackBytes)
     throw wrong("no stack space is left for the app");
   return definition;
+}
+
+/** Returns where a board keeps data. The backlog also gets the flash that no image for updates needs. */
+export function dataRegions(
+  { flash }: NativeDefinition,
+  takesUpdates: boolean,
+): { readonly values: FlashRegion; readonly backlog: readonly [FlashRegion, FlashRegion] } | undefined {
+  const { values, storage, updates, wifi } = flash;
+  const last = (takesUpdates ? updates?.slots.at(-1) : undefined) ?? storage;
+  const offset = last.offset + last.bytes;
+  return values && { values, backlog: [storage, { offset, bytes: (wifi?.offset ?? flash.bytes) - offset }] };
 }
 
 function overlap(areas: readonly FlashRegion[], bytes: number): boolean {

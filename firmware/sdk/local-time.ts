@@ -48,3 +48,12 @@ export class LocalTime {
     return utc + this.zone.offsetAt(utc);
   }
 }
+
+/**
+ * Sets the board's clock to `ms` since 1970, for example from a DS3231 or a GPS receiver. It counts until a
+ * gateway sends the time, and gives readings that wait in flash their true times after a power cut. Returns
+ * 0, or -ARGUMENT for NaN or a time before 2020.
+ */
+export function setClock(ms: f64): i32 {
+  return tardi.clock_set(ms);
+}

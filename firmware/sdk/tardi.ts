@@ -69,3 +69,9 @@ export declare function topic_send(
   payload: usize,
   payloadLength: u32,
 ): i32;
+export declare function outbox_keep(delayMs: u32): i32;
+export declare function clock_set(wallMs: f64): i32;
+export declare function value_read(key: usize, keyLength: u32, to: usize, capacity: u32): i32;
+export declare function value_write(key: usize, keyLength: u32, from: usize, length: u32): i32;
+export declare function value_remove(key: usize, keyLength: u32): i32;
+export declare function value_next_key(key: usize, keyLength: u32, capacity: u32): i32;

@@ -22,6 +22,7 @@ export const FATAL: u32 = 4;
 const VALUE_NONE: u32 = 0;
 const VALUE_NUMBER: u32 = 2;
 const unitBuffer: usize = memory.data(16);
+let onReading: (() => void) | null = null;
 
 /** A named series of readings. */
 export class Metric {
@@ -29,6 +30,8 @@ export class Metric {
 
   /** Adds a reading with the time of the running callback. Returns 0, or a negative error code. */
   record(value: f64): i32 {
+    const listener = onReading;
+    if (listener !== null) listener();
     return this.index < 0 ? this.index : tardi.reading(<u32>this.index, value);
   }
 
@@ -62,6 +65,10 @@ export function metric(name: string, unit: string): Metric {
  */
 export function sendBatch(): i32 {
   return tardi.send_batch();
+}
+
+export function setReadingListener(listener: () => void): void {
+  onReading = listener;
 }
 
 /** Reports an event. Its name can have up to 24 bytes. */

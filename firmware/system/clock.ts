@@ -9,6 +9,7 @@
  * above what the gateway stamped before it told us.
  */
 import { HLC_BYTES, hlcInit, hlcLast, hlcReceive, hlcTick } from "../../assembly/clock/hlc";
+import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { buildU64 } from "./build";
 import { hal_now_us } from "./hal";
 import { reserve } from "./memory";
@@ -20,6 +21,8 @@ const DRIFT_MS_MAX: u32 = 60_000;
 const WALL_KEY: u8 = 6;
 /** Latest time that is accepted, in some 4,000 years, so that there is room to count on. */
 const GATEWAY_MS_MAX: u64 = 1 << 47;
+/** 2020-01-01. A clock chip that has lost its battery starts in 2000. */
+const APP_MS_MIN: f64 = 1_577_836_800_000;
 const MS_BITS: u64 = 16;
 
 const hlc: usize = reserve(HLC_BYTES);
@@ -27,13 +30,24 @@ hlcInit(hlc, DRIFT_MS_MAX, 0);
 /** Wall clock at uptime 0 in microseconds since 1970, 0 until it is told. */
 let originUs: u64 = 0;
 
+/** The same by the app's own clock. It counts until a gateway tells the time, and never makes stamps. */
+let appOriginUs: u64 = 0;
+
 function wallMs(): u64 {
   return (originUs + hal_now_us()) / 1000;
 }
 
 /** Milliseconds since 1970 at an uptime, 0 until the time is told. */
 export function clockWallMs(uptimeUs: u64): u64 {
-  return originUs == 0 ? 0 : (originUs + uptimeUs) / 1000;
+  const origin = originUs == 0 ? appOriginUs : originUs;
+  return origin == 0 ? 0 : (origin + uptimeUs) / 1000;
+}
+
+/** The app's import: it has read the time from a clock chip or a GPS receiver. */
+export function clock_set(ms: f64): i32 {
+  if (!(ms >= APP_MS_MIN && ms < <f64>GATEWAY_MS_MAX)) return -ARGUMENT;
+  appOriginUs = <u64>ms * 1000 - hal_now_us();
+  return 0;
 }
 
 /**

@@ -4,6 +4,7 @@
  * sleep. The rest is the app's import module `tardi` (app.ts, app-peripherals.ts).
  */
 import {
+  KIND_BACKLOG,
   KIND_COMMAND,
   KIND_DURABLE_ACK,
   KIND_HANDSHAKE,
@@ -40,6 +41,9 @@ import { crashLogHealthy, crashLogOpen, crashLogReport, SYSTEM, SYSTEM_BYTES } f
 import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
+import { FLASH_MEMORY_BYTES, hasDataFlash } from "./flash/area";
+import { backlogAcknowledged, backlogGoesFirst, backlogPoll, backlogSend } from "./flash/backlog";
+import { backlogHasMessages } from "./flash/status";
 import { hal_app_shadow, hal_app_timer, hal_link_kind, hal_now_us, hal_panic } from "./hal";
 import {
   linkBuffer,
@@ -141,6 +145,9 @@ export {
   uart_read,
   uart_write,
 } from "./app-peripherals";
+export { clock_set } from "./clock";
+export { outbox_keep } from "./flash/backlog";
+export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
 export { topic_listen, topic_send, topic_take } from "./topics";
 export { update_health, update_hold } from "./update/app-wishes";
 
@@ -170,6 +177,10 @@ export function retained_bytes(): usize {
 /** Memory behind that region which a board with slots must give. */
 export function update_bytes(): usize {
   return WORK_BYTES + ENROLMENT_BYTES;
+}
+/** Memory behind that, which a board with flash for data must give. It includes room for alignment. */
+export function data_bytes(): usize {
+  return FLASH_MEMORY_BYTES + 8;
 }
 
 export function boot(): void {
@@ -283,6 +294,7 @@ function dispatch(ptr: usize, length: i32): void {
     runCommand();
   } else if (kind == <i32>KIND_UPDATE && takesUpdates()) updateReceive();
   else if (kind == <i32>KIND_TOPIC && hasTopics()) relayTopic();
+  else if (kind == <i32>KIND_BACKLOG && hasDataFlash()) backlogAcknowledged();
   else if (kind >= 0) status = -MESSAGE_KIND;
   if (status < 0) refuse(-status);
 }
@@ -332,9 +344,11 @@ export function poll(): u64 {
     min(failSafeDeadline(now), sleepPoll(now)),
   );
   if (takesUpdates()) deadline = min(deadline, updatePoll(now));
+  if (hasDataFlash()) deadline = min(deadline, backlogPoll(now));
   if (sleepIsQuiet()) return deadline;
   if (sleepHasEnded()) sessionHelloRequested();
   if (linkIsUp()) serveLink(now);
+  if (hasDataFlash()) deadline = min(deadline, backlogSend(now));
   if (sessionDeadline() < deadline) deadline = sessionDeadline();
   if (linkDeadline() < deadline) deadline = linkDeadline();
   if (sessionIsOpen() && pinsDeadline() < deadline) deadline = pinsDeadline();
@@ -370,7 +384,7 @@ function serveLink(now: u64): void {
     // Before a backlog fills the link.
     resourcesSend(now);
     if (takesUpdates()) updateSend();
-    sessionSend(now);
+    if (!(hasDataFlash() && backlogGoesFirst())) sessionSend(now);
     commandsSend();
     shadowSend();
     pinsSend(now);
@@ -381,7 +395,7 @@ function serveLink(now: u64): void {
 /**
  * Figures for tests and status lines: 0 boot, 1 readings produced, 2 readings dropped, 3 messages held, 4 in
  * flight, 5 traps, 6 next sequence, 7 session open, 8 readings in the batch, 9 damaged frames, 10 refused
- * messages and stamps, 11 why the app is stopped.
+ * messages and stamps, 11 why the app is stopped, 12 messages wait in flash.
  */
 export function figure(which: u32): f64 {
   switch (which) {
@@ -409,6 +423,8 @@ export function figure(which: u32): f64 {
       return <f64>refused;
     case 11:
       return <f64>appStopped();
+    case 12:
+      return backlogHasMessages() ? 1 : 0;
     default:
       return NaN;
   }

@@ -82,6 +82,10 @@ export function linkIsUp(): bool {
 export function linkIsIdle(): bool {
   return heldFrames == 0;
 }
+/** Returns true if at least half of the window is free, so that a backlog leaves room for other messages. */
+export function linkIsHalfFree(): bool {
+  return heldFrames < <u32>LINK_WINDOW_FRAMES / 2 && heldBytes < HELD_BYTES / 2;
+}
 /** Frames that arrived damaged since boot. */
 export function linkDamaged(): u32 {
   return damaged;

@@ -133,10 +133,13 @@ export function outboxTakePeak(): u32 {
   peakBytes = 0;
   return permille;
 }
-/** After a push, so the ring is not empty. */
-function notePeak(): void {
+export function outboxIsHalfFull(): bool {
+  return field(20) > 0 && usedBytes() > RING_BYTES / 2;
+}
+/** The ring must not be empty. */
+function usedBytes(): u32 {
   const span = <i32>(field(12) - field(16));
-  peakBytes = max(peakBytes, span > 0 ? <u32>span : RING_BYTES + <u32>span);
+  return span > 0 ? <u32>span : RING_BYTES + <u32>span;
 }
 
 function recordBytes(length: u32): u32 {
@@ -231,7 +234,7 @@ export function outboxPush(ptr: usize, length: u32, readings: u32): i32 {
   setField(20, field(20) + 1);
   setField(28, field(28) + 1);
   commit();
-  notePeak();
+  peakBytes = max(peakBytes, usedBytes());
   return dropped;
 }
 

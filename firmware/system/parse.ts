@@ -50,6 +50,10 @@ export function parseUint(key: u8): u64 {
 export function parseStamp(): u64 {
   return parseUint(STAMP_KEY);
 }
+/** Returns a token's number, or the bits of its float. */
+export function parseBits(index: i32): u64 {
+  return tokenValue(at(index));
+}
 export function parseLength(index: i32): u32 {
   return tokenLength(at(index));
 }

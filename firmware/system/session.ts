@@ -11,6 +11,7 @@
  * a gateway that has just restarted.
  */
 import {
+  HAS_BACKLOG_BIT,
   HAS_KEY_BIT,
   KIND_DROP,
   KIND_HELLO,
@@ -34,6 +35,8 @@ import {
 import { clockSet, clockStamp, clockWelcome } from "./clock";
 import { helloArguments, helloCommands } from "./commands";
 import { enrolmentGreeted, enrolmentHandshake, hasKey } from "./enrolment";
+import { hasDataFlash } from "./flash/area";
+import { backlogGreets } from "./flash/status";
 import { hal_capabilities, hal_chip_id, hal_identity, hal_now_us, hal_random, hal_reset_reason } from "./hal";
 import { linkIsSerial, linkReset, linkSend, linkSendControl } from "./link";
 import { reserve } from "./memory";
@@ -98,6 +101,13 @@ const identity: usize = reserve(<usize>IDENTITY_BYTES * 3);
 export function sessionIsOpen(): bool {
   return state == OPEN;
 }
+/** Returns true if the gateway has let an acknowledgement become overdue. */
+export function sessionIsStalled(): bool {
+  return resends > 0;
+}
+export function sessionNumber(): u32 {
+  return sessionId;
+}
 /** Rises with each opened session, so that others know to send their state again. */
 export function sessionGeneration(): u32 {
   return generation;
@@ -149,7 +159,10 @@ function greet(): void {
   buildUint(11, hal_reset_reason());
   buildUint(
     12,
-    hal_capabilities() | ((<u32>takesUpdates()) << TAKES_UPDATES_BIT) | ((<u32>hasKey()) << HAS_KEY_BIT),
+    hal_capabilities() |
+      ((<u32>takesUpdates()) << TAKES_UPDATES_BIT) |
+      ((<u32>hasKey()) << HAS_KEY_BIT) |
+      (u32(hasDataFlash() && backlogGreets()) << HAS_BACKLOG_BIT),
   );
   helloMetrics();
   helloCommands();
@@ -232,7 +245,7 @@ function forget(ackBoot: u32, ackSequence: u32): u32 {
 export function sessionSend(now: u64): void {
   if (state != OPEN) return;
   while (outboxInFlight() < window && outboxUnsent() > 0) {
-    if ((outboxNextIsDrop() ? sendDropped(now) : sendHeld(now)) != 0) break;
+    if ((outboxNextIsDrop() ? sendBuilt(buildNextDrop(now)) : sendHeld(now)) != 0) break;
     outboxSent();
     if (wakeAt == NEVER) wakeAt = now + RESEND_US;
   }
@@ -243,12 +256,13 @@ function sendHeld(now: u64): i32 {
   const length = <i32>outboxNextLength();
   if (gatewayKnows(message, length)) return linkSend(message, length);
   const number = outboxNextNumber();
-  return sendDrop(outboxNextBoot(), number, number, outboxNextReadings(), now);
+  return sendBuilt(buildDrop(outboxNextBoot(), number, number, outboxNextReadings(), now));
 }
-function sendDropped(now: u64): i32 {
-  return sendDrop(outboxDropBoot(), outboxDropFrom(), outboxDropTo(), outboxDropReadings(), now);
+/** Encodes the outbox's next drop record, and returns its length. */
+export function buildNextDrop(now: u64): i32 {
+  return buildDrop(outboxDropBoot(), outboxDropFrom(), outboxDropTo(), outboxDropReadings(), now);
 }
-function sendDrop(boot: u32, from: u32, to: u32, readings: u32, now: u64): i32 {
+function buildDrop(boot: u32, from: u32, to: u32, readings: u32, now: u64): i32 {
   buildStart(KIND_DROP);
   buildUint(1, boot);
   buildUint(2, to);
@@ -256,7 +270,9 @@ function sendDrop(boot: u32, from: u32, to: u32, readings: u32, now: u64): i32 {
   buildUint(4, from);
   buildUint(5, readings);
   clockStamp();
-  const length = buildEnd();
+  return buildEnd();
+}
+function sendBuilt(length: i32): i32 {
   return length < 0 ? length : linkSend(built(), length);
 }
 

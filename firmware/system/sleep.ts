@@ -4,6 +4,8 @@
  *
  *   awake --sleepBegin--> draining --outbox empty, or time up--> asleep --sleepEnd--> awake, says hello
  */
+import { hasDataFlash } from "./flash/area";
+import { backlogHasMessages } from "./flash/status";
 import { hal_now_us, hal_sleep } from "./hal";
 import { outboxCount } from "./outbox";
 import { NEVER, timersPause, timersResume } from "./timers";
@@ -39,7 +41,8 @@ export function sleepEnd(now: u64): void {
 /** Lets the link rest when that is due. Returns when to ask again. */
 export function sleepPoll(now: u64): u64 {
   if (isQuiet || beganAt == NEVER) return NEVER;
-  const until = beganAt + (outboxCount() > 0 ? DRAIN_US : LINGER_US);
+  const hasMessages = outboxCount() > 0 || (hasDataFlash() && backlogHasMessages());
+  const until = beganAt + (hasMessages ? DRAIN_US : LINGER_US);
   if (now < until) return until;
   isQuiet = true;
   hal_sleep(1);

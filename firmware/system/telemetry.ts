@@ -113,6 +113,19 @@ export function metricsCrc(): u32 {
   return crc32(metrics, metricCount * <u32>METRIC_BYTES);
 }
 
+/** Writes each metric's name and unit, each after its length. Returns the count of bytes. */
+export function metricNames(to: usize): u32 {
+  let end = to;
+  for (let part: u32 = 0; part < 2 * metricCount; part += 1) {
+    const at = metrics + <usize>(part >> 1) * METRIC_BYTES;
+    const length = load<u8>(at + (part & 1));
+    store<u8>(end, length);
+    memory.copy(end + 1, at + ((part & 1) == 0 ? 2 : 26), length);
+    end += 1 + <usize>length;
+  }
+  return <u32>(end - to);
+}
+
 export function helloMetrics(): void {
   buildList(13, metricCount);
   for (let index: u32 = 0; index < metricCount; index += 1) {

@@ -43,6 +43,8 @@ declare module "tardigrade/firmware" {
   export const INPUT_LOST: i32;
   /** The flash journal could not be read or written. */
   export const JOURNAL_FAILED: i32;
+  /** The board's key-value storage has no entry with that key. */
+  export const KEY_MISSING: i32;
   /** The link to the gateway is down; messages wait in the device's outbox. */
   export const LINK_DOWN: i32;
   /** This board does not have the bus or peripheral; use a different board. */
@@ -73,6 +75,10 @@ declare module "tardigrade/firmware" {
   export const QUEUE_FULL: i32;
   /** A sensor reading is outside its plausible range. */
   export const SENSOR_RANGE: i32;
+  /** The board's key-value storage is full. Remove entries, or store shorter values. */
+  export const STORAGE_FULL: i32;
+  /** The app writes to its key-value storage so often that the flash would wear out. Write less often. */
+  export const STORAGE_WEAR: i32;
   /**
    * Calls `callback` once, `ms` milliseconds (1 ms to 49 days) after `now()`. You can also call it from
    * callbacks. Returns an id above 0 for `cancel()`, or -POOL_FULL if 16 timers are already pending.
@@ -381,6 +387,36 @@ declare module "tardigrade/firmware" {
     scan(after?: i32): i32;
   }
   /**
+   * The board's key-value storage in flash. It needs the capability `storage`, and keeps its contents over
+   * updates and power cuts. A key has 1 to 32 bytes, and a value up to 512. All entries together can have
+   * 24 KB, and each counts 9 bytes more than its key and value. All Storage objects share the same entries.
+   * Every call can fail with -ARGUMENT, -CAPABILITY_DENIED or -NOT_SUPPORTED.
+   */
+  export class Storage {
+    private readonly isStorage: true;
+    constructor();
+    /**
+     * Stores the first `count` of `bytes`. When it returns 0, the value is in flash. A power cut before that
+     * leaves either the old value or the new one. It can fail with -STORAGE_FULL, with -STORAGE_WEAR if the app
+     * writes more than 330 KB a day, or with -JOURNAL_FAILED if the flash is worn out.
+     */
+    setBytes(key: Text | string, bytes: Uint8Array, count: i32): i32;
+    /** Works like `setBytes`, for a string. */
+    setText(key: Text | string, value: Text | string): i32;
+    /** Copies a value into `into`. Returns its length, -KEY_MISSING, or -ARGUMENT if `into` is too short. */
+    getBytes(key: Text | string, into: Uint8Array): i32;
+    /** Works like `getBytes`, for a string. After an error, `into` is empty. */
+    getText(key: Text | string, into: Text): i32;
+    has(key: Text | string): boolean;
+    /** Removes an entry. Returns 0 or -KEY_MISSING. */
+    remove(key: Text | string): i32;
+    /**
+     * Lists the keys in the order of their bytes. Start with an empty Text of 32 bytes. Each call replaces the
+     * key in it with the next one, and returns its length, or -KEY_MISSING after the last key.
+     */
+    nextKey(into: Text): i32;
+  }
+  /**
    * A cheap rate limiter that grants `limit` tokens in each fixed period. Up to twice as many can pass around
    * the boundary between two periods.
    */
@@ -457,6 +493,12 @@ declare module "tardigrade/firmware" {
     /** The local weekday, from 0 for Sunday to 6 for Saturday, or -1 if the time or the zone is unknown. */
     get weekday(): i32;
   }
+  /**
+   * Sets the board's clock to `ms` since 1970, for example from a DS3231 or a GPS receiver. It counts until a
+   * gateway sends the time, and gives readings that wait in flash their true times after a power cut. Returns
+   * 0, or -ARGUMENT for NaN or a time before 2020.
+   */
+  export function setClock(ms: f64): i32;
   /** Returns `now()` as milliseconds since 1970, or 0 if no gateway has sent the time since this boot. */
   export function wallMs(): f64;
   /**
@@ -485,6 +527,17 @@ declare module "tardigrade/firmware" {
      */
     search(addresses: BigUint64Array): i32;
   }
+  /**
+   * Keeps messages in flash while the link is down, and sends them when it is back. Messages move to flash
+   * after `saveAfterMs` (1 s to 1 day) without a gateway, so a power cut takes at most that much. Call this in
+   * setup(). Returns 0, -ARGUMENT, or -NOT_SUPPORTED on boards other than the Pico and the virtual board.
+   */
+  export function keepOffline(saveAfterMs?: u32): i32;
+  /**
+   * Sends each reading at most `delayMs` after it was recorded, so that the app need not call `sendBatch()`.
+   * The readings of that time share one message. Call this in setup() only.
+   */
+  export function sendWithin(delayMs: u32): void;
   /** An ADC channel. On a Pico, channels 0 to 3 are at pins 26 to 29. */
   export class Analog {
     private readonly isAnalog: true;

@@ -3,7 +3,7 @@
 export const SCRIPTS = { dev: "tardi dev", test: 'tardi test && node --test "test/*.test.mts"' };
 
 const APP = `/** A lamp that a button or the command \`lamp on=1\` switches. */
-import { every, metric, Output, onCommand, sendBatch } from "tardigrade/firmware";
+import { every, keepOffline, metric, Output, onCommand, sendWithin } from "tardigrade/firmware";
 import { Button } from "tardigrade/firmware/drivers/button";
 
 const lamp = new Output(25); // the Pico's own LED
@@ -20,10 +20,9 @@ function turn(on: boolean) {
 export function setup() {
   button.onClick(() => turn(!lamp.value));
   onCommand("lamp", (args) => turn(args.number("on", 1) !== 0));
-  every(10_000, () => {
-    switches.record(count);
-    sendBatch();
-  });
+  every(10_000, () => switches.record(count));
+  sendWithin(1000); // Each reading is sent within a second.
+  keepOffline(); // While the link is down, readings wait in flash.
   console.log("ready; try: lamp on=1");
 }
 `;
@@ -37,8 +36,8 @@ const app = await buildFirmware(new URL("../app.ts", import.meta.url));
 test("no reading is lost while the link is down", async () => {
   const { board, gateway } = await app.start();
   await gateway.command("lamp", { on: 1 });
-  await board.cutLink("1m");
-  assert.deepEqual(gateway.values("switches"), [1, 1, 1, 1, 1, 1]);
+  await board.cutLink("605s");
+  assert.deepEqual(gateway.values("switches"), Array(60).fill(1));
 });
 `;
 

@@ -35,6 +35,7 @@ const BOARD: Kinds<VirtualBoardOptions> = {
   analog: "any",
   circuit: "object",
   slots: "object",
+  dataFlash: "object",
   onReset: "function",
   onFlashWrite: "function",
   target: "object",

@@ -31,7 +31,7 @@ import { RecoveryLog } from "./runtime/recovery-log.ts";
 import { StorageAlerts } from "./runtime/storage-alerts.ts";
 import type { Applied } from "./state/apply-message.ts";
 import { isFirmwareNews } from "./state/device-firmware.ts";
-import { type DeviceRow, sessionOf } from "./state/device-row.ts";
+import { type DeviceRow, sessionOf, storedDevice } from "./state/device-row.ts";
 import { EventHub } from "./state/events.ts";
 import { Introductions } from "./state/introductions.ts";
 import { Meanings } from "./state/meanings.ts";
@@ -183,6 +183,7 @@ export function layersOf(
     },
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,
+    stored: (device) => storedDevice(row(device)),
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });
   const projection: Projection = new Projection({

@@ -12,6 +12,7 @@ import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { checkOptionsOrWarn } from "../core/policy/options.ts";
 import { openGatewayWith } from "../gateway/gateway.ts";
+import type { Applied } from "../gateway/state/apply-message.ts";
 import { SimulatedBroker } from "../world/broker.ts";
 import { SimulatedClock } from "../world/clock.ts";
 import { SimulatedDisk } from "../world/disk.ts";
@@ -67,6 +68,8 @@ const SEGMENT_BYTES = 256 * 1024;
 const RAW_RETENTION_MS = 366 * 86_400_000;
 /** A sleeping board greets when it wakes; a test does not wait for that. */
 const GREETING_MS = 10_000;
+/** A backlog has ended when nothing of it has come for so long. */
+const BACKLOG_PAUSE_MS = 500;
 
 /**
  * Compiles an app.ts. Call it at the top of a test file, because a first build can exceed a test's time
@@ -131,6 +134,10 @@ async function start(
     if (failure !== undefined) throw failure;
   });
   let greetings = 0;
+  let isCatchingUp = false;
+  const applied = (all: readonly Applied[]): void => {
+    isCatchingUp ||= all.some((one) => "isBacklog" in one && one.isBacklog);
+  };
   const opening = openGatewayWith(
     {
       ...{ ...SILENT, ...target.gatewayOptions, site: SITE, clock, broker, random, onFatal: fail },
@@ -139,7 +146,7 @@ async function start(
       log: { segmentBytes: SEGMENT_BYTES },
       retentionMs: { raw: RAW_RETENTION_MS },
     },
-    [() => ({ name: "test", greeted: () => void greetings++ })],
+    [() => ({ name: "test", greeted: () => void greetings++, applied })],
   );
   const gateway = await time.settled(opening);
   const records: BoardRecord[] = [];
@@ -152,6 +159,10 @@ async function start(
     const [before, endMs] = [greetings, time.nowMs + GREETING_MS];
     await time.until(() => greetings > before || time.nowMs >= endMs);
     await time.advance(SETTLE_MS);
+    while (isCatchingUp) {
+      isCatchingUp = false;
+      await time.advance(BACKLOG_PAUSE_MS);
+    }
   };
   target.board.powerOn();
   await greeted();

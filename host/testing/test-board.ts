@@ -9,7 +9,7 @@ import { PIN_MAX } from "./wiring-file.ts";
 
 /**
  * The board under test. If its link is up, a call that interrupts the link resolves when the board has
- * reconnected.
+ * reconnected, and has sent what it kept in flash.
  */
 export interface TestBoard<Name extends string = string> {
   /** Holds a button for `time` (default 100 ms), and then waits another 100 ms. */

@@ -80,6 +80,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "Boards keep days of readings, and values by key, in flash",
+      limits:
+        "Only the Pico and the virtual board do. Without a clock chip, the times of readings between two power cuts are estimates.",
+      ran: "emulated",
+      tests: ["boards/flash/backlog.test.ts", "boards/flash/values.test.ts", "boards/flash/pico.test.ts"],
+    },
+    {
       name: "Signed updates with two slots and automatic rollback",
       limits: "The boards' cryptography has not been audited.",
       ran: "emulated",

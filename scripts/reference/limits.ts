@@ -3,6 +3,7 @@ import {
   BOARDS,
   type BoardDefinition,
   boardNamed,
+  dataRegions,
   type NativeDefinition,
 } from "../../boards/definitions/definition.ts";
 import { WATCHDOG_MS } from "../../boards/simulators/virtual/running-app.ts";
@@ -30,6 +31,11 @@ type Limit = readonly [what: string, most: string, beyond: string];
 const count = (value: number): string => value.toLocaleString("en");
 const mib = (bytes: number): string => `${count(bytes / 2 ** 20)} MiB`;
 const seconds = (ms: number): string => `${ms / 1000} s`;
+
+const backlogKb = (takesUpdates: boolean): string => {
+  const regions = dataRegions(boardNamed("pico") as NativeDefinition, takesUpdates)?.backlog ?? [];
+  return count(regions.reduce((sum, { bytes }) => sum + bytes / 1024, 0));
+};
 
 const FAILS = "the build fails";
 
@@ -59,6 +65,43 @@ const SECTIONS: Readonly<Record<string, readonly Limit[]>> = {
     ["outputs with a safe level or `maxOnMs`", count(SAFE_OUTPUTS_MAX), FAILS],
     ["one transfer on a bus", `${LIMITS.TRANSFER_BYTES_MAX} bytes`, "`-ARGUMENT`"],
     ["the time of callbacks that are due together", seconds(WATCHDOG_MS), "the watchdog resets the board"],
+  ],
+  "Data in flash": [
+    [
+      "the [backlog](../guides/offline.md) of a Pico",
+      `${backlogKb(false)} KB, or ${backlogKb(true)} KB if the board takes updates`,
+      "the oldest readings are dropped and counted",
+    ],
+    [
+      "an outage with three readings every 10 s",
+      "20 days with two decimals, 10 days with 32-bit floats, 8 days with unrounded values; 60 % of that if the board takes updates",
+      "the same",
+    ],
+    [
+      "what a power cut takes during an outage",
+      "the messages of the last 60 s, or of the delay given to `keepOffline()`; at least 3 s, in which the outage is noticed",
+      "older messages are in flash",
+    ],
+    [
+      "the lifetime of the backlog's flash",
+      "100,000 rounds of the ring: more than 1,000 years offline at that rate, or 11 years if it fills every hour",
+      "`JOURNAL_FAILED`; messages stay in RAM",
+    ],
+    [
+      "a key of `Storage`; a value",
+      `${LIMITS.STORAGE_KEY_BYTES_MAX} bytes; ${LIMITS.STORAGE_VALUE_BYTES_MAX} bytes`,
+      "`-ARGUMENT`",
+    ],
+    [
+      "all entries, with 9 more bytes for each",
+      `${count(LIMITS.STORAGE_BYTES_MAX)} bytes`,
+      "`-STORAGE_FULL`",
+    ],
+    [
+      "writes to `Storage`, so that its flash lasts ten years",
+      "128 KB after each boot, and 330 KB a day",
+      "`-STORAGE_WEAR`",
+    ],
   ],
   Gateway: [
     ["a device's message", `${count(LIMITS.MESSAGE_BYTES_MAX)} bytes`, "refused"],

@@ -78,7 +78,8 @@ describe("encoding", () => {
       fc.property(messageArbitrary, (message) => {
         const row = MESSAGE_ROWS.find((candidate) => candidate.name === message.kind);
         const encoded = codec.encode(message);
-        if (row === undefined || !encoded.ok || message.kind === "telemetry" || !plain(message)) return;
+        const hasFloats = message.kind === "telemetry" || "originMs" in message;
+        if (row === undefined || !encoded.ok || hasFloats || !plain(message)) return;
         const fields = asMap(message as unknown as Record<string, unknown>, row.fields);
         expect(Buffer.from(encoded.bytes)).toEqual(
           Buffer.from(peer.encode(new Map([[0, row.kind], ...fields]))),

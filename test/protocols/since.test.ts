@@ -30,7 +30,9 @@ function laterRows(table: readonly MessageRow[]): readonly number[] {
 
 test("devices have a list of what they send that is later than 1.3", () => {
   const source = readFileSync(join(import.meta.dirname, "../..", FILE), "utf8");
-  const listed = JSON.parse(/memory\.data<u8>\((\[[^\]]*\])\)/.exec(source)?.[1] ?? "null");
+  const listed = JSON.parse(
+    /memory\.data<u8>\((\[[^\]]*\])\)/.exec(source)?.[1]?.replace(/,\s*\]/, "]") ?? "null",
+  );
   expect(listed, FILE).toEqual(laterRows(rows));
   expect(source).toContain(`NEWER_ROWS: u32 = ${listed.length / 3};`);
   // As it will be one day.
@@ -38,7 +40,7 @@ test("devices have a list of what they send that is later than 1.3", () => {
   const tomorrow = rows.map((row) => ({ ...row, fields: [...row.fields, note] }));
   const spectrum: MessageRow = { kind: 15, name: "spectrum", direction: "up", since: 6, doc: "", fields: [] };
   const log = tomorrow.filter(({ name }) => ["hello", "welcome", "log"].includes(name));
-  expect(laterRows([...log, spectrum])).toEqual([6, 12, 5, 15, 0, 6]);
+  expect(laterRows([...log, spectrum])).toEqual([6, 13, 14, 6, 12, 5, 15, 0, 6]);
 });
 
 test("what came later is optional, and the newest of it is the protocol's minor version", () => {

@@ -12,6 +12,7 @@ import { ERRORS, type ErrorCode, LIMITS, RESET_REASONS, type ResetReason } from 
 import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
 import { US } from "../../parts/timeline.ts";
+import { DataFlash, type FlashChange } from "./data-flash.ts";
 import type { SystemExports } from "./exports.ts";
 import type { BoardImage } from "./image.ts";
 import { VirtualPeripherals } from "./peripherals.ts";
@@ -51,8 +52,10 @@ export interface VirtualBoardOptions {
   readonly slots?: VirtualSlots;
   /** Before each warm reset: figures count from a boot. */
   readonly onReset?: (figures: BoardFigures) => void;
-  /** Asked at each write that changes the journal or the slots; an answer cuts the power. */
-  readonly onFlashWrite?: () => "cut-before" | "cut-after" | undefined;
+  /** The flash of the key-value storage and the backlog. The default is an empty one. */
+  readonly dataFlash?: DataFlash;
+  /** Asked at each write to flash; an answer cuts the power. Only a write to `dataFlash` can be torn. */
+  readonly onFlashWrite?: () => "cut-before" | "cut-during" | "cut-after" | undefined;
   /** The pins and ADC channels of the board that it stands for. The default is a Pico's. */
   readonly target?: BoardPins;
   /** Gives the board this many pins without reserving any, and any ADC channel, in place of `target`. */
@@ -91,6 +94,8 @@ export interface BoardFigures {
   readonly messagesRefused: number;
   /** Number of the code for which the base leaves the app stopped, 0 while it runs. */
   readonly appStopped: number;
+  /** Whether messages wait in flash. `messagesHeld` does not count them. */
+  readonly hasBacklog: boolean;
 }
 
 const RESOURCE_FLASH_WRITES = 3;
@@ -111,6 +116,7 @@ export class VirtualBoard {
   readonly id: string;
   readonly pins: VirtualPins;
   readonly circuit: Circuit;
+  readonly dataFlash: DataFlash;
   readonly #time: WireClock;
   readonly #peripherals: VirtualPeripherals;
   readonly #options: VirtualBoardOptions;
@@ -134,6 +140,7 @@ export class VirtualBoard {
     this.#options = options;
     this.#image = options.image;
     this.#journal = new Map(options.journal);
+    this.dataFlash = options.dataFlash ?? new DataFlash({ takesUpdates: options.slots !== undefined });
     const circuit = options.circuit ?? new Circuit();
     this.circuit = circuit;
     this.#time = new WireClock(options.clock, circuit.time);
@@ -282,6 +289,7 @@ export class VirtualBoard {
       framesDamaged: figure(9),
       messagesRefused: figure(10),
       appStopped: figure(11),
+      hasBacklog: figure(12) === 1,
     };
   }
 
@@ -369,6 +377,7 @@ export class VirtualBoard {
     return {
       ...this.#peripherals.hal(),
       ...slotsHal(options.slots, this.#bytes.bind(this), this.#writeFlash.bind(this)),
+      ...this.dataFlash.hal(this.#bytes.bind(this), this.#writeFlash.bind(this)),
       hal_now_us: () => BigInt(this.uptimeUs),
       hal_random: () => options.random(),
       hal_reset_reason: () => RESET_REASONS.indexOf(this.#reason),
@@ -428,9 +437,9 @@ export class VirtualBoard {
     return 0;
   }
 
-  #writeFlash(change: () => void): void {
+  #writeFlash(change: FlashChange): void {
     const cut = this.#options.onFlashWrite?.();
-    if (cut !== "cut-before") change();
+    if (cut !== "cut-before") change(cut === "cut-during" ? this.#options.random : undefined);
     if (cut !== undefined) throw new PowerCut();
   }
 

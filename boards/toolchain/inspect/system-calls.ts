@@ -16,6 +16,7 @@ type Declared = "timer" | "command" | "metric" | "shadow" | "stored";
 
 const DRIVING_MODES = [2n, 3n, 6n];
 const TEXT_BYTES = exactly(48);
+const STORAGE = ["the key-value storage"];
 const OK = exactly(0);
 
 export class SystemCalls {
@@ -168,6 +169,17 @@ export class SystemCalls {
         return read(this.#names("stored", a));
       case "stored_write":
         return write("stores", this.#names("stored", a));
+      case "value_read":
+        return exchange(STORAGE, c, d);
+      case "value_next_key":
+        return exchange(STORAGE, a, c);
+      case "value_write":
+      case "value_remove":
+        return write("stores", STORAGE, memory.inputsIn(a, b) | memory.inputsIn(c, d));
+      case "outbox_keep":
+        return write("stores", ["messages while offline"]);
+      case "clock_set":
+        return write("uses", ["the clock"]);
       case "topic_listen":
         this.hasTopics = true;
         return this.#declared();

@@ -14,12 +14,15 @@ import {
   abiEntries,
   type BaseKind,
   baseKindOf,
+  isExtended,
+  isUpdatable,
   portFolder,
   portInputs,
   sources,
   startedSystem,
   translated,
   WITHOUT_BUS_DRIVERS,
+  WITHOUT_DATA_FLASH,
   WITHOUT_MQTT,
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
@@ -28,6 +31,7 @@ import { toolchainDigest } from "./own-digest.ts";
 import {
   baseAddresses,
   baseRegion,
+  dataDefines,
   IMAGE_AT,
   type NativeImage,
   placeOf,
@@ -77,6 +81,7 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
   const defines = {
     ABI_ENTRIES: entries.length,
     FULL_BASE: Number(kind !== "small"),
+    EXTENDED_BASE: Number(isExtended(kind)),
     SLOT_BYTES: slot.bytes,
     JOURNAL_ADDRESS: flash.address + flash.journal.offset,
     JOURNAL_BYTES: flash.journal.bytes,
@@ -84,7 +89,8 @@ export function baseRecipe(board: NativeDefinition, system: BuiltSystem, kind: B
     LINK_OUT_BYTES: board.linkOutBytes,
     ...CONSOLE,
     SYSTEM_RETAINED_BYTES: board.retainedBytes,
-    ...(kind === "updatable" && updateDefines(board)),
+    ...(isUpdatable(kind) && updateDefines(board)),
+    ...dataDefines(board, kind),
   };
   const symbols = {
     FLASH_ADDRESS: flash.address + baseRegion(board, kind).offset,
@@ -113,8 +119,13 @@ export async function buildBase(
   const tools = await armTools();
   const started = await startedSystem(system.wasm, board.retainedBytes);
   const retainedBase = started.retained_base();
-  const isUpdatable = kind === "updatable";
-  const arenaBytes = retainedBase + board.retainedBytes + (isUpdatable ? started.update_bytes() : 0);
+  const takesUpdates = isUpdatable(kind);
+  const hasData = dataDefines(board, kind) !== undefined;
+  const arenaBytes =
+    retainedBase +
+    board.retainedBytes +
+    (takesUpdates ? started.update_bytes() : 0) +
+    (hasData ? started.data_bytes() : 0);
   const { ram } = board;
   const { defines, symbols, digest } = baseRecipe(board, system, kind);
   const key = digestOf(["base", tools.version, digest, toolchainDigest()]);
@@ -123,12 +134,13 @@ export async function buildBase(
     const result = await translated(folder, system.wasm, {
       module: "system",
       arenaBytes,
-      arenaSection: isUpdatable ? ".arena" : ".noinit.system",
+      arenaSection: takesUpdates ? ".arena" : ".noinit.system",
       zeroImports: [
         ...WITHOUT_BUS_DRIVERS,
         ...WITHOUT_MQTT,
         ...(kind === "small" ? WITHOUT_TOPICS : []),
-        ...(isUpdatable ? [] : WITHOUT_UPDATES),
+        ...(takesUpdates ? [] : WITHOUT_UPDATES),
+        ...(hasData ? [] : WITHOUT_DATA_FLASH),
       ],
       clearedBytes: retainedBase,
       checked: false,
@@ -140,11 +152,11 @@ export async function buildBase(
       ...COMMON_SOURCES.map((name) => join(port, "common", name)),
       ...portInputs(board.port, kind),
       ...ARITHMETIC.map((name) => join(port, "cortex-m0plus", name)),
-      ...(isUpdatable ? ["record.c", "slots.c"] : []).map((name) => join(port, "update", name)),
+      ...(takesUpdates ? ["record.c", "slots.c"] : []).map((name) => join(port, "update", name)),
     ];
     const placed = {
       ...symbols,
-      ...(isUpdatable && { ARENA_ADDRESS: symbols.RAM_ADDRESS + RETAINED_AT - retainedBase }),
+      ...(takesUpdates && { ARENA_ADDRESS: symbols.RAM_ADDRESS + RETAINED_AT - retainedBase }),
     };
     await link(tools, folder, inputs, join(port, board.port, "base.ld"), defines, placed, BASE_FLAGS);
     if (board.hasBoot2) await sealBoot2(folder);
@@ -154,7 +166,7 @@ export async function buildBase(
     offset: baseRegion(board, kind).offset,
     bytes: bin,
     flashBytes: bin.length,
-    ramBytes: ramBytes(nm, symbols.RAM_ADDRESS, "ram_end") + (isUpdatable ? arenaBytes : 0),
+    ramBytes: ramBytes(nm, symbols.RAM_ADDRESS, "ram_end") + (takesUpdates ? arenaBytes : 0),
     sizes,
   };
 }

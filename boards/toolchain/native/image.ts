@@ -12,7 +12,7 @@ import { compileThumb, INSTANTIATE, type MachineCode } from "../thumb/compile.ts
 import type { Module } from "../thumb/decode.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
 import { loaderParts } from "./loader.ts";
-import { abiEntries, type BaseKind, baseKindOf } from "./module.ts";
+import { abiEntries, type BaseKind, baseKindOf, baseKindsOf } from "./module.ts";
 import { baseAddresses, type FlashPart, type NativeImage, placeOf, sealApp } from "./slot.ts";
 import type { SymbolSize } from "./stats.ts";
 
@@ -44,7 +44,7 @@ export async function buildNative(
   app: BuiltApp,
   { key }: { readonly key?: string | undefined } = {},
 ): Promise<NativeBuild> {
-  const kind = key === undefined ? baseKindOf(app.wasm) : "updatable";
+  const kind = baseKindOf(app.wasm, { takesUpdates: key !== undefined });
   const build = { app: await compileApp(board, app, kind), base: await baseImage(board, kind) };
   return key === undefined ? build : { ...build, more: await loaderParts(board, build, key) };
 }
@@ -82,7 +82,8 @@ export async function machineCodeOf(
 }
 
 /** Only one who has changed the base's sources needs gcc. */
-export async function baseImage(board: NativeDefinition, kind: BaseKind): Promise<NativeImage> {
+export async function baseImage(board: NativeDefinition, wanted: BaseKind): Promise<NativeImage> {
+  const kind = wanted === "full" && !baseKindsOf(board).includes(wanted) ? "extended" : wanted;
   const system = await buildSystem();
   return (
     prebuiltBase(`${board.name}-${kind}`, baseRecipe(board, system, kind).digest) ??

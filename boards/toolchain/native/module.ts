@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { NativeDefinition } from "../../definitions/definition.ts";
 import { packageRoot } from "../compile.ts";
 import { wasm2c } from "./tools.ts";
 import { type Translated, type TranslateOptions, translate } from "./translate.ts";
@@ -22,19 +23,28 @@ export function sources(folders: readonly string[]): readonly string[] {
   );
 }
 
-/** What is compiled of a port: its folder, and for the full base its folder peripherals/ too. */
+/** What is compiled of a port: its folder, peripherals/ unless the base is small, and perhaps extended/. */
 export function portInputs(port: string, kind: BaseKind): readonly string[] {
   return readdirSync(join(portFolder(), port), { recursive: kind !== "small", encoding: "utf8" })
-    .filter((name) => /\.[cS]$/.test(name))
+    .filter((name) => /\.[cS]$/.test(name) && (isExtended(kind) || !name.startsWith("extended")))
     .sort()
     .map((name) => join(portFolder(), port, name));
 }
 
 /**
  * The small base lacks buses, edges, alarms, storage and texts, so that an app without them pays little. The
- * updatable one is the full one behind a loader.
+ * extended one adds what abi.def lists last, such as data in flash. The updatable ones run behind a loader.
  */
-export type BaseKind = "small" | "full" | "updatable";
+export type BaseKind = "small" | "full" | "extended" | "updatable" | "updatable-extended";
+
+export const isUpdatable = (kind: BaseKind): boolean => kind.startsWith("updatable");
+export const isExtended = (kind: BaseKind): boolean => kind.endsWith("extended");
+
+/** Returns a board's bases. Without flash for data, the extended base also serves as the full one. */
+export function baseKindsOf({ flash }: NativeDefinition): readonly BaseKind[] {
+  const plain = flash.values ? (["small", "full", "extended"] as const) : (["small", "extended"] as const);
+  return flash.updates ? [...plain, "updatable", "updatable-extended"] : plain;
+}
 
 /** Where this import is 0, the compiler drops the system's updates and signatures. */
 export const WITHOUT_UPDATES = ["hal_slot_bytes"];
@@ -45,17 +55,25 @@ export const WITHOUT_TOPICS = ["hal_topic_route"];
 /** Only a component has an MQTT client. The gateway relays the topics of all other boards. */
 export const WITHOUT_MQTT = ["hal_topic_send"];
 
+/** Where these imports are 0, the compiler drops the backlog in flash and the key-value storage. */
+export const WITHOUT_DATA_FLASH = ["hal_data_bytes", "hal_data_read", "hal_data_program", "hal_data_erase"];
+
 /** The smallest base that has all that an app imports. */
-export function baseKindOf(wasm: Uint8Array<ArrayBuffer>): BaseKind {
-  const small = new Set(abiEntries("small").map(({ name }) => name));
+export function baseKindOf(wasm: Uint8Array<ArrayBuffer>, { takesUpdates = false } = {}): BaseKind {
   const imports = WebAssembly.Module.imports(new WebAssembly.Module(wasm));
-  return imports.every(({ module, name }) => small.has(`${module}_${name}`)) ? "small" : "full";
+  const serves = (kind: BaseKind): boolean => {
+    const given = new Set(abiEntries(kind).map(({ name }) => name));
+    return imports.every(({ module, name }) => given.has(`${module}_${name}`));
+  };
+  if (takesUpdates) return serves("updatable") ? "updatable" : "updatable-extended";
+  return serves("small") ? "small" : serves("full") ? "full" : "extended";
 }
 
 /** What the base gives to apps, in the order of its jump table. */
-export function abiEntries(kind: BaseKind = "full"): readonly AbiEntry[] {
+export function abiEntries(kind: BaseKind = "extended"): readonly AbiEntry[] {
   const all = readFileSync(join(portFolder(), "common/abi.def"), "utf8");
-  const text = kind !== "small" ? all : all.slice(0, all.indexOf("#if FULL_BASE"));
+  const end = kind === "small" ? "#if FULL_BASE" : "#if EXTENDED_BASE";
+  const text = isExtended(kind) ? all : all.slice(0, all.indexOf(end));
   return [...text.matchAll(/^ENTRY\((\w+), (\w+)\)$/gm)].map((match) => ({
     name: match[1] as string,
     function: match[2] as string,
@@ -99,6 +117,7 @@ export async function startedSystem(wasm: Uint8Array<ArrayBuffer>, retainedBytes
     start(): void;
     retained_base(): number;
     update_bytes(): number;
+    data_bytes(): number;
   };
   system.start();
   return system;

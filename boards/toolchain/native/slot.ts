@@ -1,8 +1,8 @@
 /** What base and app agree on: the app's place, its header (firmware/port/common/image.h), the jump table. */
 import { crc32 } from "../../../protocols/crc.ts";
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { FlashRegion, NativeDefinition } from "../../definitions/definition.ts";
-import { abiEntries, type BaseKind } from "./module.ts";
+import { dataRegions, type FlashRegion, type NativeDefinition } from "../../definitions/definition.ts";
+import { abiEntries, type BaseKind, isExtended, isUpdatable } from "./module.ts";
 import type { SymbolSize } from "./stats.ts";
 
 export interface NativeImage {
@@ -41,7 +41,7 @@ export function placeOf({ name, flash, ram, stackReserveBytes }: NativeDefinitio
 }
 
 export function baseRegion(board: NativeDefinition, kind: BaseKind): FlashRegion {
-  return kind === "updatable" ? updateRegions(board).base : board.flash.base;
+  return isUpdatable(kind) ? updateRegions(board).base : board.flash.base;
 }
 
 export function updateRegions({ name, flash }: NativeDefinition) {
@@ -65,6 +65,22 @@ export function updateDefines(board: NativeDefinition): Readonly<Record<string, 
     ...both("SLOT", slots),
     ...both("RECORD", metadata),
   };
+}
+
+/** The map of the flash for a port's key-value storage and backlog, if this base has them. */
+export function dataDefines(
+  board: NativeDefinition,
+  kind: BaseKind,
+): Readonly<Record<string, number>> | undefined {
+  const regions = isExtended(kind) ? dataRegions(board, isUpdatable(kind)) : undefined;
+  if (regions === undefined) return undefined;
+  const named = { VALUES: regions.values, BACKLOG_0: regions.backlog[0], BACKLOG_1: regions.backlog[1] };
+  return Object.fromEntries(
+    Object.entries(named).flatMap(([name, { offset, bytes }]) => [
+      [`${name}_ADDRESS`, board.flash.address + offset],
+      [`${name}_BYTES`, bytes],
+    ]),
+  );
 }
 
 /** Addresses of the jump table's entries by name. */

@@ -39,6 +39,11 @@ export function inputImports(
   };
   const answers: Record<string, (...values: number[]) => number | bigint> = {
     stored_read: (_index, initial) => stored ?? (initial as number),
+    value_read: (_key, _length, at, capacity) =>
+      stored === undefined || status !== 0
+        ? -ERRORS.KEY_MISSING.number
+        : fill(at as number, capacity as number) || (capacity as number),
+    value_next_key: () => -ERRORS.KEY_MISSING.number,
     now_us: () => BigInt(uptimeUs),
     wall_ms: () => (uptimeUs === 0 ? 0 : WALL_MS + uptimeUs / 1000),
     random: () => byte * 0x0101_0101,

@@ -70,6 +70,7 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
   },
   topic_listen: ({ values: [at, length], text }) =>
     `"${text(at, length)}" cannot be subscribed to. A filter has up to ${LIMITS.TOPIC_BYTES_MAX} bytes, and its first level is a plain word other than "tardi". + and # stand for whole levels, and # comes last.`,
+  outbox_keep: ({ values: [ms] }) => `The delay of keepOffline() must be 1,000 ms to 1 day, not ${ms} ms.`,
   pin_mode: wrongPin,
   pin_output: wrongPin,
   pin_claim: ({ values: [pin], board }) => missingPin(pin >>> 0, board) ?? takenPin(pin),

@@ -9,7 +9,7 @@ import { IMAGE_BYTES_MAX, IMAGE_SECTION } from "../../simulators/virtual/image.t
 import { usedCapabilities } from "../build.ts";
 import { capabilityBits } from "../manifest.ts";
 import { compileApp } from "../native/image.ts";
-import { abiEntries } from "../native/module.ts";
+import { abiEntries, baseKindOf } from "../native/module.ts";
 import { placeOf, updateRegions } from "../native/slot.ts";
 import { customSection } from "../watched/edit.ts";
 import type { ReleasedApp } from "./file.ts";
@@ -36,7 +36,9 @@ export async function boardImage(board: Updatable, app: ReleasedApp, carried: Ui
       ? { base: new Uint8Array(0), app: Buffer.concat([carried, customSection(IMAGE_SECTION, facts)]) }
       : {
           base: carried,
-          app: (await compileApp(board, { ...app, capabilities }, "updatable")).bytes,
+          app: (
+            await compileApp(board, { ...app, capabilities }, baseKindOf(app.wasm, { takesUpdates: true }))
+          ).bytes,
         },
   );
   checkSize(board, slot);

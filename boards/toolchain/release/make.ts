@@ -4,6 +4,7 @@ import { keyBytes, signManifest } from "../../../protocols/manifest.ts";
 import { LIMITS } from "../../../protocols/table.ts";
 import type { BuiltApp } from "../build.ts";
 import { baseImage } from "../native/image.ts";
+import { baseKindOf } from "../native/module.ts";
 import { boardImage, UPDATABLE_BOARDS, updatableBoard } from "./board-image.ts";
 import { type BoardParts, writeRelease } from "./file.ts";
 import type { SigningKey } from "./keys.ts";
@@ -38,9 +39,10 @@ export async function makeRelease(app: BuiltApp, options: ReleaseOptions): Promi
     ...{ settleMs: Math.floor(settleMs), trialMs: Math.ceil(trialMs) },
     nextKey: keyBytes(options.nextKey ?? key.publicKey),
   };
+  const kind = baseKindOf(app.wasm, { takesUpdates: true });
   const parts = new Map<string, BoardParts>();
   for (const board of boards.map(updatableBoard)) {
-    const carried = board.kind === "virtual" ? app.watched : (await baseImage(board, "updatable")).bytes;
+    const carried = board.kind === "virtual" ? app.watched : (await baseImage(board, kind)).bytes;
     const manifest = { ...terms, ...(await boardImage(board, app, carried)), board: board.name };
     parts.set(board.name, { carried, envelope: signManifest(manifest, key.sign) });
   }

@@ -74,7 +74,7 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
   const other = (given: Value): Value => {
     if (accepts("null")) return split(body, given, { kinds: NULLISH }, () => raw("u32(0)"), wrong);
     return accepts("string")
-      ? split(body, given, { kinds: STRING }, (text) => raw(textCode(body, text, machineType)), wrong)
+      ? split(body, given, { kinds: STRING }, (text) => raw(textCode(body, type, text, machineType)), wrong)
       : wrong();
   };
   const object = split(body, value, { kinds: 0, shapes: shape.bit }, (given) => given, other);
@@ -117,10 +117,14 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
   return typedValue(ofShapes(shape.bit), body.temporary("reference", `changetype<u32>(${code})`));
 }
 
-function textCode(body: Body, text: Value, textClass: string): string {
-  body.world.declarations.set("$text", `const $text = new ${textClass}(${SCRATCH_TEXT_BYTES});`);
+/** Each string argument of one call needs a buffer of its own. */
+function textCode(body: Body, type: ts.TypeNode, text: Value, textClass: string): string {
+  const parameters = ts.isParameter(type.parent) ? [...type.parent.parent.parameters] : [];
+  const earlier = parameters.filter((one) => one.end <= type.pos && one.type?.getText() === type.getText());
+  const scratch = `$text${earlier.length || ""}`;
+  body.world.declarations.set(scratch, `const ${scratch} = new ${textClass}(${SCRATCH_TEXT_BYTES});`);
   body.markSite();
-  return `changetype<u32>($.textOfString($text, ${codeAs(text, "reference")}))`;
+  return `changetype<u32>($.textOfString(${scratch}, ${codeAs(text, "reference")}))`;
 }
 
 function classOfType(world: World, type: ts.TypeNode): ts.ClassDeclaration {

@@ -14,7 +14,7 @@ import { LateHellos, SECOND_HELLO_MS } from "./late-hellos.ts";
 import { isOtherBoard, type Numbered, originOf, type Session } from "./session.ts";
 
 /** A hello that disagrees with the known origin by no more than this confirms it. */
-const SAME_ORIGIN_MS = 2_000;
+export const SAME_ORIGIN_MS = 2_000;
 /** A board whose boot seems to have begun later by more than this waits until a second hello confirms it. */
 const UNCONFIRMED_MS_MAX = 300_000;
 

@@ -18,6 +18,13 @@ export interface CopiedDevice {
   readonly origins: readonly BootOrigin[];
 }
 
+/** What the state, which lags behind the log, has of a device. */
+export interface StoredDevice {
+  hasHello(session: number): boolean;
+  has(message: Watermark): boolean;
+  originMs(boot: number): number | undefined;
+}
+
 export interface IngestOptions extends UnsequencedParts {
   readonly appender: LogAppender;
   readonly clock: Clock;
@@ -32,6 +39,7 @@ export interface IngestOptions extends UnsequencedParts {
   readonly heard: (device: string) => void;
   /** We speak for it: then what comes is no word of its own. */
   readonly isProxied: (device: string) => boolean;
+  readonly stored: (device: string) => StoredDevice | undefined;
   /** Undefined where nothing is copied, or of this device. */
   readonly copied: (device: string) => CopiedDevice | undefined;
   /**

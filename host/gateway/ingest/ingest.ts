@@ -8,11 +8,12 @@
  */
 
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../protocols/message.ts";
-import type { Drop, Hello, Shadow } from "../../../protocols/messages.generated.ts";
+import type { Backlog, Drop, Hello, Shadow } from "../../../protocols/messages.generated.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import type { DeviceModel } from "../device-model.ts";
 import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
+import { Backlogs } from "./backlog.ts";
 import { BootOrigins } from "./boot-origins.ts";
 import { driftReport, gapText, replacedReport } from "./device-reports.ts";
 import { DeviceRequests, welcomeTo } from "./device-requests.ts";
@@ -49,6 +50,7 @@ export class Ingest {
   readonly #origins: BootOrigins;
   readonly #requests: DeviceRequests;
   readonly #acknowledger: Acknowledger;
+  readonly #backlogs: Backlogs;
   #sleptMs: number;
 
   constructor(options: IngestOptions) {
@@ -69,6 +71,11 @@ export class Ingest {
       onSent: (session) => {
         if (session.helloWanted) this.#askWanted(session);
       },
+    });
+    this.#backlogs = new Backlogs(options, {
+      accepted: () => void this.totals.accepted++,
+      duplicate: (device) => this.#countDuplicate(device),
+      refused: (code, device, message) => this.#refuse(code, device, message),
     });
     options.appender.onSafe((entries) => this.#acknowledge(entries));
   }
@@ -97,6 +104,7 @@ export class Ingest {
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
     if (isTaken(message, "greeting")) return this.#hello(device, message, payload);
+    if (isTaken(message, "backlog")) return this.#backlog(device, message);
     this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway may send.`);
   }
 
@@ -151,6 +159,14 @@ export class Ingest {
 
   close(): void {
     this.#acknowledger.close();
+    this.#backlogs.close();
+  }
+
+  #backlog(device: string, part: Backlog): void {
+    const session = this.sessions.get(device);
+    if (session?.open !== true) return this.#stranger(device);
+    if (!this.#options.appender.accepts) this.#requests.hold(session);
+    this.#backlogs.receive(session, part);
   }
 
   #sequenced(device: string, message: Numbered, payload: Uint8Array, isPatient?: boolean): void {
@@ -264,11 +280,14 @@ export class Ingest {
     }
   }
 
-  #duplicate(session: Session, message: Numbered): void {
-    const { device } = session;
+  #countDuplicate(device: string): void {
     this.totals.duplicates += 1;
     this.#duplicates.set(device, (this.#duplicates.get(device) ?? 0) + 1);
     this.#options.meter.count("tardigrade_duplicates_total");
+  }
+
+  #duplicate(session: Session, message: Numbered): void {
+    this.#countDuplicate(session.device);
     // What is accepted and not yet synced is acknowledged with the rest, when it is.
     const onDisk =
       message.boot < session.durableBoot ||
@@ -356,6 +375,7 @@ export class Ingest {
     this.sessions.set(device, target);
     if (known !== undefined) target.originMs = originMs;
     this.#requests.met(device);
+    this.#backlogs.begin(target, hello.session);
     this.#greet(target, hello, verdict);
   }
 

@@ -9,9 +9,10 @@ import type { Message } from "../../../protocols/messages.generated.ts";
  * - greeting: opens a session.
  * - numbered: in order, once, and acknowledged when it is on the disk.
  * - newest: has no number; the last one counts.
+ * - backlog: carries a numbered one that a board has kept in flash.
  * - ours: only a gateway sends it.
  */
-export type Route = "greeting" | "numbered" | "newest" | "ours";
+export type Route = "greeting" | "numbered" | "newest" | "backlog" | "ours";
 
 export const ROUTES = {
   hello: "greeting",
@@ -26,6 +27,7 @@ export const ROUTES = {
   commandResult: "newest",
   updateStatus: "newest",
   topic: "newest",
+  backlog: "backlog",
   welcome: "ours",
   helloRequest: "ours",
   command: "ours",

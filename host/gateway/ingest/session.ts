@@ -11,7 +11,7 @@
  */
 import type { LaterMessage } from "../../../protocols/message.ts";
 import type { Drop, Hello, Message } from "../../../protocols/messages.generated.ts";
-import { PROTOCOL_MAJOR } from "../../../protocols/table.ts";
+import { LIMITS, PROTOCOL_MAJOR } from "../../../protocols/table.ts";
 import { DeviceUptime } from "./device-uptime.ts";
 import type { Gap } from "./record.ts";
 
@@ -223,7 +223,8 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
     // Nothing of this device is here, so its first message is as lost as its last.
     const lost = lostGap({ boot: 1, seq: 0 }, hello);
     if (lost !== undefined) gaps.push(lost);
-    if (before.seq > 0) gaps.push(gapTo(before, 1, shared === undefined ? "adopted" : "elsewhere"));
+    if (before.seq > 0 && !hasBacklog(hello))
+      gaps.push(gapTo(before, 1, shared === undefined ? "adopted" : "elsewhere"));
     return { kind: "accept", ...before, replaced, gaps };
   }
   const gaps: Gap[] = [];
@@ -235,8 +236,14 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
   if (oldestBoot < boot || (oldestBoot === boot && before.seq <= seq))
     return { kind: "accept", boot, seq, replaced, gaps };
   const from = oldestBoot === session.boot ? session.seq + 1 : 1;
-  if (before.seq >= from) gaps.push(gapTo(before, from, shared === undefined ? "missing" : "elsewhere"));
+  if (before.seq >= from && !hasBacklog(hello))
+    gaps.push(gapTo(before, from, shared === undefined ? "missing" : "elsewhere"));
   return { kind: "accept", ...before, replaced, gaps };
+}
+
+/** Messages before the hello's oldest one are not missing: they wait in the board's flash (backlog.ts). */
+function hasBacklog({ capabilities }: Hello): boolean {
+  return (capabilities & (1 << LIMITS.HAS_BACKLOG_BIT)) !== 0;
 }
 
 /**

@@ -61,6 +61,8 @@ export type Applied =
         readonly timeMs: number;
         readonly value: number;
       }[];
+      /** The readings waited in a board's flash, so newer ones may have come before them. */
+      readonly isBacklog?: boolean;
     }
   | (DeviceEvent & {
       readonly offset: number;
@@ -69,6 +71,7 @@ export type Applied =
       readonly boot: number;
       readonly seq: number;
       readonly error?: DeviceError;
+      readonly isBacklog?: boolean;
     })
   /** Another label, removed, or back again after that. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
@@ -102,7 +105,8 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
     const readings = readingsOf(row, message, source);
     applyReadings(row, readings, wallMs);
     effects.readings.push({ device: row.id, readings });
-    if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings });
+    const isBacklog = message.originMs !== undefined;
+    if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
     const problem = effects.histograms.apply(row, message, { offset, source });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },
@@ -157,7 +161,8 @@ function applyWords(
   const timeMs = timeOf(row, message, source);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;
-  effects.applied.push({ offset, row, timeMs, boot, seq, ...eventOf(message, stamp), ...error });
+  const backlog = message.originMs !== undefined && { isBacklog: true };
+  effects.applied.push({ offset, row, timeMs, boot, seq, ...eventOf(message, stamp), ...error, ...backlog });
 }
 
 /** An event, log line or error record in words. */

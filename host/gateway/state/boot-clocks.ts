@@ -24,6 +24,15 @@ export interface BootClock {
   version?: string;
 }
 
+interface Timed {
+  readonly boot: number;
+  readonly uptimeUs: number;
+  readonly originMs?: number;
+  readonly metricNames?: Uint8Array;
+}
+
+const decoder = new TextDecoder();
+
 /** As a device's row has them. */
 interface Boots {
   readonly boots: BootClock[];
@@ -78,23 +87,35 @@ export function withOrigin(
  * reset came before it was back) is taken to have ended where the next one began; `uptimeUs` is then the best
  * guess of its length.
  */
-export function timeOf(
-  row: Boots,
-  { boot, uptimeUs }: { readonly boot: number; readonly uptimeUs: number },
-  source?: string,
-): number {
-  return Math.round(bootClock(row, { boot, uptimeUs }, source).originMs + uptimeUs / 1000);
+export function timeOf(row: Boots, message: Timed, source?: string): number {
+  return Math.round(bootClock(row, message, source).originMs + message.uptimeUs / 1000);
+}
+
+/** A message from a board's flash brings its own time and names, because the row may not have its boot. */
+export function bootClock(row: Boots, message: Timed, source: string | undefined): BootClock {
+  const { boot, originMs, metricNames } = message;
+  if (originMs === undefined) return rememberedClock(row, message, source);
+  const known = row.boots.find((clock) => clock.boot >= boot) ?? row.boots.at(-1);
+  return { ...known, boot, originMs, metrics: metricNames ? metricsIn(metricNames) : (known?.metrics ?? []) };
+}
+
+function metricsIn(bytes: Uint8Array): BootClock["metrics"] {
+  const metrics: { name: string; unit: string }[] = [];
+  let at = 0;
+  const next = (): string => {
+    const start = at + 1;
+    at = start + (bytes[at] ?? 0);
+    return decoder.decode(bytes.subarray(start, at));
+  };
+  while (at < bytes.length) metrics.push({ name: next() || `metric-${metrics.length}`, unit: next() });
+  return metrics;
 }
 
 /**
  * By the word of the run that took the message alone, where there are several: all gateways of a site
  * give a reading the same time, whatever else they have heard by then.
  */
-export function bootClock(
-  row: Boots,
-  { boot, uptimeUs }: { readonly boot: number; readonly uptimeUs: number },
-  source: string | undefined,
-): BootClock {
+function rememberedClock(row: Boots, { boot, uptimeUs }: Timed, source: string | undefined): BootClock {
   const originOf = (clock: BootClock | undefined): number | undefined =>
     source === undefined ? clock?.originMs : clock?.origins?.[source];
   const known = row.boots.find((clock) => clock.boot === boot);

@@ -10,13 +10,14 @@ import type { DeviceModel } from "../device-model.ts";
 import type { DeclaredArgument } from "../features/devices/types.ts";
 import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
+import type { StoredDevice } from "../ingest/ingest-options.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
 import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import { interned } from "../interned.ts";
 import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { StatedLoss } from "./stated-losses.ts";
-import { expectNumbers, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
+import { expectNumbers, isStored, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
 
 /** A device's clock may be ahead of the gateway's by so much. */
 export const AHEAD_MS_MAX = 60_000;
@@ -196,6 +197,15 @@ export function sessionOf(row: DeviceRow): Session {
   session.recentSessions.push(...row.recentSessions);
   session.chipId = row.chipId ?? "";
   return session;
+}
+
+export function storedDevice(row: DeviceRow | undefined): StoredDevice | undefined {
+  if (row === undefined) return undefined;
+  return {
+    hasHello: (session) => row.recentSessions.includes(session),
+    has: (message) => isStored(row.numbers, message),
+    originMs: (boot) => row.boots.find((known) => known.boot === boot)?.originMs,
+  };
 }
 
 /** How a record came to be known. */

@@ -114,8 +114,11 @@ function numbersOf(numbers: StoredNumbers, boot: number): BootNumbers {
   return begun;
 }
 
-function miss(known: BootNumbers, range: [number, number]): void {
-  setMissing(known, [...(known.missing ?? []), range]);
+/** Joins ranges that touch, because each hello of a board with a backlog announces more of the same one. */
+function miss(known: BootNumbers, [from, to]: [number, number]): void {
+  const { missing = [] } = known;
+  const last = missing.at(-1);
+  setMissing(known, last?.[1] === from - 1 ? missing.with(-1, [last[0], to]) : [...missing, [from, to]]);
 }
 
 function setMissing(known: BootNumbers, missing: [number, number][]): void {

@@ -1,7 +1,7 @@
 /** What a board sent and what it was told, noted at its end of the link: the truth that logs are held to. */
 import { FrameReader } from "../../../protocols/frame.ts";
 import { decodeMessage } from "../../../protocols/message.ts";
-import type { Shadow } from "../../../protocols/messages.generated.ts";
+import type { Backlog, Shadow } from "../../../protocols/messages.generated.ts";
 import type { DeliveryRecord } from "./delivery-record.ts";
 
 export interface MessageId {
@@ -20,6 +20,10 @@ export class BoardLedger {
   /** Sent, and neither acknowledged nor given up. */
   #open: MessageId[] = [];
   readonly #durable = new Set<string>();
+  /** Messages from the board's flash that this session has not confirmed, by their index. */
+  readonly #backlog = new Map<number, MessageId>();
+  /** A power cut is reported with all that may be missing, which includes what later comes from flash. */
+  readonly #fromFlash = new Set<string>();
   #session = -1;
   #isWelcome = false;
   /** The last that reached it since it started. */
@@ -39,7 +43,7 @@ export class BoardLedger {
 
   /** All that it sent is acknowledged, in a session that is open. */
   get isAcknowledged(): boolean {
-    return this.#isWelcome && this.#open.length === 0;
+    return this.#isWelcome && this.#open.length === 0 && this.#backlog.size === 0;
   }
 
   sent(bytes: Uint8Array): void {
@@ -48,9 +52,11 @@ export class BoardLedger {
     const { message } = decoded;
     if (message.kind === "hello") {
       this.#session = message.session;
+      this.#backlog.clear();
       this.#isWelcome = false;
       this.#closeThrough({ boot: message.oldestBoot, seq: message.oldestSeq - 1 });
-    } else if (message.kind === "drop") this.#closeThrough(message);
+    } else if (message.kind === "backlog") this.#sentBacklog(message);
+    else if (message.kind === "drop") this.#closeThrough(message);
     else if ("seq" in message && "uptimeUs" in message) {
       const { boot, seq } = message;
       if (this.#sent.has(`${boot} ${seq}`)) return;
@@ -66,13 +72,33 @@ export class BoardLedger {
     if (!decoded.ok) return;
     const { message } = decoded;
     if (message.kind === "shadow") this.desired = message;
+    if (message.kind === "backlog" && message.session === this.#session) this.#confirmBacklog(message.index);
     if (message.kind === "welcome" && message.code === 0 && message.session === this.#session)
       this.#isWelcome = true;
     else if (message.kind !== "durableAck" || !this.#isWelcome) return;
-    for (const told of this.#closeThrough(message)) {
-      this.#durable.add(`${told.boot} ${told.seq}`);
-      this.#onDurable(told);
-    }
+    for (const told of this.#closeThrough(message)) this.#confirm(told);
+  }
+
+  #confirm(message: MessageId): void {
+    this.#durable.add(`${message.boot} ${message.seq}`);
+    this.#onDurable(message);
+  }
+
+  #sentBacklog({ index, message: bytes = new Uint8Array(0) }: Backlog): void {
+    const decoded = decodeMessage(bytes);
+    if (!decoded.ok || !("seq" in decoded.message) || decoded.message.kind === "drop") return;
+    const { message } = decoded;
+    const { boot, seq } = message;
+    if (!this.#sent.has(`${boot} ${seq}`))
+      this.#sent.set(`${boot} ${seq}`, message.kind === "telemetry" ? message.readings.length : 0);
+    this.#fromFlash.add(`${boot} ${seq}`);
+    this.#backlog.set(index, { boot, seq });
+    this.numbered({ boot, seq });
+  }
+
+  #confirmBacklog(last: number): void {
+    for (const [index, message] of this.#backlog)
+      if (index <= last && this.#backlog.delete(index)) this.#confirm(message);
   }
 
   /** The same for a piece of a serial stream. */
@@ -110,7 +136,12 @@ export class BoardLedger {
           return `${what} was acknowledged, and is lost`;
         if (copies.length === 0 && !account.isStated(boot, seq))
           return `${what} is lost, and the loss was not reported`;
-        if (copies.length === 1 && account.isStated(boot, seq) && !isCopied)
+        if (
+          copies.length === 1 &&
+          account.isStated(boot, seq) &&
+          !isCopied &&
+          !this.#fromFlash.has(`${boot} ${seq}`)
+        )
           return `${what} is stored, but was reported as missing`;
         const sent = this.#sent.get(`${boot} ${seq}`);
         const other = copies.find((readings) => readings !== sent);

@@ -158,8 +158,8 @@ export class SimulatedBoard implements SiteBoard {
   }
 
   get isDrained(): boolean {
-    const { messagesHeld, sessionOpen } = this.#board.figures();
-    return this.#board.isPowered && sessionOpen && messagesHeld === 0;
+    const { messagesHeld, sessionOpen, hasBacklog } = this.#board.figures();
+    return this.#board.isPowered && sessionOpen && messagesHeld === 0 && !hasBacklog;
   }
   get failure(): string | undefined {
     return this.#board.figures().traps > 0 ? "its app trapped" : undefined;

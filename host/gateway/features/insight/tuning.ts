@@ -56,7 +56,7 @@ export class Tuning {
   applied(applied: readonly Applied[]): void {
     if (this.#runs.length === 0) return;
     for (const one of applied)
-      if (one.type === "readings")
+      if (one.type === "readings" && !one.isBacklog)
         for (const run of this.#runs.filter(({ rule }) => rule.device === one.row.id)) {
           for (const { metric, value } of one.readings)
             if (metric === run.rule.metric) this.#measure(run, value);

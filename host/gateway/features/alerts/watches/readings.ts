@@ -131,8 +131,11 @@ export function readingsWatch({ host, findings, settings }: WatchParts): Watch {
       for (const one of applied) {
         if (one.type !== "readings") continue;
         const { metrics } = devices.of(one.row.id);
-        for (const { metric, value, timeMs } of one.readings)
+        for (const { metric, value, timeMs } of one.readings) {
+          // An old reading between current ones would end a breach, or look like a steep slope.
+          if (one.isBacklog && timeMs < (one.row.values[metric]?.timeMs ?? 0)) continue;
           for (const check of metrics.get(metric) ?? begin(one.row, metric)) check.add(value, timeMs);
+        }
       }
     },
     look: (served) => {

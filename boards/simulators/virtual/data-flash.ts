@@ -1,0 +1,61 @@
+/** The NOR flash of a virtual board's key-value storage and backlog. Only written sectors take memory. */
+import { boardNamed, dataRegions, type NativeDefinition } from "../../definitions/definition.ts";
+
+const SECTOR_BYTES = 4096;
+const ERASED = new Uint8Array(SECTOR_BYTES).fill(0xff);
+
+/** Changes flash. With `random`, the power fails meanwhile, and only some of the bits change. */
+export type FlashChange = (random?: () => number) => void;
+
+export class DataFlash {
+  /** The sizes of the storage and of the backlog. */
+  readonly #bytes: readonly number[];
+  readonly #areas = [new Map<number, Uint8Array>(), new Map<number, Uint8Array>()];
+
+  /** The default sizes are those of a Pico. */
+  constructor(options: { readonly takesUpdates?: boolean; readonly backlogBytes?: number } = {}) {
+    const regions = dataRegions(boardNamed("pico") as NativeDefinition, options.takesUpdates ?? false);
+    const backlogBytes = regions?.backlog.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#bytes = [regions?.values.bytes ?? 0, options.backlogBytes ?? backlogBytes ?? 0];
+  }
+
+  /** Returns the flash itself, not a copy. The range must lie within one sector. */
+  range(area: number, offset: number, length: number): Uint8Array {
+    const start = offset - (offset % SECTOR_BYTES);
+    if (!this.#areas[area]?.has(start)) this.#areas[area]?.set(start, ERASED.slice());
+    return this.#view(area, offset, length);
+  }
+
+  hal(memory: (ptr: number, length: number) => Uint8Array, write: (change: FlashChange) => void) {
+    const change = (cells: Uint8Array, target: Uint8Array): void =>
+      write((random) => cells.set(random ? torn(cells, target, random) : target));
+    return {
+      hal_data_bytes: (area: number) => this.#bytes[area],
+      hal_data_read: (area: number, offset: number, ptr: number, length: number) =>
+        memory(ptr, length).set(this.#view(area, offset, length)),
+      hal_data_erase: (area: number, offset: number) =>
+        change(this.range(area, offset, SECTOR_BYTES), ERASED),
+      hal_data_program: (area: number, offset: number, ptr: number, length: number) => {
+        const cells = this.range(area, offset, length);
+        const target = memory(ptr, length).map((byte, at) => byte & (cells[at] as number));
+        change(cells, target);
+      },
+    };
+  }
+
+  #view(area: number, offset: number, length: number): Uint8Array {
+    const inSector = offset % SECTOR_BYTES;
+    if (inSector + length > SECTOR_BYTES || offset >= (this.#bytes[area] ?? 0))
+      throw new RangeError(`${length} bytes at ${offset} are not within a sector of flash area ${area}.`);
+    return (this.#areas[area]?.get(offset - inSector) ?? ERASED).subarray(inSector, inSector + length);
+  }
+}
+
+/** A random share of the bytes has changed, and in some of those only a part of the bits. */
+function torn(cells: Uint8Array, target: Uint8Array, random: () => number): Uint8Array {
+  const share = random();
+  return cells.map((old, at) => {
+    const changed = random() > share ? 0 : random() % 2 === 0 ? 0xff : random();
+    return (old & ~changed) | ((target[at] as number) & changed);
+  });
+}

@@ -1,0 +1,38 @@
+/** When readings are sent, and where messages wait while the link is down. */
+import { Alarm, AlarmListener } from "./alarm";
+import * as tardi from "./tardi";
+import { setReadingListener } from "./telemetry";
+
+class BatchTimer implements AlarmListener {
+  readonly alarm: Alarm = new Alarm();
+  constructor(readonly delayMs: u32) {}
+  onAlarm(): void {
+    tardi.send_batch();
+  }
+}
+let timer: BatchTimer | null = null;
+
+/**
+ * Sends each reading at most `delayMs` after it was recorded, so that the app need not call `sendBatch()`.
+ * The readings of that time share one message. Call this in setup() only.
+ */
+export function sendWithin(delayMs: u32): void {
+  timer = new BatchTimer(delayMs);
+  setReadingListener(startTimer);
+  // This covers readings that setup() has already recorded.
+  startTimer();
+}
+
+/**
+ * Keeps messages in flash while the link is down, and sends them when it is back. Messages move to flash
+ * after `saveAfterMs` (1 s to 1 day) without a gateway, so a power cut takes at most that much. Call this in
+ * setup(). Returns 0, -ARGUMENT, or -NOT_SUPPORTED on boards other than the Pico and the virtual board.
+ */
+export function keepOffline(saveAfterMs: u32 = 60_000): i32 {
+  return tardi.outbox_keep(saveAfterMs);
+}
+
+function startTimer(): void {
+  const own = changetype<BatchTimer>(timer);
+  if (!own.alarm.isSet) own.alarm.set(own.delayMs, own);
+}

@@ -1,0 +1,38 @@
+/**
+ * The two areas of flash that hold data, and the memory in which this folder works. That memory lies behind
+ * the retained region and the memory of updates, so a base without these areas does not need it.
+ */
+import { METRICS_MAX } from "../../../assembly/codec/schema.generated";
+import { ENROLMENT_BYTES } from "../enrolment";
+import { hal_data_bytes } from "../hal";
+import { takesUpdates, WORK_BYTES, work } from "../update/record";
+
+export const AREA_VALUES: u32 = 0;
+export const AREA_BACKLOG: u32 = 1;
+
+/** The longest payload of a record. The longest numbered message, a crash log, has less than 900 bytes. */
+export const PAYLOAD_BYTES_MAX: u32 = 1024;
+/** A boot's description: 32 bytes, and a name and a unit for each metric. */
+const BOOT_BYTES_MAX: usize = 32 + METRICS_MAX * 34;
+
+/** Offsets for flashMemory(). */
+export const LOGS: usize = 0;
+export const WORDS: usize = 64;
+export const PREVIOUS_VALUES: usize = WORDS + 64;
+export const WRITTEN_BOOT: usize = PREVIOUS_VALUES + METRICS_MAX * 8;
+export const SENT_BOOT: usize = WRITTEN_BOOT + BOOT_BYTES_MAX;
+/** The record that is being written. */
+export const WRITTEN: usize = SENT_BOOT + BOOT_BYTES_MAX;
+/** The record of the backlog that is being unpacked, and its current message. */
+export const UNPACKED: usize = WRITTEN + PAYLOAD_BYTES_MAX;
+export const MESSAGE: usize = UNPACKED + PAYLOAD_BYTES_MAX;
+export const FLASH_MEMORY_BYTES: usize = MESSAGE + PAYLOAD_BYTES_MAX;
+
+/** This is a constant in a base without the areas, whose compiler then drops all of this folder. */
+export function hasDataFlash(): bool {
+  return hal_data_bytes(AREA_VALUES) != 0;
+}
+
+export function flashMemory(offset: usize): usize {
+  return work() + (takesUpdates() ? (WORK_BYTES + ENROLMENT_BYTES + 7) & ~7 : 0) + offset;
+}

@@ -1,0 +1,264 @@
+/** The backlog in flash, between the firmware on a virtual board and a real gateway. */
+import assert from "node:assert/strict";
+import { expect, test } from "vitest";
+import { dataRegions } from "../../../boards/definitions/definition.ts";
+import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
+import { seededRandom } from "../../../host/world/random.ts";
+import type { Message } from "../../../protocols/messages.generated.ts";
+import { ERRORS } from "../../../protocols/table.ts";
+import { BOARD, type Call, CUTS, FlashWorld } from "../../support/boards/flash-world.ts";
+import { PICO } from "../../support/boards/pico-target.ts";
+
+const DEEP = process.env.TARDIGRADE_DEEP === "1";
+
+/** Its board records a rising count once a second. The test notes when. */
+class Logger extends FlashWorld {
+  readonly times: number[] = [];
+  metric = "count";
+  hasClock = false;
+  more: (call: Call) => void = () => {};
+
+  begin(backlogBytes?: number): Promise<this> {
+    const setup = (call: Call): void => {
+      call("metric", this.metric, "1");
+      call("every", 1_000_000n);
+      call("outbox_keep", 5000);
+      if (this.hasClock) call("clock_set", this.clock.wallMs());
+    };
+    const timer = (call: Call): void => {
+      call("reading", 0, this.times.push(this.clock.wallMs()) - 1);
+      call("send_batch");
+      this.more(call);
+    };
+    return this.start({ setup, timer }, backlogBytes);
+  }
+
+  history(metric = "count") {
+    const query = { device: BOARD, metric, fromMs: 0, toMs: Number.MAX_SAFE_INTEGER, limit: 10_000 };
+    return this.gateway.historyPage({ ...query, resolution: "raw" }).points;
+  }
+  get timeErrorMs(): number {
+    return Math.max(
+      ...this.history().map(({ timeMs, value }) => Math.abs(timeMs - (this.times[value] ?? 0))),
+    );
+  }
+}
+
+async function logged(world: FlashWorld): Promise<Message[]> {
+  world.board.pauseApp();
+  await world.clock.advance(500);
+  return (await world.records()).flatMap(({ body }) => (body.type === "message" ? [body.message] : []));
+}
+const valuesIn = (messages: Message[]): number[] =>
+  messages.flatMap((one) => (one.kind === "telemetry" ? one.readings.map(({ value }) => value) : []));
+const errorsIn = (messages: Message[]) => messages.filter((one) => one.kind === "error");
+const sorted = (values: number[]): number[] => values.toSorted((a, b) => a - b);
+
+test("nothing is written while the link is up, and current readings overtake the backlog", async () => {
+  const world = await new Logger(1, { syncMs: 20 }).begin();
+  await world.clock.advance(2000);
+  const { writes } = world;
+  await world.clock.advance(100_000);
+  await world.offline(3000);
+  await world.online();
+  expect(world.writes).toBe(writes);
+
+  await world.offline(1000_000);
+  const first = world.times.length;
+  await world.online();
+  expect(world.timeErrorMs).toBeLessThan(10);
+  expect(world.gateway.device(BOARD)?.counts).toMatchObject({ dropped: 0, possibleGaps: 0 });
+  const messages = await logged(world);
+  const [all, backlog] = [valuesIn(messages), valuesIn(messages.filter((one) => "originMs" in one))];
+  expect(sorted(all)).toEqual([...world.times.keys()]);
+  expect(backlog).toEqual(sorted(backlog));
+  expect(all.indexOf(first)).toBeLessThan(all.indexOf(first - 500));
+});
+
+test("every value and every time is kept exactly", async () => {
+  const random = seededRandom(3);
+  const special = [0, -0, Number.NaN, Number.POSITIVE_INFINITY, 5e-324, 1e12, -1e12 + 1, 2 ** 53, 0.1 + 0.2];
+  const kinds = [
+    () => special[random.u32() % special.length] as number,
+    () => (random.u32() - 2 ** 31) / 10 ** (random.u32() % 5),
+    () => Math.fround(random.unit()),
+    () => 20 + random.unit() / 3,
+    () => (random.unit() - 0.5) * 10 ** ((random.u32() % 600) - 300),
+  ];
+  const recorded: unknown[] = [];
+  const nameOf = (metric: number) => `${metric}`.padEnd(24, "m");
+  const world = await new FlashWorld().start({
+    setup: (call) => {
+      for (let metric = 0; metric < 16; metric += 1) call("metric", nameOf(metric), "12345678");
+      for (const periodUs of [1_000_000n, 777_777n]) call("every", periodUs);
+      call("outbox_keep", 20_000);
+    },
+    timer: (call) => {
+      for (let count = random.u32() % 12; count > 0; count -= 1) {
+        const [metric, value] = [random.u32() % 16, kinds[random.u32() % kinds.length]?.() as number];
+        recorded.push([call("now_us"), metric, value]);
+        call("reading", metric, value);
+      }
+      if (random.u32() % 3 === 0) call("send_batch");
+    },
+  });
+  await world.offline(400_000);
+  await world.online();
+  const batches = (await logged(world))
+    .filter((one) => one.kind === "telemetry")
+    .sort((a, b) => a.seq - b.seq);
+  assert.deepEqual(
+    batches.flatMap(({ uptimeUs, readings }) =>
+      readings.map((one) => [uptimeUs + one.offsetUs, one.metric, one.value]),
+    ),
+    recorded,
+  );
+  // The forwarder may read the log when the row has long forgotten the boot.
+  for (const batch of batches.slice(0, 50))
+    expect(readingsOf(newRow(BOARD), batch).map(({ metric }) => metric)).toEqual(
+      batch.readings.map(({ metric }) => nameOf(metric)),
+    );
+});
+
+test("with a clock chip, the readings of 40 boots have their true times and their own names", async () => {
+  const world = await Object.assign(new Logger(), { hasClock: true }).begin();
+  for (let boot = 0; boot < 40; boot += 1) {
+    await world.offline(9000);
+    world.metric = boot === 20 ? "other" : "count";
+    await world.powerCut(1000 * boot ** 2);
+  }
+  await world.online();
+  expect(world.timeErrorMs).toBeLessThan(10);
+  expect([world.history().length, world.history("other").length]).toEqual([39 * 6, 6]);
+  expect(errorsIn(await logged(world))).toEqual([]);
+});
+
+test("without a clock, times between power cuts are estimated, and the board reports the error", async () => {
+  const world = await new Logger().begin();
+  for (const offMs of [1000, 90_000, 20_000]) {
+    await world.offline(20_000);
+    await world.powerCut(offMs);
+  }
+  await world.offline(20_000);
+  await world.online();
+  const [points, errorMs] = [world.history(), world.timeErrorMs];
+  expect(points.map(({ value }) => value)).toEqual(sorted(points.map(({ value }) => value)));
+  const exact = points.filter(({ timeMs, value }) => Math.abs(timeMs - (world.times[value] ?? 0)) < 10);
+  expect(points.length - exact.length).toBe(2 * 18);
+  expect(errorsIn(await logged(world))).toMatchObject([{ code: ERRORS.TIME_ESTIMATED.number, detail: 118 }]);
+  expect(errorMs).toBeLessThan(40_000);
+});
+
+test("resets, lost acknowledgements and a link that keeps failing neither lose nor repeat a message", async () => {
+  const world = await new Logger(2, {
+    syncMs: 20,
+    dropProbability: 0.02,
+    duplicateProbability: 0.05,
+  }).begin();
+  await world.clock.advance(5000);
+  world.onWire = (message) => (message.kind === "durableAck" ? undefined : message);
+  await world.clock.advance(4000);
+  for (const ms of [0, 8000, 2000, 2000]) {
+    await world.offline(ms);
+    world.board.reset();
+  }
+  // More outages than the gateway keeps ranges of missing numbers for.
+  world.onWire = (message) => (message.kind === "backlog" ? undefined : message);
+  for (let outage = 0; outage < 90; outage += 1) {
+    await world.offline(8000);
+    world.board.setLink(true);
+    await world.clock.advance(2000);
+  }
+  world.onWire = (message) => message;
+  await world.online();
+  world.board.pauseApp();
+  await world.clock.advance(30_000);
+  expect(world.history()).toHaveLength(world.times.length);
+  expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()]);
+});
+
+test("a full backlog drops its oldest readings, and the gateway learns how many", async () => {
+  const world = await new Logger().begin(3 * 4096);
+  await world.offline(7000_000);
+  await world.online();
+  const dropped = world.gateway.device(BOARD)?.counts.dropped ?? 0;
+  expect(dropped).toBeGreaterThan(4000);
+  expect(sorted(valuesIn(await logged(world)))).toEqual([...world.times.keys()].slice(dropped));
+});
+
+test("the backlog waits for a gateway that understands it, and damage is reported", async () => {
+  const world = await new Logger().begin();
+  await world.offline(60_000);
+  world.onWire = (message) => (message.kind === "welcome" ? { ...message, minor: 13 } : message);
+  world.board.setLink(true);
+  await world.clock.advance(10_000);
+  expect(world.history()).toHaveLength(10);
+  world.board.dataFlash.range(1, 80, 2).fill(0x55);
+  world.onWire = (message) => message;
+  await world.online();
+  const messages = await logged(world);
+  expect(errorsIn(messages).map(({ code }) => code)).toEqual([
+    ERRORS.BACKLOG_WAITS.number,
+    ERRORS.BACKLOG_DAMAGED.number,
+  ]);
+  expect(sorted(valuesIn(messages))).toEqual([...world.times.keys()].slice(6));
+});
+
+test.each(DEEP ? CUTS : (["cut-during"] as const))(
+  "a %s any flash operation loses nothing that had left RAM, and repeats nothing",
+  { timeout: 600_000 },
+  async (when) => {
+    let cuts = 0;
+    for (let hasCut = true; hasCut; cuts += 1) {
+      const world = await new Logger(cuts + 1, { isPure: true }).begin(3 * 4096);
+      world.more = (call) => [1, 2].map(() => call("log", 2, "x".repeat(160)));
+      world.cut = { write: world.writes + cuts + 1, when };
+      const [mayBeLost, { board, times }] = [new Set<number>(), world];
+      let safe = 0;
+      hasCut = false;
+      // The outages fill the ring more than once.
+      for (let second = 0; second < (DEEP ? 96 : 48); second += 1) {
+        if (second % 16 === 0 || second % 16 === 13) board.setLink(second % 16 !== 0);
+        await world.clock.advance(1000);
+        if (!board.isPowered) {
+          for (; safe < times.length; safe += 1) mayBeLost.add(safe);
+          hasCut = true;
+          board.powerOn();
+        } else if (board.figures().messagesHeld === 0) safe = times.length;
+      }
+      world.cut = undefined;
+      await world.online();
+      const values = sorted(valuesIn(await logged(world)));
+      assert.ok(mayBeLost.size <= 6);
+      assert.deepEqual(
+        values,
+        [...times.keys()].filter((one) => !mayBeLost.has(one) || values.includes(one)),
+      );
+    }
+    if (DEEP) console.log({ when, cuts });
+    expect(cuts).toBeGreaterThan(80);
+  },
+);
+
+test.each([
+  { values: "with two decimals", days: 20, of: (value: number) => Math.round(value * 100) / 100 },
+  { values: "of 32-bit floats", days: 10, of: Math.fround },
+  { values: "unrounded", days: 8, of: (value: number) => value },
+])("three readings $values every 10 s fit for $days days, as the reference says", async ({ days, of }) => {
+  const world: FlashWorld = await new FlashWorld(1, { isPure: true }).start({
+    setup: (call) => {
+      for (const name of ["temperature", "humidity", "pressure"]) call("metric", name, "Cel");
+      call("every", 10_000_000n);
+      call("outbox_keep", 60_000);
+    },
+    timer: (call) => {
+      for (const [metric, mean] of [21, 55, 990].entries())
+        call("reading", metric, of(mean + world.random.unit() / 2));
+      call("send_batch");
+    },
+  });
+  while (world.board.dataFlash.range(1, 8 * 4096, 1)[0] === 0xff) await world.offline(60_000);
+  const regions = dataRegions(PICO, false)?.backlog ?? [];
+  const sectors = regions.reduce((sum, { bytes }) => sum + bytes / 4096, -1);
+  expect(Math.floor(((world.clock.monotonicMs() / 8) * sectors) / 86_400_000)).toBe(days);
+});

@@ -1,0 +1,26 @@
+/** Simulated sites under all faults, whose boards keep a backlog in flash. */
+import { expect, test } from "vitest";
+import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";
+import { SITE_FAULTS } from "../../../host/world/site/site-faults.ts";
+import { runSiteWorld } from "../../../host/world/site/site-world.ts";
+
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 100 : 1;
+const firmware = await buildSiteFirmware("test/fixtures/apps/logger/app.ts", 0);
+
+test.each([
+  { name: "a single gateway", gateways: 1, serial: 1 },
+  { name: "three nodes at one broker", gateways: 3, serial: 1, copies: true },
+  { name: "three nodes with linked brokers", gateways: 3, copies: true, ownBrokers: true },
+])("$name", { timeout: 1_800_000 }, async ({ name: _, ...site }) => {
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const report = await runSiteWorld({
+      ...site,
+      ...firmware,
+      seed,
+      boards: 3,
+      forMs: 60_000,
+      faults: SITE_FAULTS,
+    });
+    expect.soft(report.violation, `seed ${seed}`).toBeUndefined();
+  }
+});
