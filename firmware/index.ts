@@ -97,7 +97,7 @@ export {
   WARNING,
 } from "./sdk/telemetry";
 export { Text } from "./sdk/text-buffer";
-export { every, exactNow, now, random, waitMicroseconds } from "./sdk/timer";
+export { every, everyMicroseconds, exactNow, now, random, waitMicroseconds } from "./sdk/timer";
 export { onTopicsReady, publish, publishBytes, subscribe } from "./sdk/topics";
-export { UART_8E1, UART_8N1, UART_8N2, UART_8O1, Uart } from "./sdk/uart";
+export { secondUart, UART_8E1, UART_8N1, UART_8N2, UART_8O1, Uart } from "./sdk/uart";
 export { HOLD_ALL, HOLD_NONE, HOLD_RESTART, holdUpdates, reportHealth } from "./sdk/updates";

@@ -34,6 +34,12 @@ export class Alarm {
     this.entry.listener = listener;
     insert(this.entry, ms);
   }
+  /** Works like `set()`, for waits from 100 microseconds. */
+  setMicroseconds(us: u32, listener: AlarmListener): void {
+    remove(this.entry);
+    this.entry.listener = listener;
+    insertAfter(this.entry, max<u32>(us, 100));
+  }
   cancel(): void {
     remove(this.entry);
   }
@@ -70,9 +76,13 @@ export function cancel(id: i32): bool {
 }
 
 function insert(entry: Entry, ms: u32): void {
-  setCallback(CALLBACK_ALARM, ring);
   // Even 0 takes time: a callback that asks for itself must not keep all later ones waiting.
-  entry.dueUs = tardi.now_us() + <u64>max<u32>(ms, 1) * 1000;
+  insertAfter(entry, <u64>max<u32>(ms, 1) * 1000);
+}
+
+function insertAfter(entry: Entry, us: u64): void {
+  setCallback(CALLBACK_ALARM, ring);
+  entry.dueUs = tardi.now_us() + us;
   let before: Entry | null = null;
   let behind = first;
   while (behind !== null && behind.dueUs <= entry.dueUs) {

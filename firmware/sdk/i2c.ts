@@ -11,7 +11,8 @@ const LAST_ADDRESS: i32 = 0x77;
 
 /**
  * An I2C bus on any two pins. It needs the capability `i2c`, and a 4.7 kΩ pull-up to 3V3 on each pin unless a
- * module has them. `hz` (10,000 to 400,000) is the maximum clock rate; a Pico reaches 210,000. A part may
+ * module has them. `hz` (10,000 to 400,000) is the maximum clock rate. A Pico reaches it with its own
+ * controller, if `sda` is even and `scl` is the next pin. On other pins it reaches 210,000. A part may
  * stretch the clock by `timeoutMs` (up to 500) in each transfer. Addresses have 7 bits. Calls block until the
  * transfer ends. They fail with -PART_MISSING (the address was not acknowledged), -PART_REFUSED (a byte was
  * not acknowledged), -BUS_TIMEOUT, or -BUS_STUCK (nine clock pulses did not free the bus). `status` is 0,

@@ -4,20 +4,23 @@ import * as tardi from "./tardi";
 import { setReadingListener } from "./telemetry";
 
 class BatchTimer implements AlarmListener {
-  readonly alarm: Alarm = new Alarm();
-  constructor(readonly delayMs: u32) {}
   onAlarm(): void {
     tardi.send_batch();
   }
 }
-let timer: BatchTimer | null = null;
+/** A variable of the type BatchTimer would link that class into every app that has an Alarm. */
+let timer: AlarmListener | null = null;
+let alarm: Alarm | null = null;
+let batchMs: u32 = 0;
 
 /**
  * Sends each reading at most `delayMs` after it was recorded, so that the app need not call `sendBatch()`.
  * The readings of that time share one message. Call this in setup() only.
  */
 export function sendWithin(delayMs: u32): void {
-  timer = new BatchTimer(delayMs);
+  timer = new BatchTimer();
+  alarm = new Alarm();
+  batchMs = delayMs;
   setReadingListener(startTimer);
   // This covers readings that setup() has already recorded.
   startTimer();
@@ -33,6 +36,6 @@ export function keepOffline(saveAfterMs: u32 = 60_000): i32 {
 }
 
 function startTimer(): void {
-  const own = changetype<BatchTimer>(timer);
-  if (!own.alarm.isSet) own.alarm.set(own.delayMs, own);
+  const own = changetype<Alarm>(alarm);
+  if (!own.isSet) own.set(batchMs, changetype<AlarmListener>(timer));
 }

@@ -11,6 +11,9 @@ import * as tardi from "./tardi";
 export class Sleep implements AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private isAsleep: bool = false;
+  /** Bit sets of the pins that wake the board. */
+  private rising: u32 = 0;
+  private falling: u32 = 0;
   private woken: ((pin: i32) => void) | null = null;
 
   /** Sets the callback for waking up. It receives the pin that woke the board, or -1 if the time ran out. */
@@ -20,6 +23,8 @@ export class Sleep implements AlarmListener {
   /** Wakes the board whenever `input` changes to `level`. Call this in setup() only. */
   wakeBy(input: Edges, level: bool): void {
     input.listen(new WakePin(this, input.pin, level));
+    if (level) this.rising |= 1 << input.pin;
+    else this.falling |= 1 << input.pin;
   }
   /**
    * Sleeps for `ms` (up to 49 days) after the current callback returns. With 0, it sleeps until a pin wakes
@@ -33,6 +38,20 @@ export class Sleep implements AlarmListener {
     if (ms > 0) this.alarm.set(ms, this);
     else this.alarm.cancel();
     return 0;
+  }
+  /**
+   * Works like `begin(0)`, but then switches all outputs off and stops every clock: the dormant mode.
+   * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages are kept, but variables
+   * are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
+   * -CAPABILITY_DENIED, -NOT_SUPPORTED, or -ARGUMENT if no pin could wake the board.
+   */
+  powerDown(): i32 {
+    let status = this.begin(0);
+    if (status < 0) return status;
+    status = tardi.power_down(this.rising, this.falling);
+    this.isAsleep = status == 0;
+    if (status < 0) tardi.sleep(0);
+    return status;
   }
   /** Wakes the board, which reconnects to the gateway. Each `every()` timer next runs one period later. */
   end(pin: i32 = -1): void {

@@ -7,7 +7,9 @@ import * as tardi from "./tardi";
 
 /**
  * One SPI part on any four pins. Other parts may share all pins except `cs`. It needs the capability `spi`.
- * `mode` is 0 to 3. `hz` (10,000 or more) is the maximum clock rate; a Pico reaches 350,000. `status` is 0,
+ * `mode` is 0 to 3. `hz` (10,000 or more) is the maximum clock rate. A Pico's own controllers reach
+ * 62,500,000, with `sck`, `mosi` and `miso` on 18, 19 and 16, or on 10, 11 and 12, or on other SPI pins of
+ * its pinout. On all other pins it reaches 350,000. `status` is 0,
  * -PIN_INVALID, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
 export class Spi {

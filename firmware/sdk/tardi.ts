@@ -75,3 +75,5 @@ export declare function value_read(key: usize, keyLength: u32, to: usize, capaci
 export declare function value_write(key: usize, keyLength: u32, from: usize, length: u32): i32;
 export declare function value_remove(key: usize, keyLength: u32): i32;
 export declare function value_next_key(key: usize, keyLength: u32, capacity: u32): i32;
+export declare function uart_select(isSecond: u32): i32;
+export declare function power_down(rising: u32, falling: u32): i32;

@@ -21,6 +21,16 @@ export function every(periodMs: u32, callback: () => void): i32 {
   return id;
 }
 
+/**
+ * Works like `every()`, for periods from 100 microseconds. A call can be late by the time of other callbacks
+ * and of the link's work. If it is late by two periods or more, calls are skipped, which `now()` shows.
+ */
+export function everyMicroseconds(periodUs: u32, callback: () => void): i32 {
+  const id = tardi.every(periodUs);
+  if (id >= 0) callbacks[id] = callback;
+  return id;
+}
+
 /** Returns the time at which the running callback was due, in microseconds since boot. */
 export function now(): u64 {
   return tardi.now_us();

@@ -18,8 +18,13 @@ const CARRIAGE_RETURN: u8 = 13;
 /** A chip tells of bytes by fours, or three characters after the last. */
 const SILENCE_BITS: u32 = 8 * 11;
 
+/** Only an app with a second UART has this function, so that other apps need no extended base. */
+let selectPort: ((rx: u32) => i32) | null = null;
+let secondRx: u32 = 0;
+
 /**
- * A serial port. A board has one, with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud.
+ * A serial port with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud. For another one,
+ * see `secondUart()`.
  * It needs the capability `uart`. Each direction has a buffer of 256 bytes. `status` is 0, -ARGUMENT,
  * -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED or -NOT_SUPPORTED.
  */
@@ -31,7 +36,8 @@ export class Uart {
     readonly baud: u32,
     format: u32 = UART_8N1,
   ) {
-    const status = claimTwo(tx, rx, CAPABILITY_UART);
+    let status = claimTwo(tx, rx, CAPABILITY_UART);
+    if (status == 0) status = usePort(rx);
     this.status = status < 0 ? status : tardi.uart_open(tx, rx, baud, format);
     expectEdges();
   }
@@ -39,6 +45,7 @@ export class Uart {
   /** Queues the first `count` of `bytes` without waiting. Returns 0, or -PART_BUSY if they do not all fit. */
   write(bytes: StaticArray<u8>, count: i32): i32 {
     if (this.status < 0) return this.status;
+    usePort(this.rx);
     return <u32>count > <u32>bytes.length ? -ARGUMENT : tardi.uart_write(changetype<usize>(bytes), count);
   }
   writeText(text: Text): i32 {
@@ -46,6 +53,7 @@ export class Uart {
   }
   /** Waits until the last bit has been sent. An RS-485 transceiver can then be switched to receiving. */
   flush(): i32 {
+    usePort(this.rx);
     return this.status < 0 ? this.status : tardi.uart_flush();
   }
   /**
@@ -55,6 +63,7 @@ export class Uart {
   read(into: StaticArray<u8>, offset: i32 = 0): i32 {
     if (this.status < 0) return this.status;
     if (<u32>offset > <u32>into.length) return -ARGUMENT;
+    usePort(this.rx);
     return tardi.uart_read(changetype<usize>(into) + offset, into.length - offset);
   }
   /**
@@ -72,6 +81,25 @@ export class Uart {
   onFrame(frame: StaticArray<u8>, callback: (count: i32) => void): void {
     if (this.status == 0) subscribe(this.rx, new FrameReader(this, frame, callback));
   }
+}
+
+/**
+ * Opens a second serial port, on any two pins of a Pico or a virtual board. It works like the first, but its
+ * hardware holds only 8 received bytes, and not 32, while the board writes to flash. Call this in setup() only.
+ */
+export function secondUart(tx: u32, rx: u32, baud: u32, format: u32 = UART_8N1): Uart {
+  const earlier = selectPort === null ? rx : secondRx;
+  selectPort = (pin: u32): i32 => tardi.uart_select(u32(pin == secondRx));
+  secondRx = rx;
+  const uart = new Uart(tx, rx, baud, format);
+  // A third port is refused, and must not take the second one's place.
+  if (uart.status < 0) secondRx = earlier;
+  return uart;
+}
+
+function usePort(rx: u32): i32 {
+  const choose = selectPort;
+  return choose === null ? 0 : choose(rx);
 }
 
 class LineReader implements EdgeListener {

@@ -12,7 +12,12 @@ import {
   STRIP_PIXELS_MAX,
   TRANSFER_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
-import { ARGUMENT, CAPABILITY_DENIED, PIN_INVALID } from "../../assembly/errors/codes.generated";
+import {
+  ARGUMENT,
+  CAPABILITY_DENIED,
+  NOT_SUPPORTED,
+  PIN_INVALID,
+} from "../../assembly/errors/codes.generated";
 import { allowed, setupStatus } from "./app";
 import { buildSpare } from "./build";
 import { i2cSelect, i2cTransfer } from "./buses/i2c";
@@ -31,6 +36,7 @@ import {
   hal_uart_flush,
   hal_uart_open,
   hal_uart_read,
+  hal_uart_select,
   hal_uart_write,
 } from "./hal";
 import { pinClaim, pinIsClaimed, pinIsInput } from "./pins";
@@ -109,6 +115,9 @@ export function uart_open(tx: u32, rx: u32, baud: u32, format: u32): i32 {
   if (!pinIsClaimed(tx, CAPABILITY_UART) || !pinIsClaimed(rx, CAPABILITY_UART)) return -PIN_INVALID;
   if (baud < BAUD_MIN || baud > BAUD_MAX || format > UART_FORMAT_MAX) return -ARGUMENT;
   return hal_uart_open(tx, rx, baud, format);
+}
+export function uart_select(isSecond: u32): i32 {
+  return hal_uart_select(isSecond) == 0 && isSecond != 0 ? -NOT_SUPPORTED : 0;
 }
 export function uart_write(ptr: usize, length: u32): i32 {
   const status = fetch(ptr, length);

@@ -50,7 +50,7 @@ import {
 } from "./telemetry";
 import { timerAdd, timerAlarm, timersClear } from "./timers";
 
-const PERIOD_MIN_US: u64 = 1_000;
+const PERIOD_MIN_US: u64 = 100;
 const PERIOD_MAX_US: u64 = 7 * 24 * 3600 * 1_000_000;
 const COMPONENT_APP: usize = memory.data<u8>([0x61, 0x70, 0x70]);
 
@@ -100,7 +100,7 @@ export function setupStatus(capability: u32): i32 {
   return allowed(capability) ? 0 : -CAPABILITY_DENIED;
 }
 
-/** Id of a new timer. Period 1 ms to 7 days; in setup only. */
+/** Id of a new timer. Period 100 µs to 7 days; in setup only. */
 export function every(periodUs: u64): i32 {
   if (!inSetup) return -SETUP_ONLY;
   if (periodUs < PERIOD_MIN_US || periodUs > PERIOD_MAX_US) return -ARGUMENT;

@@ -85,8 +85,8 @@ export declare function hal_line_pulse(pin: u32, lowUs: u32, sampleUs: u32): i32
 export declare function hal_pulses_read(pin: u32, lowUs: u32, ptr: usize, capacity: u32): i32;
 export declare function hal_strip_write(pin: u32, app: usize, pixels: u32): i32;
 /**
- * A whole transfer through the driver of a vendor's SDK. Returns 1 when it is done, or a negative error code.
- * A board without such a driver returns 0, and the system then drives the lines itself.
+ * A whole transfer through a controller of the chip. Returns 1 when it is done, or a negative error code.
+ * Without a controller for it, a board returns 0, and the system then drives the lines itself.
  */
 export declare function hal_i2c_driver(
   pins: u32,
@@ -128,3 +128,7 @@ export declare function hal_data_bytes(area: u32): u32;
 export declare function hal_data_read(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_program(area: u32, offset: u32, ptr: usize, length: u32): void;
 export declare function hal_data_erase(area: u32, offset: u32): void;
+/** Directs the calls of the UART to the app's first one (0) or second one. Returns 0 if there is only one. */
+export declare function hal_uart_select(isSecond: u32): u32;
+/** Stops all clocks until one of the pins, given as bit sets, has its edge. It ends in a warm reset. */
+export declare function hal_power_down(rising: u32, falling: u32): void;

@@ -42,7 +42,13 @@ import { edgeTake, edgeTime } from "./edges";
 import { ENROLMENT_BYTES, enrolmentBoot, hasKey, isEnrolled, unseal } from "./enrolment";
 import { failSafeDeadline } from "./fail-safe";
 import { FLASH_MEMORY_BYTES, hasDataFlash } from "./flash/area";
-import { backlogAcknowledged, backlogGoesFirst, backlogPoll, backlogSend } from "./flash/backlog";
+import {
+  backlogAcknowledged,
+  backlogGoesFirst,
+  backlogOpen,
+  backlogPoll,
+  backlogSend,
+} from "./flash/backlog";
 import { backlogHasMessages } from "./flash/status";
 import { hal_app_shadow, hal_app_timer, hal_link_kind, hal_now_us, hal_panic } from "./hal";
 import {
@@ -62,6 +68,7 @@ import { RETAINED_BASE, retainedBytes } from "./memory";
 import { outboxCount, outboxDropped, outboxInFlight, outboxNextSequence } from "./outbox";
 import { parse, parseFind, parseLength, parsePointer, parseUint } from "./parse";
 import { pinsAnnounce, pinsDeadline, pinsOpen, pinsSend, pinsTrip } from "./pins";
+import { powerDownPoll } from "./power-down";
 import { resourcesSend } from "./resources";
 import {
   sessionAcknowledged,
@@ -85,6 +92,7 @@ import {
   CALLBACK_EDGE,
   CALLBACK_HOST,
   CALLBACK_TOPICS,
+  NEVER,
   timerDeadline,
   timerFirst,
   timerTake,
@@ -143,11 +151,13 @@ export {
   uart_flush,
   uart_open,
   uart_read,
+  uart_select,
   uart_write,
 } from "./app-peripherals";
 export { clock_set } from "./clock";
 export { outbox_keep } from "./flash/backlog";
 export { value_next_key, value_read, value_remove, value_write } from "./flash/values";
+export { power_down } from "./power-down";
 export { topic_listen, topic_send, topic_take } from "./topics";
 export { update_health, update_hold } from "./update/app-wishes";
 
@@ -194,6 +204,7 @@ export function boot(): void {
   if (panic != 0) errorAdd(BOARD_PANIC, SEVERITY_CRITICAL, SYSTEM, SYSTEM_BYTES, <i64>panic, hal_now_us());
   if (takesUpdates()) updateBoot();
   if (hasKey()) enrolmentBoot();
+  if (hasDataFlash()) backlogOpen();
   appBegin();
 }
 
@@ -343,7 +354,10 @@ export function poll(): u64 {
     min(timerDeadline(timerFirst()), edgeTime()),
     min(failSafeDeadline(now), sleepPoll(now)),
   );
-  if (takesUpdates()) deadline = min(deadline, updatePoll(now));
+  const updateAt = takesUpdates() ? updatePoll(now) : NEVER;
+  deadline = min(deadline, updateAt);
+  // An image on trial needs its clock, to confirm itself or to give up.
+  if (hasDataFlash() && updateAt == NEVER) powerDownPoll();
   if (hasDataFlash()) deadline = min(deadline, backlogPoll(now));
   if (sleepIsQuiet()) return deadline;
   if (sleepHasEnded()) sessionHelloRequested();

@@ -126,6 +126,11 @@ function releaseUnclaimed(): void {
     else setMode(pin, failSafeIsDriven(pin) ? MODE_OUTPUT : MODE_OFF);
   }
 }
+/** Holds every output at the level at which it is off. */
+export function pinsSwitchOff(): void {
+  for (let index: u32 = 0; index < count; index += 1)
+    if (drives(load<u8>(entry(index), 1))) setMode(load<u8>(entry(index)), MODE_OUTPUT);
+}
 /** Switches off what has been on for as long as it may. */
 export function pinsTrip(now: u64): void {
   for (let pin = failSafeSettle(); pin >= 0; pin = failSafeSettle()) {

@@ -17,10 +17,12 @@ const LINGER_US: u64 = 250_000;
 /** NEVER while the app is awake. */
 let beganAt: u64 = NEVER;
 let isQuiet: bool = false;
+let isDeep: bool = false;
 let hasSlept: bool = false;
 
 export function sleepBegin(now: u64): void {
   beganAt = now;
+  isDeep = false;
   timersPause();
 }
 
@@ -47,6 +49,14 @@ export function sleepPoll(now: u64): u64 {
   isQuiet = true;
   hal_sleep(1);
   return NEVER;
+}
+
+export function sleepDeepen(): void {
+  isDeep = true;
+}
+/** Returns true if the link rests, and the app wants the board to power down. */
+export function sleepIsDeep(): bool {
+  return isQuiet && isDeep;
 }
 
 export function sleepIsQuiet(): bool {

@@ -360,7 +360,8 @@ declare module "tardigrade/firmware" {
   export function onHostCall(name: string, handler: (a: f64, b: f64, c: f64) => f64): i32;
   /**
    * An I2C bus on any two pins. It needs the capability `i2c`, and a 4.7 kΩ pull-up to 3V3 on each pin unless a
-   * module has them. `hz` (10,000 to 400,000) is the maximum clock rate; a Pico reaches 210,000. A part may
+   * module has them. `hz` (10,000 to 400,000) is the maximum clock rate. A Pico reaches it with its own
+   * controller, if `sda` is even and `scl` is the next pin. On other pins it reaches 210,000. A part may
    * stretch the clock by `timeoutMs` (up to 500) in each transfer. Addresses have 7 bits. Calls block until the
    * transfer ends. They fail with -PART_MISSING (the address was not acknowledged), -PART_REFUSED (a byte was
    * not acknowledged), -BUS_TIMEOUT, or -BUS_STUCK (nine clock pulses did not free the bus). `status` is 0,
@@ -975,12 +976,21 @@ declare module "tardigrade/firmware" {
      * Returns 0 or -CAPABILITY_DENIED.
      */
     begin(ms: u32): i32;
+    /**
+     * Works like `begin(0)`, but then switches all outputs off and stops every clock: the RP2040's dormant mode.
+     * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages are kept, but variables
+     * are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
+     * -CAPABILITY_DENIED, -NOT_SUPPORTED, or -ARGUMENT if no pin could wake the board.
+     */
+    powerDown(): i32;
     /** Wakes the board, which reconnects to the gateway. Each `every()` timer next runs one period later. */
     end(pin?: i32): void;
   }
   /**
    * One SPI part on any four pins. Other parts may share all pins except `cs`. It needs the capability `spi`.
-   * `mode` is 0 to 3. `hz` (10,000 or more) is the maximum clock rate; a Pico reaches 350,000. `status` is 0,
+   * `mode` is 0 to 3. `hz` (10,000 or more) is the maximum clock rate. A Pico's own controllers reach
+   * 62,500,000, with `sck`, `mosi` and `miso` on 18, 19 and 16, or on 10, 11 and 12, or on other SPI pins of
+   * its pinout. On all other pins it reaches 350,000. `status` is 0,
    * -PIN_INVALID, -CAPABILITY_DENIED or -NOT_SUPPORTED.
    */
   export class Spi {
@@ -1165,6 +1175,11 @@ declare module "tardigrade/firmware" {
    * `now()` is the time at which it was due.
    */
   export function every(periodMs: u32, callback: () => void): i32;
+  /**
+   * Works like `every()`, for periods from 100 microseconds. A call can be late by the time of other callbacks
+   * and of the link's work. If it is late by two periods or more, calls are skipped, which `now()` shows.
+   */
+  export function everyMicroseconds(periodUs: u32, callback: () => void): i32;
   /** Returns the actual time in microseconds since boot. Use it to measure how long something takes. */
   export function exactNow(): u64;
   /** Returns the time at which the running callback was due, in microseconds since boot. */
@@ -1196,13 +1211,19 @@ declare module "tardigrade/firmware" {
    * each reconnect. Call this in setup() only. Returns 0, -ARGUMENT or -CAPABILITY_DENIED.
    */
   export function subscribe(filter: string, handler: (topic: Text, payload: Text) => void): i32;
+  /**
+   * Opens a second serial port, on any two pins of a Pico or a virtual board. It works like the first, but its
+   * hardware holds only 8 received bytes, and not 32, while the board writes to flash. Call this in setup() only.
+   */
+  export function secondUart(tx: u32, rx: u32, baud: u32, format?: u32): Uart;
   export const UART_8E1: u32;
   /** Formats of a Uart: data bits, parity, stop bits. */
   export const UART_8N1: u32;
   export const UART_8N2: u32;
   export const UART_8O1: u32;
   /**
-   * A serial port. A board has one, with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud.
+   * A serial port with `tx` on pin 8 or 20 and `rx` on pin 9 or 21, at 1,200 to 460,800 baud. For another one,
+   * see `secondUart()`.
    * It needs the capability `uart`. Each direction has a buffer of 256 bytes. `status` is 0, -ARGUMENT,
    * -PIN_INVALID, -POOL_FULL, -CAPABILITY_DENIED or -NOT_SUPPORTED.
    */

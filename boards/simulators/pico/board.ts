@@ -204,7 +204,7 @@ export class PicoBoard {
       this.#watchdog.scratch.fill(0);
       this.#chipReset = HAD_RUN_PIN;
     } else if (kind !== "software") this.#watchdog.reason = kind === "watchdog" ? REASON_TIMER : REASON_FORCE;
-    this.#restart();
+    this.#restart(kind === "watchdog" || kind === "forced");
   }
 
   /** Puts bytes on the line to a UART; returns how many it took, 0 while the power is off. */
@@ -255,7 +255,7 @@ export class PicoBoard {
     return this.#machine?.clock.nanos ?? this.#nanos;
   }
 
-  #boot(): void {
+  #boot(isCrystalRunning = false): void {
     this.#boots += 1;
     this.#request = undefined;
     this.#failure = undefined;
@@ -266,6 +266,7 @@ export class PicoBoard {
       flash: this.#flash,
       ram: this.#ram,
       watchdog: this.#watchdog,
+      isCrystalRunning,
       chipReset: this.#chipReset,
       seed: this.#seed + this.#boots,
       violations: this.#violations,
@@ -295,9 +296,10 @@ export class PicoBoard {
     this.#wiring.attach(undefined);
     this.pins.attach(undefined);
   }
-  #restart(): void {
+  #restart(isByWatchdog: boolean): void {
+    const isCrystalRunning = isByWatchdog && this.#machine?.keepsCrystal;
     this.#leave("off");
-    this.#boot();
+    this.#boot(isCrystalRunning);
   }
   #enterUsbBoot(failure: TardigradeError | undefined): void {
     this.#leave("usb-boot");
@@ -322,7 +324,7 @@ export class PicoBoard {
       );
     } else {
       if (request.reason !== undefined) this.#watchdog.reason = request.reason;
-      this.#restart();
+      this.#restart(request.reason !== undefined);
     }
   }
 

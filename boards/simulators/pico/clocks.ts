@@ -13,6 +13,7 @@ const CRYSTAL_HZ = 12_000_000;
 export const ROSC_HZ = 6_500_000;
 const XOSC_ENABLE = 0xfab;
 const XOSC_DISABLE = 0xd1e;
+const XOSC_DORMANT = 0x636f_6d61;
 const XOSC_STABLE = 0x8000_0000;
 const XOSC_ENABLED = 1 << 12;
 /** STARTUP counts units of 256 crystal cycles. */
@@ -23,6 +24,7 @@ const STARTUP_UNIT = 256;
 const STARTUP_NANOS = 6_000_000;
 
 export class Crystal {
+  onDormant = (): void => {};
   readonly registers: RegisterBlock;
   readonly #clock: VirtualClock;
   readonly #violations: Violations;
@@ -39,8 +41,8 @@ export class Crystal {
           write: (value) => {
             const enable = (value >>> 12) & 0xfff;
             if ((value & 0xfff) !== 0xaa0) violations.report("clock", "XOSC_CTRL FREQ_RANGE is not 1-15 MHz");
-            if (enable === XOSC_ENABLE) this.#start();
-            else if (enable === XOSC_DISABLE) this.#stableNanos = Number.POSITIVE_INFINITY;
+            if (enable === XOSC_ENABLE) this.start();
+            else if (enable === XOSC_DISABLE) this.stop();
             // Zero changes nothing: the usual first write sets the range alone.
             else if (enable !== 0) violations.report("clock", "XOSC_CTRL ENABLE is neither fab nor d1e");
             this.registers.set(0, value);
@@ -53,6 +55,7 @@ export class Crystal {
             (this.hz > 0 ? XOSC_STABLE : 0) |
             (this.#stableNanos === Number.POSITIVE_INFINITY ? 0 : XOSC_ENABLED),
         },
+        8: { write: (value) => value === XOSC_DORMANT && this.onDormant() },
         12: { reset: 0xc4, mask: 0x10_3fff },
       },
       violations,
@@ -64,14 +67,25 @@ export class Crystal {
     return this.#clock.nanos >= this.#stableNanos ? CRYSTAL_HZ : 0;
   }
 
-  #start(): void {
-    if (this.#stableNanos !== Number.POSITIVE_INFINITY) return;
+  stop(): void {
+    this.#stableNanos = Number.POSITIVE_INFINITY;
+  }
+
+  /** A watchdog's reset that does not select the crystal leaves it running. */
+  keepRunning(): void {
+    this.#stableNanos = this.#clock.nanos;
+  }
+
+  /** Returns the nanoseconds that a stopped crystal takes to become stable. */
+  start(): number {
+    if (this.#stableNanos !== Number.POSITIVE_INFINITY) return 0;
     const startup = this.registers.get(12);
     const cycles = (startup & 0x3fff) * STARTUP_UNIT * (startup & 0x10_0000 ? 4 : 1);
     const nanos = (cycles * 1e9) / CRYSTAL_HZ;
     if (nanos < STARTUP_NANOS)
       this.#violations.report("clock", `XOSC_STARTUP gives the crystal ${nanos / 1e6} ms; it takes 6 ms`);
     this.#stableNanos = this.#clock.nanos + nanos;
+    return nanos;
   }
 }
 

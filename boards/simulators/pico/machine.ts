@@ -8,15 +8,19 @@ import type { Timeline } from "../../parts/timeline.ts";
 import type { AnalogSource } from "../virtual/pins.ts";
 import { bootRom } from "./bootrom.ts";
 import { type BusPeripheral, installBus } from "./bus.ts";
+import { BusPins } from "./bus-pins.ts";
 import { VirtualClock } from "./clock.ts";
 import { CheckedClocks, Crystal, Pll, ROSC_HZ, ringOscillator } from "./clocks.ts";
 import { installCore, strictLogger, wakes } from "./core.ts";
+import { Dormant, WAKE_ENABLES } from "./dormant.ts";
 import type { FlashCut, FlashOperation, NorFlash } from "./flash.ts";
 import { FlashRom } from "./flash-rom.ts";
+import { I2cController } from "./i2c.ts";
 import { TimedPio } from "./pio.ts";
 import { Pwm } from "./pwm.ts";
-import { RegisterBlock } from "./registers.ts";
-import { chipReset, Resets } from "./resets.ts";
+import { aliased, RegisterBlock } from "./registers.ts";
+import { chipReset, RESET_BITS, Resets } from "./resets.ts";
+import { SpiController } from "./spi.ts";
 import { createThumb, type Thumb } from "./thumb.ts";
 import { Ticks, TimerBlock, Watchdog, type WatchdogState } from "./ticks.ts";
 import { Uart } from "./uart.ts";
@@ -31,6 +35,7 @@ export interface MachineOptions {
   readonly ram: Uint8Array;
   readonly watchdog: WatchdogState;
   readonly chipReset: number;
+  readonly isCrystalRunning: boolean;
   readonly seed: number;
   readonly violations: Violations;
   readonly analog: AnalogSource;
@@ -70,6 +75,7 @@ const AIRCR = 0xd0c;
 const AIRCR_KEY = 0x05fa;
 const AIRCR_RESET = 1 << 2;
 const PSM_WDSEL = 8;
+const PSM_CRYSTAL = 1 << 1;
 /** The processors' bit: a watchdog that does not select it leaves them running. */
 const PSM_PROCESSOR = 1 << 15;
 
@@ -90,12 +96,16 @@ export class Machine {
   readonly uarts: readonly [Uart, Uart];
   readonly usb: UsbController;
   readonly flashRom: FlashRom;
-  readonly pio: TimedPio;
+  readonly busPins: BusPins;
+  readonly dormant: Dormant;
   nanosPerCycle: number;
   /** Common instructions in a row; undefined where they are executed one by one. */
   thumb: Thumb | undefined;
   readonly #options: MachineOptions;
   readonly #violations: Violations;
+  readonly #pios: readonly [TimedPio, TimedPio];
+  /** By the page of their address. */
+  readonly #controllers: ReadonlyMap<number, I2cController | SpiController>;
   readonly #pwm: Pwm;
   readonly #timer: TimerBlock;
   readonly #watchdog: Watchdog;
@@ -165,18 +175,25 @@ export class Machine {
       crystalRuns: () => this.#crystal.hz > 0,
     });
     this.nanosPerCycle = 1e9 / ROSC_HZ;
-    this.pio = new TimedPio(chip, options.time, () => this.nanosPerCycle);
+    const pio = (index: 0 | 1) => new TimedPio(chip, index, options.time, () => this.nanosPerCycle);
+    this.#pios = [pio(0), pio(1)];
+    this.busPins = new BusPins(chip);
+    this.#controllers = this.#busControllers();
+    const changed = () => this.#ticks.update();
+    this.dormant = new Dormant({ chip, clock, violations, crystal: this.#crystal, changed });
+    if (options.isCrystalRunning) this.#crystal.keepRunning();
     this.#install();
   }
 
   /** True while the processor executes nothing: WFI, WFE, or the ROM waiting for flash. */
   get sleeps(): boolean {
     const { core } = this.chip;
-    if (core.waiting) return true;
+    if (core.waiting || this.dormant.state !== "awake") return true;
     return this.flashRom.waitUntilNanos !== undefined && !core.interruptsUpdated;
   }
   /** When it goes on by itself; Infinity without an alarm. */
   get wakeNanos(): number {
+    if (this.dormant.isWakeDue) return this.clock.nanos;
     return Math.min(this.clock.dueNanos, this.flashRom.waitUntilNanos ?? Number.POSITIVE_INFINITY);
   }
   /** Frequency at which flash is read. */
@@ -195,10 +212,33 @@ export class Machine {
 
   /** After a WFI: an interrupt that was pending already must not be slept through. */
   settleSleep(): void {
+    if (this.dormant.isWakeDue) this.dormant.wake();
     const { core } = this.chip;
     if (!core.waiting || !wakes(core)) return;
     core.waiting = false;
     core.interruptsUpdated = true;
+  }
+
+  /** Whether a reset by the watchdog would leave the crystal running. */
+  get keepsCrystal(): boolean {
+    return this.#crystal.hz > 0 && !(this.#watchdogSelection() & PSM_CRYSTAL);
+  }
+
+  /** Takes the chip's events off the wires' timeline, which outlives it. */
+  stop(): void {
+    for (const pio of this.#pios) pio.stop();
+    for (const controller of this.#controllers.values()) controller.reset();
+  }
+
+  #busControllers(): ReadonlyMap<number, I2cController | SpiController> {
+    const { time, violations } = this.#options;
+    const shared = { time, violations, pins: this.busPins, nanosPerCycle: () => this.nanosPerCycle };
+    return new Map<number, I2cController | SpiController>([
+      [0x4003c, new SpiController({ ...shared, name: "SPI0" })],
+      [0x40040, new SpiController({ ...shared, name: "SPI1" })],
+      [0x40044, new I2cController({ ...shared, name: "I2C0" })],
+      [0x40048, new I2cController({ ...shared, name: "I2C1" })],
+    ]);
   }
 
   #install(): void {
@@ -224,7 +264,9 @@ export class Machine {
       [0x40060, ringOscillator(this.#options.seed, this.clock, violations)],
       [0x40064, chipReset(this.#options.chipReset, violations)],
       [0x50110, this.usb.registers],
-      [0x50200, this.pio],
+      [0x50200, this.#pios[0]],
+      [0x50300, this.#pios[1]],
+      ...[...this.#controllers].map(([page, { registers }]) => [page, registers] as const),
     ]);
     // Assigned, not constructed: rp2040js builds its own, and its clock tree and pins look these up by name.
     Object.assign(chip, {
@@ -281,10 +323,14 @@ export class Machine {
   /** rp2040js' IO_BANK0; a UART that gets its pin may take up what waits on the line. */
   #pinFunctions(): BusPeripheral {
     const block = this.chip.peripherals[0x40014] as BusPeripheral;
+    const blockAt = (offset: number) => (WAKE_ENABLES.includes(offset) ? this.dormant.registers : block);
     return {
-      readUint32: (offset) => block.readUint32(offset),
+      readUint32: (offset) => blockAt(offset).readUint32(offset),
       writeUint32Atomic: (offset, value, alias) => {
-        block.writeUint32Atomic(offset, value, alias);
+        const gpio = offset & 4 ? this.chip.gpio[offset >> 3] : undefined;
+        const isChanged = gpio && this.busPins.connect(gpio.index, aliased(alias, gpio.ctrl, value) & 31);
+        blockAt(offset).writeUint32Atomic(offset, value, alias);
+        if (isChanged) this.busPins.onChange(gpio.index);
         for (const uart of this.uarts) uart.poke();
       },
     };
@@ -376,16 +422,22 @@ export class Machine {
     if (bits & (1 << 23)) this.uarts[1].reset();
     if (bits & (1 << 24)) this.usb.reset();
     if (bits & (1 << 21)) this.#timer.reset();
-    if (bits & (1 << 10)) this.pio.reset();
+    if (bits & (1 << 10)) this.#pios[0].reset();
+    if (bits & (1 << 11)) this.#pios[1].reset();
+    for (const [page, controller] of this.#controllers)
+      if (bits & (1 << (RESET_BITS.get(page) as number))) controller.reset();
     if (bits & (1 << 14)) this.#pwm.reset();
     if (bits & (1 << 12)) this.#plls[0].reset();
     if (bits & (1 << 13)) this.#plls[1].reset();
     if (bits & ((1 << 12) | (1 << 13))) this.#clocksChanged();
   }
 
+  #watchdogSelection(): number {
+    return this.chip.peripherals[0x40010]?.readUint32(PSM_WDSEL) ?? 0;
+  }
+
   #watchdogFired(reason: number): void {
-    const selected = this.chip.peripherals[0x40010]?.readUint32(PSM_WDSEL) ?? 0;
-    if (!(selected & PSM_PROCESSOR))
+    if (!(this.#watchdogSelection() & PSM_PROCESSOR))
       this.#violations.report("watchdog", "the watchdog fired, but PSM_WDSEL does not select the processors");
     this.#options.reset(reason);
   }

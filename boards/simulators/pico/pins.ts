@@ -6,6 +6,7 @@
 import type { GPIOPin, RP2040 } from "rp2040js";
 import type { Circuit } from "../../parts/circuit.ts";
 import type { PinMode } from "../virtual/pins.ts";
+import type { BusPins } from "./bus-pins.ts";
 
 export const PIN_COUNT = 30;
 const FUNCTION_PWM = 4;
@@ -19,6 +20,7 @@ const LEVEL_LOW = 1;
 /** What the machine of one boot offers the pins. */
 export interface PinMachine {
   readonly chip: RP2040;
+  readonly busPins: BusPins;
   duty(pin: number): number;
   pwmHz(pin: number): number;
 }
@@ -70,6 +72,7 @@ export class PicoPins {
   /** Called by the board with the chip of a new boot, or with none. */
   attach(machine: PinMachine | undefined): void {
     this.#machine = machine;
+    if (machine !== undefined) machine.busPins.onChange = (pin) => this.#refresh(pin);
     if (machine === undefined)
       for (let pin = 0; pin < PIN_COUNT; pin += 1) this.#circuit.wireAt(pin)?.setBoard(undefined, 0);
     for (const gpio of machine?.chip.gpio ?? []) {
@@ -86,7 +89,10 @@ export class PicoPins {
   }
   #pad(gpio: GPIOPin): 0 | 1 {
     const own = gpio.outputValue ? 1 : 0;
-    const drive = gpio.outputEnable && !gpio.outputDisable ? own : this.#driven[gpio.index];
+    const drive =
+      gpio.outputEnable && !gpio.outputDisable
+        ? own
+        : (this.#machine?.busPins.driven(gpio.index) ?? this.#driven[gpio.index]);
     const pull = gpio.pullupEnabled ? 1 : 0;
     const wire = this.#circuit.wireAt(gpio.index);
     wire?.setBoard(drive, pull);

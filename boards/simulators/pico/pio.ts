@@ -1,5 +1,5 @@
 /**
- * PIO0 in the chip's time. rp2040js executes its instructions, but on a timer of the host and without their
+ * A PIO block in the chip's time. rp2040js executes its instructions, but on a host timer and without their
  * clock dividers; here each is an event on the wires' timeline, exact however long the processor stalls.
  */
 import type { RP2040 } from "rp2040js";
@@ -22,11 +22,11 @@ export class TimedPio implements BusPeripheral {
   readonly #running = new Map<StateMachine, () => void>();
   #block: Block;
 
-  constructor(chip: RP2040, time: Timeline, nanosPerCycle: () => number) {
+  constructor(chip: RP2040, index: 0 | 1, time: Timeline, nanosPerCycle: () => number) {
     this.#chip = chip;
     this.#time = time;
     this.#nanosPerCycle = nanosPerCycle;
-    this.#block = Object.assign(chip.pio[0] as Block, { run: () => {} });
+    this.#block = this.#adopt(chip.pio[index] as Block);
   }
 
   readUint32(offset: number): number {
@@ -50,15 +50,29 @@ export class TimedPio implements BusPeripheral {
   /** rp2040js has no reset for it, and does not export its class. */
   reset(): void {
     this.stop();
-    const { name, firstIrq } = this.#block;
+    const { name, firstIrq, index } = this.#block;
     const Made = this.#block.constructor as new (
       chip: RP2040,
       name: string,
       irq: number,
       index: number,
     ) => Block;
-    this.#block = Object.assign(new Made(this.#chip, name, firstIrq, 0), { run: () => {} });
-    Object.assign(this.#chip.pio, [this.#block]);
+    this.#block = this.#adopt(new Made(this.#chip, name, firstIrq, index));
+    this.#chip.pio[index] = this.#block;
+    this.#block.checkInterrupts();
+  }
+
+  /** A machine that waits has no events, so an idle UART costs nothing. The end of its wait restarts it. */
+  #adopt(block: Block): Block {
+    for (const machine of block.machines) {
+      const checkWait = machine.checkWait.bind(machine);
+      machine.checkWait = () => {
+        const { waiting } = machine;
+        checkWait();
+        if (waiting && !machine.waiting) this.#schedule(machine, 1 + machine.waitDelay);
+      };
+    }
+    return Object.assign(block, { run: () => {} });
   }
 
   #step(machine: StateMachine): void {
@@ -67,8 +81,13 @@ export class TimedPio implements BusPeripheral {
     const before = machine.cycles;
     machine.step();
     this.#block.checkChangedPins();
+    if (!machine.waiting) this.#schedule(machine, machine.cycles - before);
+  }
+
+  #schedule(machine: StateMachine, cycles: number): void {
+    this.#running.get(machine)?.();
     const divider = (machine.clockDivInt || 65_536) + machine.clockDivFrac / 256;
-    const nanos = Math.max(1, machine.cycles - before) * divider * this.#nanosPerCycle();
+    const nanos = Math.max(1, cycles) * divider * this.#nanosPerCycle();
     this.#running.set(
       machine,
       this.#time.after(nanos, () => this.#step(machine)),

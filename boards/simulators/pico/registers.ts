@@ -18,7 +18,7 @@ export interface Register {
 export const READ_ONLY = 0;
 
 /** The address aliases of an APB register, by bits 13:12 of the address. */
-function aliased(alias: number, current: number, raw: number): number {
+export function aliased(alias: number, current: number, raw: number): number {
   if (alias === 1) return current ^ raw;
   if (alias === 2) return current | raw;
   if (alias === 3) return current & ~raw;

@@ -25,7 +25,7 @@ export class Wiring {
 
   /** With the chip of a new boot, or with none. */
   attach(machine: Machine | undefined): void {
-    this.#machine?.pio.stop();
+    this.#machine?.stop();
     this.#machine = machine;
     this.#alarm = machine?.clock.createAlarm(() => {
       const { time } = this.#circuit;

@@ -15,7 +15,7 @@ import { US } from "../../parts/timeline.ts";
 import { DataFlash, type FlashChange } from "./data-flash.ts";
 import type { SystemExports } from "./exports.ts";
 import type { BoardImage } from "./image.ts";
-import { VirtualPeripherals } from "./peripherals.ts";
+import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
 import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
 import { Restart, slotsHal, type VirtualSlots } from "./slots.ts";
@@ -158,6 +158,7 @@ export class VirtualBoard {
       clock: this.#time,
       bootedNs: () => this.#bootedNs,
       signal: () => this.#wakeIn(0),
+      wake: () => options.clock.alarm(0, () => this.#peripherals.isPoweredDown && this.reset()),
       systemBytes: (ptr, length) => this.#bytes(ptr, length),
       appBytes: (ptr, length) => this.#appBytes(ptr, length),
     });
@@ -329,13 +330,14 @@ export class VirtualBoard {
    * starts again with what it holds.
    */
   #enter<T>(call: (system: SystemExports) => T): T | undefined {
-    if (this.#system === undefined) return undefined;
+    if (this.#system === undefined || this.#peripherals.isPoweredDown) return undefined;
     this.#time.enter();
     this.#app.feedWatchdog();
     try {
       return call(this.#system);
     } catch (error) {
       if (error instanceof PowerCut) return void this.powerCut();
+      if (error instanceof PowerDown) return undefined;
       if (error instanceof Restart) return void this.reset();
       if (!(error instanceof HungApp)) throw error;
       this.#options.onTrap?.(error);

@@ -15,6 +15,8 @@ export interface PeripheralsOptions {
   readonly bootedNs: () => number;
   /** An edge waits. */
   readonly signal: () => void;
+  /** A pin ends the power-down. */
+  readonly wake: () => void;
   readonly systemBytes: (ptr: number, length: number) => Uint8Array;
   /** Undefined outside the app's memory. */
   readonly appBytes: (ptr: number, length: number) => Uint8Array | undefined;
@@ -25,24 +27,39 @@ const EDGES_LOST = 1 << 7;
 /** As the Pico's PIO makes them. */
 const STRIP_NS = { zero: 375, one: 750, bit: 1250, latch: 360 * US } as const;
 
+/** Thrown through the firmware when it stops all clocks. */
+export class PowerDown extends Error {}
+
 export class VirtualPeripherals {
   isAsleep = false;
   readonly #options: PeripheralsOptions;
-  readonly #uart: AppUart;
+  readonly #uarts: readonly [AppUart, AppUart];
+  #uart: AppUart;
+  /** While the board is powered down: bit sets of the pins that wake it, by the level after their edge. */
+  #wakePins: readonly [number, number] | undefined;
   readonly #watched = new Set<number>();
   #edges: bigint[] = [];
   #lost = 0;
 
   constructor(options: PeripheralsOptions) {
     this.#options = options;
-    this.#uart = new AppUart(options.circuit, (pin) => this.#putEdge(pin, 1));
+    const uart = (): AppUart => new AppUart(options.circuit, (pin) => this.#putEdge(pin, 1));
+    this.#uarts = [uart(), uart()];
+    this.#uart = this.#uarts[0];
     options.pins.onEdge = (pin, level) => {
-      if (this.#watched.has(pin)) this.#putEdge(pin, level);
+      if (((this.#wakePins?.[level] ?? 0) >> pin) & 1) options.wake();
+      else if (this.#watched.has(pin)) this.#putEdge(pin, level);
     };
   }
 
+  get isPoweredDown(): boolean {
+    return this.#wakePins !== undefined;
+  }
+
   reset(): void {
-    this.#uart.close();
+    for (const uart of this.#uarts) uart.close();
+    this.#uart = this.#uarts[0];
+    this.#wakePins = undefined;
     this.#watched.clear();
     this.#options.pins.resetFrequencies();
     this.#edges = [];
@@ -52,7 +69,6 @@ export class VirtualPeripherals {
 
   hal(): Record<string, (...values: never[]) => unknown> {
     const { pins, clock, systemBytes, appBytes } = this.#options;
-    const uart = this.#uart;
     return {
       hal_peripherals_reset: () => this.reset(),
       hal_line: (pin: number, drive: number, holdNs: number) => this.#line(pin, DRIVES[drive], holdNs),
@@ -75,13 +91,21 @@ export class VirtualPeripherals {
       },
       hal_edge_take: () => this.#edges.shift() ?? 0n,
       hal_uart_open: (tx: number, rx: number, baud: number, format: number) =>
-        uart.open({ tx, rx, baud, format }, pins.hasPicoPinout),
-      hal_uart_write: (ptr: number, length: number) => uart.write(systemBytes(ptr, length)),
-      hal_uart_read: (ptr: number, capacity: number) => uart.read(systemBytes(ptr, capacity)),
+        this.#uart.open({ tx, rx, baud, format }, pins.hasPicoPinout && this.#uart === this.#uarts[0]),
+      hal_uart_write: (ptr: number, length: number) => this.#uart.write(systemBytes(ptr, length)),
+      hal_uart_read: (ptr: number, capacity: number) => this.#uart.read(systemBytes(ptr, capacity)),
       hal_uart_flush: () => {
-        if (uart.busyNs === undefined) return -ERRORS.PIN_INVALID.number;
-        clock.spend(uart.busyNs);
+        if (this.#uart.busyNs === undefined) return -ERRORS.PIN_INVALID.number;
+        clock.spend(this.#uart.busyNs);
         return 0;
+      },
+      hal_uart_select: (isSecond: number) => {
+        this.#uart = this.#uarts[isSecond === 0 ? 0 : 1];
+        return 1;
+      },
+      hal_power_down: (rising: number, falling: number) => {
+        this.#wakePins = [falling, rising];
+        throw new PowerDown();
       },
       hal_sleep: (isAsleep: number) => {
         this.isAsleep = isAsleep !== 0;

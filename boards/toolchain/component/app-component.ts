@@ -12,7 +12,7 @@ import {
   abiEntries,
   retainedBaseOf,
   translated,
-  WITHOUT_DATA_FLASH,
+  WITHOUT_EXTENSIONS,
   WITHOUT_MQTT,
   WITHOUT_TOPICS,
   WITHOUT_UPDATES,
@@ -89,7 +89,7 @@ async function appComponentFiles(app: BuiltApp, sdk: Sdk, usesMqtt: boolean): Pr
       checked: false,
       zeroImports: [
         ...UPDATE_IMPORTS,
-        ...WITHOUT_DATA_FLASH,
+        ...WITHOUT_EXTENSIONS,
         ...(usesMqtt ? WITHOUT_SERIAL : WITHOUT_MQTT),
         ...(usesTopics ? [] : WITHOUT_TOPICS),
       ],

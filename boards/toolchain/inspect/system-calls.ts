@@ -136,6 +136,8 @@ export class SystemCalls {
         this.#touch("uses", [...this.#uarts]);
         return this.#declared();
       }
+      case "uart_select":
+        return OK;
       case "uart_write":
         return write("uses", [...this.#uarts], memory.inputsIn(a, b));
       case "uart_flush":
@@ -192,6 +194,7 @@ export class SystemCalls {
       case "topic_send":
         return write("sends", ["MQTT messages"], memory.inputsIn(b, c) | memory.inputsIn(d, e));
       case "sleep":
+      case "power_down":
         return write("uses", ["sleep"]);
       case "update_hold":
         return write("uses", ["the hold on updates"]);

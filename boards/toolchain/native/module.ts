@@ -48,15 +48,22 @@ export function baseKindsOf({ flash }: NativeDefinition): readonly BaseKind[] {
 
 /** Where this import is 0, the compiler drops the system's updates and signatures. */
 export const WITHOUT_UPDATES = ["hal_slot_bytes"];
-/** Where these imports are 0, the system makes I2C and SPI from lines. Only a component has drivers. */
+/** Where these imports are 0, the system makes I2C and SPI from lines. */
 export const WITHOUT_BUS_DRIVERS = ["hal_i2c_driver", "hal_spi_driver"];
 /** Where this import is 0, the compiler drops the app's own topics. */
 export const WITHOUT_TOPICS = ["hal_topic_route"];
 /** Only a component has an MQTT client. The gateway relays the topics of all other boards. */
 export const WITHOUT_MQTT = ["hal_topic_send"];
 
-/** Where these imports are 0, the compiler drops the backlog in flash and the key-value storage. */
-export const WITHOUT_DATA_FLASH = ["hal_data_bytes", "hal_data_read", "hal_data_program", "hal_data_erase"];
+/** Where these imports are 0, the compiler drops data in flash, the second UART and the dormant mode. */
+export const WITHOUT_EXTENSIONS = [
+  "hal_data_bytes",
+  "hal_data_read",
+  "hal_data_program",
+  "hal_data_erase",
+  "hal_uart_select",
+  "hal_power_down",
+];
 
 /** The smallest base that has all that an app imports. */
 export function baseKindOf(wasm: Uint8Array<ArrayBuffer>, { takesUpdates = false } = {}): BaseKind {

@@ -12,7 +12,7 @@ import {
   sources,
   translated,
   WITHOUT_BUS_DRIVERS,
-  WITHOUT_DATA_FLASH,
+  WITHOUT_EXTENSIONS,
   WITHOUT_MQTT,
   WITHOUT_UPDATES,
 } from "./module.ts";
@@ -105,7 +105,7 @@ async function buildBase(
       arenaSection: '.noinit.system,\\"aw\\",@nobits#',
       clearedBytes: retainedBase,
       checked: false,
-      zeroImports: [...WITHOUT_BUS_DRIVERS, ...WITHOUT_DATA_FLASH, ...WITHOUT_MQTT, ...WITHOUT_UPDATES],
+      zeroImports: [...WITHOUT_BUS_DRIVERS, ...WITHOUT_EXTENSIONS, ...WITHOUT_MQTT, ...WITHOUT_UPDATES],
     });
     await writeFile(join(folder, "hal.h"), result.importsHeader);
     const port = portFolder();

@@ -42,7 +42,9 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
   every: ({ code, values: [periodUs] }) =>
     code === "POOL_FULL"
       ? `${tooMany(LIMITS.TIMERS_MAX, "timers")} Let one callback do the work of several, or use after().`
-      : `The period of every() must be 1 ms to 7 days, not ${Number(periodUs) / 1000} ms.`,
+      : periodUs > 0 && periodUs < 1000
+        ? `The period of everyMicroseconds() must be at least 100, not ${periodUs}.`
+        : `The period of every() must be 1 ms to 7 days, not ${Number(periodUs) / 1000} ms.`,
   metric: ({ code, values: [name, length, unit, unitLength], text }) => {
     if (code === "POOL_FULL")
       return `${tooMany(LIMITS.METRICS_MAX, "metrics")} Send rare values with eventWith().`;
@@ -76,7 +78,8 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
   pin_claim: ({ values: [pin], board }) => missingPin(pin >>> 0, board) ?? takenPin(pin),
   edge_watch: ({ values: [pin] }) => takenPin(pin),
   uart_open: ({ code, values: [tx, rx, baud, format] }) => {
-    if (code === "POOL_FULL") return "A board has one UART for the app, and another Uart has it already.";
+    if (code === "POOL_FULL")
+      return "This UART is in use already. An app can have one new Uart() and one secondUart().";
     return code === "PIN_INVALID"
       ? `A Uart needs tx on pin 8 or 20 and rx on pin 9 or 21, not on ${tx} and ${rx}.`
       : `A Uart runs at 1,200 to 460,800 baud in a format such as UART_8N1, not at ${baud} in format ${format}.`;

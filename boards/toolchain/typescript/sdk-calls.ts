@@ -19,7 +19,7 @@ const ADDING_METHODS = new Set(["onEdge", "onLine", "onFrame"]);
 /** These keep a pointer to a buffer or string that they are given. */
 const KEEPS_ARGUMENT = /^(Uart\.onFrame|Nodes\.add)$/;
 const SETUP_ONLY =
-  /^(every|onCommand|onHostCall|onTopicsReady|subscribe|commandArgument|commandText|metric|shadow\w+|stored)$/;
+  /^(every\w*|on(Command|HostCall|TopicsReady)|subscribe|command(Argument|Text)|metric|shadow\w+|stored|sendWithin|secondUart)$/;
 
 /** `declaration` is the first of a function's overloads, which has all its parameters. */
 export function callSdk(

@@ -32,10 +32,10 @@ boot2:
     beq 1f
     bx lr
 
-    /* A crystal of 12 MHz, which takes 6 ms to come to its full swing: 282 times 256 cycles. */
+    /* The 12 MHz crystal gets 64 ms, 3,008 times 256 cycles. A Pico's needs 6 ms, other boards' all of it. */
 1:  ldr r4, =0x40024000         /* XOSC */
-    movs r2, #141
-    lsls r2, #1
+    movs r2, #188
+    lsls r2, #4
     str r2, [r4, #0x0c]         /* STARTUP */
     ldr r2, =0xfabaa0
     str r2, [r4, #0x00]         /* CTRL */

@@ -51,7 +51,6 @@ let outages: u32 = 0;
 export function outbox_keep(ms: u32): i32 {
   if (!hasDataFlash()) return report(NOT_SUPPORTED);
   if (ms < DELAY_MS_MIN || ms > DELAY_MS_MAX) return -ARGUMENT;
-  if (delayMs == 0) open();
   delayMs = ms;
   return 0;
 }
@@ -119,7 +118,8 @@ export function backlogAcknowledged(): void {
   if (sessionIsOpen() && replayedIn == sessionGeneration()) replayAcknowledged();
 }
 
-function open(): void {
+/** Looks for a backlog at boot. It is sent even if the app does not start. */
+export function backlogOpen(): void {
   spillOpen();
   const log = backlogLog();
   let record = log.first();

@@ -30,6 +30,7 @@ static void serve(void) {
 }
 
 int32_t port_uart_open(uint32_t tx, uint32_t rx, uint32_t baud, uint32_t format) {
+  if (SECOND_UART_IS_SELECTED) return second_uart_open(tx, rx, baud, format);
   if (app_uart_is_open()) return -ERROR_POOL_FULL;
   if ((tx != 8 && tx != 20) || (rx != 9 && rx != 21)) return -ERROR_PIN_INVALID;
   rx_pin = rx;
@@ -57,6 +58,7 @@ static void serve_now(void) {
 }
 
 int32_t port_uart_write(const uint8_t* bytes, uint32_t length) {
+  if (SECOND_UART_IS_SELECTED) return second_uart_write(bytes, length);
   if (!app_uart_is_open()) return -ERROR_PIN_INVALID;
   if (ring_room(&out) < length) return -ERROR_PART_BUSY;
   for (uint32_t at = 0; at < length; at += 1) ring_put(&out, bytes[at]);
@@ -65,6 +67,7 @@ int32_t port_uart_write(const uint8_t* bytes, uint32_t length) {
 }
 
 int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
+  if (SECOND_UART_IS_SELECTED) return second_uart_read(bytes, capacity);
   if (!app_uart_is_open()) return -ERROR_PIN_INVALID;
   serve_now();
   uint32_t length = 0;
@@ -76,6 +79,7 @@ int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
 }
 
 int32_t port_uart_flush(void) {
+  if (SECOND_UART_IS_SELECTED) return second_uart_flush();
   if (!app_uart_is_open()) return -ERROR_PIN_INVALID;
   while (ring_used(&out) > 0 || (REGISTER(UART1 + UART_FR) & UART_FR_BUSY) != 0) chip_delay_ns(10000);
   return 0;

@@ -12,6 +12,10 @@ void chip_reset_blocks(uint32_t bits) {
   while ((REGISTER(RESETS_DONE) & bits) != bits) continue;
 }
 
+void chip_select_function(uint32_t pins, uint32_t count, uint32_t function) {
+  for (; count > 0; count -= 1, pins >>= 8) REGISTER(GPIO_CTRL(pins & 0xff)) = function;
+}
+
 void chip_on_interrupt(uint32_t irq, void (*handler)(void)) {
   if (vectors[0] == 0) memcpy(vectors, (const void*)REGISTER(SCB_VTOR), sizeof vectors);
   vectors[FIRST_IRQ_VECTOR + irq] = handler;
@@ -23,6 +27,7 @@ void chip_on_interrupt(uint32_t irq, void (*handler)(void)) {
 
 void port_peripherals_reset(void) {
   app_uart_reset();
+  if (EXTENDED_BASE) second_uart_reset();
   edges_reset();
   chip_reset_blocks(RESET_PWM);
 }

@@ -3,10 +3,13 @@
 #include "../../common/peripherals.h"
 #include "../../common/table.generated.h"
 #include "../board.h"
+#include "../extended/second-uart.h"
 #include "../registers.h"
 
 /** Resets blocks by their bits in RESETS, and waits until they answer. */
 void chip_reset_blocks(uint32_t bits);
+/** Gives a function to the pins in the lowest `count` bytes of `pins`. */
+void chip_select_function(uint32_t pins, uint32_t count, uint32_t function);
 /** Makes `handler` an interrupt's, and enables it. */
 void chip_on_interrupt(uint32_t irq, void (*handler)(void));
 /** Waits at least so long, 25 ms at most. */

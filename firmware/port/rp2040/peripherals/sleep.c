@@ -21,7 +21,7 @@ static void power_plls(uint32_t bits) {
 static void doze(void) {
   /* UARTs and PWM count the system's clock. */
   if ((REGISTER(UART0 + UART_FR) & UART_FR_BUSY) != 0 || app_uart_is_open() || REGISTER(PWM_EN) != 0 ||
-      !link_rest()) {
+      (EXTENDED_BASE && second_uart_is_open()) || !link_rest()) {
     __asm__ volatile("wfi" ::: "memory");
     return;
   }
