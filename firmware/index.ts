@@ -26,6 +26,7 @@ export {
 } from "../assembly/errors/codes.generated";
 export { Alarm, AlarmListener, after, cancel } from "./sdk/alarm";
 export { AnomalyMonitor, FALLEN, RISEN, Seasonal, SPIKE } from "./sdk/anomaly";
+export { dateMs } from "./sdk/calendar";
 export {
   AFTER,
   BEFORE,

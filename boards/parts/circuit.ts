@@ -15,6 +15,8 @@ export interface Part {
   readonly leads: Readonly<Record<string, Lead>>;
   /** Called when the part loses or regains power. The part forgets what it was doing. */
   reset?(): void;
+  /** Returns lines that describe the part's state, for a terminal. */
+  show?(): readonly string[];
 }
 
 export class Circuit {

@@ -21,6 +21,13 @@ export class Ds18b20 implements Part {
   celsius = 20;
   /** Simulates a fault: one bit of the scratchpad is flipped in transit. */
   isNoisy = false;
+  /**
+   * Makes it a clone. Family D starts at 25 °C, and an NS18B20 starts with a scratchpad that looks like a
+   * measured 85 °C (Chris Petrich, counterfeit_DS18B20).
+   */
+  clone: "family-d" | "ns18b20" | undefined;
+  /** Simulates a fault: the supply dips in each conversion, which resets the sensor. */
+  hasWeakSupply = false;
   readonly #device: OneWireDevice;
   #eeprom: Settings;
   #settings: Settings;
@@ -47,6 +54,10 @@ export class Ds18b20 implements Part {
 
   reset(): void {
     this.#device.reset();
+    this.#forget();
+  }
+
+  #forget(): void {
     this.#settings = this.#eeprom;
     this.#raw = undefined;
     this.#conversion = undefined;
@@ -64,6 +75,7 @@ export class Ds18b20 implements Part {
   }
 
   *#convert(): Slots {
+    if (this.hasWeakSupply) return this.#forget();
     const undefinedBits = 3 - (this.#settings[2] >> 5);
     const raw = Math.round(Math.min(125, Math.max(-55, this.celsius)) * 16) | (2 ** undefinedBits - 1);
     this.#conversion = { raw, endNs: this.leads.dq.time.nowNs + (750 * MS) / 2 ** undefinedBits };
@@ -76,9 +88,10 @@ export class Ds18b20 implements Part {
 
   /** The sheet calls byte 6 reserved; Maxim's parts have the DS18S20's COUNT REMAIN there. */
   #scratchpad(): readonly number[] {
-    const raw = this.#raw ?? POWER_ON_VALUE;
-    const remain = this.#raw === undefined ? 0x0c : 0x10 - (raw & 15);
-    const rest = [(raw >> 8) & 0xff, ...this.#settings, 0xff, remain, 0x10];
+    const raw = this.#raw ?? (this.clone === "family-d" ? 25 * 16 : POWER_ON_VALUE);
+    const remain = this.#raw === undefined && this.clone !== "ns18b20" ? 0x0c : 0x10 - (raw & 15);
+    const reserved = this.clone === "family-d" ? [0x7e, 0x81, 0x66] : [0xff, remain, 0x10];
+    const rest = [(raw >> 8) & 0xff, ...this.#settings, ...reserved];
     return [(raw & 0xff) ^ Number(this.isNoisy), ...rest, oneWireCrc([raw & 0xff, ...rest])];
   }
 }

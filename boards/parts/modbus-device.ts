@@ -36,7 +36,7 @@ export function modbusCrc(bytes: readonly number[]): readonly [number, number] {
   return [register & 0xff, register >> 8];
 }
 
-/** Answers Modbus functions 3 to 6. It returns exception 2 for an address that is not in its tables. */
+/** Answers Modbus functions 3 to 6 and 16. It returns exception 2 for an address outside its tables. */
 export class ModbusDevice implements Part {
   readonly title = "Modbus device";
   readonly leads: { readonly di: Lead; readonly ro: Lead; readonly de?: Lead };
@@ -47,6 +47,10 @@ export class ModbusDevice implements Part {
   delayMs = 10;
   /** Simulates a fault: one bit of each response is flipped. */
   isNoisy = false;
+  /** Simulates a fault: these bytes surround each response, as when a transceiver turns round. */
+  strayBytes: readonly number[] = [];
+  /** Simulates a fault: the line has no bias resistors, so the board's receiver is low while nobody sends. */
+  isUnbiased = false;
   /** The last frame that the device received. */
   request: readonly number[] = [];
   readonly #options: ModbusOptions;
@@ -109,13 +113,34 @@ export class ModbusDevice implements Part {
     const sent = [...answer, ...modbusCrc(answer)].map((byte, at) =>
       this.isNoisy && at === 3 ? byte ^ 1 : byte,
     );
-    this.leads.di.time.after(this.delayMs * MS, () => {
-      if (this.leads.de?.level !== 1) this.#transmitter.send(sent, this.#options);
+    this.#respond([...this.strayBytes, ...sent, ...this.strayBytes]);
+  }
+
+  #respond(bytes: readonly number[]): void {
+    const { ro, de } = this.leads;
+    const [delayNs, byteNs] = [this.delayMs * MS, characterNs(this.#options)];
+    if (this.isUnbiased) {
+      ro.drive(0);
+      ro.time.after(Math.max(0, delayNs - byteNs / 4), () => ro.drive(1));
+      ro.time.after(delayNs + (bytes.length + 0.25) * byteNs, () => ro.drive(0));
+    }
+    ro.time.after(delayNs, () => {
+      if (de?.level !== 1) this.#transmitter.send(bytes, this.#options);
     });
+  }
+
+  #writeRegisters(data: readonly number[]): readonly number[] | number {
+    const word = (at: number): number => ((data[at] ?? 0) << 8) | (data[at + 1] ?? 0);
+    const [first, count] = [word(0), word(2)];
+    if (count < 1 || data[4] !== 2 * count || data.length !== 5 + 2 * count) return ILLEGAL_VALUE;
+    if (typeof readRegisters(this.holdings, first, count) === "number") return ILLEGAL_ADDRESS;
+    for (let at = 0; at < count; at += 1) this.holdings.set(first + at, word(5 + 2 * at));
+    return data.slice(0, 4);
   }
 
   /** The answer's data, or an exception's code. */
   #execute(code: number, data: readonly number[]): readonly number[] | number {
+    if (code === 16) return this.#writeRegisters(data);
     if (code < 3 || code > 6) return ILLEGAL_FUNCTION;
     if (data.length !== 4) return ILLEGAL_VALUE;
     const view = new DataView(Uint8Array.from(data).buffer);

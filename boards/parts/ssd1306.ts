@@ -1,7 +1,7 @@
 /**
  * An OLED module with a Solomon Systech SSD1306 on I2C (data sheet 1.1, chapters 8 to 10). Its panel is
  * mounted as modules have it: upright after the commands A1 and C8. Scrolling and contrast are taken, not
- * shown.
+ * shown. An SH1106 differs in its 132 columns, its supply, and in having only page addressing.
  */
 import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type I2cPins, I2cTarget } from "./buses/i2c-target.ts";
@@ -18,6 +18,8 @@ const CHARGE_PUMP = 0x8d;
 const MULTIPLEX = 0xa8;
 const OFFSET = 0xd3;
 const COM_PINS = 0xda;
+const DC_DC = 0xad;
+const SH1106_FIRST_COLUMN = 2;
 const VERTICAL = 1;
 const PAGED = 2;
 
@@ -39,7 +41,7 @@ const SWITCHES = {
 } as const;
 
 export class Ssd1306 implements Part {
-  readonly title = "SSD1306";
+  readonly title: "SSD1306" | "SH1106";
   readonly i2c: I2cTarget;
   readonly leads: I2cTarget["leads"];
   readonly height: number;
@@ -52,13 +54,21 @@ export class Ssd1306 implements Part {
   #page = 0;
   #startLine = 0;
 
-  constructor(options: I2cPins & { readonly address?: number; readonly height?: 32 | 64 }) {
+  constructor(
+    options: I2cPins & {
+      readonly address?: number;
+      readonly height?: 32 | 64;
+      readonly controller?: "ssd1306" | "sh1106";
+    },
+  ) {
     checkOptionsOrWarn("parts", options, {
       sda: "number",
       scl: "number",
       address: "number",
       height: "number",
+      controller: "string",
     });
+    this.title = options.controller === "sh1106" ? "SH1106" : "SSD1306";
     this.height = options.height ?? 64;
     this.i2c = new I2cTarget(options, options.address ?? 0x3c, {
       begin: () => {
@@ -73,7 +83,8 @@ export class Ssd1306 implements Part {
 
   /** Whether the display is lit. It also stays dark while its charge pump is off. */
   get isOn(): boolean {
-    return this.#switched.has("on") && (this.#setting(CHARGE_PUMP) & 4) !== 0;
+    const supply = this.title === "SH1106" ? this.#setting(DC_DC) & 1 : this.#setting(CHARGE_PUMP) & 4;
+    return this.#switched.has("on") && supply !== 0;
   }
 
   /** Returns whether a pixel is lit. The origin is at the top left. */
@@ -108,6 +119,10 @@ export class Ssd1306 implements Part {
     for (const at of this.#ram.keys()) this.#ram[at] = Math.imul(at + 1, 0x9e37_79b1) >>> 24;
     this.#switched.clear();
     this.#settings = new Map(SETTINGS);
+    if (this.title === "SH1106") {
+      for (const command of [MODE, COLUMNS, PAGE_RANGE, CHARGE_PUMP]) this.#settings.delete(command);
+      this.#settings.set(DC_DC, [0x8b]);
+    }
     this.#command = [];
     this.#column = 0;
     this.#page = 0;
@@ -149,7 +164,7 @@ export class Ssd1306 implements Part {
     if (command === COLUMNS) this.#column = this.#setting(COLUMNS) % WIDTH;
     if (command === PAGE_RANGE) this.#page = this.#setting(PAGE_RANGE) % PAGES;
     if (command >> 6 === 1) this.#startLine = command & 63;
-    if (this.#setting(MODE) !== PAGED) return;
+    if (this.title === "SSD1306" && this.#setting(MODE) !== PAGED) return;
     if (command < 0x10) this.#column = (this.#column & 0x70) | command;
     else if (command < 0x20) this.#column = (this.#column & 15) | ((command & 7) << 4);
     else if ((command & 0xf8) === 0xb0) this.#page = command & 7;
@@ -157,8 +172,14 @@ export class Ssd1306 implements Part {
 
   /** The segment re-map acts on what is written after it (10.1.8). */
   #store(byte: number): void {
-    const segment = this.#switched.has("mirrored") ? WIDTH - 1 - this.#column : this.#column;
-    this.#ram[this.#page * WIDTH + segment] = byte;
+    const column = this.#column - (this.title === "SH1106" ? SH1106_FIRST_COLUMN : 0);
+    const segment = this.#switched.has("mirrored") ? WIDTH - 1 - column : column;
+    if (column >= 0 && column < WIDTH) this.#ram[this.#page * WIDTH + segment] = byte;
+    if (this.title === "SH1106") this.#column += 1;
+    else this.#advance();
+  }
+
+  #advance(): void {
     const mode = this.#setting(MODE);
     const isLastColumn = this.#column >= this.#setting(COLUMNS, 1);
     const isLastPage = this.#page >= this.#setting(PAGE_RANGE, 1);

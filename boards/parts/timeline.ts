@@ -63,3 +63,5 @@ export class Timeline {
 export const US = 1000;
 export const MS = 1_000_000;
 export const SECOND = 1_000_000_000;
+/** The date at which parts with a clock start. A firmware test starts there too, by default. */
+export const START_MS = Date.UTC(2026, 0);

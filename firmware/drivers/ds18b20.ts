@@ -3,11 +3,16 @@ import { Driver, OneWire, PART_DATA, PART_WRONG, Steps } from "tardigrade/firmwa
 
 const FAMILY: u64 = 0x28;
 const CONVERT_T: u32 = 0x44;
+const WRITE_SCRATCHPAD: u32 = 0x4e;
 const READ_SCRATCHPAD: u32 = 0xbe;
 const CONVERT_MS: i32 = 750;
 const POWER_ON_VALUE: i32 = 0x0550;
 /** The reserved byte 6 before the first conversion; a measured 85 °C has 0x10 there. */
 const POWER_ON_RESERVED: u8 = 0x0c;
+/** Some clones start at 25 °C. Their reserved bytes differ from Maxim's (Petrich, counterfeit_DS18B20). */
+const CLONE_POWER_ON_VALUE: i32 = 0x0190;
+/** An alarm limit of -91 °C, which nobody sets. It stays in the scratchpad until the sensor loses power. */
+const MARK: u8 = 0xa5;
 
 const scratchpad = new StaticArray<u8>(9);
 
@@ -27,15 +32,16 @@ export class Ds18b20 implements Driver {
     this.steps = new Steps("ds18b20", i64((address << 8) >> 16));
   }
   /**
-   * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also for the 85 °C of a
-   * sensor that lost its supply meanwhile. An error record's detail is the serial number.
+   * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also if the sensor
+   * lost its supply meanwhile. The first reading that equals a power-on value takes twice as long, because it
+   * is measured again. An error record's detail is the serial number.
    */
   measure(done: (status: i32) => void): i32 {
     return this.steps.run(this, done);
   }
   /** @internal */
   step(step: i32): i32 {
-    const status = step == 0 ? this.begin() : this.collect();
+    const status = step == 0 ? this.begin() : this.collect(step == 1);
     if (status < 0) this.celsius = NaN;
     return status;
   }
@@ -45,7 +51,7 @@ export class Ds18b20 implements Driver {
     const status = this.bus.command(this.address, CONVERT_T);
     return status < 0 ? status : CONVERT_MS;
   }
-  private collect(): i32 {
+  private collect(mayRepeat: bool): i32 {
     let status = this.bus.command(this.address, READ_SCRATCHPAD);
     if (status == 0) status = this.bus.readChecked(scratchpad, 9);
     if (status < 0) return status;
@@ -55,7 +61,16 @@ export class Ds18b20 implements Driver {
     const raw = ((i32(i8(scratchpad[1])) << 8) | scratchpad[0]) & (-8 >> (configuration >> 5));
     if (raw == POWER_ON_VALUE && scratchpad[6] == POWER_ON_RESERVED) return -PART_DATA;
     if (raw < -55 * 16 || raw > 125 * 16) return -PART_DATA;
+    const isClone = scratchpad[5] != 0xff || scratchpad[7] != 0x10;
+    const isDoubtful = raw == POWER_ON_VALUE || (raw == CLONE_POWER_ON_VALUE && isClone);
+    if (isDoubtful && scratchpad[2] != MARK) return mayRepeat ? this.markAndRepeat() : -PART_DATA;
     this.celsius = f64(raw) / 16;
     return 0;
+  }
+  private markAndRepeat(): i32 {
+    let status = this.bus.command(this.address, WRITE_SCRATCHPAD);
+    scratchpad[2] = MARK;
+    for (let at = 2; at <= 4 && status == 0; at += 1) status = this.bus.write(scratchpad[at]);
+    return status < 0 ? status : this.begin();
   }
 }

@@ -67,6 +67,14 @@ export class Uart {
     return tardi.uart_read(changetype<usize>(into) + offset, into.length - offset);
   }
   /**
+   * Returns whether bytes were lost or garbled. On a Pico or a virtual board, the next `read` then returns
+   * the intact bytes instead of discarding them. Use it for protocols that have a checksum.
+   */
+  skipGarbled(): bool {
+    usePort(this.rx);
+    return this.status == 0 && tardi.uart_read(0, 0) < 0;
+  }
+  /**
    * Calls `callback` with 0 for each received line, which is then in `line` without its CR or LF. The status
    * is -INPUT_LOST for a line that is garbled or too long. Empty lines are skipped. Call this in setup()
    * only, and do not combine it with `read` or `onFrame`.
@@ -85,7 +93,7 @@ export class Uart {
 
 /**
  * Opens a second serial port, on any two pins of a Pico or a virtual board. It works like the first, but its
- * hardware holds only 8 received bytes, and not 32, while the board writes to flash. Call this in setup() only.
+ * hardware holds only 8 received bytes, not 32, while the board writes to flash. Call this in setup() only.
  */
 export function secondUart(tx: u32, rx: u32, baud: u32, format: u32 = UART_8N1): Uart {
   const earlier = selectPort === null ? rx : secondRx;

@@ -134,6 +134,11 @@ declare module "tardigrade/firmware" {
   }
   /** A reading lies far off. */
   export const SPIKE: i32;
+  /**
+   * Returns the milliseconds since 1970 at which a day begins in UTC. `month` and `day` count from 1. Returns
+   * NaN for a date that does not exist, or that is not in the years 1970 to 2099.
+   */
+  export function dateMs(year: i32, month: i32, day: i32): f64;
   export const AFTER: i32;
   export const BEFORE: i32;
   export const CONCURRENT: i32;
@@ -977,7 +982,7 @@ declare module "tardigrade/firmware" {
      */
     begin(ms: u32): i32;
     /**
-     * Works like `begin(0)`, but then switches all outputs off and stops every clock: the RP2040's dormant mode.
+     * Works like `begin(0)`, but then switches all outputs off and stops every clock: the dormant mode.
      * A pin of `wakeBy()` restarts the board, and setup() runs again. Waiting messages are kept, but variables
      * are not. An edge that comes while the board still sends calls `onWake` instead. Returns 0,
      * -CAPABILITY_DENIED, -NOT_SUPPORTED, or -ARGUMENT if no pin could wake the board.
@@ -1213,7 +1218,7 @@ declare module "tardigrade/firmware" {
   export function subscribe(filter: string, handler: (topic: Text, payload: Text) => void): i32;
   /**
    * Opens a second serial port, on any two pins of a Pico or a virtual board. It works like the first, but its
-   * hardware holds only 8 received bytes, and not 32, while the board writes to flash. Call this in setup() only.
+   * hardware holds only 8 received bytes, not 32, while the board writes to flash. Call this in setup() only.
    */
   export function secondUart(tx: u32, rx: u32, baud: u32, format?: u32): Uart;
   export const UART_8E1: u32;
@@ -1242,6 +1247,11 @@ declare module "tardigrade/firmware" {
      * or garbled, it returns -INPUT_LOST once.
      */
     read(into: Uint8Array, offset?: i32): i32;
+    /**
+     * Returns whether bytes were lost or garbled. On a Pico or a virtual board, the next `read` then returns
+     * the intact bytes instead of discarding them. Use it for protocols that have a checksum.
+     */
+    skipGarbled(): boolean;
     /**
      * Calls `callback` with 0 for each received line, which is then in `line` without its CR or LF. The status
      * is -INPUT_LOST for a line that is garbled or too long. Empty lines are skipped. Call this in setup()
@@ -1381,8 +1391,100 @@ declare module "tardigrade/firmware/drivers/ds18b20" {
     celsius: f64;
     constructor(bus: OneWire, address?: u64 | bigint);
     /**
-     * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also for the 85 °C of a
-     * sensor that lost its supply meanwhile. An error record's detail is the serial number.
+     * Calls `done` after 776 ms with 0, a code of OneWire, -PART_WRONG, or -PART_DATA: also if the sensor
+     * lost its supply meanwhile. The first reading that equals a power-on value takes twice as long, because it
+     * is measured again. An error record's detail is the serial number.
+     */
+    measure(done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    measure(): Promise<i32>;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/ds3231" {
+  import { I2c } from "tardigrade/firmware";
+  /** A clock on I2C at 0x68, which keeps UTC in whole seconds. Calls return at once. */
+  export class Ds3231 {
+    private readonly isDs3231: true;
+    /** The outcome of the last `read()`: 0, a code of I2c, or -PART_DATA if the clock has to be set. */
+    status: i32;
+    constructor(bus: I2c);
+    /**
+     * Returns the time in milliseconds since 1970, as `setClock()` takes it. Returns NaN after a fault, and if
+     * the clock was never set or has stopped since.
+     */
+    read(): f64;
+    /**
+     * Sets the clock, for example to `wallMs()`, and cancels its alarm. Returns 0, a code of I2c, or -ARGUMENT
+     * for a time outside the years 2000 to 2099.
+     */
+    write(ms: f64): i32;
+    /**
+     * Releases the pin SQW, and pulls it low after `seconds` (2 to 27 days). That can end `Sleep.powerDown()`.
+     * Returns 0, -ARGUMENT, or the `status` of a clock that cannot be read.
+     */
+    wakeAfter(seconds: u32): i32;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/gps" {
+  import { Uart } from "tardigrade/firmware";
+  /**
+   * A receiver of any satellite system on a Uart, usually at 9,600 baud. Sentences with a wrong checksum are
+   * skipped. Readings are NaN without a fix. After 5 s without an RMC sentence, it reports PART_MISSING.
+   */
+  export class Gps {
+    private readonly isGps: true;
+    /** In degrees. South and west are negative. */
+    latitude: f64;
+    longitude: f64;
+    /** In metres above sea level. */
+    altitude: f64;
+    /** In metres a second. */
+    speed: f64;
+    /** In degrees from true north. Receivers leave it out at rest. */
+    course: f64;
+    /** The time of the fix in milliseconds since 1970, as `setClock()` takes it. */
+    timeMs: f64;
+    satellites: i32;
+    constructor(uart: Uart);
+    get hasFix(): boolean;
+    /** Calls `callback` for each new position, usually once a second. */
+    onFix(callback: () => void): void;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/hc-sr04" {
+  /** A sensor on the pins TRIG and ECHO. On a supply of 5 V, ECHO needs a divider down to 3.3 V. */
+  export class HcSr04 {
+    private readonly isHcSr04: true;
+    /** 0.02 to 4; NaN after a fault. */
+    meters: f64;
+    /** The temperature of the air. Set it if you know it, because six degrees change the result by 1 %. */
+    celsius: f64;
+    constructor(trig: u32, echo: u32);
+    /** Calls `done` after 61 ms with 0, -PART_MISSING, or -SENSOR_RANGE if nothing is within its range. */
+    measure(done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    measure(): Promise<i32>;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/hx711" {
+  /** A scale, on the pins DOUT and PD_SCK. Readings are NaN after a fault. */
+  export class Hx711 {
+    private readonly isHx711: true;
+    /** The converter's signed 24-bit result. */
+    counts: f64;
+    /** The counts of the empty scale. To tare it, set this to `counts`. */
+    zero: f64;
+    /** The counts for one unit of `weight`. Find it with a known weight. */
+    countsAUnit: f64;
+    constructor(dout: u32, sck: u32);
+    get weight(): f64;
+    /**
+     * Calls `done` with the next conversion, usually within 130 ms: 0, -PART_MISSING, -PART_DATA, or
+     * -SENSOR_RANGE if the cell is overloaded or one of its wires is broken.
      */
     measure(done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
@@ -1407,18 +1509,41 @@ declare module "tardigrade/firmware/drivers/ina219" {
   }
 }
 
+declare module "tardigrade/firmware/drivers/mcp23017" {
+  import { I2c } from "tardigrade/firmware";
+  /**
+   * An expander at 0x20 to 0x27. Pins 0 to 7 are GPA0 to GPA7, and 8 to 15 GPB0 to GPB7. All begin as inputs
+   * with a pull-up. Calls can fail with -ARGUMENT or a code of I2c. Its outputs have no fail-safe level: they
+   * stay as they are when the app stops.
+   */
+  export class Mcp23017 {
+    private readonly isMcp23017: true;
+    constructor(bus: I2c, address?: u32);
+    /** Makes a pin an output with this level. Returns 0. */
+    write(pin: u32, level: boolean): i32;
+    /** Makes a pin an input. Returns 0. */
+    release(pin: u32, hasPullUp?: boolean): i32;
+    /** Returns a pin's level, 0 or 1, or a negative error code. */
+    read(pin: u32): i32;
+    /** Returns the levels of all pins, with pin 0 in the lowest bit, or a negative error code. */
+    readAll(): i32;
+  }
+}
+
 declare module "tardigrade/firmware/drivers/modbus" {
   import { Output, Uart } from "tardigrade/firmware";
   /**
    * One device on the line, `unit` 1 to 247. `enable` is the pin at DE and /RE of a transceiver that does not
    * turn round by itself. Addresses count from 0: register 30001 of a manual is input 0. A request returns 0,
    * -ARGUMENT, or -PART_BUSY while any is under way; `done` gets 0, -PART_MISSING after `timeoutMs` of silence,
-   * -PART_DATA, or -PART_REFUSED for an exception.
+   * -PART_DATA, or -PART_REFUSED for an exception. Stray bytes around an answer are skipped.
    */
   export class Modbus {
     private readonly isModbus: true;
     /** Code of the last answer's exception, else 0: 1 function, 2 address, 3 value, 4 the device failed. */
     exception: i32;
+    /** Set this for a device that puts the low half of a 32-bit value into the first of its two registers. */
+    isLowWordFirst: boolean;
     constructor(uart: Uart, unit: u32, enable?: Output | null, timeoutMs?: u32);
     /** Function 4, for 1 to 125 registers. */
     readInputs(address: u32, count: u32, done: (status: i32) => void): i32;
@@ -1432,14 +1557,104 @@ declare module "tardigrade/firmware/drivers/modbus" {
     writeRegister(address: u32, value: u32, done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     writeRegister(address: u32, value: u32): Promise<i32>;
+    /** Function 16, for 1 to 123 registers. `bytes` has two for each register, the high one first. */
+    writeRegisters(address: u32, bytes: Uint8Array, done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    writeRegisters(address: u32, bytes: Uint8Array): Promise<i32>;
+    /** Writes a 32-bit integer to two registers, by function 16. */
+    writeInt32(address: u32, value: i32, done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    writeInt32(address: u32, value: i32): Promise<i32>;
+    /** Writes a 32-bit float to two registers, by function 16. */
+    writeFloat(address: u32, value: f64, done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    writeFloat(address: u32, value: f64): Promise<i32>;
     /** Function 5. */
     writeCoil(address: u32, on: boolean, done: (status: i32) => void): i32;
     /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
     writeCoil(address: u32, on: boolean): Promise<i32>;
     /** A register that was read, by its place in the answer, until the next request; -ARGUMENT for none. */
     register(index: i32): i32;
-    /** Two registers as a float of 32 bits, the high one first; NaN for none. */
+    /** Two registers as a 32-bit float; NaN for none. */
     float(index: i32): f64;
+    /** Two registers as a signed 32-bit integer; NaN for none. */
+    int32(index: i32): f64;
+    /** Two registers as an unsigned 32-bit integer; NaN for none. */
+    uint32(index: i32): f64;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/mpu6050" {
+  import { I2c } from "tardigrade/firmware";
+  /**
+   * Acceleration and rotation over I2C, at 0x68 or 0x69. `rangeG` is 2, 4, 8 or 16, and `rangeDegrees` is 250,
+   * 500, 1,000 or 2,000 a second. Values beyond a range are clipped to it. Readings are NaN after a fault.
+   */
+  export class Mpu6050 {
+    private readonly isMpu6050: true;
+    /** The acceleration along each axis, in g. */
+    x: f64;
+    y: f64;
+    z: f64;
+    /** The rotation around each axis, in degrees a second. */
+    gyroX: f64;
+    gyroY: f64;
+    gyroZ: f64;
+    constructor(bus: I2c, address?: u32, rangeG?: u32, rangeDegrees?: u32);
+    /**
+     * Calls `callback` with 0 for each sample, in groups every 10 ms. After a fault it passes a code of I2c,
+     * -PART_WRONG, -PART_DATA, or -INPUT_LOST if more than 80 samples were waiting, and starts again by itself.
+     */
+    onSample(callback: (status: i32) => void): void;
+    /**
+     * Takes `hz` samples a second, beginning after 100 ms. `hz` is a divisor of 1,000, from 4 on. More than 250
+     * need a bus of 400 kHz. Returns 0, or -ARGUMENT for another rate or range.
+     */
+    start(hz: u32): i32;
+    /** Puts the part to sleep. Returns 0, or a code of I2c. */
+    stop(): i32;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/oled" {
+  import { I2c, Text } from "tardigrade/firmware";
+  /** The controllers. Modules of 1.3 inches usually have an SH1106, even where they are sold as SSD1306. */
+  export const SSD1306: u32;
+  export const SH1106: u32;
+  /**
+   * A display of 128 × 64 or 128 × 32 pixels over I2C, at 0x3c or 0x3d. The origin is at the top left, and what
+   * lies outside is cut off. You draw into memory, and `show()` sends the picture.
+   */
+  export class Oled {
+    private readonly isOled: true;
+    /** Whether drawing lights pixels, or darkens them. */
+    ink: boolean;
+    readonly height: i32;
+    constructor(bus: I2c, controller?: u32, address?: u32, height?: i32);
+    clear(): void;
+    pixel(x: i32, y: i32): void;
+    /** Draws a line that includes both ends. They must be within 4,096 pixels of the origin. */
+    line(x0: i32, y0: i32, x1: i32, y1: i32): void;
+    /** Draws the outline of a rectangle. */
+    rectangle(x: i32, y: i32, width: i32, height: i32): void;
+    /** Fills a rectangle. */
+    fill(x: i32, y: i32, width: i32, height: i32): void;
+    /** Draws the outline of a circle around `x` and `y`. */
+    circle(x: i32, y: i32, radius: i32): void;
+    /** Writes ASCII and ° in cells of 6 × 8 pixels times `scale`. Returns the x behind the text. */
+    text(x: i32, y: i32, text: Text | string, scale?: i32): i32;
+    /**
+     * Draws the set bits of an image. Each row begins with a new byte, whose highest bit is on the left.
+     * Returns 0, or -ARGUMENT if `rows` does not hold whole rows of that width.
+     */
+    bitmap(x: i32, y: i32, width: i32, rows: Uint8Array): i32;
+    /**
+     * Sends the picture, 16 rows every 26 ms, and calls `done` with 0 or a code of I2c. Draw the next picture
+     * only after that. Returns 0 or -PART_BUSY.
+     */
+    show(done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    show(): Promise<i32>;
   }
 }
 
@@ -1461,6 +1676,27 @@ declare module "tardigrade/firmware/drivers/pulse-meter" {
   }
 }
 
+declare module "tardigrade/firmware/drivers/rc522" {
+  import { Spi, Text } from "tardigrade/firmware";
+  /**
+   * An RC522 module on SPI, in mode 0 at up to 10 MHz, with RST tied to 3V3. It reads identifiers, and not a
+   * card's memory. Identifiers can be copied to other cards, so they do not prove who holds a card.
+   */
+  export class Rc522 {
+    private readonly isRc522: true;
+    /** The card's identifier as 8, 14 or 20 hexadecimal digits. It is empty if no card was read. */
+    readonly uid: Text;
+    constructor(bus: Spi);
+    /**
+     * Looks for a card, and calls `done` after 90 ms with 0, a code of Spi, -PART_MISSING without a reader, or
+     * -PART_DATA. A garbled answer, as from two cards at once, counts as no card.
+     */
+    read(done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    read(): Promise<i32>;
+  }
+}
+
 declare module "tardigrade/firmware/drivers/relay" {
   /**
    * `off` is HIGH for most relay boards, LOW behind a transistor. The base switches it off after `maxOnMs` (up
@@ -1475,6 +1711,23 @@ declare module "tardigrade/firmware/drivers/relay" {
     get isOn(): boolean;
     /** 0; -PART_BUSY while it rests; -OUTPUT_TRIPPED after `maxOnMs`, until it was switched off. */
     write(on: boolean): i32;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/rotary-encoder" {
+  /**
+   * An encoder whose contacts `a` and `b` switch to ground. It counts up when `a` changes first. Most knobs
+   * have 4 `edgesAClick`, and some have 2. A bouncing contact counts forth and back, so it needs no filter.
+   * `status` is that of Edges.
+   */
+  export class RotaryEncoder {
+    private readonly isRotaryEncoder: true;
+    readonly status: i32;
+    /** The clicks since the start. You can set it. */
+    position: i32;
+    constructor(a: u32, b: u32, edgesAClick?: i32);
+    /** Calls `callback` for each click, with 1 or -1. */
+    onTurn(callback: (direction: i32) => void): void;
   }
 }
 
@@ -1547,6 +1800,35 @@ declare module "tardigrade/firmware/drivers/ssd1306" {
     get status(): i32;
     /** Replaces a row, counted from 0; what is too long is cut. 0, or -ARGUMENT. */
     print(row: i32, text: Text | string): i32;
+  }
+}
+
+declare module "tardigrade/firmware/drivers/stepper" {
+  /**
+   * Give the pins of STEP and DIR, or the four pins of IN1 to IN4 of a ULN2003, whose coils are then off at
+   * rest. The motor accelerates and brakes evenly. While other callbacks run or flash is erased, steps come
+   * late, but they never come in a burst. `status` is that of Output.
+   */
+  export class Stepper {
+    private readonly isStepper: true;
+    readonly status: i32;
+    /** The steps since the start. You can set it while the motor rests, for example at a limit switch. */
+    position: i32;
+    /** The top speed in steps a second, from 1 to 5,000. */
+    speed: f64;
+    /** In steps a second per second, at least 1. */
+    acceleration: f64;
+    constructor(step: u32, dir: u32, in3?: i32, in4?: i32);
+    get isMoving(): boolean;
+    /**
+     * Moves to a position, and calls `done` with 0 when the motor rests. Returns 0, -PART_BUSY while it moves,
+     * or -ARGUMENT if `speed` or `acceleration` is out of range.
+     */
+    moveTo(target: i32, done: (status: i32) => void): i32;
+    /** Without a callback, this returns a promise of the status: 0, or a negative error code. */
+    moveTo(target: i32): Promise<i32>;
+    /** Brakes, and ends the move before its target. */
+    stop(): void;
   }
 }
 

@@ -6,15 +6,24 @@ import { Button } from "../../boards/parts/button.ts";
 import type { Part } from "../../boards/parts/circuit.ts";
 import { Dht22 } from "../../boards/parts/dht22.ts";
 import { Ds18b20 } from "../../boards/parts/ds18b20.ts";
+import { Ds3231 } from "../../boards/parts/ds3231.ts";
+import { Gps } from "../../boards/parts/gps.ts";
+import { HcSr04 } from "../../boards/parts/hc-sr04.ts";
+import { Hx711 } from "../../boards/parts/hx711.ts";
 import { Ina219 } from "../../boards/parts/ina219.ts";
+import { Mcp23017 } from "../../boards/parts/mcp23017.ts";
 import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
+import { Mpu6050 } from "../../boards/parts/mpu6050.ts";
 import { PulseMeter } from "../../boards/parts/pulse-meter.ts";
+import { Rc522 } from "../../boards/parts/rc522.ts";
 import { Relay } from "../../boards/parts/relay.ts";
+import { RotaryEncoder } from "../../boards/parts/rotary-encoder.ts";
 import { Scd4x } from "../../boards/parts/scd4x.ts";
 import { SerialDevice } from "../../boards/parts/serial-device.ts";
 import { Servo } from "../../boards/parts/servo.ts";
 import { Sht4x } from "../../boards/parts/sht4x.ts";
 import { Ssd1306 } from "../../boards/parts/ssd1306.ts";
+import { Stepper, Uln2003 } from "../../boards/parts/stepper.ts";
 import { Ws2812 } from "../../boards/parts/ws2812.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Range } from "./yaml-entry.ts";
@@ -55,6 +64,10 @@ const humidity = dial("humidity", { low: 0, high: 100, unit: "%", step: 1 });
 const pressure = dial("pascals", { low: 30_000, high: 110_000, unit: "Pa", step: 100 });
 const frequency = dial("hertz", { low: 0, high: 100_000, unit: "Hz", step: 1 });
 const volts = (property: string, high: number) => dial(property, { low: 0, high, unit: "V", step: 0.1 });
+const counter = (property: string, low: number, high: number) =>
+  dial(property, { ...whole(low, high), step: 1 });
+const acceleration = (axis: string) => dial(axis, { low: -16, high: 16, unit: "g", step: 0.1 });
+const rotation = (axis: string) => dial(axis, { low: -2000, high: 2000, unit: "°/s", step: 10 });
 const pressed: Control = {
   ...{ low: 0, high: 1, step: 1, isSwitch: true },
   get: (button: Button) => Number(button.isPressed),
@@ -109,6 +122,29 @@ const TYPES = {
     takes: { serial: whole(0, 2 ** 48 - 1), bits: whole(9, 12) },
     controls: { temperature: temperature(-55, 125) },
   },
+  ds3231: { Class: Ds3231, needs: I2C, takes: { sqw: "pin" } },
+  gps: {
+    Class: Gps,
+    needs: { rx: "pin" },
+    takes: { baud: whole(4800, 115_200) },
+    controls: {
+      latitude: dial("latitude", { low: -90, high: 90, unit: "°", step: 0.001 }),
+      longitude: dial("longitude", { low: -180, high: 180, unit: "°", step: 0.001 }),
+      altitude: dial("altitude", { low: -500, high: 50_000, unit: "m", step: 1 }),
+      speed: dial("speed", { low: 0, high: 500, unit: "m/s", step: 1 }),
+      satellites: counter("satellites", 0, 24),
+    },
+  },
+  "hc-sr04": {
+    Class: HcSr04,
+    needs: { trig: "pin", echo: "pin" },
+    controls: { distance: dial("centimeters", { low: 2, high: 1000, unit: "cm", step: 5 }) },
+  },
+  hx711: {
+    Class: Hx711,
+    needs: { dout: "pin", sck: "pin" },
+    controls: { counts: dial("counts", { ...whole(-(2 ** 23), 2 ** 23 - 1), step: 1000 }) },
+  },
   ina219: {
     Class: Ina219,
     needs: I2C,
@@ -118,14 +154,43 @@ const TYPES = {
       current: dial("amperes", { low: -1000, high: 1000, unit: "A", step: 0.1 }),
     },
   },
+  mcp23017: {
+    Class: Mcp23017,
+    needs: I2C,
+    takes: { address },
+    controls: { grounded: counter("grounded", 0, 0xffff) },
+  },
   modbus: { Class: ModbusDevice, needs: UART, takes: { ...FORMAT, unit: whole(1, 247), enable: "pin" } },
+  mpu6050: {
+    Class: Mpu6050,
+    needs: I2C,
+    takes: { address },
+    controls: {
+      accelX: acceleration("x"),
+      accelY: acceleration("y"),
+      accelZ: acceleration("z"),
+      rotationX: rotation("gyroX"),
+      rotationY: rotation("gyroY"),
+      rotationZ: rotation("gyroZ"),
+    },
+  },
   "pulse-meter": {
     Class: PulseMeter,
     needs: PIN,
     takes: { pulseMs: { low: 0.001, high: 10_000 }, bounceMs },
     controls: { frequency },
   },
+  rc522: {
+    Class: Rc522,
+    needs: { sck: "pin", mosi: "pin", miso: "pin", cs: "pin" },
+    controls: { card: counter("card", 0, 0xffff_ffff) },
+  },
   relay: { Class: Relay, needs: PIN, takes: { on: { choices: ["low", "high"] } } },
+  "rotary-encoder": {
+    Class: RotaryEncoder,
+    needs: { a: "pin", b: "pin" },
+    controls: { position: counter("position", -100_000, 100_000) },
+  },
   scd4x: {
     Class: Scd4x,
     needs: I2C,
@@ -143,7 +208,13 @@ const TYPES = {
     takes: { address },
     controls: { temperature: temperature(-40, 125), humidity },
   },
-  ssd1306: { Class: Ssd1306, needs: I2C, takes: { address, height: { choices: [32, 64] } } },
+  ssd1306: {
+    Class: Ssd1306,
+    needs: I2C,
+    takes: { address, height: { choices: [32, 64] }, controller: { choices: ["ssd1306", "sh1106"] } },
+  },
+  stepper: { Class: Stepper, needs: { step: "pin", dir: "pin" } },
+  uln2003: { Class: Uln2003, needs: { in1: "pin", in2: "pin", in3: "pin", in4: "pin" } },
   ws2812: { Class: Ws2812, needs: { ...PIN, length: whole(1, LIMITS.STRIP_PIXELS_MAX) } },
 } satisfies Record<string, PartType>;
 

@@ -64,7 +64,7 @@ export class AppUart {
     if (this.#open === undefined) return CLOSED;
     if (this.#isDamaged) {
       this.#isDamaged = false;
-      this.#received = [];
+      if (into.length > 0) this.#received = [];
       return -ERRORS.INPUT_LOST.number;
     }
     const taken = this.#received.splice(0, into.length);

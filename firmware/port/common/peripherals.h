@@ -44,7 +44,10 @@ uint64_t port_edge_take(void);
 int32_t port_uart_open(uint32_t tx, uint32_t rx, uint32_t baud, uint32_t format);
 /** All of them, or none and -ERROR_PART_BUSY. */
 int32_t port_uart_write(const uint8_t* bytes, uint32_t length);
-/** Count of bytes. After one was lost or garbled: -ERROR_INPUT_LOST once, and the ring is emptied. */
+/**
+ * Returns the count of bytes. After one was lost or garbled, it returns -ERROR_INPUT_LOST once, and empties
+ * the ring unless `capacity` is 0.
+ */
 int32_t port_uart_read(uint8_t* bytes, uint32_t capacity);
 /** Returns when the last stop bit has left. */
 int32_t port_uart_flush(void);

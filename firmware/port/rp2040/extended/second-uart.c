@@ -1,6 +1,6 @@
 /**
  * The app's second UART, on any two pins. The link has UART0, so this one is made of two state machines of
- * PIO1. They move whole frames at eight cycles a bit, and the interrupt adds and checks start, parity and stop.
+ * PIO1. They move whole frames at eight cycles a bit, and the interrupt handles start, parity and stop.
  */
 #include "second-uart.h"
 
@@ -125,7 +125,7 @@ int32_t second_uart_read(uint8_t* bytes, uint32_t capacity) {
   if (!is_damaged) return (int32_t)length;
   __asm__ volatile("cpsid i" ::: "memory");
   is_damaged = false;
-  second_in.tail = second_in.head;
+  if (capacity > 0) second_in.tail = second_in.head;
   __asm__ volatile("cpsie i" ::: "memory");
   return -ERROR_INPUT_LOST;
 }

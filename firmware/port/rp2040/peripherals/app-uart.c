@@ -74,7 +74,7 @@ int32_t port_uart_read(uint8_t* bytes, uint32_t capacity) {
   while (length < capacity && ring_take(&in, bytes + length)) length += 1;
   if (!is_damaged) return (int32_t)length;
   is_damaged = false;
-  in.tail = in.head;
+  if (capacity > 0) in.tail = in.head;
   return -ERROR_INPUT_LOST;
 }
 

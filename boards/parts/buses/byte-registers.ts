@@ -1,0 +1,36 @@
+/** Registers of eight bits on I2C, behind a pointer that the first written byte sets. */
+import type { I2cDevice } from "./i2c-target.ts";
+
+export interface ByteRegisters {
+  read(register: number): number;
+  write(register: number, byte: number): void;
+  /** Returns where the pointer goes after an access. The default is the next register. */
+  next?(register: number): number;
+  /** Called at the start of each transfer, where parts take a snapshot of their values. */
+  begin?(): void;
+}
+
+/** Makes the device of an I2cTarget from registers of eight bits. */
+export function byteRegisters(registers: ByteRegisters): I2cDevice {
+  let pointer = 0;
+  let hasPointer = false;
+  const advance = (): number => {
+    const register = pointer;
+    pointer = registers.next?.(register) ?? (register + 1) & 0xff;
+    return register;
+  };
+  return {
+    begin: () => {
+      hasPointer = false;
+      registers.begin?.();
+      return true;
+    },
+    write: (byte) => {
+      if (hasPointer) registers.write(advance(), byte);
+      else pointer = byte;
+      hasPointer = true;
+      return true;
+    },
+    read: () => registers.read(advance()),
+  };
+}
