@@ -50,6 +50,7 @@ import {
   writeGap,
   writeHello,
 } from "./hello-bytes.ts";
+import { recordMemory } from "./record-memory.ts";
 
 export { type BootOrigin, GAP_REASONS, type Gap, type GapReason } from "./hello-bytes.ts";
 
@@ -190,8 +191,8 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
   const { device, body } = record;
   const tail = raw ?? tailOf(body);
   const fixed = fixedBytes(body);
-  const bytes = new Uint8Array(HEAD_BYTES + device.length + fixed + tail.length);
-  const view = new DataView(bytes.buffer);
+  const bytes = recordMemory(HEAD_BYTES + device.length + fixed + tail.length);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   bytes[0] = RECORD_VERSION;
   bytes[1] = typeNumber(body);
   bytes[2] = device.length;
@@ -228,11 +229,11 @@ function bodyStart(record: Uint8Array): number {
 export function copyOf(record: Uint8Array, { run, place }: Origin): Uint8Array {
   if (record[0] === COPY_VERSION) return record;
   const at = bodyStart(record);
-  const copy = new Uint8Array(record.length + ORIGIN_BYTES);
+  const copy = recordMemory(record.length + ORIGIN_BYTES);
   copy.set(record.subarray(0, at));
   copy.set(record.subarray(at), at + ORIGIN_BYTES);
   copy[0] = COPY_VERSION;
-  const view = new DataView(copy.buffer);
+  const view = new DataView(copy.buffer, copy.byteOffset, copy.length);
   view.setFloat64(at, run, true);
   view.setFloat64(at + 8, place, true);
   return copy;

@@ -26,6 +26,8 @@ export const FULL_RETRY_MS = 1000;
 /** A checkpoint is made early when this many records or bytes are unsaved. */
 const UNSAVED_RECORDS_MAX = 150_000;
 const UNSAVED_BYTES_MAX = 8 * 1024 * 1024;
+/** A checkpoint that is due waits this long for the next sync. */
+const NEXT_SYNC_MS = 1000;
 /** A shutdown merges the recent readings if that takes no more than a second or two. */
 const CLOSING_MERGE = { bytesMax: 4 * 1024 * 1024, seriesMax: 10_000 };
 
@@ -208,7 +210,7 @@ export class Projection {
         const gathered = this.#mayGather ? this.#gathering.wait() : undefined;
         if (gathered !== undefined) await gathered;
         await this.#applySome();
-        if (this.#needsCheckpoint && !this.#isClosing) await this.#checkpointWhenRoom();
+        if (this.#needsCheckpoint && !this.#isClosing) await this.#checkpointAfterAcknowledgements();
       } while (this.#backlog.length > 0);
     } catch (error) {
       if (this.#closed) return;
@@ -259,9 +261,19 @@ export class Projection {
     return state.unsavedBytes + recent.unsavedBytes >= UNSAVED_BYTES_MAX;
   }
 
+  /**
+   * A checkpoint blocks the event loop, so it is best made just after a shared sync has been acknowledged.
+   */
   #checkpointSoon(): void {
     this.#isCheckpointDue = true;
-    this.push([]);
+    this.#stopCheckpoint = this.#options.clock.alarm(NEXT_SYNC_MS, () => this.push([]), { background: true });
+  }
+
+  async #checkpointAfterAcknowledgements(): Promise<void> {
+    await new Promise<void>((resolve) => this.#options.clock.alarm(0, resolve));
+    await this.#checkpointWhenRoom();
+    // A store that writes behind should do so now, too. If that fails, a later checkpoint reports it.
+    this.state.flush().catch(() => undefined);
   }
 
   async #checkpoint(): Promise<void> {

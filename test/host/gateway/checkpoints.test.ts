@@ -76,7 +76,7 @@ test("a shutdown leaves what version 0.2.0 reads, and updates from before a down
   const [device] = await fleet(world, 1);
   for (const value of [1, 2, 3]) {
     device?.telemetry([value]);
-    await world.clock.advance(2000);
+    await world.clock.advance(3000);
   }
   const crashed = copies.at(-1) as StateStore;
   const seqOf = (state: StateStore) => new SavedRows().load(state).get("d0")?.seq;

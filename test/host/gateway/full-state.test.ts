@@ -34,7 +34,7 @@ test("waits for room, says so, and goes on by itself", async () => {
   isFull = true;
   device.telemetry([0]);
   // The store is next written at the checkpoint.
-  await world.clock.advance(DEFAULT_LIMITS.checkpointMs);
+  await world.clock.advance(DEFAULT_LIMITS.checkpointMs + 2000);
   for (let value = 1; value < 5; value += 1) device.telemetry([value]);
   await world.clock.advance(5000);
   const alert = () => gateway.alerts().find(({ id }) => id === "disk-full");
