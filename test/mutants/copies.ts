@@ -34,7 +34,7 @@ export const COPY_MUTANTS = [
   },
   {
     name: "the forwarder's place is known to itself alone",
-    file: "host/gateway/state/projection.ts",
+    file: "host/gateway/state/derived-state.ts",
     find: '    if (body.type === "forward")\n',
     replace: '    if (body.type === "forward" && effects.isCopy) return;\n    if (body.type === "forward")\n',
     test: SEARCH,
@@ -62,7 +62,7 @@ export const COPY_MUTANTS = [
   },
   {
     name: "behind a hole a run keeps the boots that it knew",
-    file: "host/gateway/state/projection.ts",
+    file: "host/gateway/state/derived-state.ts",
     find: "      if (effects.isCopy) this.holes.resume(row, effects.run, body.json);\n",
     replace: "",
     test: CATCH_UP,

@@ -5,6 +5,48 @@ const RECOVERY = "test/host/store/recovery.test.ts";
 
 export const STORAGE_MUTANTS = [
   {
+    name: "rare writes: a grown segment is not synced before it gets its name",
+    file: "host/store/spare-segment.ts",
+    find: "        await file.sync();\n        return file;",
+    replace: "        return file;",
+    test: "test/host/store/log-crash.test.ts",
+  },
+  {
+    name: "rare writes: a checkpoint leaves out the recent readings",
+    file: "host/gateway/state/derived-state.ts",
+    find: "    this.recent.save(transaction, this.#options.clock.wallMs());\n",
+    replace: "",
+    test: "test/host/gateway/checkpoints.test.ts",
+  },
+  {
+    name: "rare writes: the log is trimmed beyond the checkpoint",
+    file: "host/gateway/state/projection.ts",
+    find: "    if (this.#saved < offset) await this.#checkpoint();\n",
+    replace: "",
+    test: "test/host/gateway/checkpoints.test.ts",
+  },
+  {
+    name: "rare writes: a clock's correction is dropped while batches need it",
+    file: "host/gateway/state/projection.ts",
+    find: ", this.#derived.recent.firstClock(this.state))",
+    replace: ")",
+    test: "test/host/gateway/checkpoints.test.ts",
+  },
+  {
+    name: "rare writes: a query ignores the correction of a batch's clock",
+    file: "host/store/history/read-recent.ts",
+    find: "corrections.of(clock)",
+    replace: "0",
+    test: "test/host/store/history/recent.test.ts",
+  },
+  {
+    name: "rare writes: a sender that waits is delayed",
+    file: "host/broker/sender-pace.ts",
+    find: "this.#lostMs(gapMs, usualMs);",
+    replace: "0;",
+    test: "test/host/broker/sender-pace.test.ts",
+  },
+  {
     name: "no sync of a batch",
     file: "host/store/log-writer.ts",
     find: "    await this.#file.sync();\n",
@@ -28,8 +70,8 @@ export const STORAGE_MUTANTS = [
   {
     name: "no sync of the zeros and header of a new segment",
     file: "host/store/spare-segment.ts",
-    find: "        await file.sync();\n",
-    replace: "",
+    find: "chunk));\n        await file.sync();\n",
+    replace: "chunk));\n",
     test: CRASH,
   },
   {

@@ -114,3 +114,31 @@ test("a trickle shares its syncs and is acknowledged in time, but a board that w
     waiting.telemetry([at]);
   }
 });
+
+test("the log keeps every record that the saved state lacks", async () => {
+  const world = new GatewayWorld();
+  await world.open({ log: { segmentBytes: 4096 }, limits: { logBytesMax: 8192 } });
+  const [device] = await fleet(world, 1);
+  for (let value = 0; value < 300; value += 1) {
+    device?.telemetry([value]);
+    await world.clock.advance(100);
+  }
+  const [oldest = ""] = await world.disk.list("log");
+  expect(Number.parseInt(oldest, 10)).toBeGreaterThan(0);
+  expect(Number.parseInt(oldest, 10)).toBeLessThan(appliedEnd(world.state));
+});
+
+test("readings in batches keep their corrected times after a restart", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  const [device] = await fleet(world, 1);
+  device?.telemetry([1]);
+  await world.clock.advance(1000);
+  world.clock.setWallMs(world.clock.wallMs() + 1_800_000);
+  await world.clock.advance(20_000);
+  const { name: metric = "", timeMs } = world.gateway.device("d0")?.metrics[0] ?? {};
+  await world.crash("kill");
+  await world.clock.advance(30_000);
+  const { points } = new History().raw(world.state, { device: "d0", metric, fromMs: 0, toMs: TIME_MS_MAX });
+  expect([readBatches(world.state).length, points]).toEqual([1, [{ timeMs, value: 1 }]]);
+});
