@@ -64,7 +64,10 @@ function raised(incident: Incident, ids: Set<string>, alerts: Facts["alerts"]): 
   return { ...describe(incident), id, raisedMs, group, sinceMs: incident.sinceMs, explains: [], history };
 }
 
-function resolved({ silence, notified, ...alert }: KeptAlert, facts: Facts): KeptAlert {
+function resolved({ silence, notified, peak, ...last }: KeptAlert, facts: Facts): KeptAlert {
+  // These describe only the device that recovered last.
+  const { place, suspect, values, ...general } = last;
+  const alert = peak === undefined ? last : { ...general, ...peak };
   const to = [...receiversOf(alert.history)];
   const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
   return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
@@ -106,12 +109,28 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
     ...(notifiedAs && { notifiedAs }),
     ...(notified && { notified }),
     ...(labels && { labels }),
+    ...peakOf(alert, described.deviceCount),
     explains: [
       ...[...incident.explains].map((cause) => [cause, null] as const),
       ...lingering(alert, facts.nowMs).filter(([cause]) => !incident.explains.has(cause)),
     ].slice(0, EXPLAINS_MAX),
     history: [...(update ? withUpdate(history, update) : history), ...steps],
   };
+}
+
+function peakOf(alert: KeptAlert, countNow = 0): Pick<KeptAlert, "peak"> {
+  const {
+    message,
+    summary = message,
+    cause,
+    advice,
+    devices = [],
+    deviceCount = 0,
+    place,
+  } = alert.peak ?? alert;
+  if (deviceCount <= countNow) return {};
+  const details = { ...(cause && { cause }), ...(advice && { advice }), ...(place && { place }) };
+  return { peak: { summary, message, devices, deviceCount, ...details } };
 }
 
 /** `isAnnounced`: a further receiver gets the alert now, so the others must not be left behind it. */

@@ -62,6 +62,11 @@ export interface KeptAlert extends AlertView {
   readonly notifiedAs?: Pick<AlertView, "code" | "severity">;
   readonly notified?: Notified;
   readonly labels?: AlertLabels;
+  /** What it said when it had the most devices. It is kept while fewer remain, for the resolved alert. */
+  readonly peak?: Pick<
+    AlertView,
+    "summary" | "message" | "cause" | "advice" | "devices" | "deviceCount" | "place"
+  >;
 }
 
 /** After which silence a device is missed: while its connection stands, and after that ended. */
@@ -116,6 +121,7 @@ export function viewOf({
   notifiedAs,
   notified,
   labels,
+  peak,
   history,
   ...view
 }: KeptAlert): AlertView {

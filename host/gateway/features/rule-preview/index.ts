@@ -1,0 +1,55 @@
+/** Rule preview: when an alert rule would have fired on the stored readings. */
+import { Type } from "typebox";
+import { operation } from "../../operations/operation.ts";
+import { Count, fields, TimeMs } from "../../operations/schema-parts.ts";
+import { Alerts } from "../alerts/config.ts";
+import { declareFeature } from "../declaration.ts";
+
+const {
+  metric,
+  device,
+  tag,
+  place,
+  above,
+  below,
+  risesPerMinute,
+  fallsPerMinute,
+  staleSeconds,
+  forSeconds,
+  objective,
+} = Alerts.properties.rules.items.properties;
+
+export const rulePreview = declareFeature({
+  operations: [
+    operation({
+      summary: "Returns when an alert rule on a metric would have fired in the last seven days",
+      role: "operator",
+      input: fields({
+        metric,
+        device,
+        tag,
+        place,
+        above,
+        below,
+        risesPerMinute,
+        fallsPerMinute,
+        staleSeconds,
+        forSeconds: Type.Optional(forSeconds),
+        objective,
+      }),
+      output: Type.Object({
+        devices: Type.Integer({ description: "Devices that the rule applies to" }),
+        checked: Type.Integer({ description: "Devices whose readings were replayed" }),
+        fromMs: TimeMs("Since when all readings of those devices were replayed"),
+        count: Count,
+        newest: Type.Array(
+          Type.Object({ device: Type.String(), sinceMs: TimeMs("When it began"), summary: Type.String() }),
+        ),
+      }),
+      mqtt: { verb: "rule/preview" },
+      http: { method: "POST", path: "/api/rules/preview", id: "previewRule" },
+      handle: async (rule, { service, clock }) =>
+        (await import("./preview.ts")).previewRule(rule, service, clock),
+    }),
+  ] as const,
+});
