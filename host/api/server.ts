@@ -20,6 +20,7 @@ import type { AuditArchive } from "../io/audit/entry.ts";
 import type { Clock, Logger, Meter, Secrets } from "../io/seams.ts";
 import { type ServerTls, tlsOptions } from "../io/tls/server-options.ts";
 import { checkHost, isLoopback, requireSafeListen } from "./access.ts";
+import { type AdminRouteOptions, addAdminRoutes } from "./admin/routes.ts";
 import { addAudit } from "./audit-hook.ts";
 import { addAuditRoutes } from "./audit-routes.ts";
 import { addConfigRoutes } from "./config-routes.ts";
@@ -62,7 +63,7 @@ const CORS = {
 /** Requests under way get so long when the server closes. */
 const CLOSE_GRACE_MS = 2000;
 
-export interface ApiOptions {
+export interface ApiOptions extends AdminRouteOptions {
   /** 127.0.0.1 by default. */
   readonly host?: string;
   /** 0 takes a free one. */
@@ -186,6 +187,7 @@ export async function buildApp(
     addSessionRoutes(scope, { ...options, identity });
     addAuditRoutes(scope, options);
     addConfigRoutes(scope, { ...options, identity });
+    addAdminRoutes(scope, options, identity);
     addServerRoutes(scope, options);
   });
   await app.ready();

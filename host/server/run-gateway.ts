@@ -4,8 +4,8 @@
  */
 import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
-import type { ConfigService } from "../api/config-service.ts";
 import { startApi } from "../api/server.ts";
+import type { ConfigPlace } from "../config/config-file.ts";
 import type { Config } from "../config/load.ts";
 import { logPlatform } from "../config/platform-defaults.ts";
 import { openCore } from "../core/core.ts";
@@ -29,6 +29,7 @@ import { type OpenedState, openState } from "./data/state-database.ts";
 import { FAILED_MS } from "./process/end-within.ts";
 import { packageVersion } from "./process/package-version.ts";
 import { openAccess } from "./setup/access.ts";
+import { adminOptions } from "./setup/admin.ts";
 import { openAlerts } from "./setup/alerts.ts";
 import { type BrokerParts, openBroker } from "./setup/broker.ts";
 import { openCertificates } from "./setup/certificates.ts";
@@ -51,7 +52,7 @@ export interface GatewayProcess extends RunningGateway {
   apply(config: Config): void;
 }
 
-export async function runGateway(config: Config, service?: ConfigService): Promise<GatewayProcess> {
+export async function runGateway(config: Config, place?: ConfigPlace): Promise<GatewayProcess> {
   const clock = systemClock();
   const logger = createLogger({ level: config.log.level, clock });
   const probe = systemProbe();
@@ -173,7 +174,7 @@ export async function runGateway(config: Config, service?: ConfigService): Promi
       service: gateway,
       operations: gateway.operations,
       ...(shared?.boxes === undefined ? {} : { siteBoxes: shared.boxes }),
-      ...(service === undefined ? {} : { config: service }),
+      ...(place && adminOptions(config, place, broker, clock)),
       meter,
       metrics: text,
       clock,

@@ -38,7 +38,7 @@ interface Description {
 
 const INTRO = `\`GET /openapi.json\` describes this API in OpenAPI 3.1. The names of operations and types do not change, so you can generate a client, for example with \`npx openapi-typescript http://localhost:8080/openapi.json -o api.ts\`.
 
-If [authentication](../guides/authentication.md) is on, send \`Authorization: Bearer TOKEN\` with every request except \`/startupz\`, \`/healthz\` and \`/readyz\`. The audit log and the settings need the role \`admin\`. Any other GET request needs \`viewer\`, and everything else needs \`operator\`.
+If [authentication](../guides/authentication.md) is on, send \`Authorization: Bearer TOKEN\` with every request except \`/startupz\`, \`/healthz\` and \`/readyz\`. The audit log, settings, credentials, device discovery, backups and invitations need the role \`admin\`. Any other GET request needs \`viewer\`, and everything else needs \`operator\`.
 
 Request bodies are JSON of at most 16 KB. Times are milliseconds since 1970. An error is returned as a \`Failure\` with a [code](errors.md), and never contains a stack trace.`;
 

@@ -9,10 +9,18 @@ export function resolved(description: Json, schema: Json): Json {
   return schema.$ref === undefined ? schema : description.components.schemas[schema.$ref.split("/").at(-1)];
 }
 
+/** Only a gateway that was started from its configuration file answers these. */
+const OF_PROCESS = /^\/api\/(access|config\/alerts|discovery|dashboards)$/;
+
 /** What GET answers otherwise than described, fields that the description lacks included. */
 export async function misfits(
   ask: (path: string) => Promise<Answer>,
-  options: { readonly device: string; readonly metric: string; readonly isCounter?: boolean },
+  options: {
+    readonly device: string;
+    readonly metric: string;
+    readonly isCounter?: boolean;
+    readonly isProcess?: boolean;
+  },
 ): Promise<readonly string[]> {
   const { json } = await ask("/openapi.json");
   const closed = (schema: Json): Json => {
@@ -43,7 +51,7 @@ export async function misfits(
     if (path.includes("releases")) id = await listed("/api/firmware", "releases");
     const isRefused = path.endsWith("consumption")
       ? !options.isCounter
-      : id === undefined && path.includes("{");
+      : (id === undefined && path.includes("{")) || (OF_PROCESS.test(path) && !options.isProcess);
     await compare(path, path.replace("{id}", id ?? "none") + query, isRefused ? "4XX" : "200");
   }
   await compare("/api/devices/{id}", "/api/devices/nobody", "4XX");

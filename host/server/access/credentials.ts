@@ -42,10 +42,13 @@ export interface CredentialCounts {
 
 export class Credentials {
   readonly #data: string;
-  readonly #onAuditFailure: (error: Error) => void;
+  readonly #onAuditFailure: ((error: Error) => void) | undefined;
 
-  /** A change counts even if its audit entry cannot be written, because its password must be shown. */
-  constructor(data: string, onAuditFailure: (error: Error) => void) {
+  /**
+   * A change counts even if its audit entry cannot be written, because its password must be shown. Without
+   * `onAuditFailure` no entry is written, which is for the HTTP API, as that audits every request.
+   */
+  constructor(data: string, onAuditFailure?: (error: Error) => void) {
     this.#data = data;
     this.#onAuditFailure = onAuditFailure;
   }
@@ -144,8 +147,8 @@ export class Credentials {
   async #change(action: string, target: string, edit: (access: AccessFile) => AccessFile): Promise<void> {
     const data = this.#data;
     const path = accessPath(data);
-    const record = (outcome?: string): Promise<void> =>
-      auditCommand(data, action, target, outcome).catch(this.#onAuditFailure);
+    const record = (outcome?: string): Promise<void> | undefined =>
+      this.#onAuditFailure && auditCommand(data, action, target, outcome).catch(this.#onAuditFailure);
     try {
       const { access, noted } = await changeText(path, async (text) => {
         const changed = edit(text === undefined ? EMPTY_ACCESS : parseAccess(text, path));

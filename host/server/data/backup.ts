@@ -19,6 +19,8 @@ import { snapshot } from "./snapshot.ts";
 
 /** Present in every data folder; what is no backup of ours lacks it. */
 export const LOG_FOLDER = "log";
+/** Holds a backup while it is prepared for a download. */
+export const DOWNLOAD_FOLDER = "download";
 const LOCK = "log/lock";
 /** Closing one would let the folder go in the middle of the backup. */
 const isLock = (path: string): boolean => `/${path}`.endsWith("/lock") || path.endsWith(KERNEL_LOCK);
@@ -34,7 +36,7 @@ export function isOfFileSystem(name: string): boolean {
 /** Whether a path inside a data folder stays out of backups and restored folders. */
 export function isLeftOut(path: string): boolean {
   // A node that came back with its old Raft log would vote as if it had forgotten nothing.
-  return path === MEMBER_FOLDER || isLock(path) || isOfFileSystem(path);
+  return path === MEMBER_FOLDER || path === DOWNLOAD_FOLDER || isLock(path) || isOfFileSystem(path);
 }
 
 export async function backupCommand(data: string, file: string, json: boolean): Promise<void> {

@@ -45,11 +45,7 @@ export function scheduleBackups(
       for (const left of await readdir(folder))
         if (INTERRUPTED.test(left)) await rm(join(folder, left), { recursive: true });
       const name = `tardigrade-${new Date(clock.wallMs()).toISOString().replace(/:|\.\d+/g, "")}.tar.gz`;
-      await promisify(execFile)(
-        process.execPath,
-        [fileURLToPath(codeFile("backup-process", import.meta.url)), data, join(folder, name)],
-        { signal },
-      );
+      await backUpInChild(data, join(folder, name), signal);
       names.push(name);
       for (const old of names.slice(0, -keep)) await rm(join(folder, old));
     }
@@ -86,4 +82,10 @@ export function scheduleBackups(
   void look();
   void lookAtCredentials();
   return () => closing.abort();
+}
+
+/** Runs `tardi backup` in a child process. If it rejects, the error's `stderr` has the reason. */
+export async function backUpInChild(data: string, file: string, signal?: AbortSignal): Promise<void> {
+  const program = fileURLToPath(codeFile("backup-process", import.meta.url));
+  await promisify(execFile)(process.execPath, [program, data, file], { signal });
 }

@@ -8,7 +8,6 @@ import { leaveLocks } from "../../io/machine/lock-file.ts";
 import { note, progress } from "../../terminal/output.ts";
 import { type GatewayProcess, runGateway } from "../run-gateway.ts";
 import { SettingsKeeper } from "../settings/keeper.ts";
-import { configService } from "../settings/service.ts";
 import { isMember } from "../site/membership-file.ts";
 import { endWithin, FAILED_MS, STOP_MS } from "./end-within.ts";
 import { type Hangups, listenForHangups } from "./hangup.ts";
@@ -57,7 +56,7 @@ async function serve(
   settings.guard(() => becomeAnew(options));
   let running: GatewayProcess;
   try {
-    running = await runGateway(config, configService(options));
+    running = await runGateway(config, options);
   } catch (error) {
     if (await settings.failed(error)) return "again";
     endWithin(0, 1);

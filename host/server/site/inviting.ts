@@ -43,20 +43,29 @@ export async function createInvitation(options: BoxOptions): Promise<string> {
       "A witness cannot invite nodes: run this command on a node with a gateway.",
     );
   await mustRun(config.data);
-  const membership = before ?? (await begin(config.data, config.site, options));
-  const own = membership.members.find(({ gateway }) => gateway === membership.gateway) as Member;
-  const clock = systemClock();
+  const membership = before ?? (await beginSite(config.data, config.site, options));
   const line =
-    before === undefined ? progress(`Making ${own.gateway} the first node of ${config.site}`) : undefined;
-  const kv = await openMemberClient(config.data, membership);
+    before === undefined
+      ? progress(`Making ${membership.gateway} the first node of ${config.site}`)
+      : undefined;
+  const invitation = await inviteTo(config.data, membership);
+  line?.done(ownMember(membership).address);
+  return invitation;
+}
+
+function ownMember({ members, gateway }: Membership): Member {
+  return members.find((member) => member.gateway === gateway) as Member;
+}
+
+export async function inviteTo(data: string, membership: Membership): Promise<string> {
+  const clock = systemClock();
+  const kv = await openMemberClient(data, membership);
   const coordination = new KvCoordination(
     { core: openCore(readCoreBytes()), clock, random: systemRandom() },
-    { kv, site: config.site },
+    { kv, site: membership.site },
   );
   try {
-    const invitation = await invite({ coordination, secrets: systemSecrets(), clock }, own);
-    line?.done(own.address);
-    return invitation;
+    return await invite({ coordination, secrets: systemSecrets(), clock }, ownMember(membership));
   } finally {
     await coordination.close();
     kv.close();
@@ -78,7 +87,7 @@ async function mustRun(data: string): Promise<void> {
   );
 }
 
-async function begin(data: string, site: string, options: BoxOptions): Promise<Membership> {
+export async function beginSite(data: string, site: string, options: BoxOptions): Promise<Membership> {
   const gateway = options.name ?? ownName();
   const port = options.port ?? MEMBER_PORT;
   const host = options.host ?? ownHost();

@@ -32,6 +32,9 @@ const VALID: Fields = {
   enabled: true,
   release: "a",
   target: "pot",
+  title: "Barn",
+  tiles: [],
+  version: 0,
   upload: "u",
   base64: "",
 };

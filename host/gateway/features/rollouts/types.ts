@@ -99,6 +99,8 @@ export interface RolloutView {
   readonly wave: number;
   /** How many devices of each wave are in which phase. */
   readonly waves: readonly Partial<Record<DevicePhase, number>>[];
+  /** The first 20 devices of each wave. Earlier versions do not send them. */
+  readonly waveDevices?: readonly (readonly string[])[];
   /** The first few devices that have a problem. */
   readonly problems: readonly { readonly device: string; readonly problem: string }[];
 }

@@ -4,6 +4,7 @@ import { isInHours } from "./policy.ts";
 import type { Report, Rollout } from "./records.ts";
 import type { DevicePhase, RolloutView } from "./types.ts";
 
+const NAMED_MAX = 20;
 const PROBLEMS_MAX = 20;
 /** Of devices for which their wave has stopped waiting. */
 const LATE: Partial<Record<DevicePhase, string>> = {
@@ -36,6 +37,7 @@ export function viewOf(rollout: Rollout, { devices, reports, nowMs }: Known): Ro
   return {
     ...{ id, firmware, target, by, startedMs, state, sinceMs, watchMs, wave, waves },
     reason: isWaiting ? `The rollout continues at ${hours.from} (${hours.zone}).` : rollout.reason,
+    waveDevices: ends.map((end, at) => devices.slice(ends[at - 1], end).slice(0, NAMED_MAX)),
     comparison: rollout.comparison,
     problems: problems.slice(0, PROBLEMS_MAX),
   };

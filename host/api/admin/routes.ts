@@ -1,0 +1,199 @@
+/**
+ * The routes behind the dashboard's setup. They are not operations, because an operation is also offered over
+ * MQTT, where secrets and backups must not travel.
+ */
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { Static, TObject, TSchema } from "typebox";
+import { TardigradeError } from "../../../protocols/error.ts";
+import { NoFields, Nothing } from "../../gateway/operations/schema-parts.ts";
+import type { Identity } from "../identity.ts";
+import { doc, failures } from "../route-docs.ts";
+import * as schemas from "./schemas.ts";
+
+interface Call<Body> {
+  readonly admin: schemas.AdminService;
+  readonly body: Body;
+  /** The part `:id` of the path. */
+  readonly id: string;
+  readonly who: string;
+  /** Throws if this credential would turn authentication on without leaving anybody an admin. */
+  requireAdminFirst(role: string): void;
+}
+
+interface Row<Body extends TObject = TObject> {
+  readonly at: `${"GET" | "POST" | "PATCH" | "DELETE"} /${string}`;
+  readonly id: string;
+  readonly summary: string;
+  readonly body?: Body;
+  /** The default is `Changed`. */
+  readonly response?: TSchema;
+  handle(call: Call<Static<Body>>): unknown;
+}
+
+const row = <Body extends TObject>(one: Row<Body>): Row => one as object as Row;
+
+const ROWS = [
+  row({
+    at: "GET /api/access",
+    id: "getAccess",
+    summary: "Lists users, tokens and device passwords, without their secrets",
+    response: schemas.Access,
+    handle: ({ admin }) => admin.access(),
+  }),
+  row({
+    at: "POST /api/users",
+    id: "addUser",
+    summary: "Adds a user, and turns authentication on",
+    body: schemas.NewUser,
+    handle: ({ admin, body, requireAdminFirst }) => {
+      requireAdminFirst(body.role);
+      return admin.addUser(body);
+    },
+  }),
+  row({
+    at: "PATCH /api/users/:id",
+    id: "changeUser",
+    summary: "Changes a user's role or password",
+    body: schemas.UserChange,
+    handle: ({ admin, id, body }) => admin.changeUser(id, body),
+  }),
+  row({
+    at: "DELETE /api/users/:id",
+    id: "revokeUser",
+    summary: "Revokes a user",
+    handle: ({ admin, id }) => admin.revoke("user", id),
+  }),
+  row({
+    at: "POST /api/tokens",
+    id: "addToken",
+    summary: "Creates an API token",
+    body: schemas.NewToken,
+    handle: ({ admin, body, requireAdminFirst }) => {
+      requireAdminFirst(body.role);
+      return admin.addToken(body);
+    },
+  }),
+  row({
+    at: "DELETE /api/tokens/:id",
+    id: "revokeToken",
+    summary: "Revokes an API token",
+    handle: ({ admin, id }) => admin.revoke("token", id),
+  }),
+  row({
+    at: "POST /api/device-passwords",
+    id: "addDevicePassword",
+    summary: "Creates a device's password for the broker",
+    body: schemas.NewDevice,
+    handle: ({ admin, body }) => admin.addDevice(body),
+  }),
+  row({
+    at: "DELETE /api/device-passwords/:id",
+    id: "revokeDevicePassword",
+    summary: "Revokes a device's password",
+    handle: ({ admin, id }) => admin.revoke("device", id),
+  }),
+  row({
+    at: "GET /api/config/alerts",
+    id: "getAlertSettings",
+    summary: "Lists the alert rules and receivers, with their JSON schemas and masked secrets",
+    response: schemas.AlertLists,
+    handle: ({ admin }) => admin.alertLists(),
+  }),
+  row({
+    at: "PATCH /api/config/alerts",
+    id: "editAlertSettings",
+    summary: "Adds, replaces or removes an alert rule or receiver on all nodes; a masked secret is kept",
+    body: schemas.AlertEdit,
+    handle: ({ admin, body, who }) => admin.editAlerts(body, who),
+  }),
+  row({
+    at: "GET /api/discovery",
+    id: "discoverDevices",
+    summary:
+      "Lists third-party devices that publish on the broker but are not read; the search begins with the first call",
+    response: schemas.Discovery,
+    handle: ({ admin }) => admin.discovery(),
+  }),
+  row({
+    at: "POST /api/config/families",
+    id: "addFamily",
+    summary: "Makes all nodes read a family of third-party devices, for which they restart",
+    body: schemas.NewFamily,
+    handle: ({ admin, body, who }) => admin.addFamily(body.family, who),
+  }),
+  row({
+    at: "POST /api/site",
+    id: "createSite",
+    summary: "Makes a single gateway the first node of a site, for which it restarts",
+    body: schemas.NewSite,
+    response: Nothing,
+    handle: ({ admin, body }) => admin.createSite(body).then(() => ({})),
+  }),
+  row({
+    at: "POST /api/site/invitations",
+    id: "inviteNode",
+    summary: "Creates the invitation for one more node",
+    body: NoFields,
+    response: schemas.Invitation,
+    handle: async ({ admin }) => ({ command: `tardi cluster join ${await admin.invite()}` }),
+  }),
+];
+
+const ARCHIVE = {
+  description: "The backup",
+  content: { "application/gzip": { schema: { type: "string", format: "binary" } } },
+};
+
+export interface AdminRouteOptions {
+  /** Loads the service on first use. It is absent where a program has opened the gateway. */
+  readonly admin?: (() => Promise<schemas.AdminService>) | undefined;
+}
+
+export function addAdminRoutes(
+  app: FastifyInstance,
+  { admin = noService }: AdminRouteOptions,
+  identity: Identity,
+): void {
+  const config = { role: "admin" } as const;
+  const callOf = async (request: FastifyRequest): Promise<Call<Static<TObject>>> => ({
+    admin: await admin(),
+    body: Object(request.body),
+    id: Object(request.params).id,
+    who: identity.nameOf(request),
+    requireAdminFirst: (role) => {
+      if (role !== "admin" && !identity.isRequired)
+        throw new TardigradeError(
+          "REQUEST_INVALID",
+          "The first log-in needs the role admin, because it turns authentication on.",
+        );
+    },
+  });
+  for (const { at, id, summary, body, response = schemas.Changed, handle } of ROWS) {
+    const [method = "", url = ""] = at.split(" ");
+    const schema = {
+      ...doc(id, summary, response),
+      querystring: NoFields,
+      ...(body && { body }),
+      ...(url.includes(":id") && { params: schemas.Named }),
+    };
+    app.route({ method, url, config, schema, handler: async (request) => handle(await callOf(request)) });
+  }
+  const schema = {
+    operationId: "downloadBackup",
+    summary: "Returns a new backup of this node, which `tardi restore` reads",
+    querystring: NoFields,
+    body: NoFields,
+    response: { 200: ARCHIVE, ...failures },
+  };
+  app.post("/api/backups", { config, schema }, async (_request, reply) => {
+    const { bytes, content } = await (await admin()).backup();
+    return reply.type("application/gzip").header("content-length", bytes).send(content);
+  });
+}
+
+function noService(): never {
+  throw new TardigradeError(
+    "NOT_FOUND",
+    "This gateway is embedded in another program, so it cannot be set up through the API.",
+  );
+}

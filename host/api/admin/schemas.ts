@@ -1,0 +1,129 @@
+/** What the routes for admins take and return, and the service behind them. */
+import { type Static, Type } from "typebox";
+import { ROLES } from "../../gateway/access/access-file.ts";
+import { FAMILIES, type Family } from "../../gateway/links/plain/family-names.ts";
+import type { AsJson } from "../../gateway/operations/operation.ts";
+import { Count, fields, oneOf, TimeMs } from "../../gateway/operations/schema-parts.ts";
+
+const text = (description: string, maxLength = 64) => Type.String({ minLength: 1, maxLength, description });
+const Role = Type.Unsafe<(typeof ROLES)[number]>({
+  ...oneOf(ROLES),
+  description: "A viewer reads, an operator also controls devices, and an admin also manages the site",
+});
+const Password = text("At least 12 characters", 512);
+const createdMs = TimeMs("When it was created");
+const AnyObject = Type.Unsafe<Readonly<Record<string, unknown>>>({ type: "object" });
+
+export const Named = fields({ id: text("Name of the user, or id of the token or device") });
+export const NewUser = fields({
+  name: text("Lower-case letters, digits and . _ -"),
+  password: Password,
+  role: Role,
+});
+export const UserChange = fields({ role: Type.Optional(Role), password: Type.Optional(Password) });
+export const NewToken = fields({
+  name: text("The program that uses the token, such as grafana"),
+  role: Role,
+  days: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: 3650, description: "Days until it expires (default: never)" }),
+  ),
+});
+export const NewDevice = fields({
+  id: text("The device's user name at the broker: lower-case letters, digits and -"),
+  topics: Type.Optional(
+    Type.Array(text("A topic filter", 128), {
+      description: "The topics of a third-party device, such as tele/plug/#, stat/plug/#, cmnd/plug/#",
+    }),
+  ),
+});
+
+export const Access = Type.Object({
+  users: Type.Array(Type.Object({ name: Type.String(), role: Role, createdMs })),
+  tokens: Type.Array(
+    Type.Object({
+      id: Type.String(),
+      name: Type.String(),
+      role: Role,
+      createdMs,
+      expiresMs: Type.Optional(TimeMs("When it expires")),
+    }),
+  ),
+  devices: Type.Array(Type.Object({ id: Type.String(), topics: Type.Array(Type.String()), createdMs })),
+});
+
+export const Changed = Type.Object({
+  secret: Type.Optional(
+    Type.String({ description: "The new token or password, which cannot be read again" }),
+  ),
+  unconfirmed: Type.Array(Type.String(), { description: "Nodes that may not have the change yet" }),
+});
+
+const List = Type.Object({ schema: AnyObject, entries: Type.Array(AnyObject) });
+export const AlertLists = Type.Object({ rules: List, receivers: List });
+export const AlertEdit = fields({
+  list: oneOf(["rules", "receivers"]),
+  replaces: Type.Optional(text("Name of the entry to replace or remove; leave it out to add one")),
+  entry: Type.Optional(AnyObject),
+});
+
+export const NewFamily = fields({ family: oneOf(FAMILIES) });
+export const Discovery = Type.Object({
+  broker: Type.Optional(
+    Type.Object(
+      { host: Type.String(), port: Count, hasTls: Type.Boolean() },
+      { description: "Absent with an external broker, where no devices are searched" },
+    ),
+  ),
+  families: Type.Array(
+    Type.Object({ family: oneOf(FAMILIES), isRead: Type.Boolean(), unread: Type.Array(Type.String()) }),
+  ),
+});
+
+export const NewSite = fields({
+  name: Type.Optional(
+    Type.String({
+      pattern: "^[a-z0-9][a-z0-9-]{0,30}$",
+      description: "Name of this node (default: the machine's name)",
+    }),
+  ),
+  host: Type.Optional(
+    Type.String({
+      pattern: "^[\\w.:-]{1,253}$",
+      description: "Address at which other nodes reach this one (default: the machine's own)",
+    }),
+  ),
+  port: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: 65_535, description: "Port for the other nodes (default: 7300)" }),
+  ),
+});
+export const Invitation = Type.Object({
+  command: Type.String({ description: "The command to run on the new node within a day" }),
+});
+
+export type Access = AsJson<Static<typeof Access>>;
+export type Changed = AsJson<Static<typeof Changed>>;
+export type AlertLists = Static<typeof AlertLists>;
+export type AlertEdit = Static<typeof AlertEdit>;
+export type Discovery = Static<typeof Discovery>;
+
+export interface AccessService {
+  access(): Access;
+  addUser(user: Static<typeof NewUser>): Promise<Changed>;
+  changeUser(name: string, change: Static<typeof UserChange>): Promise<Changed>;
+  addToken(token: Static<typeof NewToken>): Promise<Changed>;
+  addDevice(device: Static<typeof NewDevice>): Promise<Changed>;
+  revoke(kind: "user" | "token" | "device", id: string): Promise<Changed>;
+}
+
+export interface ListService {
+  alertLists(): AlertLists;
+  editAlerts(edit: AlertEdit, who: string): Promise<Changed>;
+  addFamily(family: Family, who: string): Promise<Changed>;
+}
+
+export interface AdminService extends AccessService, ListService {
+  discovery(): Promise<Discovery>;
+  backup(): Promise<{ readonly bytes: number; readonly content: AsyncIterable<Uint8Array> }>;
+  createSite(node: Static<typeof NewSite>): Promise<void>;
+  invite(): Promise<string>;
+}

@@ -1,0 +1,56 @@
+/** Users, tokens and device passwords, as the HTTP API changes them. */
+import { setTimeout as wait } from "node:timers/promises";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { AccessService, Changed } from "../../api/admin/schemas.ts";
+import { LOOK_MS } from "../../io/access-store.ts";
+import { Credentials } from "../access/credentials.ts";
+
+export function accessService(data: string): AccessService {
+  const credentials = new Credentials(data);
+  /** Waits until this gateway has read the file again, so that the caller's next request sees the change. */
+  const applied = async (secret?: string): Promise<Changed> => {
+    const [nodes = []] = await Promise.all([credentials.unconfirmedNodes(), wait(LOOK_MS + 1)]);
+    return { secret, unconfirmed: nodes.map(({ node }) => node) };
+  };
+  const requireOtherAdmin = (name: string): void => {
+    const admins = credentials.read().users.filter(({ role }) => role === "admin");
+    if (admins.length === 1 && admins[0]?.name === name)
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `${name} is the last user with the role admin. Add another admin first.`,
+      );
+  };
+  return {
+    access: () => {
+      const { users, tokens, devices } = credentials.read();
+      return {
+        users: users.map(({ name, role, createdMs }) => ({ name, role, createdMs })),
+        tokens: tokens.map(({ id, name, role, createdMs, expiresMs }) => ({
+          id,
+          name,
+          role,
+          createdMs,
+          expiresMs,
+        })),
+        devices: devices.map(({ id, topics, createdMs }) => ({ id, topics, createdMs })),
+      };
+    },
+    addUser: async ({ name, role, password }) =>
+      applied(await credentials.addUser(name.trim().toLowerCase(), role, password)),
+    changeUser: async (name, { role, password }) => {
+      if ((role ?? password) === undefined)
+        throw new TardigradeError("REQUEST_INVALID", "Give a role, a password or both.");
+      if (role !== undefined && role !== "admin") requireOtherAdmin(name);
+      if (password !== undefined) await credentials.setPassword(name, password);
+      if (role !== undefined) await credentials.setRole(name, role);
+      return applied();
+    },
+    addToken: async ({ name, role, days }) => applied((await credentials.addToken(name, role, days)).token),
+    addDevice: async ({ id, topics = [] }) => applied(await credentials.addDevice(id, topics)),
+    revoke: async (kind, id) => {
+      if (kind === "user") requireOtherAdmin(id);
+      await credentials.revoke(kind, id);
+      return applied();
+    },
+  };
+}

@@ -1,0 +1,68 @@
+/** Assembles what the routes for admins need from a running gateway. */
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { resolve } from "node:path";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { AdminService } from "../../api/admin/schemas.ts";
+import type { ConfigPlace } from "../../config/config-file.ts";
+import type { Config } from "../../config/load.ts";
+import { FAMILIES } from "../../gateway/links/plain/family-names.ts";
+import type { Broker, Clock } from "../../io/seams.ts";
+import { beginSite, inviteTo } from "../site/inviting.ts";
+import { isMember, MEMBER_PORT, readMembership } from "../site/membership-file.ts";
+import { accessService } from "./access-service.ts";
+import { DeviceSearch } from "./device-search.ts";
+import { listService } from "./list-service.ts";
+
+export function adminService(config: Config, place: ConfigPlace, broker: Broker, clock: Clock): AdminService {
+  const { mqtt, plain, site } = config;
+  const data = resolve(config.data);
+  const isSite = (): boolean => isMember(data) || config.cluster !== undefined;
+  // At an external broker, overlapping subscriptions could deliver a reading twice.
+  const search = mqtt.mode === "external" ? undefined : new DeviceSearch(plain, broker, clock);
+  return {
+    ...accessService(data),
+    ...listService(place, isSite()),
+    discovery: async () => {
+      const found = await search?.look();
+      return {
+        ...(search && { broker: { host: mqtt.host, port: mqtt.port, hasTls: mqtt.tls !== undefined } }),
+        families: FAMILIES.map((family) => ({
+          family,
+          isRead: plain.families.includes(family),
+          unread: [...(found?.get(family) ?? [])].sort(),
+        })),
+      };
+    },
+    backup: async () => (await import("./backup-download.ts")).backupForDownload(data),
+    createSite: async (node) => {
+      if (isSite()) throw new TardigradeError("REQUEST_INVALID", "This gateway is part of a site already.");
+      if (config.store.state === "memory")
+        throw new TardigradeError("REQUEST_INVALID", "A node of a site needs the setting store.state: lmdb.");
+      await requireFreePort(node.port ?? MEMBER_PORT);
+      await beginSite(data, site, node);
+    },
+    invite: async () => {
+      const membership = readMembership(data);
+      if (membership !== undefined) return inviteTo(data, membership);
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        isSite()
+          ? "The nodes of this site join through their section `cluster`, and need no invitation."
+          : "Make this gateway the first node of a site before you invite another.",
+      );
+    },
+  };
+}
+
+/** A gateway that cannot listen there would not start again, and its admin may be far away. */
+async function requireFreePort(port: number): Promise<void> {
+  const server = createServer().listen(port, "127.0.0.1");
+  await once(server, "listening").catch(() => {
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `The port ${port} is in use or not allowed. Choose another.`,
+    );
+  });
+  await once(server.close(), "close");
+}

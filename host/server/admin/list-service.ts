@@ -1,0 +1,107 @@
+/** Edits one entry of a list in the settings. In a site, the list is changed for all nodes. */
+import { isDeepStrictEqual } from "node:util";
+import { TardigradeError } from "../../../protocols/error.ts";
+import type { AlertEdit, Changed, ListService } from "../../api/admin/schemas.ts";
+import { type ConfigFile, type ConfigPlace, openConfig } from "../../config/config-file.ts";
+import { masked, overridden, pathOfKey, valueAt } from "../../config/overrides.ts";
+import { type Author, effective, latest } from "../../config/versions.ts";
+import { readVersions } from "../../config/versions-file.ts";
+import { Alerts } from "../../gateway/features/alerts/config.ts";
+import { systemClock } from "../../io/clock.ts";
+import { REDACTED } from "../../observe/logger.ts";
+import { awaitTrial } from "../settings/await-trial.ts";
+import { type Edit, editSettings } from "../settings/edit.ts";
+
+type Entry = Readonly<Record<string, unknown>>;
+
+export function listService(place: ConfigPlace, isSite: boolean): ListService {
+  // Each change reads the list that the one before it has written.
+  let turn: Promise<unknown> = Promise.resolve();
+  const change = <Item>(
+    key: string,
+    who: string,
+    edit: (list: readonly Item[]) => readonly Item[],
+  ): Promise<Changed> => {
+    const changed = turn.then(async () => {
+      const file = openConfig(place);
+      const author: Author = { who, via: "http", timeMs: systemClock().wallMs() };
+      const list = edit(listAt(file, key));
+      if (isSite) return setForSite(file, key, list, author);
+      await editHere(file, { set: { [key]: list } }, author);
+      return { unconfirmed: [] };
+    });
+    turn = changed.catch(() => undefined);
+    return changed;
+  };
+  const shown = (list: AlertEdit["list"]) => ({
+    schema: { ...Alerts.properties[list].items },
+    entries: listAt<Entry>(openConfig(place), `alerts.${list}`).map((entry) => maskedEntry(list, entry)),
+  });
+  return {
+    alertLists: () => ({ rules: shown("rules"), receivers: shown("receivers") }),
+    editAlerts: (edit, who) => change<Entry>(`alerts.${edit.list}`, who, (list) => edited(list, edit)),
+    addFamily: (family, who) => change("plain.families", who, (list) => [...new Set([...list, family])]),
+  };
+}
+
+/** Returns the list as users have written it, without defaults. */
+function listAt<Item>(file: ConfigFile, key: string): readonly Item[] {
+  const overrides = effective(latest(readVersions(file.data)));
+  return (valueAt(overridden(file.load(overrides).given, overrides), pathOfKey(key)) ?? []) as Item[];
+}
+
+function maskedEntry(list: AlertEdit["list"], entry: Entry): Entry {
+  return (masked(`alerts.${list}`, [entry]) as [Entry])[0];
+}
+
+function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit): readonly Entry[] {
+  if (replaces === undefined) {
+    if (entry !== undefined) return [...entries, entry];
+    throw new TardigradeError("REQUEST_INVALID", "Give entry, replaces or both.");
+  }
+  const at = entries.findIndex(({ name }) => name === replaces);
+  const before = entries[at];
+  if (before === undefined)
+    throw new TardigradeError(
+      "NOT_FOUND",
+      `"${replaces}" is not among the ${list}. Somebody may have removed it.`,
+    );
+  if (entry === undefined) return entries.toSpliced(at, 1);
+  const shown = maskedEntry(list, before);
+  const fields = Object.entries(entry).map(([name, value]) => {
+    if (isDeepStrictEqual(value, shown[name])) return [name, before[name]];
+    if (!JSON.stringify(value).includes(REDACTED)) return [name, value];
+    throw new TardigradeError(
+      "REQUEST_INVALID",
+      `body/${name}: a part of it is masked, so enter the whole value again`,
+    );
+  });
+  return entries.with(at, Object.fromEntries(fields));
+}
+
+/** A change that restarts the gateway cannot be awaited, because the restart ends the request. */
+async function editHere(file: ConfigFile, edit: Edit, author: Author): Promise<void> {
+  const { version, isLive } = await editSettings(file, edit, author);
+  if (version === undefined || !isLive) return;
+  const { state, reason } = await awaitTrial(file.data, version);
+  if (state === "taken back")
+    throw new TardigradeError("CONFIG_INVALID", `The change was rolled back. ${reason?.message}`);
+}
+
+async function setForSite(file: ConfigFile, key: string, list: unknown, author: Author): Promise<Changed> {
+  const { changeSite } = await import("../site/settings/change.ts");
+  // What was set on this node alone, perhaps before it became a site, hides the site's list. It is also
+  // checked in that list's place, so the new list is checked here.
+  const before = latest(readVersions(file.data));
+  file.load({ ...effective(before), [key]: list });
+  const { version, missing } = await changeSite(file, { set: { [key]: list } }, author);
+  if (version?.refused !== undefined)
+    throw new TardigradeError(
+      "CONFIG_INVALID",
+      `The change was rolled back, because the node ${version.refused.box} refused it. Its settings history says why.`,
+    );
+  const [section = ""] = key.split(".");
+  if (section in before.overrides) await editHere(file, { set: { [key]: list } }, author);
+  else if (key in before.overrides) await editHere(file, { unset: [key] }, author);
+  return { unconfirmed: missing };
+}

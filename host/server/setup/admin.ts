@@ -1,0 +1,25 @@
+/** The parts of the HTTP API that only a gateway with a configuration file has. */
+import type { AdminService } from "../../api/admin/schemas.ts";
+import type { ApiOptions } from "../../api/server.ts";
+import type { ConfigPlace } from "../../config/config-file.ts";
+import type { Config } from "../../config/load.ts";
+import type { Broker, Clock } from "../../io/seams.ts";
+import { configService } from "../settings/service.ts";
+
+export function adminOptions(
+  config: Config,
+  place: ConfigPlace,
+  broker: Broker,
+  clock: Clock,
+): Pick<ApiOptions, "config" | "admin"> {
+  let service: Promise<AdminService> | undefined;
+  return {
+    config: configService(place),
+    admin: () => {
+      service ??= import("../admin/admin-service.ts").then(({ adminService }) =>
+        adminService(config, place, broker, clock),
+      );
+      return service;
+    },
+  };
+}

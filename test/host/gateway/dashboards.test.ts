@@ -1,0 +1,49 @@
+/** Where saved dashboards are kept, on a single gateway and in a site. */
+import { expect, test } from "vitest";
+import type { Store } from "../../../host/cluster/records/store.ts";
+import { Dashboards } from "../../../host/gateway/features/dashboards/dashboards.ts";
+import { GatewayWorld } from "../../support/gateway-world.ts";
+
+const barn = { id: "barn", title: "Barn", tiles: [], version: 0 };
+
+function siteStore(): Store & { isDown: boolean } {
+  const values = new Map<string, string | undefined>();
+  return {
+    isDown: false,
+    async get(key) {
+      if (this.isDown) throw new Error("There is no majority.");
+      return values.get(key);
+    },
+    range: async () => [],
+    swap: async (key, expected, value) => values.get(key) === expected && Boolean(values.set(key, value)),
+  };
+}
+
+test("of two edits of one version, the second is refused; edits of different dashboards both count", async () => {
+  const world = new GatewayWorld();
+  const dashboards = new Dashboards(world, undefined);
+  const edits = [barn, { ...barn, title: "Other" }, { ...barn, id: "shed" }];
+  const results = await world.settle(Promise.allSettled(edits.map((one) => dashboards.save(one))));
+  expect(results).toMatchObject([
+    { value: { version: 1 } },
+    { reason: { code: "REQUEST_INVALID" } },
+    { value: {} },
+  ]);
+  await world.settle(dashboards.remove("shed"));
+  await expect(world.settle(dashboards.remove("shed"))).rejects.toMatchObject({ code: "NOT_FOUND" });
+  expect(await world.settle(dashboards.list())).toEqual([{ ...barn, version: 1 }]);
+});
+
+test("dashboards follow a gateway into a site, can be read without a majority, and stay removed", async () => {
+  const [one, other, store] = [new GatewayWorld(), new GatewayWorld(), siteStore()];
+  const alone = new Dashboards(one, undefined);
+  const saved = await one.settle(alone.save(barn).finally(() => alone.close()));
+  const [first, second] = [new Dashboards(one, store), new Dashboards(other, store)];
+  expect([await one.settle(first.list()), await other.settle(second.list())]).toEqual([[saved], [saved]]);
+  store.isDown = true;
+  expect(await other.settle(second.list())).toEqual([saved]);
+  await expect(other.settle(second.save(saved))).rejects.toThrow("no majority");
+  store.isDown = false;
+  await other.settle(second.remove("barn"));
+  expect(await one.settle(first.list())).toEqual([]);
+});
