@@ -37,6 +37,7 @@ const NEEDS_DEBIAN = [
   "test/host/cluster/cut-off.test.ts",
   "test/host/proxy/proxy.test.ts",
   "test/page/firmware.test.ts",
+  "test/page/first-run.test.ts",
   "test/page/groups.test.ts",
   "test/page/insight.test.ts",
   "test/page/night.test.ts",

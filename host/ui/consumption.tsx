@@ -44,7 +44,7 @@ export function Consumption({ device: { id, metrics } }: { readonly device: Devi
   );
 }
 
-function Periods({ path }: { readonly path: string }) {
+export function Periods({ path }: { readonly path: string }) {
   const [answer] = usePolled<Answer>(path, undefined, ASK_AGAIN_MS);
   if (answer === undefined) return <p class="quiet">Waiting for the gateway …</p>;
   const { device, metric, unit, by, timeZone, total, periods } = answer;

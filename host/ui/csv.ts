@@ -3,7 +3,11 @@ export async function saveCsv(name: string, rows: readonly (readonly unknown[])[
   const { default: papaparse } = await import("papaparse");
   const text = papaparse.unparse([...rows], { escapeFormulae: /^[=+\-@\t\r]/ });
   // Excel reads UTF-8 only after a byte order mark.
-  const href = URL.createObjectURL(new Blob(["\uFEFF", text, "\r\n"], { type: "text/csv" }));
-  Object.assign(document.createElement("a"), { href, download: `${name}.csv` }).click();
+  saveFile(`${name}.csv`, new Blob(["\uFEFF", text, "\r\n"], { type: "text/csv" }));
+}
+
+export function saveFile(name: string, content: Blob): void {
+  const href = URL.createObjectURL(content);
+  Object.assign(document.createElement("a"), { href, download: name }).click();
   URL.revokeObjectURL(href);
 }

@@ -108,6 +108,10 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
                 ))}
               </div>
               <small>{phases.map((phase) => `${counts[phase]} ${phase}`).join(", ")}</small>
+              <WaveDevices
+                named={rollout.waveDevices?.[wave] ?? []}
+                count={Object.values(counts).reduce((sum, one) => sum + one, 0)}
+              />
             </li>
           );
         })}
@@ -130,6 +134,19 @@ function Rollout({ rollout, onChange }: Changing & { readonly rollout: RolloutVi
       ))}
       <Failure text={failure} />
     </section>
+  );
+}
+
+function WaveDevices({ named, count }: { readonly named: readonly string[]; readonly count: number }) {
+  return (
+    <p class="named">
+      {named.map((id) => (
+        <a key={id} href={`#/device/${id}`}>
+          {id}
+        </a>
+      ))}
+      {named.length > 0 && count > named.length && `and ${count - named.length} more`}
+    </p>
   );
 }
 

@@ -17,6 +17,7 @@ import { FleetTable } from "./fleet-table.tsx";
 import { counted, countText, numberText } from "./format.ts";
 import { Group } from "./group.tsx";
 import { Icon } from "./icons.tsx";
+import { lazy } from "./lazy.tsx";
 import { RATE_MS } from "./model.ts";
 import { Empty } from "./parts.tsx";
 import { UnmatchedTopics } from "./raw-messages.tsx";
@@ -25,6 +26,8 @@ import { seriesKeysOf } from "./series.ts";
 import { SiteLine } from "./site.tsx";
 import { store, useStore } from "./store.ts";
 import { isUnreported, keyOf, mostUrgent, openAlerts } from "./triage.ts";
+
+const Connect = lazy(async () => (await import("./setup/connect.tsx")).Connect);
 
 const ALERTS_SHOWN = 3;
 const TILES_MAX = 12;
@@ -38,6 +41,23 @@ const STATES = [
 type Facets = readonly { readonly facet: Facet; readonly tallies: readonly Tally[] }[];
 
 export function Fleet() {
+  const { model, session } = useStore();
+  return (
+    <>
+      <Trouble />
+      {model.devices.size > 0 ? (
+        <Devices />
+      ) : session?.role === "admin" ? (
+        <Connect />
+      ) : (
+        <Empty title="No device yet">An admin can connect devices under Setup.</Empty>
+      )}
+      <UnmatchedTopics />
+    </>
+  );
+}
+
+function Devices() {
   const { model } = useStore();
   const query = fleetQueryOf(useRoute().params);
   const devices = select(model, query);
@@ -46,7 +66,6 @@ export function Fleet() {
   );
   return (
     <>
-      <Trouble />
       <Tiles facets={facets} query={query} />
       <search class="filters">
         <SearchField
@@ -84,12 +103,7 @@ export function Fleet() {
           devices={[...model.devices.values()].filter(({ tags }) => tags?.includes(query.tag))}
         />
       )}
-      {model.devices.size === 0 ? (
-        <Empty title="No device yet">
-          Connect a device to this gateway's MQTT broker, or run <code>tardi start</code>, which also starts
-          simulated boards.
-        </Empty>
-      ) : devices.length === 0 ? (
+      {devices.length === 0 ? (
         <Empty title="Nothing matches">
           No device matches all of these filters.{" "}
           <button type="button" onClick={() => setParams(NO_FILTER)}>
@@ -99,7 +113,6 @@ export function Fleet() {
       ) : (
         <FleetTable devices={devices} query={query} />
       )}
-      <UnmatchedTopics />
     </>
   );
 }

@@ -8,10 +8,10 @@ import { counted, dateTimeText, unitText, valueText } from "./format.ts";
 import { type GraphData, type Line, useGraphData } from "./graph-data.ts";
 import { entryText } from "./log-data.ts";
 import { RangePicker, showSpan } from "./range-picker.tsx";
-import { useRoute } from "./route.ts";
+import { useRoute, withQuery } from "./route.ts";
 import { type Columns, columnsOf, merged, type SeriesName, seriesKey } from "./series.ts";
 import { store, useStore } from "./store.ts";
-import { rangeOf, recentRangeFor, type Span, spanOf } from "./time-range.ts";
+import { fixed, rangeOf, recentRangeFor, type Span, spanOf } from "./time-range.ts";
 import { moodOf, titleOf } from "./triage.ts";
 
 const BUCKETS = 730;
@@ -83,6 +83,29 @@ export function Graph({ names, onRemove }: GraphProps) {
   );
 }
 
+/** The last day of one metric, for a tile. Dragging over it opens that span under Charts. */
+export function SmallGraph({ name }: { readonly name: SeriesName }) {
+  const range = { from: "24h", to: "" };
+  const data = useGraphData([name], range);
+  const { lines } = data;
+  const span = spanOf(range, nowMs());
+  const columns = useMemo(
+    () => lines.map((line) => columnsOf(line.parts, (span.toMs - span.fromMs) / BUCKETS, isAngle(line))),
+    [lines],
+  );
+  const onZoom = (zoomed: Span): void =>
+    location.assign(withQuery("#/charts", { s: seriesKey(name), ...fixed(zoomed) }));
+  return (
+    <>
+      <Failure text={data.failure} />
+      <Canvas lines={lines} picture={{ span, lines: columns, marks: marksOf(data, span) }} onZoom={onZoom} />
+      <a href={withQuery("#/charts", { s: seriesKey(name), ...range })}>
+        Open these 24 hours of {name.metric}
+      </a>
+    </>
+  );
+}
+
 const unitOf = (name: SeriesName): string => metricOf(name)?.unit ?? "";
 
 function metricOf({ device, metric }: SeriesName) {
@@ -117,7 +140,7 @@ interface CanvasProps {
   readonly picture: Picture;
 }
 
-function Canvas({ lines, picture }: CanvasProps) {
+function Canvas({ lines, picture, onZoom = showSpan }: CanvasProps & Partial<Pick<ChartOptions, "onZoom">>) {
   const box = useRef<HTMLDivElement>(null);
   const chart = useRef<Chart | undefined>(undefined);
   const [code, setCode] = useState<
@@ -128,7 +151,7 @@ function Canvas({ lines, picture }: CanvasProps) {
   useEffect(() => void import("./chart.ts").then(setCode, () => setCode("failed")), []);
   useEffect(() => {
     if (box.current === null || typeof code !== "object" || units.length === 0) return;
-    chart.current = code.openChart(box.current, { units, onZoom: showSpan, onPoint: setPointedMs });
+    chart.current = code.openChart(box.current, { units, onZoom, onPoint: setPointedMs });
     return () => {
       chart.current?.destroy();
       chart.current = undefined;

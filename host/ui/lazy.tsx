@@ -3,9 +3,11 @@ import type { FunctionComponent } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Failure } from "./fields.tsx";
 
-export function lazy(load: () => Promise<FunctionComponent>): FunctionComponent {
-  let View: FunctionComponent | undefined;
-  return () => {
+export function lazy<Props extends object>(
+  load: () => Promise<FunctionComponent<Props>>,
+): FunctionComponent<Props> {
+  let View: FunctionComponent<Props> | undefined;
+  return (props) => {
     const [state, setState] = useState<"loading" | "loaded" | "failed">("loading");
     useEffect(() => {
       load().then(
@@ -16,7 +18,7 @@ export function lazy(load: () => Promise<FunctionComponent>): FunctionComponent 
         () => setState("failed"),
       );
     }, []);
-    if (View !== undefined) return <View />;
+    if (View !== undefined) return <View {...props} />;
     return state === "failed" ? (
       <Failure text="This view could not be loaded. Reload the page." />
     ) : (

@@ -3,7 +3,6 @@ import { render } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { Alerts } from "./alerts.tsx";
 import { Charts } from "./charts.tsx";
-import { Device } from "./device.tsx";
 import { Fleet } from "./fleet.tsx";
 import { Errors, Gateway } from "./gateway.tsx";
 import { Icon } from "./icons.tsx";
@@ -16,14 +15,18 @@ import { isUnanswered } from "./triage.ts";
 const THEME_KEY = "tardigrade-theme";
 
 const Audit = lazy(async () => (await import("./audit.tsx")).Audit);
+const Dashboards = lazy(async () => (await import("./dashboards/dashboards.tsx")).Dashboards);
+const Device = lazy(async () => (await import("./device.tsx")).Device);
 const Firmware = lazy(async () => (await import("./firmware.tsx")).Firmware);
 const Insight = lazy(async () => (await import("./insight.tsx")).Insight);
 const Settings = lazy(async () => (await import("./settings.tsx")).Settings);
+const Setup = lazy(async () => (await import("./setup/setup.tsx")).Setup);
 const Traces = lazy(async () => (await import("./traces.tsx")).Traces);
 
 const VIEWS = [
   { path: "/", name: "Fleet", icon: "fleet", Content: Fleet },
   { path: "/alerts", name: "Alerts", icon: "alerts", Content: Alerts },
+  { path: "/dashboards", name: "Dashboards", icon: "tiles", Content: Dashboards },
   { path: "/charts", name: "Charts", icon: "charts", Content: Charts },
   { path: "/logs", name: "Logs", icon: "logs", Content: Logs },
   { path: "/insight", name: "Insight", icon: "insight", Content: Insight },
@@ -32,7 +35,9 @@ const VIEWS = [
   { path: "/gateway", name: "Gateway", icon: "gateway", Content: Gateway },
   { path: "/errors", name: "Errors", icon: "warned", Content: Errors },
   { path: "/audit", name: "Audit", icon: "audit", Content: Audit },
+  { path: "/setup", name: "Setup", icon: "setup", Content: Setup },
 ] as const;
+const FOR_ADMINS = ["/audit", "/setup"];
 const TAB_COLORS = { good: "seagreen", plain: "gray", warned: "orange", bad: "crimson" } as const;
 
 function View({ path }: { readonly path: string }) {
@@ -77,13 +82,19 @@ function App() {
           Tardigrade <small>{model.info?.site}</small>
         </strong>
         <nav aria-label="Views">
-          {VIEWS.filter((view) => view.path !== "/audit" || session?.role === "admin").map((view) => (
-            <a key={view.path} href={`#${view.path}`} aria-current={view.path === path ? "page" : undefined}>
-              <Icon name={view.icon} />
-              {view.name}
-              {view.path === "/alerts" && waiting > 0 && <span class="badge">{waiting}</span>}
-            </a>
-          ))}
+          {VIEWS.filter((view) => !FOR_ADMINS.includes(view.path) || session?.role === "admin").map(
+            (view) => (
+              <a
+                key={view.path}
+                href={`#${view.path}`}
+                aria-current={view.path === path ? "page" : undefined}
+              >
+                <Icon name={view.icon} />
+                {view.name}
+                {view.path === "/alerts" && waiting > 0 && <span class="badge">{waiting}</span>}
+              </a>
+            ),
+          )}
           <button type="button" class="more" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? "Less" : "More"}
           </button>
@@ -157,8 +168,8 @@ function Login() {
     >
       <h1>Log in</h1>
       <p>
-        Enter your name and password, or leave the name empty and enter a token. An admin creates them with:{" "}
-        <code>tardi user add</code>, <code>tardi token add</code>.
+        Enter your name and password, or leave the name empty and enter a token. An admin creates them under
+        Setup, or with <code>tardi user add</code>.
       </p>
       <label>
         Name

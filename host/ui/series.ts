@@ -100,18 +100,22 @@ export function columnsOf(parts: readonly Part[], bucketMs: number, isAngle = fa
     lows.push(point?.min ?? null);
     highs.push(point?.max ?? null);
   };
-  let lastUsualMs = 0;
+  let lastStepMs = 0;
   for (const part of parts) {
     const points = [...Map.groupBy(part.points, ({ timeMs }) => Math.floor(timeMs / bucketMs)).values()].map(
       (alike) => merged(alike, isAngle),
     );
     const pauses = points.slice(1).map(({ timeMs }, at) => timeMs - (points[at]?.timeMs ?? 0));
-    const usualMs = pauses.sort((a, b) => a - b)[pauses.length >> 1] ?? 0;
+    const { stepMs = 0 } = RESOLUTIONS.find(({ resolution }) => resolution === part.resolution) ?? {};
+    // A single pause may be the outage itself, so it says nothing about what is usual.
+    const medianMs = pauses.length < 2 ? 0 : pauses.sort((a, b) => a - b)[(pauses.length - 1) >> 1];
+    const usualMs = Math.max(medianMs ?? 0, stepMs, bucketMs);
     for (const point of points) {
       const pauseMs = point.timeMs - (timesMs.at(-1) ?? point.timeMs);
-      if (pauseMs > GAP * Math.max(usualMs, lastUsualMs)) push(point.timeMs - pauseMs / 2);
+      // Where the resolution changes, the roll-up that overlaps the finer points is left out.
+      if (pauseMs > Math.max(GAP * usualMs, 2 * lastStepMs)) push(point.timeMs - pauseMs / 2);
       push(point.timeMs, point);
-      lastUsualMs = usualMs;
+      lastStepMs = stepMs;
     }
   }
   return [timesMs, means, lows, highs];

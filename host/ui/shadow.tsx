@@ -6,19 +6,27 @@ import { parseDesired } from "./format.ts";
 import { useRefusal } from "./refusal.ts";
 import { ApiError, ask, store, useStore } from "./store.ts";
 
-export function Shadow({ id }: { readonly id: string }) {
-  const { model } = useStore();
-  const shadow = model.shadows.get(id);
-  const refusal = useRefusal();
-  const [status, setStatus] = useState("");
+/** Reads a shadow, which the event stream then keeps current. It is read again after a lost connection. */
+export function useShadow(id: string): ShadowView | undefined {
+  const { model, connection } = useStore();
   useEffect(() => {
+    const before = model.shadows.get(id);
     ask<ShadowView>(`api/devices/${id}/shadow`)
       .then((view) => {
-        model.shadows.set(id, view);
+        // An event that came meanwhile is at least as new.
+        if (model.shadows.get(id) === before) model.shadows.set(id, view);
         store.changed();
       })
       .catch(() => undefined);
-  }, [id, model]);
+  }, [id, connection]);
+  return model.shadows.get(id);
+}
+
+export function Shadow({ id }: { readonly id: string }) {
+  const { model } = useStore();
+  const shadow = useShadow(id);
+  const refusal = useRefusal();
+  const [status, setStatus] = useState("");
   const write = async (key: string, value: Value | undefined): Promise<void> => {
     try {
       setStatus(`Saving ${key} …`);

@@ -38,11 +38,14 @@ export async function ask<T>(
     readonly body?: unknown;
     readonly headers?: Record<string, string>;
     readonly signal?: AbortSignal;
+    /** The answer is a Blob. */
+    readonly isFile?: boolean;
     /** Hears the answer line by line, while it comes. */
     readonly onLine?: (line: string) => void;
   } = {},
 ): Promise<T> {
   const { method = "GET", body, headers = {}, signal = null, onLine } = options;
+  const { session } = store;
   let response: Response;
   try {
     response = await fetch(path, {
@@ -55,11 +58,13 @@ export async function ask<T>(
     throw new ApiError("GATEWAY_UNREACHABLE", "The gateway does not answer; is it running?");
   }
   syncClock(response.headers.get("date"));
+  if (response.ok && options.isFile) return (await response.blob()) as T;
   const answer = onLine === undefined ? response.json() : byLines(response, onLine);
   const json = (await answer.catch(() => ({}))) as T & { error?: { code: string; message: string } };
   signal?.throwIfAborted();
   if (response.ok) return json;
-  if (response.status === 401) store.lostLogin();
+  // The refusal of a request from before a log-in must not end that log-in.
+  if (response.status === 401 && store.session === session) store.lostLogin();
   throw new ApiError(
     json.error?.code ?? "INTERNAL",
     json.error?.message ?? `The gateway answered ${response.status}.`,
@@ -232,6 +237,7 @@ class Store {
   #listen(): void {
     const end = this.model.info?.log.syncedOffset ?? 0;
     this.model.countFrom = end;
+    this.#closeStream();
     this.#closeStream = openStream(`api/events?from=${Math.max(0, end - REPLAY_BYTES)}`, {
       open: () => {
         const back = this.connection === "lost";

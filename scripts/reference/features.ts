@@ -246,6 +246,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["page/page.test.ts", "page/night.test.ts"],
     },
     {
+      name: "Setup, device controls and saved dashboards in the browser",
+      limits:
+        "The ranges and choices that third-party devices declare are not used, so you enter them in a tile. Only rules on metrics have a preview.",
+      tests: ["page/first-run.test.ts", "host/gateway/dashboards.test.ts"],
+    },
+    {
       name: "Alerts that are grouped by cause and sent to receivers",
       limits:
         "Of the forecasts, only that of the disk raises an alert. Batteries raise theirs by their level.",

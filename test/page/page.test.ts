@@ -136,14 +136,14 @@ describe("an operator", () => {
   test("runs a command and sees it acknowledged with its result", async () => {
     const { page, context } = await open(tokens.operator, "/device/greenhouse-01");
     await page.getByLabel("Command", { exact: true }).selectOption("water");
-    await page.getByText("water takes seconds, 0.1 to 600.").waitFor(WAIT);
-    await page.getByLabel("Arguments, as name=value").fill("seconds=5");
+    await page.getByText("From 0.1 to 600").waitFor(WAIT);
+    await page.getByRole("slider", { name: "seconds" }).fill("5");
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText(/water was acknowledged with 5 after [0-9]+ ms/).waitFor(WAIT);
     await page.locator(".past .acked").first().waitFor(WAIT);
-    await page.getByLabel("Arguments, as name=value").fill("nonsense");
+    await page.getByLabel("seconds", { exact: true }).fill("nonsense");
     await page.getByRole("button", { name: "Run" }).click();
-    await page.getByText('"nonsense" is not name=value').waitFor(WAIT);
+    await page.getByText("Enter a number").waitFor(WAIT);
     await context.close();
   });
 
@@ -187,6 +187,9 @@ describe("an operator with an Uno", () => {
       WAIT,
     );
     await page.getByLabel("Command", { exact: true }).selectOption("set");
+    await page.getByLabel("Arguments, as name=value").fill("nonsense");
+    await page.getByRole("button", { name: "Run" }).click();
+    await page.getByText('"nonsense" is not name=value').waitFor(WAIT);
     await page.getByLabel("Arguments, as name=value").fill("led=true");
     await page.getByRole("button", { name: "Run" }).click();
     await page.getByText(/set was acknowledged with true/).waitFor(WAIT);
@@ -254,7 +257,7 @@ test("behind nginx, at a path: a log-in, a command, twenty live tabs; and all of
   const [cookie] = await context.cookies();
   expect(cookie).toMatchObject({ path: "/tardi/", secure: true, httpOnly: true, sameSite: "Strict" });
   await page.getByLabel("Command", { exact: true }).selectOption("water");
-  await page.getByLabel("Arguments, as name=value").fill("seconds=5");
+  await page.getByLabel("seconds", { exact: true }).fill("5");
   await page.getByRole("button", { name: "Run" }).click();
   await page.getByText(/water was acknowledged with 5 after [0-9]+ ms/).waitFor(WAIT);
   const others = await Promise.all(Array.from({ length: 19 }, () => context.newPage()));

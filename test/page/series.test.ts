@@ -59,3 +59,17 @@ test("angles on both sides of north are thinned to north", () => {
   const points = [358, 4].map((value, timeMs) => ({ timeMs, value }));
   expect(columnsOf([{ resolution: "raw", points }], 10, true)[1]).toEqual([expect.closeTo(1)]);
 });
+
+test("an outage is a gap even among few readings, and where the resolution changes", () => {
+  expect(columnsOf(raw([0, 1, 100]), 1)[1]).toEqual([0, 1, null, 100]);
+  expect(columnsOf(raw([0, 100]), 1)[1]).toEqual([0, null, 100]);
+  const hourly = {
+    resolution: "hour" as const,
+    points: [0, 1, 2].map((value) => ({ timeMs: value * HOUR_MS, value })),
+  };
+  const meansWith = (hours: number) => columnsOf([hourly, ...raw([hours * HOUR_MS], () => 9)], 1000)[1];
+  expect([meansWith(3.9), meansWith(5.5)]).toEqual([
+    [0, 1, 2, 9],
+    [0, 1, 2, null, 9],
+  ]);
+});

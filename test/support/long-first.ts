@@ -10,6 +10,7 @@ export const LONG: readonly string[] = [
   "chaos/site",
   "page/page",
   "peers/pack",
+  "page/first-run",
   "peers/alert-receivers",
   "peers/tutorials",
   "packages/core-package",

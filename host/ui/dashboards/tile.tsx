@@ -1,0 +1,81 @@
+/** One tile of a saved dashboard. It says when its value is old or its device is gone. */
+import type { ComponentChildren } from "preact";
+import { isMeter } from "../../gateway/features/consumption/types.ts";
+import type { Tile } from "../../gateway/features/dashboards/schemas.ts";
+import type { DeviceSummary } from "../../gateway/features/devices/types.ts";
+import { nowMs } from "../clock.ts";
+import { Periods } from "../consumption.tsx";
+import { Control, stateText } from "../control.tsx";
+import { agoText, valueText } from "../format.ts";
+import { SmallGraph } from "../graph.tsx";
+import { StateMark } from "../parts.tsx";
+import { withQuery } from "../route.ts";
+import { useShadow } from "../shadow.tsx";
+import { useStore } from "../store.ts";
+
+export const titleOf = ({ title, name }: Tile): string => title || name;
+
+export function TileView({ tile, children }: { readonly tile: Tile; readonly children: ComponentChildren }) {
+  const device = useStore().model.devices.get(tile.device);
+  return (
+    <li class={`panel tile ${tile.kind === "chart" || tile.kind === "consumption" ? "double" : ""}`}>
+      <h2>{titleOf(tile)}</h2>
+      {device === undefined ? (
+        <p class="warned">The site has no device {tile.device}.</p>
+      ) : (
+        <>
+          <small>
+            <a href={`#/device/${device.id}`}>{device.label ?? device.id}</a>{" "}
+            {device.state !== "online" && <StateMark state={device.state} servedBy={device.servedBy} />}
+          </small>
+          <Content tile={tile} device={device} />
+        </>
+      )}
+      {children}
+    </li>
+  );
+}
+
+interface ContentProps {
+  readonly tile: Tile;
+  readonly device: DeviceSummary;
+}
+
+function Content({ tile, device }: ContentProps) {
+  const { kind, name } = tile;
+  const metric = device.metrics.find((one) => one.name === name);
+  if (kind === "control" || (kind === "value" && metric === undefined))
+    return <State tile={tile} device={device} />;
+  if (metric === undefined) return <p class="warned">The device has no metric {name}.</p>;
+  if (kind === "consumption")
+    return isMeter(metric) ? (
+      <div class="consumption">
+        <Periods path={withQuery(`api/devices/${device.id}/consumption`, { metric: name })} />
+      </div>
+    ) : (
+      <p class="warned">{name} is not a meter.</p>
+    );
+  return (
+    <>
+      <p class="reading">
+        <strong>{valueText(metric.value, metric.unit)}</strong>{" "}
+        <small>{metric.timeMs === undefined ? "no reading yet" : agoText(nowMs() - metric.timeMs)}</small>
+      </p>
+      {kind === "chart" && <SmallGraph name={{ device: device.id, metric: name }} />}
+    </>
+  );
+}
+
+function State({ tile, device }: ContentProps) {
+  const shadow = useShadow(device.id);
+  const { kind, name } = tile;
+  if (shadow === undefined) return <p class="quiet">Waiting for the gateway …</p>;
+  if (!Object.hasOwn(shadow.reported, name)) return <p class="warned">The device has not reported {name}.</p>;
+  if (kind === "control")
+    return <Control device={device} shadow={shadow} name={name} label={titleOf(tile)} range={tile} />;
+  return (
+    <p class="reading">
+      <strong>{stateText(device, name, shadow.reported[name])}</strong>
+    </p>
+  );
+}

@@ -1,0 +1,77 @@
+/** One field of a generated form, with its label, its hint and its error. */
+import { useId } from "preact/hooks";
+import { sliderStep } from "../format.ts";
+import { isSecret, labelOf, type Schema, textOf } from "./values.ts";
+
+const SUGGESTIONS_MAX = 30;
+
+interface FieldProps {
+  readonly name: string;
+  readonly schema: Schema;
+  readonly text: string;
+  readonly problem: string | undefined;
+  readonly suggestions: readonly string[];
+  readonly hasSlider: boolean;
+  readonly onChange: (text: string) => void;
+}
+
+export function Field({ name, schema, text, problem, suggestions, hasSlider, onChange }: FieldProps) {
+  const id = useId();
+  const { minimum, maximum } = schema;
+  const label = labelOf(name, schema);
+  const choices = schema.type === "boolean" ? ["true", "false"] : schema.enum;
+  const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void =>
+    onChange(currentTarget.value);
+  const common = {
+    id,
+    value: text,
+    onInput,
+    "aria-invalid": problem !== undefined,
+    "aria-describedby": `${id}-about`,
+  };
+  const fitting = suggestions.filter((one) => one.toLowerCase().includes(text.toLowerCase()));
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      {choices !== undefined ? (
+        <select {...common}>
+          <option value="">{schema.default === undefined ? "" : `default: ${schema.default}`}</option>
+          {choices.map((choice) => (
+            <option key={choice}>{choice}</option>
+          ))}
+        </select>
+      ) : isSecret(name) ? (
+        <input {...common} type="password" autocomplete="new-password" />
+      ) : name === "template" || text.includes("\n") ? (
+        <textarea {...common} rows={4} />
+      ) : (
+        <input
+          {...common}
+          list={`${id}-list`}
+          placeholder={textOf(schema.default)}
+          autocomplete="off"
+          autocapitalize="none"
+        />
+      )}
+      <datalist id={`${id}-list`}>
+        {fitting.slice(0, SUGGESTIONS_MAX).map((one) => (
+          <option key={one} value={one} />
+        ))}
+      </datalist>
+      {hasSlider && minimum !== undefined && maximum !== undefined && (
+        <input
+          type="range"
+          aria-label={`Slider for ${label}`}
+          min={minimum}
+          max={maximum}
+          step={sliderStep(minimum, maximum)}
+          value={text || minimum}
+          onInput={onInput}
+        />
+      )}
+      <small id={`${id}-about`}>
+        {problem !== undefined && <strong role="alert">{problem}</strong>} {schema.description}
+      </small>
+    </div>
+  );
+}

@@ -1,0 +1,90 @@
+/** What the views with forms share. */
+import { useEffect, useState } from "preact/hooks";
+import { messageOf, useAction } from "../action.ts";
+import { every } from "../clock.ts";
+import { Failure } from "../fields.tsx";
+import { ask, store } from "../store.ts";
+import type { Schema } from "./values.ts";
+
+/** Reads a route now, after each `againMs`, and whenever `reload` is called. */
+export function useAnswer<T>(path: string, againMs = 10_000) {
+  const [answer, setAnswer] = useState<T>();
+  const [failure, setFailure] = useState("");
+  const [requests] = useState({ sent: 0, taken: 0 });
+  const reload = async (): Promise<void> => {
+    const number = ++requests.sent;
+    try {
+      const read = await ask<T>(path);
+      // A slow answer must not undo a newer one.
+      if (number < requests.taken) return;
+      requests.taken = number;
+      setAnswer(read);
+      setFailure("");
+    } catch (error) {
+      setFailure(messageOf(error));
+    }
+  };
+  useEffect(() => {
+    void reload();
+    return every(againMs, () => void reload());
+  }, [path]);
+  return { answer, failure, reload };
+}
+
+type Route = { readonly requestBody: { readonly content: Record<string, { readonly schema: Schema }> } };
+let description: Promise<{ readonly paths: Record<string, Record<string, Route>> }> | undefined;
+
+/** Returns the schema of a route's body from the gateway's OpenAPI description, once that has arrived. */
+export function useBodySchema(method: "post" | "patch", path: string): Schema | undefined {
+  const [schema, setSchema] = useState<Schema>();
+  useEffect(() => {
+    description ??= ask("openapi.json");
+    description.then(
+      ({ paths }) => setSchema(paths[`/${path}`]?.[method]?.requestBody.content["application/json"]?.schema),
+      () => {
+        description = undefined;
+      },
+    );
+  }, [method, path, store.connection]);
+  return schema;
+}
+
+/** A button that asks before it removes something. */
+export function Remove({
+  verb = "Remove",
+  what,
+  remove,
+}: {
+  readonly verb?: string;
+  readonly what: string;
+  readonly remove: () => Promise<unknown>;
+}) {
+  const { run, failure } = useAction();
+  return (
+    <>
+      <button
+        type="button"
+        aria-label={`${verb} ${what}`}
+        onClick={() => confirm(`${verb} ${what}?`) && run(remove)}
+      >
+        {verb}
+      </button>
+      <Failure text={failure} />
+    </>
+  );
+}
+
+export function savedText({ unconfirmed }: { readonly unconfirmed: readonly string[] }): string {
+  return unconfirmed.length === 0
+    ? "The change is saved."
+    : `The change is saved, but these nodes have not confirmed it yet: ${unconfirmed.join(", ")}.`;
+}
+
+export function Secret({ label, text }: { readonly label: string; readonly text: string }) {
+  return (
+    <label class="secret">
+      {label}
+      <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+    </label>
+  );
+}
