@@ -169,17 +169,27 @@ test("a receiver keeps its secret through an edit, and gets the alert of a previ
   await sees("hook accepted the test");
   await press("Alert rules");
   await press("Add a rule");
-  await fill({ Name: "Too much", Metric: "power", Above: "2000", "For seconds": "0" });
+  await fill({ Name: "overload", Metric: "power", Above: "2000", "For seconds": "0" });
   await press("Preview");
   await sees("would have fired 1 time");
+  await fill({ Device: "The plug" });
   await press("Save");
-  await expectErrorAt("Name", "lower-case");
+  await expectErrorAt("Device", "lower-case");
   await look("rule");
-  await save({ Name: "overload" });
+  await save({ Device: PLUG });
   await until("the alert has arrived", () => notifications.some((one) => one.includes("(overload)")), {
     limitMs: 90_000,
   });
   expect(notifications.filter((one) => !one.startsWith(`Bearer ${HOOK_TOKEN} `))).toEqual([]);
+});
+
+test("a recurring maintenance window is added and removed", async () => {
+  await press("Maintenance");
+  await press("Add a window");
+  await save({ Name: "Cleaning", Days: "sat, sun", From: "22:00", To: "02:00", Tag: "barn" });
+  await sees("Days: sat, sun");
+  await press("Remove the window Cleaning");
+  await sees("0 windows");
 });
 
 test("a saved dashboard shows values, and its controls are pending until the device confirms", async () => {

@@ -59,9 +59,9 @@ export const Changed = Type.Object({
 });
 
 const List = Type.Object({ schema: AnyObject, entries: Type.Array(AnyObject) });
-export const AlertLists = Type.Object({ rules: List, receivers: List });
+export const AlertLists = Type.Object({ rules: List, receivers: List, maintenance: List });
 export const AlertEdit = fields({
-  list: oneOf(["rules", "receivers"]),
+  list: oneOf(["rules", "receivers", "maintenance"]),
   replaces: Type.Optional(text("Name of the entry to replace or remove; leave it out to add one")),
   entry: Type.Optional(AnyObject),
 });

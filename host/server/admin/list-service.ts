@@ -38,7 +38,11 @@ export function listService(place: ConfigPlace, isSite: boolean): ListService {
     entries: listAt<Entry>(openConfig(place), `alerts.${list}`).map((entry) => maskedEntry(list, entry)),
   });
   return {
-    alertLists: () => ({ rules: shown("rules"), receivers: shown("receivers") }),
+    alertLists: () => ({
+      rules: shown("rules"),
+      receivers: shown("receivers"),
+      maintenance: shown("maintenance"),
+    }),
     editAlerts: (edit, who) => change<Entry>(`alerts.${edit.list}`, who, (list) => edited(list, edit)),
     addFamily: (family, who) => change("plain.families", who, (list) => [...new Set([...list, family])]),
   };
@@ -64,7 +68,7 @@ function edited(entries: readonly Entry[], { list, replaces, entry }: AlertEdit)
   if (before === undefined)
     throw new TardigradeError(
       "NOT_FOUND",
-      `"${replaces}" is not among the ${list}. Somebody may have removed it.`,
+      `"${replaces}" is not in alerts.${list}. Somebody may have removed it.`,
     );
   if (entry === undefined) return entries.toSpliced(at, 1);
   const shown = maskedEntry(list, before);

@@ -71,6 +71,8 @@ export function Field({ name, schema, text, problem, suggestions, hasSlider, onC
       )}
       <small id={`${id}-about`}>
         {problem !== undefined && <strong role="alert">{problem}</strong>} {schema.description}
+        {schema.items?.enum && `. Choose from ${schema.items.enum.join(", ")}`}
+        {schema.type === "object" && ", as JSON"}
       </small>
     </div>
   );

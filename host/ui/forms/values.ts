@@ -33,7 +33,7 @@ export function labelOf(name: string, { title }: Schema): string {
 }
 
 export function textOf(value: unknown): string {
-  if (Array.isArray(value)) return value.join(", ");
+  if (Array.isArray(value) && value.every((item) => typeof item !== "object")) return value.join(", ");
   return typeof value === "object" ? JSON.stringify(value) : String(value ?? "");
 }
 
@@ -84,7 +84,7 @@ export function readForm(
           ? initial[name]
           : isSecret(name) && schema.type === "string"
             ? text || undefined
-            : valueFrom(text, schema);
+            : valueFrom(text, typeof initial[name] === "object" ? { type: "object", ...schema } : schema);
       if (value !== undefined) values.set(name, value);
       else if (required.includes(name) && schema.default === undefined)
         problems.set(name, "Fill in this field.");

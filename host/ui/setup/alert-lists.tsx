@@ -23,6 +23,7 @@ const SUGGESTIONS: Readonly<Record<string, (device: DeviceSummary) => readonly s
 };
 const RECEIVER_FIELDS: Readonly<Record<string, readonly string[]>> = {
   email: ["url", "from", "to", "username", "password"],
+  telegram: ["token", "chat"],
   mqtt: ["topic"],
 };
 
@@ -113,6 +114,17 @@ function ReceiverForm(props: FormProps) {
       {...props}
       main={({ type }) => ["name", "type", ...(RECEIVER_FIELDS[String(type)] ?? ["url"]), "severity"]}
     />
+  );
+}
+
+export function Maintenance() {
+  return (
+    <List list="maintenance" one="window" Editor={Form}>
+      <p class="quiet">
+        Nobody is notified during these windows, which recur each week. Plan a single one under{" "}
+        <a href="#/alerts">Alerts</a>.
+      </p>
+    </List>
   );
 }
 

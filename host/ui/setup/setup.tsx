@@ -3,7 +3,7 @@ import { Empty } from "../parts.tsx";
 import { setParams, useRoute } from "../route.ts";
 import { useStore } from "../store.ts";
 import { Access } from "./access.tsx";
-import { Receivers, Rules } from "./alert-lists.tsx";
+import { Maintenance, Receivers, Rules } from "./alert-lists.tsx";
 import { Connect } from "./connect.tsx";
 import { SiteSetup } from "./site.tsx";
 
@@ -11,6 +11,7 @@ const PARTS = [
   { id: "devices", name: "Devices", Content: Connect },
   { id: "rules", name: "Alert rules", Content: Rules },
   { id: "receivers", name: "Receivers", Content: Receivers },
+  { id: "maintenance", name: "Maintenance", Content: Maintenance },
   { id: "access", name: "Access", Content: Access },
   { id: "site", name: "Backup and nodes", Content: SiteSetup },
 ] as const;
