@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "esbuild";
-import { DASHBOARD } from "./entry-points.ts";
+import { DASHBOARD, DEV_PAGE } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const SOURCE = "host/ui";
@@ -22,7 +22,13 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
   mkdirSync(folder, { recursive: true });
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: [DASHBOARD, `${SOURCE}/stream-worker.ts`, `${SOURCE}/style.css`, `${SOURCE}/chart.css`],
+    entryPoints: [
+      DASHBOARD,
+      DEV_PAGE,
+      `${SOURCE}/stream-worker.ts`,
+      `${SOURCE}/style.css`,
+      `${SOURCE}/chart.css`,
+    ],
     outdir: folder,
     entryNames: "[name]-[hash]",
     chunkNames: "[name]-[hash]",
@@ -43,9 +49,9 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
   const html = readFileSync(join(ROOT, SOURCE, "document.html"), "utf8")
     .replace("STYLE", `ui/${named("style", ".css")}`)
     .replace("CHART", `ui/${named("chart", ".css")}`)
-    .replace("STREAM", `ui/${named("stream-worker", ".js")}`)
-    .replace("SCRIPT", `ui/${named("main", ".js")}`);
-  writeFileSync(join(folder, "index.html"), html);
+    .replace("STREAM", `ui/${named("stream-worker", ".js")}`);
+  writeFileSync(join(folder, "index.html"), html.replace("SCRIPT", `ui/${named("main", ".js")}`));
+  writeFileSync(join(folder, "dev.html"), html.replace("SCRIPT", `ui/${named("board-page", ".js")}`));
   writeFileSync(stamp, hash);
   return Object.keys(metafile.inputs);
 }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
 import { METRICS, shortName } from "../host/observe/metric-table.ts";
-import { DASHBOARD, PROGRAMS } from "../scripts/entry-points.ts";
+import { DASHBOARD, DEV_PAGE, PROGRAMS } from "../scripts/entry-points.ts";
 import { generatedFiles } from "../scripts/generate.ts";
 import { LONG } from "./support/long-first.ts";
 
@@ -12,7 +12,12 @@ const ROOT = join(import.meta.dirname, "..");
 const LINES_MAX = 500;
 const COMMENT_COLUMNS_MAX = 110;
 /** Files that npm, a bundle, a worker or the compiler begins with. */
-const ENTRY_POINTS = new Set([DASHBOARD, ...Object.values(PROGRAMS), "host/core/embedded-bytes.ts"]);
+const ENTRY_POINTS = new Set([
+  DASHBOARD,
+  DEV_PAGE,
+  ...Object.values(PROGRAMS),
+  "host/core/embedded-bytes.ts",
+]);
 /** The one table: data, a row after the other. */
 const TABLES = new Set(["protocols/table.ts", "test/support/plain-payloads.ts"]);
 /** Where the real clock, dice, timers and processes may be touched. */

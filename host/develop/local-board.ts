@@ -11,7 +11,7 @@ import { virtualTrapText } from "../../boards/toolchain/trap-text.ts";
 import { systemClock } from "../io/clock.ts";
 import { systemRandom } from "../io/random.ts";
 import type { ByteStream } from "../io/seams.ts";
-import { assemble } from "../testing/wiring.ts";
+import { assemble, type Parts, type Wiring } from "../testing/wiring.ts";
 import { usableWiring } from "./image-folder.ts";
 
 export interface AttachedBoard {
@@ -25,18 +25,33 @@ export interface AttachedBoard {
   powerOn?(onTrap: (uptimeUs: number, text: string) => void): void;
 }
 
+interface SwitchedBoard extends AttachedBoard {
+  setPower(isOn: boolean): void;
+  /** A line that is cut loses all bytes, in both directions. */
+  setLink(isUp: boolean): void;
+}
+
+export interface LocalBoard extends SwitchedBoard {
+  readonly wiring: Wiring;
+  readonly parts: Parts;
+  readonly circuit: Circuit;
+}
+
 /** Analog inputs that nothing drives read half their scale. */
 const analog = (): number => 0.5;
 
 /** With the parts of the wiring.yaml beside `path`. */
-export function localBoard(app: BuiltApp, path: string, key?: string): Promise<AttachedBoard> {
-  return (app.board === "pico" ? emulatedPico : virtualBoard)(app, assemble(usableWiring(path)).circuit, key);
+export async function localBoard(app: BuiltApp, path: string, key?: string): Promise<LocalBoard> {
+  const wiring = usableWiring(path);
+  const { circuit, parts } = assemble(wiring);
+  const board = await (app.board === "pico" ? emulatedPico : virtualBoard)(app, circuit, key);
+  return { ...board, wiring, parts, circuit };
 }
 
-async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Promise<AttachedBoard> {
+async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Promise<SwitchedBoard> {
   const { manifest, capabilities, arenaBytes, names } = app;
   const random = systemRandom();
-  const { stream, send } = serialLine({
+  const { stream, send, setLink } = serialLine({
     receive: (bytes) => board.receive(bytes),
     stop: () => board.powerCut(),
   });
@@ -58,6 +73,8 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
   return {
     title: "a virtual board",
     stream,
+    setLink,
+    setPower: (isOn) => (isOn ? board.powerOn() : board.powerCut()),
     heapUse: () => {
       const peak = board.heapPeakBytes;
       return peak === undefined
@@ -72,12 +89,12 @@ async function virtualBoard(app: BuiltApp, circuit: Circuit, key?: string): Prom
   };
 }
 
-async function emulatedPico(app: BuiltApp, circuit: Circuit, key?: string): Promise<AttachedBoard> {
+async function emulatedPico(app: BuiltApp, circuit: Circuit, key?: string): Promise<SwitchedBoard> {
   const { PicoBoard } = await import("../../boards/simulators/pico/board.ts");
   const { RealTimePico } = await import("../../boards/simulators/pico/real-time.ts");
   const definition = boardNamed("pico") as NativeDefinition;
   const build = await buildNative(definition, app, { key });
-  const { stream, send } = serialLine({
+  const { stream, send, setLink } = serialLine({
     receive: (bytes) => pico.receiveUart(0, bytes),
     stop: () => pico.freeze(),
   });
@@ -86,16 +103,29 @@ async function emulatedPico(app: BuiltApp, circuit: Circuit, key?: string): Prom
     onUart: (uart, bytes) => uart === 0 && send(bytes),
   });
   const pico = new RealTimePico(board, systemClock());
-  return { title: "an emulated Pico", stream, image: build.app, powerOn: () => pico.powerOn() };
+  const setPower = (isOn: boolean): void => {
+    if (isOn) return pico.powerOn();
+    pico.freeze();
+    board.powerCut();
+  };
+  return {
+    title: "an emulated Pico",
+    stream,
+    setLink,
+    setPower,
+    image: build.app,
+    powerOn: () => pico.powerOn(),
+  };
 }
 
 /** Bytes arrive after the call that sent them, as on a wire. The links' windows bound what is on its way. */
 function serialLine(board: { receive(bytes: Uint8Array): void; stop(): void }) {
   const listeners = new Set<(bytes: Uint8Array) => void>();
+  let isUp = true;
   const carrying =
     (arrive: (bytes: Uint8Array) => void) =>
     (bytes: Uint8Array): boolean => {
-      setImmediate(arrive, bytes.slice());
+      if (isUp) setImmediate(arrive, bytes.slice());
       return true;
     };
   const never = () => () => {};
@@ -114,6 +144,9 @@ function serialLine(board: { receive(bytes: Uint8Array): void; stop(): void }) {
   };
   return {
     stream,
+    setLink: (isConnected: boolean): void => {
+      isUp = isConnected;
+    },
     send: carrying((bytes) => {
       for (const listener of listeners) listener(bytes);
     }),

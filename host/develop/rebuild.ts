@@ -8,7 +8,7 @@ import { debugForm } from "../../boards/toolchain/debug-form.ts";
 import { isTardigradeError, type TardigradeError } from "../../protocols/error.ts";
 import { systemClock } from "../io/clock.ts";
 import type { Ending } from "../terminal/ending.ts";
-import { type AttachedBoard, localBoard } from "./local-board.ts";
+import { type LocalBoard, localBoard } from "./local-board.ts";
 import { SourceWatch } from "./source-watch.ts";
 
 const BESIDE = ["app.json", "wiring.yaml", "wiring.yml"];
@@ -21,7 +21,7 @@ export interface RebuildOptions {
 
 /** A build gives either a board or the error in the source. */
 export type Rebuild = { readonly isFirst: boolean; readonly beganMs: number } & (
-  | { readonly board: AttachedBoard }
+  | { readonly board: LocalBoard }
   | { readonly error: TardigradeError }
 );
 
@@ -54,7 +54,7 @@ async function built(
   path: string,
   watch: SourceWatch,
   { emulated, inspect = false, onWarning }: RebuildOptions,
-): Promise<AttachedBoard> {
+): Promise<LocalBoard> {
   watch.clear();
   watch.add(resolve(path));
   for (const name of BESIDE) watch.add(resolve(dirname(path), name));

@@ -95,7 +95,7 @@ export class Panel {
   }
 }
 
-function shownBy(part: Part): readonly string[] {
+export function shownBy(part: Part): readonly string[] {
   if (part.show !== undefined) return part.show();
   if (part instanceof Ssd1306) return part.isOn ? displayText(part).map((row) => `│ ${row}`) : ["dark"];
   if (part instanceof Relay) return [part.isOn ? "on" : "off"];

@@ -38,7 +38,9 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await click("resume");
   await fleet.until("reverted");
   await page.getByText("Wave 2: 1 of 2 failed").waitFor();
-  expect(await page.locator(".waves li", { hasText: "Wave 2" }).getByRole("link").count()).toBe(2);
+  const secondWave = page.locator(".waves li", { hasText: "Wave 2" });
+  const failed = await page.locator(".rollout > p > a").first().innerText();
+  expect(await secondWave.getByRole("link").allInnerTexts()).toEqual([failed]);
   await page.setViewportSize({ width: 1440, height: 600 });
   expect(await axe(page)).toEqual([]);
   await page.screenshot({ path: "build/screenshots/firmware-1440.png" });

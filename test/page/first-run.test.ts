@@ -174,7 +174,7 @@ test("a receiver keeps its secret through an edit, and gets the alert of a previ
   await sees("would have fired 1 time");
   await fill({ Device: "The plug" });
   await press("Save");
-  await expectErrorAt("Device", "lower-case");
+  await expectErrorAt("Device", "characters from a-z");
   await look("rule");
   await save({ Device: PLUG });
   await until("the alert has arrived", () => notifications.some((one) => one.includes("(overload)")), {

@@ -13,11 +13,13 @@ const DIGITS = 7;
 
 export class BoardConsole {
   readonly monitor: BoardMonitor;
+  readonly #onLine: ((line: string) => void) | undefined;
 
-  constructor(board: AttachedBoard) {
+  constructor(board: AttachedBoard, onLine?: (line: string) => void) {
+    this.#onLine = onLine;
     this.monitor = new BoardMonitor(board, {
       onRecord: (message) => this.#show(message),
-      onTrap: (uptimeUs, text) => show(uptimeUs, "critical", `APP_TRAP ${text}`),
+      onTrap: (uptimeUs, text) => this.#print(uptimeUs, "critical", `APP_TRAP ${text}`),
     });
   }
 
@@ -43,19 +45,23 @@ export class BoardConsole {
   #show(message: Message): void {
     switch (message.kind) {
       case "log":
-        return show(message.uptimeUs, LOG_LEVELS[message.level], message.text);
+        return this.#print(message.uptimeUs, LOG_LEVELS[message.level], message.text);
       case "event":
-        return show(message.uptimeUs, SEVERITIES[message.severity], `${message.name} ${message.value ?? ""}`);
+        return this.#print(
+          message.uptimeUs,
+          SEVERITIES[message.severity],
+          `${message.name} ${message.value ?? ""}`,
+        );
       case "telemetry":
         for (const { metric, offsetUs, value } of message.readings) {
           const { name = `metric ${metric}`, unit = "" } = this.monitor.session.hello?.metrics[metric] ?? {};
           const shown = Number.isInteger(value) ? value : Number(value.toPrecision(DIGITS));
-          show(message.uptimeUs + offsetUs, "reading", `${name} ${shown} ${unit}`);
+          this.#print(message.uptimeUs + offsetUs, "reading", `${name} ${shown} ${unit}`);
         }
         return;
       case "error": {
         const { uptimeUs, code, severity } = message;
-        return show(
+        return this.#print(
           uptimeUs,
           SEVERITIES[severity],
           `${errorCodeOf(code) ?? "ERROR_UNKNOWN"} ${textOf(message)}`,
@@ -65,8 +71,10 @@ export class BoardConsole {
         return;
     }
   }
-}
 
-function show(uptimeUs: number, level: string | undefined, text: string): void {
-  print(logLine({ time: (uptimeUs / 1e6).toFixed(3).padStart(9), level: level ?? "info", text }));
+  #print(uptimeUs: number, level: string | undefined, text: string): void {
+    const line = { time: (uptimeUs / 1e6).toFixed(3).padStart(9), level: level ?? "info", text };
+    print(logLine(line));
+    this.#onLine?.(`${line.time} ${line.level} ${text}`);
+  }
 }

@@ -16,6 +16,8 @@ import { eachTypedLine } from "./typed-lines.ts";
 export interface DevOptions extends RunOptions {
   readonly inspect?: boolean;
   readonly inspectPort?: number;
+  readonly web?: boolean;
+  readonly webPort?: number;
 }
 
 export async function devCommand(named: string, options: DevOptions): Promise<void> {
@@ -31,11 +33,16 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
     );
   const path = appPath(named);
   using _debugger = options.inspect ? await openDebugger(options.inspectPort) : undefined;
+  await using page = options.web
+    ? await (await import("../../develop/web/server.ts")).openDevPage(path, options.webPort)
+    : undefined;
+  if (page !== undefined) note(`Open ${page.url} to see the board.`);
   const ending = new Ending();
   const onWarning = (text: string): void => note(`${yellow("warning")} ${text}`);
   let shown: BoardConsole | undefined;
   try {
     for await (const build of rebuilds(path, { ...options, onWarning }, ending)) {
+      page?.show(build);
       if ("error" in build) printError(build.error, false);
       else {
         const onHello = (): void => {
@@ -43,7 +50,7 @@ export async function devCommand(named: string, options: DevOptions): Promise<vo
           note(`${green("✓")} Running on ${build.board.title} after ${tookMs} ms.`);
         };
         shown?.monitor.close();
-        shown = new BoardConsole(build.board);
+        shown = new BoardConsole(build.board, page?.log);
         shown.monitor.run(onHello).catch((error: unknown) => printError(error, false));
       }
       if (build.isFirst) {

@@ -23,6 +23,12 @@ export function addDevelop(program: Command): void {
     });
   running(program.command("dev [app]"))
     .description("run an app on a simulated board, and restart it whenever you save one of its files")
+    .option("--web", "show the board's parts, pins and log in a browser")
+    .addOption(
+      new Option("--web-port <port>", "port of that page on this machine (default: a free one)")
+        .argParser(integer(0, 65_535))
+        .implies({ web: true }),
+    )
     .option("--inspect", "let VS Code or Chrome attach, to set breakpoints and step through the app")
     .addOption(
       new Option("--inspect-port <port>", "port of the debugger on this machine (default: 9229)")

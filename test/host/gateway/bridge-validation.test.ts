@@ -43,8 +43,22 @@ const RELEASED: Partial<Record<Verb, Readonly<Record<string, unknown>>>> = {
   "enrolment/decide": { device, standing: "accepted", key: "ab" },
   "enrolment/code": { digest: "ab" },
 };
-/** The required fields of later verbs. */
-const LATER: typeof RELEASED = { consumption: { device, metric: "m" }, "device/messages": { device } };
+/** The required and the numeric fields of later verbs. */
+const LATER: typeof RELEASED = {
+  consumption: { device, metric: "m" },
+  "device/messages": { device },
+  "dashboard/save": { id: "a", title: "A", tiles: [], version: 0 },
+  "dashboard/remove": { id: "a" },
+  "rule/preview": {
+    above: 1,
+    below: 0,
+    risesPerMinute: 1,
+    fallsPerMinute: 1,
+    staleSeconds: 60,
+    forSeconds: 0,
+    objective: 99,
+  },
+};
 const exampleOf = (verb: Verb) =>
   RELEASED[verb] ?? LATER[verb] ?? (READING_VERBS.includes(verb) ? { device } : {});
 

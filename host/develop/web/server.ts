@@ -1,0 +1,67 @@
+/** Serves the page of `tardi dev --web`, to this machine only. */
+import { fastify } from "fastify";
+import { Type } from "typebox";
+import { checkHost } from "../../api/access.ts";
+import { errorBody, toClientError } from "../../api/error-status.ts";
+import { addPage, readPage } from "../../api/page.ts";
+import { COMPILERS } from "../../api/validation.ts";
+import { fields, oneOf, Word } from "../../gateway/operations/schema-parts.ts";
+import { listenError } from "../../io/network.ts";
+import type { Rebuild } from "../rebuild.ts";
+import type { Action, DevState } from "./types.ts";
+import { Workbench } from "./workbench.ts";
+
+/** Older lines of the log are only in the terminal. */
+const LINES_MAX = 200;
+const ACTION = Type.Union([
+  fields({ kind: oneOf(["power", "link"]), isOn: Type.Boolean() }),
+  fields({ kind: oneOf(["set"]), part: Word, control: Word, value: Type.Number() }),
+  fields({ kind: oneOf(["click"]), part: Word, control: Word }),
+]);
+
+export interface DevPage extends AsyncDisposable {
+  readonly url: string;
+  /** Call it before the new board is powered on. */
+  show(build: Rebuild): void;
+  log(line: string): void;
+}
+
+/** Port 0 takes a free one. */
+export async function openDevPage(path: string, port = 0): Promise<DevPage> {
+  let bench: Workbench | undefined;
+  let error = "";
+  let log: readonly string[] = [];
+  const app = fastify({
+    forceCloseConnections: true,
+    schemaController: { compilersFactory: COMPILERS as never },
+  });
+  // Another website can send text/plain without asking, and can point its own name at this machine.
+  app.removeContentTypeParser("text/plain");
+  app.addHook("onRequest", async ({ headers }) => checkHost(headers.host));
+  app.setErrorHandler((thrown, _request, reply) => reply.code(400).send(errorBody(toClientError(thrown))));
+  const files = new Map(readPage());
+  const document = files.get("dev.html");
+  addPage(app, document === undefined ? new Map() : files.set("index.html", document));
+  const state = (): DevState => ({ path, board: bench?.view(), error, log });
+  app.get("/state", state);
+  app.post<{ Body: Action }>("/state", { schema: { body: ACTION } }, ({ body }) => {
+    bench?.act(body);
+    return state();
+  });
+  app.get("/pins.vcd", (_request, reply) =>
+    reply.type("application/octet-stream").send(bench?.recorder.vcd()),
+  );
+  const address = { host: "127.0.0.1", port };
+  const url = await app.listen(address).catch((cause: Error) => Promise.reject(listenError(address, cause)));
+  return {
+    url,
+    show: (build) => {
+      if ("error" in build) error = build.error.message;
+      else [bench, error, log] = [new Workbench(build.board), "", []];
+    },
+    log: (line) => {
+      log = [...log.slice(1 - LINES_MAX), line];
+    },
+    [Symbol.asyncDispose]: () => app.close(),
+  };
+}

@@ -1,0 +1,56 @@
+/** What the page of `tardi dev --web` reads and sends. */
+
+export interface ControlView {
+  readonly name: string;
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+  readonly step: number;
+  readonly unit: string;
+  readonly isSwitch: boolean;
+}
+
+export interface PartView {
+  readonly name: string;
+  readonly title: string;
+  /** The board's pins, by the names of the part's leads. */
+  readonly pins: Readonly<Record<string, number>>;
+  readonly controls: readonly ControlView[];
+  /** What the part shows, in words. */
+  readonly lines: readonly string[];
+  /** The rows of a display, with a 1 for each lit pixel. */
+  readonly pixels?: readonly string[];
+  /** The colours of its lights, as 0xRRGGBB. */
+  readonly lights?: readonly number[];
+}
+
+export interface PinView {
+  readonly pin: number;
+  /** "low", "high", or the frequency and duty of PWM. */
+  readonly state: string;
+  /** A character for each slice of the last TRACE_SECONDS: 0, 1, x for both, and a space for unknown. */
+  readonly trace: string;
+}
+
+export const TRACE_SECONDS = 10;
+
+export interface BoardView {
+  readonly title: string;
+  readonly isPowered: boolean;
+  readonly isLinked: boolean;
+  readonly parts: readonly PartView[];
+  readonly pins: readonly PinView[];
+}
+
+export interface DevState {
+  readonly path: string;
+  readonly board: BoardView | undefined;
+  /** Why the last build failed, or empty. */
+  readonly error: string;
+  readonly log: readonly string[];
+}
+
+export type Action =
+  | { readonly kind: "power" | "link"; readonly isOn: boolean }
+  | { readonly kind: "set"; readonly part: string; readonly control: string; readonly value: number }
+  | { readonly kind: "click"; readonly part: string; readonly control: string };

@@ -1,0 +1,81 @@
+/** `tardi dev --web` with the weather station, in Chromium. */
+import { text } from "node:stream/consumers";
+import { expect, test } from "vitest";
+import { Circuit } from "../../boards/parts/circuit.ts";
+import { EDGES_MAX, PinRecorder } from "../../host/develop/web/pin-recorder.ts";
+import { ask } from "../support/api-rig.ts";
+import { axe, cutOff, launchBrowser } from "../support/browser.ts";
+import { watchedCommand } from "../support/watched-command.ts";
+
+const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
+
+test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
+  "with %s, the button changes the display, and power and link can be cut",
+  { timeout: 300_000 },
+  async (board) => {
+    const dev = watchedCommand(["dev", "firmware/apps/weather-station/app.ts", "--web", board]);
+    await using browser = await launchBrowser();
+    await dev.says("Running on");
+    const url = new URL(/http:\S+/.exec(dev.said())?.[0] ?? "");
+    const page = await browser.newPage();
+    page.setDefaultTimeout(90_000);
+    await page.goto(url.href);
+    const shows = (name: RegExp) => page.getByRole("img", { name }).waitFor();
+    const toggle = (name: string) => page.getByRole("switch", { name }).press("Space");
+    await shows(/\d hPa/);
+    const before = await page.locator(".oled path").getAttribute("d");
+    await page.getByRole("button", { name: "Click" }).click();
+    await shows(/lowest.*highest/);
+    expect(await page.locator(".oled path").getAttribute("d")).not.toBe(before);
+
+    await toggle("Power");
+    await shows(/dark/);
+    await toggle("Link");
+    await page.getByRole("slider", { name: "temperature" }).fill("-12.5");
+    await toggle("Power");
+    await shows(/-12\.5 °C/);
+    const logged = page.getByText(/reading temperature -12\.[45]/);
+    expect(await logged.count()).toBe(0);
+    await toggle("Link");
+    await logged.waitFor();
+
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByText("Export as VCD").click(),
+    ]);
+    expect(await text(await download.createReadStream())).toMatch(/GP15 \$end.*\n1p15\n.*\n0p15\n/s);
+    for (const [width, colorScheme] of [
+      [1440, "light"],
+      [360, "dark"],
+    ] as const) {
+      await page.setViewportSize({ width, height: 800 });
+      await page.emulateMedia({ colorScheme });
+      expect([...(await axe(page)), ...(await cutOff(page))]).toEqual([]);
+      if (IS_DEEP)
+        await page.screenshot({ path: `build/screenshots/dev-${width}-${colorScheme}.png`, fullPage: true });
+    }
+    const body = { kind: "set", part: "air", control: "humidity", value: 101 };
+    expect((await ask(Number(url.port), "/state", { method: "POST", body })).json.error.message).toContain(
+      "0 to 100",
+    );
+    expect((await ask(Number(url.port), "/state", { headers: { host: "other.example" } })).status).toBe(400);
+    expect(await dev.interrupt()).toBe(0);
+    await page.getByText("does not answer").waitFor();
+  },
+);
+
+test("a recording keeps a short pulse visible, and does not invent what it has forgotten", () => {
+  const circuit = new Circuit();
+  let nowNs = 0;
+  circuit.time.source = { nowNs: () => nowNs, rescheduled: () => undefined };
+  const recorder = new PinRecorder(circuit, [2, 3]);
+  const toggleAfter = (delayNs: number): void => {
+    nowNs += delayNs;
+    circuit.wire(2).setBoard(circuit.wire(2).level ? 0 : 1, 0);
+  };
+  for (const delayNs of [5.01e9, 500, 6.02e9]) toggleAfter(delayNs);
+  expect(recorder.views()).toEqual([{ pin: 2, state: "high", trace: expect.stringMatching(/^0+x0+1$/) }]);
+  expect(recorder.vcd()).toContain("$enddefinitions $end\n#0\n0p2\n#5010000000\n1p2\n#5010000500\n0p2\n");
+  for (let edge = 0; edge < EDGES_MAX; edge += 1) toggleAfter(10_000);
+  expect(recorder.views()[0]?.trace).toMatch(/^ +x+$/);
+});
