@@ -7,8 +7,9 @@ import { SITE } from "../gateway-process.ts";
 import { helloOf } from "../load-messages.ts";
 import { METRICS, PERIOD_MS, valuesOf } from "./values.ts";
 
-/** A Zigbee network is seldom larger, and its list of devices then still fits an MQTT packet of 1 MB. */
+/** A Zigbee network is seldom larger. A gateway reads at most 16 of them. */
 const BRIDGE_DEVICES = 500;
+const BRIDGES_MAX = 16;
 const TICK_MS = 2;
 const HELLO_MS = 2000;
 
@@ -19,7 +20,10 @@ export interface Senders {
 }
 
 export function bridgesOf(devices: number): string[] {
-  return Array.from({ length: Math.ceil(devices / BRIDGE_DEVICES) }, (_, at) => `zigbee${at}`);
+  return Array.from(
+    { length: Math.min(Math.ceil(devices / BRIDGE_DEVICES), BRIDGES_MAX) },
+    (_, at) => `zigbee${at}`,
+  );
 }
 
 function connect(ports: readonly number[], number: number, clientId: string): Promise<MqttClient> {

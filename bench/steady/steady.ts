@@ -78,7 +78,11 @@ export async function steadySuite(options: SuiteOptions): Promise<BenchRow[]> {
     say(`${sizes.join(", ")} devices, for ${scaled(WARM_UP_S + WINDOW_S, scale)} s`);
     const runs = cases.map((one) => measure(one, { ...options, cli }));
     // Every side must have stopped its processes before a failure ends the suite.
-    await Promise.allSettled(runs);
+    await Promise.all(
+      cases.map(async ({ devices, kind, side }, at) =>
+        say(`${devices} ${kind}, ${side}: ${await runs[at]?.then(JSON.stringify, String)}`),
+      ),
+    );
     const costs = await Promise.all(runs);
     for (const fleet of sizes) {
       const devices = scaled(Math.min(fleet, DAILY_DEVICES), scale);
@@ -100,7 +104,10 @@ function measure(one: Case, { folder, cli, scale }: SuiteOptions & { readonly cl
     cli,
     devices,
     folder: join(folder, `${one.devices} ${one.kind} ${one.side}`.replaceAll(" ", "-")),
-    config: one.kind === "boards" ? [] : [zigbee, `limits: { devices: ${Math.max(devices, 5000)} }`],
+    config:
+      one.kind === "boards"
+        ? []
+        : [zigbee, `limits: { devices: ${Math.max(devices, 5000)}, mqttPacketBytes: 2000000 }`],
     open: SIDES[one.side],
     connect: one.kind === "boards" ? boardSenders : zigbeeSenders,
     warmUpS: WARM_UP_S * scale,
