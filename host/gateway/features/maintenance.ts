@@ -3,6 +3,7 @@
  * retention, and removes log that no reader needs any more.
  */
 
+import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { History } from "../../store/history/history.ts";
 import { dueBatch, mergeStep } from "../../store/history/merge.ts";
@@ -107,13 +108,13 @@ export class Maintenance {
 
   /** A large merge takes many ticks, so that the log is trimmed in between. */
   async #merge(): Promise<void> {
-    const { clock, state, history } = this.#options;
+    const { clock, state, history, onError } = this.#options;
     this.#merging ??= dueBatch(state, clock.wallMs(), history.retentionMs.raw / 2);
     const endMs = clock.monotonicMs() + TICK_MS * MERGE_SHARE;
     while (this.#merging !== undefined && !this.#closed && clock.monotonicMs() < endMs) {
       const last = this.#merging;
       await state.transaction((transaction) => {
-        if (mergeStep(transaction, last)) this.#merging = undefined;
+        if (mergeStep(transaction, last, (device) => onError(damaged(device)))) this.#merging = undefined;
       });
       await new Promise<void>((resolve) => clock.alarm(0, resolve));
     }
@@ -138,4 +139,12 @@ export class Maintenance {
     }
     if (isDone) this.#expireMs = clock.monotonicMs() + Math.max(pauseMs, EXPIRE_MS);
   }
+}
+
+function damaged(device: string): TardigradeError {
+  return new TardigradeError(
+    "STATE_CORRUPT",
+    `Up to five minutes of the history of ${device} are damaged on disk and cannot be read. Check the disk.`,
+    { context: { component: "history", device } },
+  );
 }

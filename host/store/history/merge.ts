@@ -4,7 +4,7 @@
  */
 import type { StateReader, StateStore, StateTransaction } from "../state-store.ts";
 import { BLOCKS_PREFIX, batchPrefix, deviceOfBlock, readBatches, writeBatches } from "./batches.ts";
-import { seriesOfBlocks } from "./block.ts";
+import { isBlockIntact, seriesOfBlocks } from "./block.ts";
 import { DAY_MS, endOf, MINUTE_MS } from "./streams.ts";
 import { writeSeries } from "./write.ts";
 
@@ -31,8 +31,15 @@ export function dueBatch(reader: StateReader, nowMs: number, keptMsMax = DAY_MS)
   return isDue ? batches.at(-1)?.number : undefined;
 }
 
-/** Merges some blocks of the batches up to the number `last`. Returns true when none is left. */
-export function mergeStep(transaction: StateTransaction, last: number): boolean {
+/**
+ * Merges some blocks of the batches up to the number `last`. Returns true when none is left.
+ * `onDamaged` gets the device of each block that cannot be read.
+ */
+export function mergeStep(
+  transaction: StateTransaction,
+  last: number,
+  onDamaged?: (device: string) => void,
+): boolean {
   const batches = readBatches(transaction);
   const prefixes = batches.filter(({ number }) => number <= last).map(({ number }) => batchPrefix(number));
   const to = endOf(batchPrefix(last));
@@ -48,7 +55,8 @@ export function mergeStep(transaction: StateTransaction, last: number): boolean 
       const block = bytes < STEP_BYTES ? transaction.get(key) : undefined;
       if (block === undefined) continue;
       transaction.delete(key);
-      blocks.push(block);
+      if (isBlockIntact(block)) blocks.push(block);
+      else onDamaged?.(device);
       bytes += block.length;
     }
     bytes += SERIES_BYTES * mergeBlocks(transaction, device, blocks, prefixes.length >= BULK_BATCHES);

@@ -142,3 +142,16 @@ test("readings in batches keep their corrected times after a restart", async () 
   const { points } = new History().raw(world.state, { device: "d0", metric, fromMs: 0, toMs: TIME_MS_MAX });
   expect([readBatches(world.state).length, points]).toEqual([1, [{ timeMs, value: 1 }]]);
 });
+
+test("a damaged block is reported when it is merged", async () => {
+  const world = new GatewayWorld();
+  const gateway = await world.open();
+  (await fleet(world, 1))[0]?.telemetry([1]);
+  await world.clock.advance(310_000);
+  await world.state.transaction((transaction) => {
+    for (const [key, block] of transaction.range({ from: "recent/block/", to: "recent/block0" }))
+      transaction.put(key, block.fill(1, 2, 4));
+  });
+  await world.clock.advance(620_000);
+  expect(JSON.stringify(gateway.errors())).toContain("history of d0 are damaged");
+});
