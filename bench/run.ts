@@ -73,6 +73,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./device.ts")).deviceSuite,
   },
+  peripherals: {
+    about: "SPI throughput, and an MPU-6050 at 500 Hz beside the link, on the emulated Pico",
+    rounds: 1,
+    load: async () => (await import("./peripherals.ts")).peripheralsSuite,
+  },
   component: {
     about: "flash and RAM of the exported C sources (gcc-arm-none-eabi, gcc-riscv64-unknown-elf)",
     rounds: 1,
