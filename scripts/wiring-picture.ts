@@ -71,7 +71,7 @@ export function wiringPictures(): ReadonlyMap<string, string> {
 function picture(name: string, wiring: Wiring): string {
   const [left, right] = [side(wiring, -1), side(wiring, 1)];
   const used = new Set(
-    wiring.flatMap((wired) => [HARDWARE[wired.type].supply, ...leadsOf(wired).map(({ net }) => net)]),
+    wiring.flatMap((wired) => [hardwareOf(wired.type).supply, ...leadsOf(wired).map(({ net }) => net)]),
   );
   if (wiring.flatMap(leadsOf).some(({ pullUp }) => pullUp)) used.add("3V3");
   const [x, width] = [-left.width, left.width + right.width];
@@ -149,7 +149,7 @@ function part(wired: WiredPart, { sign, near, top }: Record<"sign" | "near" | "t
   const far = near + PART_WIDTH;
   const x = Math.min(sign * near, sign * far);
   const baseline = (row: number): number => top + row * ROW + 14;
-  const { supply } = HARDWARE[wired.type];
+  const { supply } = hardwareOf(wired.type);
   const power = [
     ...(supply ? [{ name: "VCC", net: supply, color: RED }] : []),
     { name: "GND", net: "GND", color: INK },
@@ -187,7 +187,7 @@ function leadsOf(wired: WiredPart) {
     name: name.toUpperCase(),
     net: `GP${pin}`,
     header: placeOf(HEADER.indexOf(`GP${pin}`)),
-    pullUp: hasPullUp ? (HARDWARE[wired.type].pullUp ?? "10 kΩ") : undefined,
+    pullUp: hasPullUp ? (hardwareOf(wired.type).pullUp ?? "10 kΩ") : undefined,
   }));
 }
 
@@ -198,11 +198,11 @@ function placeOf(index: number): { readonly sign: number; readonly y: number } {
 
 function notesOf({ type, note }: WiredPart): readonly string[] {
   const line = new RegExp(`\\S.{0,${NOTE_COLUMNS - 1}}(?= |$)`, "g");
-  return [HARDWARE[type].note, note].flatMap((words) => words?.match(line) ?? []);
+  return [hardwareOf(type).note, note].flatMap((words) => words?.match(line) ?? []);
 }
 
 function rowsOf(wired: WiredPart): number {
-  return 1 + Math.max(leadsOf(wired).length, HARDWARE[wired.type].supply ? 2 : 1) + notesOf(wired).length;
+  return 1 + Math.max(leadsOf(wired).length, hardwareOf(wired.type).supply ? 2 : 1) + notesOf(wired).length;
 }
 
 function box({ x, y, width, height }: Record<"x" | "y" | "width" | "height", number>, fill: string): string {
@@ -226,4 +226,9 @@ function text(
 ): string {
   const style = `text-anchor="${["end", "middle", "start"][towards + 1]}"${isBold ? ' font-weight="bold"' : ""}`;
   return `<text x="${x}" y="${y}" fill="${color}" ${style}>${escapeXml(words)}</text>`;
+}
+
+/** The example apps have only included parts. */
+function hardwareOf(type: WiredPart["type"]) {
+  return HARDWARE[type as PartTypeName];
 }

@@ -5,6 +5,7 @@ import { packageRoot, requireCompiler } from "../../boards/toolchain/compile.ts"
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
 import { LIMITS } from "../../protocols/table.ts";
+import { DRIVER_PACKAGE, driverFiles } from "./driver-template.ts";
 import { appFiles, SCRIPTS, SURROUNDINGS } from "./project-template.ts";
 
 type Package = Partial<Record<"scripts" | "dependencies" | "devDependencies", Record<string, string>>>;
@@ -18,22 +19,24 @@ export interface CreatedProject {
   readonly hasOwnTests: boolean;
 }
 
-export function createProject(folder: string): CreatedProject {
+export function createProject(folder: string, { isDriver = false } = {}): CreatedProject {
   requireCompiler();
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
     throw new TardigradeError("ARGUMENT", `${folder} is a file. Name a folder for the project.`);
   const name = nameOf(folder);
   const isThere = (file: string) => existsSync(join(folder, file));
-  const taken = Object.keys(appFiles(name)).filter(isThere);
+  const own = isDriver ? driverFiles(name) : appFiles(name);
+  const taken = Object.keys(own).filter(isThere);
   if (taken.length > 0)
     throw new TardigradeError(
       "ARGUMENT",
       `${resolve(folder)} already contains ${taken.join(", ")}. Name a new folder, such as: tardi init lamp`,
     );
   const path = join(folder, "package.json");
-  const manifest: Package = isThere("package.json")
-    ? readPackage(path)
-    : Object({ name, private: true, type: "module" });
+  const found = isThere("package.json") ? readPackage(path) : undefined;
+  const manifest: Package = Object(
+    isDriver ? { name, ...DRIVER_PACKAGE, ...found } : (found ?? { name, private: true, type: "module" }),
+  );
   // What `npm init` writes as a test only fails.
   const scripts = Object.entries(manifest.scripts ?? {}).filter(
     ([, text]) => !/no test specified/.test(text),
@@ -43,7 +46,7 @@ export function createProject(folder: string): CreatedProject {
   // By its path: a registry's package of this name need not be this one.
   if (!isDeclared)
     manifest.devDependencies = { ...manifest.devDependencies, tardigrade: `file:${packageRoot()}` };
-  const files = Object.entries({ ...appFiles(name), ...SURROUNDINGS }).filter(([file]) => !isThere(file));
+  const files = Object.entries({ ...own, ...SURROUNDINGS }).filter(([file]) => !isThere(file));
   for (const [file, text] of files) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), text);

@@ -69,7 +69,7 @@ jobs:
         with: { name: firmware, path: image/*.uf2 }
 `;
 
-const json = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
+export const json = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
 
 /** Firmware and tests have different globals, so each has its folder and its tsconfig.json. */
 export function appFiles(name: string): Readonly<Record<string, string>> {

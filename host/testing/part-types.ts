@@ -51,7 +51,7 @@ export interface PartType {
 
 const whole = (low: number, high: number): Range => ({ low, high, isWhole: true });
 
-function dial(property: string, range: Range & { readonly step: number }): Control {
+export function dial(property: string, range: Range & { readonly step: number }): Control {
   return {
     ...range,
     get: (part) => Reflect.get(part, property),

@@ -136,7 +136,8 @@ function setControl(entry: YamlEntry, wiring: Wiring): Step {
   if (wiring.length === 0) id.refuse("the app has no parts; name them in a wiring.yaml beside it");
   const wired = partIn(id, wiring) as WiredPart;
   const controls = controlsOf(wired);
-  if (controls.size === 0) id.refuse(`${wired.name} is a ${wired.type}, which has no control; name an input`);
+  const kind = typeof wired.type === "string" ? wired.type : "part of your own";
+  if (controls.size === 0) id.refuse(`${wired.name} is a ${kind}, which has no control; name an input`);
   const name = need("control", "name").oneOf([...controls.keys()], `control of ${wired.name}`);
   const control = controls.get(name) as Control;
   const value = valueIn(need("value"), control);

@@ -1,8 +1,10 @@
 /** `wiring.yaml` beside an app: its parts by name. */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { shown } from "../io/yaml/path.ts";
+import { findPartModule } from "./part-modules.ts";
 import { type Control, floatControl, type OptionType, PART_TYPES, type PartTypeName } from "./part-types.ts";
-import { controlsOf, type WiredPart, type Wiring } from "./wiring.ts";
+import { controlsOf, partTypeOf, type WiredPart, type Wiring } from "./wiring.ts";
 import { readYaml, type YamlEntry } from "./yaml-entry.ts";
 
 export const PIN_MAX = 29;
@@ -15,7 +17,7 @@ export function wiringBeside(app: string): Wiring {
   const file = ["wiring.yaml", "wiring.yml"].map((name) => join(dirname(app), name)).find(existsSync);
   if (file === undefined) return [];
   const parts = readYaml(file).fields(["parts"], `parts: { up: ${PART} }`).need("parts");
-  return parts.entries(`up: ${PART}`).map(wiredPart);
+  return parts.entries(`up: ${PART}`).map((entry) => wiredPart(entry, file));
 }
 
 /** 15, GP15 or GPIO15. */
@@ -29,14 +31,27 @@ export function valueIn(entry: YamlEntry, control: Control): number {
   return control.isSwitch ? entry.bit() : entry.number(control);
 }
 
-function wiredPart(entry: YamlEntry): WiredPart {
-  const named = entry.entries(PART).find(({ name }) => name === "type");
-  const type =
-    named?.oneOf(TYPE_NAMES) ?? entry.refuse(`${entry.name} needs a type, one of: ${TYPE_NAMES.join(", ")}`);
-  const { needs, takes } = PART_TYPES[type];
+function typeIn(entry: YamlEntry, file: string): WiredPart["type"] {
+  const text = entry.text();
+  const included = TYPE_NAMES.find((name) => name === text.toLowerCase());
+  if (included !== undefined) return included;
+  const module = findPartModule(text, file);
+  if (module !== undefined) return { module };
+  if (text.startsWith(".")) entry.refuse(`there is no file ${shown(text)}`);
+  return entry.refuse(
+    `"${shown(text)}" is not a known type; write one of ${TYPE_NAMES.join(", ")}, the name of an installed driver package that exports ./part, or a path such as ./part.mjs`,
+  );
+}
+
+function wiredPart(entry: YamlEntry, file: string): WiredPart {
+  const named =
+    entry.entries(PART).find(({ name }) => name === "type") ??
+    entry.refuse(`${entry.name} needs a type, one of: ${TYPE_NAMES.join(", ")}`);
+  const type = typeIn(named, file);
+  const { needs, takes } = partTypeOf(type);
   const controls = controlsOf({ type });
   const own = [...Object.keys({ ...needs, ...takes }), ...(type === "modbus" ? ["floats"] : [])];
-  const example = `{ type: ${type}, ${Object.keys(needs).join(": …, ")}: … }`;
+  const example = `{ type: ${named.text()}, ${Object.keys(needs).join(": …, ")}: … }`;
   const fields = entry.fields(["type", ...own, ...controls.keys(), "note"], example);
   const options: Record<string, number | string> = {};
   for (const [name, option] of Object.entries({ ...needs, ...takes })) {

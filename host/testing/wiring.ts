@@ -1,11 +1,13 @@
 /** What is wired to an app's board, as plain data: tests, scenarios, running boards and pictures share it. */
 import { Circuit, type Part } from "../../boards/parts/circuit.ts";
 import { ModbusDevice } from "../../boards/parts/modbus-device.ts";
-import { type Control, floatControl, PART_TYPES, type PartTypeName } from "./part-types.ts";
+import { partFrom, partTypeIn } from "./part-modules.ts";
+import { type Control, floatControl, PART_TYPES, type PartType, type PartTypeName } from "./part-types.ts";
 
 export interface WiredPart {
   readonly name: string;
-  readonly type: PartTypeName;
+  /** An included type, or the full path of the module that defines it. */
+  readonly type: PartTypeName | { readonly module: string };
   readonly options: Readonly<Record<string, number | string>>;
   /** Values of controls at the start. */
   readonly initial: Readonly<Record<string, number>>;
@@ -18,17 +20,22 @@ export interface WiredPart {
 export type Wiring = readonly WiredPart[];
 export type Parts = Readonly<Record<string, Part>>;
 
+export function partTypeOf(type: WiredPart["type"]): PartType {
+  return typeof type === "string" ? PART_TYPES[type] : partTypeIn(type.module);
+}
+
 export function controlsOf({
   type,
   floats = {},
 }: Pick<WiredPart, "type" | "floats">): ReadonlyMap<string, Control> {
   return new Map([
-    ...Object.entries(PART_TYPES[type].controls ?? {}),
+    ...Object.entries(partTypeOf(type).controls ?? {}),
     ...Object.entries(floats).map(([name, address]) => [name, floatControl(address)] as const),
   ]);
 }
 
 export function partOf({ type, options, floats = {} }: WiredPart): Part {
+  if (typeof type !== "string") return partFrom(type.module, options);
   const part = new PART_TYPES[type].Class(options as never);
   // Apps read several floats in one request, with the registers between them.
   const addresses = Object.values(floats);

@@ -11,7 +11,7 @@ import { allOf, entryTable } from "./exported-names.ts";
 import { code, page, prose, table } from "./markdown.ts";
 
 const WIRING =
-  "Each entry under `parts` has a name, a `type`, and the keys in this table. Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
+  "Each entry under `parts` has a name, a `type`, and the keys in this table. The `type` can also be [a driver package or a file of your own](../guides/write-a-driver.md#share-a-driver-as-a-package). Pins are GP numbers. An entry may also set the initial value of a control, and it may have a `note`. A `modbus` part takes `floats: { voltage: { address: 0, value: 230 } }`. Each such float occupies two input registers and becomes a control of that name.";
 const SCENARIOS =
   "A scenario file has `steps`. It may also have `name`, `version: 1`, `author`, `description`, and `app`, which is a path relative to the file. The first step runs 250 ms after the board has connected to the gateway. A trap in the app fails the scenario.";
 

@@ -220,6 +220,32 @@ describe("in an empty folder", () => {
     expect(without).toMatchObject({ code: 1, stderr: expect.stringContaining("DEPENDENCY_MISSING") });
     expect(without.stderr).toContain("npm install @bytecodealliance/jco-transpile");
   });
+  test("a new driver package passes its tests, and works from its tarball in a new project", async () => {
+    const [driver, cwd] = [join(folder, "my-sensor"), join(folder, "cellar")];
+    const succeeds = async (running: ReturnType<typeof run>) => {
+      const { code, stdout, stderr } = await running;
+      expect(code, stdout + stderr).toBe(0);
+      return stdout;
+    };
+    await succeeds(run(TARDI, ["init", driver, "--driver"], { cwd: folder }));
+    await succeeds(npm(["test"], driver));
+    await succeeds(npm(["pack"], driver));
+    await succeeds(run(TARDI, ["init", cwd], { cwd: folder }));
+    await succeeds(
+      npm(["install", "--offline", "--no-audit", "--omit=dev", "../my-sensor/my-sensor-0.1.0.tgz"], cwd),
+    );
+    for (const file of ["app.ts", "app.json", "wiring.yaml", "measure.test.yaml"])
+      writeFileSync(
+        join(cwd, file),
+        readFileSync(join(driver, file), "utf8").replace(/\.\/(driver|part.mjs)/, "my-sensor"),
+      );
+    rmSync(driver, { recursive: true });
+    await succeeds(run(process.execPath, [join(ROOT, "node_modules/typescript-native/bin/tsc")], { cwd }));
+    for (const board of ["virtual", "pico"])
+      expect(
+        await succeeds(run(join(folder, TARDI), ["test", "measure.test.yaml", "--board", board], { cwd })),
+      ).toContain("1 passed");
+  }, 300_000);
   test("a new project: its tests pass, its types hold, and Node alone builds and runs it for a Pico", async () => {
     const cwd = join(folder, "hello");
     expect(await run(TARDI, ["init", "hello"], { cwd: folder })).toMatchObject({ code: 0 });

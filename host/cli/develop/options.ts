@@ -10,7 +10,10 @@ export function addDevelop(program: Command): void {
   program
     .command("init [folder]")
     .description("create a firmware project with an app, wiring, tests, and CI and editor settings")
-    .action(async (folder = ".") => (await import("./init-command.ts")).initCommand(folder));
+    .option("--driver", "create an npm package with a driver and its simulated part")
+    .action(async (folder = ".", options) =>
+      (await import("./init-command.ts")).initCommand(folder, options),
+    );
   running(program.command("run [app]"))
     .description(
       "build an app, run it on a board and show its output; lines that you type are sent as commands",

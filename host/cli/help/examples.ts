@@ -28,7 +28,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     "tardi help flash     # show the options and examples of one command",
   ],
   start: ["tardi start", "tardi start --gateways 3 --kill-gateway 20 --for 120"],
-  init: ["tardi init lamp"],
+  init: ["tardi init lamp", "tardi init my-sensor --driver"],
   dev: ["tardi dev app.ts", "tardi dev app.ts --inspect"],
   run: ["tardi run app.ts --for 5s", "tardi run app.ts --board pico"],
   build: [
