@@ -126,6 +126,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 5,
     load: async () => (await import("./site/site.ts")).siteSuite,
   },
+  fleet: {
+    about: "one fleet server for 200 sites and 100,000 devices, beside a bare COPY (postgresql, mosquitto)",
+    rounds: 3,
+    load: async () => (await import("./fleet.ts")).fleetSuite,
+  },
   uplink: {
     about: "5,000 readings a second through a model broker that allows 100 publishes a second, and an outage",
     rounds: 3,

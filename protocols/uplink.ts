@@ -4,3 +4,11 @@
 export const TICKET_MS = 10_000;
 /** A connected site reports its health at least this often. */
 export const HEARTBEAT_MS = 60_000;
+
+/** What a fleet server publishes on `bridge/confirm`. */
+export interface Confirmation {
+  /** The digests of the publishes that it has committed to its database. */
+  readonly digests: readonly string[];
+  /** The server wants the status of every device, and every alert, again. */
+  readonly refresh?: boolean;
+}

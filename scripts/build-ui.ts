@@ -7,8 +7,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build } from "esbuild";
-import { DASHBOARD, DEV_PAGE } from "./entry-points.ts";
+import { type BuildOptions, build } from "esbuild";
+import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD } from "./entry-points.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const SOURCE = "host/ui";
@@ -20,7 +20,7 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return [];
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  const { metafile } = await build({
+  const options = {
     absWorkingDir: ROOT,
     entryPoints: [
       DASHBOARD,
@@ -41,9 +41,14 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
     jsxImportSource: "preact",
     metafile: true,
     logLevel: "warning",
-  });
+  } satisfies BuildOptions;
+  const { metafile } = await build(options);
+  // It has a folder of its own, so that a gateway neither loads it nor gets its scripts in more pieces.
+  const fleet = await build({ ...options, outdir: join(folder, "fleet"), entryPoints: [FLEET_DASHBOARD] });
   const named = (start: string, end: string): string => {
-    const found = Object.keys(metafile.outputs).map((path) => basename(path));
+    const found = Object.keys({ ...metafile.outputs, ...fleet.metafile.outputs }).map((path) =>
+      basename(path),
+    );
     return found.find((name) => name.startsWith(`${start}-`) && name.endsWith(end)) ?? "";
   };
   const html = readFileSync(join(ROOT, SOURCE, "document.html"), "utf8")
@@ -52,6 +57,7 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
     .replace("STREAM", `ui/${named("stream-worker", ".js")}`);
   writeFileSync(join(folder, "index.html"), html.replace("SCRIPT", `ui/${named("main", ".js")}`));
   writeFileSync(join(folder, "dev.html"), html.replace("SCRIPT", `ui/${named("board-page", ".js")}`));
+  writeFileSync(join(folder, "fleet/index.html"), html.replace("SCRIPT", `ui/${named("fleet-page", ".js")}`));
   writeFileSync(stamp, hash);
   return Object.keys(metafile.inputs);
 }

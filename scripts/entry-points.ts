@@ -23,6 +23,7 @@ export const CORE_LIBRARY = exportedFrom("dist/tardigrade-core");
 
 export const DASHBOARD = "host/ui/main.tsx";
 export const DEV_PAGE = "host/ui/dev/board-page.tsx";
+export const FLEET_DASHBOARD = "host/ui/sites/fleet-page.tsx";
 
 /** The modules in build/. A shared one runs on memory that several threads use. */
 export const WASM_MODULES = {

@@ -24,6 +24,8 @@ const CONCURRENCY_ENTRIES = ["actors", "channels", "stm", "tasks"];
 /** These are not bundled. Three read files of their own, and the last has no licence text to copy. */
 const INSTALLED = ["@bsull/augurs", "@bsull/augurs-prophet-wasmstan", "minijinja-js", "abstract-logging"];
 const COMPILERS = ["assemblyscript", "typescript"];
+/** Only the fleet server needs these. */
+const DATABASES = ["pg", "@electric-sql/pglite"];
 /** Bundled CommonJS expects these names, which an ES module lacks. */
 const COMMONJS_NAMES = `import { createRequire as requireFor } from "node:module";
 const require = requireFor(import.meta.url), __dirname = import.meta.dirname, __filename = import.meta.filename;`;
@@ -47,6 +49,7 @@ async function buildGatewayPackage(folder: string): Promise<void> {
   const { inputs } = await bundle(PROGRAMS, dist, {
     external: [
       ...COMPILERS,
+      ...DATABASES,
       ...Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies }),
     ],
     banner: { js: COMMONJS_NAMES },

@@ -39,6 +39,7 @@ const NEEDS_DEBIAN = [
   "test/page/dev.test.ts",
   "test/page/firmware.test.ts",
   "test/page/first-run.test.ts",
+  "test/page/fleet.test.ts",
   "test/page/groups.test.ts",
   "test/page/insight.test.ts",
   "test/page/night.test.ts",

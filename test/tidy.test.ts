@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
 import { METRICS, shortName } from "../host/observe/metric-table.ts";
-import { DASHBOARD, DEV_PAGE, PROGRAMS } from "../scripts/entry-points.ts";
+import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../scripts/entry-points.ts";
 import { generatedFiles } from "../scripts/generate.ts";
 import { LONG } from "./support/long-first.ts";
 
@@ -15,6 +15,7 @@ const COMMENT_COLUMNS_MAX = 110;
 const ENTRY_POINTS = new Set([
   DASHBOARD,
   DEV_PAGE,
+  FLEET_DASHBOARD,
   ...Object.values(PROGRAMS),
   "host/core/embedded-bytes.ts",
 ]);

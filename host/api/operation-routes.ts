@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema } fro
 import { type TProperties, Type } from "typebox";
 import { groupOutcome } from "../gateway/features/groups/group-report.ts";
 import type { GroupOutcome, GroupRun } from "../gateway/features/groups/types.ts";
-import type { Dispatcher } from "../gateway/operations/dispatcher.ts";
+import type { Caller } from "../gateway/operations/dispatcher.ts";
 import type { ListedOperation } from "../gateway/operations/operation.ts";
 import { closed, DeviceId } from "../gateway/operations/schema-parts.ts";
 import { OPERATIONS } from "../gateway/operations/table.ts";
@@ -18,14 +18,24 @@ type Route = NonNullable<ListedOperation["http"]>;
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface OperationRouteParts {
-  readonly operations: Dispatcher;
-  readonly service: GatewayService;
-  readonly identity: Identity;
+  readonly operationsFor: (request: FastifyRequest) => Runner;
+  /** It is absent at a fleet server, which passes the operations on to a site. */
+  readonly service?: GatewayService;
+  readonly identity: Pick<Identity, "nameOf">;
   readonly clock: Clock;
 }
 
-export function addOperationRoutes(app: FastifyInstance, parts: OperationRouteParts): void {
-  for (const operation of OPERATIONS) {
+/** A gateway's dispatcher, or what passes an operation on to a site. */
+export interface Runner {
+  run(operation: ListedOperation, input: Fields, caller: Caller): unknown;
+}
+
+export function addOperationRoutes(
+  app: FastifyInstance,
+  parts: OperationRouteParts,
+  operations = OPERATIONS,
+): void {
+  for (const operation of operations) {
     const { http: route, role } = operation;
     if (route === undefined) continue;
     app.route({
@@ -73,15 +83,16 @@ interface Exchange {
 
 async function answer(
   exchange: Exchange,
-  { operations, service, identity, clock }: OperationRouteParts,
+  { operationsFor, service, identity, clock }: OperationRouteParts,
 ): Promise<unknown> {
   const { operation, route, request, reply } = exchange;
+  const operations = operationsFor(request);
   const given = fieldsOf(request, route);
   const input = route.toInput?.(given, { clock }) ?? given;
   const caller = {
     by: identity.nameOf(request),
     from: request.ip,
-    check: () => route.check?.(input, service),
+    check: () => service && route.check?.(input, service),
   };
   if (operation.isForGroup)
     return streamGroup(exchange, (tell) => operations.run(operation, input, { ...caller, tell }) as GroupRun);

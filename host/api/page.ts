@@ -43,6 +43,11 @@ export function readPage(folders: readonly string[] = FOLDERS): ReadonlyMap<stri
   return new Map(files);
 }
 
+/** The fleet server's page has its own document and scripts, and the gateway's styles. */
+export function readFleetPage(): ReadonlyMap<string, PageFile> {
+  return new Map([...readPage(), ...readPage(FOLDERS.map((folder) => `${folder}/fleet`))]);
+}
+
 /** `base` is the public URL's path, where there is one. */
 export function addPage(app: FastifyInstance, files: ReadonlyMap<string, PageFile>, base = ""): void {
   const send = (name: string, cache: string) => {

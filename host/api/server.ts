@@ -177,10 +177,11 @@ export async function buildApp(
   addAudit(app, { ...options, identity });
   addDescription(app, { ...options, identity });
   await app.register(async (scope) => {
+    const operations = options.operations ?? new Dispatcher(options);
     addOperationRoutes(scope, {
       ...options,
       identity,
-      operations: options.operations ?? new Dispatcher(options),
+      operationsFor: () => operations,
     });
     addRoutes(scope, { ...options, streams, identity });
     addPage(scope, readPage(), baseOf(options.publicUrl));
@@ -194,7 +195,7 @@ export async function buildApp(
   return app;
 }
 
-function addErrors(app: FastifyInstance, logger: Logger): void {
+export function addErrors(app: FastifyInstance, logger: Logger): void {
   app.setErrorHandler((thrown, request, reply) => {
     const error = toClientError(thrown);
     if (error.code === "INTERNAL") {
@@ -318,7 +319,10 @@ function addServerRoutes(app: FastifyInstance, { service, metrics }: ApiOptions)
   );
 }
 
-function listenError(error: unknown, address: { readonly host: string; readonly port: number }): unknown {
+export function listenError(
+  error: unknown,
+  address: { readonly host: string; readonly port: number },
+): unknown {
   const { host, port } = address;
   const options = { cause: error, context: { component: "api", host, port } };
   const { code } = error as NodeJS.ErrnoException;

@@ -16,6 +16,7 @@ import { addDevelop } from "./develop/options.ts";
 import { addEnrol, enrolOption } from "./enrol/enrol-options.ts";
 import { addExport } from "./export/export-options.ts";
 import { addFleet } from "./fleet/fleet-options.ts";
+import { addFleetServer } from "./fleet/server-options.ts";
 import { addGossip } from "./gossip/gossip-options.ts";
 import { layOutHelp } from "./help/layout.ts";
 import { hintUsage } from "./help/usage-hint.ts";
@@ -108,6 +109,24 @@ function addStart(program: Command): void {
         .implies({ virtual: 200, pico: 2, gateways: 3, uno: false, weather: false })
         .conflicts(["apply", "killGateway", "app"]),
     )
+    .addOption(
+      new Option(
+        "--sites <n>",
+        "run this many sites with virtual boards, and a fleet server that collects them",
+      )
+        .argParser(integer(1, 20))
+        .conflicts([
+          "gateways",
+          "ownBrokers",
+          "killGateway",
+          "apply",
+          "rollout",
+          "drill",
+          "pico",
+          "site",
+          "data",
+        ]),
+    )
     .option("--app <file>", "source file of the app that the boards run", "firmware/apps/greenhouse/app.ts")
     .option("--csv <file>", "CSV file of sensor values to replay, with a header line")
     .option(
@@ -133,7 +152,9 @@ function addStart(program: Command): void {
         process.exitCode = await (await import("../demo/drill.ts")).drillCommand(options);
         return;
       }
-      const { startCommand } = await import("../demo/run-demo.ts");
+      const { startCommand } = await (options.sites
+        ? import("../demo/many-sites.ts")
+        : import("../demo/run-demo.ts"));
       const csv = (await import("../demo/series-file.ts")).seriesFile(options.csv);
       const app = options.app.startsWith("firmware/") ? join(packageRoot(), options.app) : options.app;
       process.exitCode = await startCommand({
@@ -360,6 +381,7 @@ export function buildProgram(configure: (program: Command) => void = () => {}): 
   addCluster(program);
   addGossip(program);
   addProxy(program);
+  addFleetServer(program);
   addWorld(program);
   layOutHelp(program);
   hintUsage(program);

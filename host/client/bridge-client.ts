@@ -2,7 +2,7 @@
  * Asks a gateway over MQTT, on whatever broker it uses: `bridge/request/<verb>`, answered on
  * `bridge/response/<verb>`.
  */
-import type { MqttClient } from "mqtt";
+import type { MqttClient, OnMessageCallback } from "mqtt";
 import { TardigradeError } from "../../protocols/error.ts";
 import { errorFromJSON } from "../../protocols/error-from-json.ts";
 import { bridgeTopic } from "../../protocols/topic.ts";
@@ -53,17 +53,22 @@ export class BridgeClient {
   readonly site: string;
   readonly #clock = systemClock();
   readonly #pending = new Map<string, Pending>();
+  readonly #caller: string | undefined;
+  readonly #onMessage: OnMessageCallback;
   readonly #prefix: string;
   /** Clients on other machines get the same responses, and may have the same process id. */
   readonly #name = crypto.randomUUID().slice(0, 13);
   #transactions = 0;
   #followsState = false;
 
-  private constructor(client: MqttClient, { site, topicPrefix = "" }: BridgeOptions) {
+  /** The connection must be subscribed to the responses. `caller` is for the site's audit log. */
+  constructor(client: MqttClient, { site, topicPrefix = "" }: Omit<BridgeOptions, "url">, caller?: string) {
+    // A user name without a password may be a token.
+    this.#caller = caller ?? (client.options.password === undefined ? undefined : client.options.username);
     this.#prefix = topicPrefix;
     this.client = client;
     this.site = site;
-    client.on("message", (topic, payload, { retain }) => {
+    this.#onMessage = (topic, payload, { retain }) => {
       if (topic === bridgeTopic(site, "state") && !retain && payload.toString() === "online")
         this.#repeatAfterTakeover();
       if (
@@ -71,7 +76,8 @@ export class BridgeClient {
         payload.length <= ANSWER_BYTES_MAX
       )
         this.#answered(payload.toString());
-    });
+    };
+    client.on("message", this.#onMessage);
   }
 
   /** Rejects with BROKER_UNREACHABLE. `reconnect` keeps the connection alive for long-running commands. */
@@ -174,8 +180,7 @@ export class BridgeClient {
         },
         confirm: (ticket) => {
           if (confirmation !== undefined) return;
-          const { username, password } = this.client.options;
-          confirmation = { ticket, caller: password === undefined ? undefined : username };
+          confirmation = { ticket, caller: this.#caller };
           waitAgain();
           send();
         },
@@ -208,6 +213,11 @@ export class BridgeClient {
     pending.cancelTimeout();
     if (answer.status === "ok") return pending.resolve(answer.data);
     pending.reject(errorFromJSON(answer.error));
+  }
+
+  /** Stops listening, and leaves the connection to its owner. */
+  detach(): void {
+    this.client.off("message", this.#onMessage);
   }
 
   async close(): Promise<void> {

@@ -371,7 +371,12 @@ export interface LiveTraffic {
   /** Reports why the subscription failed, or undefined if it succeeded. */
   subscribed(problem: string | undefined): void;
   received(topic: string, payload: Uint8Array): void;
+  /** Present if the broker's acknowledgement is not enough, because a receiver behind it confirms. */
+  readonly hold?: Hold | undefined;
 }
+
+/** Decides whether a publish that was acknowledged at QoS 1 is complete, or has to be sent again. */
+export type Hold = (payload: Uint8Array, done: (outcome: "accepted" | "again") => void) => void;
 
 /** Publishes to another broker exactly once, given a store that keeps its promises. */
 export interface ExactlyOnceLink {

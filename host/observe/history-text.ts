@@ -50,6 +50,6 @@ const influx: TextFormat = {
 export const TEXT_FORMATS = { csv, influx } as const;
 
 /** A tag cannot hold a line break, and InfluxDB's versions disagree on backslashes. */
-function tagValue(text: string): string {
+export function tagValue(text: string): string {
   return text.replace(/[\\\p{Cc}]/gu, "_").replace(/[ ,=]/g, "\\$&");
 }

@@ -29,7 +29,7 @@ const STATES = {
   reverted: { mood: "bad", actions: [] },
   done: { mood: "good", actions: ["revert"] },
 } as const;
-const WATCHES = [
+export const WATCHES = [
   ["60000", "1 min"],
   ["600000", "10 min"],
   ["3600000", "1 h"],

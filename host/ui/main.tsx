@@ -7,9 +7,10 @@ import { Fleet } from "./fleet.tsx";
 import { Errors, Gateway } from "./gateway.tsx";
 import { Icon } from "./icons.tsx";
 import { lazy } from "./lazy.tsx";
+import { Login, Who } from "./login.tsx";
 import { Logs } from "./logs.tsx";
 import { useRoute, useScrollMemory } from "./route.ts";
-import { ApiError, ask, store, useStore } from "./store.ts";
+import { store, useStore } from "./store.ts";
 import { isUnanswered } from "./triage.ts";
 
 const THEME_KEY = "tardigrade-theme";
@@ -126,73 +127,6 @@ const CONNECTIONS = {
 
 function skip(): void {
   document.querySelector<HTMLElement>("main")?.focus();
-}
-
-function Who({ name, role }: { readonly name: string; readonly role: string }) {
-  const logOut = (): void => {
-    ask("api/session", { method: "DELETE" }).finally(() => store.lostLogin());
-  };
-  return (
-    <span class="who">
-      <span>
-        {name} ({role})
-      </span>{" "}
-      <button type="button" onClick={logOut}>
-        Log out
-      </button>
-    </span>
-  );
-}
-
-function Login() {
-  const [status, setStatus] = useState("");
-  const logIn = async (form: HTMLFormElement): Promise<void> => {
-    const fields = new FormData(form);
-    const text = (name: string): string => String(fields.get(name) ?? "");
-    const body =
-      text("user") === "" ? { token: text("secret") } : { user: text("user"), password: text("secret") };
-    try {
-      await ask("api/session", { method: "POST", body });
-      await store.open();
-    } catch (error) {
-      setStatus(error instanceof ApiError ? error.message : String(error));
-    }
-  };
-  return (
-    <form
-      class="login panel"
-      onSubmit={(event) => {
-        event.preventDefault();
-        logIn(event.currentTarget);
-      }}
-    >
-      <h1>Log in</h1>
-      <p>
-        Enter your name and password, or leave the name empty and enter a token. An admin creates them under
-        Setup, or with <code>tardi user add</code>.
-      </p>
-      <label>
-        Name
-        <input
-          name="user"
-          autocomplete="username"
-          autocapitalize="none"
-          autocorrect="off"
-          spellcheck={false}
-        />
-      </label>
-      <label>
-        Password or token
-        <input name="secret" type="password" autocomplete="current-password" required />
-      </label>
-      <button type="submit" class="primary">
-        Log in
-      </button>
-      <p role="alert" class="status">
-        {status}
-      </p>
-    </form>
-  );
 }
 
 function toggleTheme(): void {

@@ -138,6 +138,12 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       ],
     },
     {
+      name: "A fleet server for many sites",
+      limits: "Its own alerts have no receivers, and it needs a reverse proxy for HTTPS.",
+      ran: "simulated",
+      tests: ["peers/fleet.test.ts", "peers/fleet-kills.test.ts", "page/fleet.test.ts"],
+    },
+    {
       name: "Shadows, commands and device groups",
       limits: "A device cannot report its progress within one command.",
       ran: "simulated",

@@ -134,7 +134,9 @@ class ForwardLink implements ExactlyOnceLink {
     });
     this.#flows = new OutgoingFlows({
       line: this.#line,
-      hold: holdMs === undefined ? undefined : (_payload, complete) => this.#hold(holdMs, complete),
+      hold:
+        live?.hold ??
+        (holdMs === undefined ? undefined : (_payload, done) => this.#hold(holdMs, () => done("accepted"))),
       store,
       clock: this.#clock,
       unit: options.unit ?? Math.random,
@@ -165,7 +167,11 @@ class ForwardLink implements ExactlyOnceLink {
   }
 
   reason(): string | undefined {
-    return this.#reason ?? (this.#isUnanswered ? "it does not acknowledge publishes" : this.#flows.reason);
+    const unconfirmed = this.#live?.hold && "no fleet server confirms them";
+    return (
+      this.#reason ??
+      (this.#isUnanswered ? "it does not acknowledge publishes" : (this.#flows.reason ?? unconfirmed))
+    );
   }
 
   terms(): LinkTerms | undefined {

@@ -20,7 +20,7 @@
  *   anew.
  */
 import { TardigradeError } from "../../../protocols/error.ts";
-import type { Clock, Dispose, PacketRefusal, PacketStore } from "../seams.ts";
+import type { Clock, Dispose, Hold, PacketRefusal, PacketStore } from "../seams.ts";
 import type { Ack } from "./acknowledgements.ts";
 import { encodePublish, encodePubrel, publishBytes } from "./publish-packets.ts";
 import {
@@ -58,7 +58,7 @@ export interface FlowsOptions {
   readonly onStuck: () => void;
   readonly line?: SharedLine;
   /** Decides when a message that was acknowledged at QoS 1 is complete. Without it, that is at once. */
-  readonly hold?: ((payload: Uint8Array, complete: () => void) => void) | undefined;
+  readonly hold?: Hold | undefined;
 }
 
 export class OutgoingFlows {
@@ -214,10 +214,14 @@ export class OutgoingFlows {
     if (flow.wasAside) this.#takeBack(this.#aside.ofTopic(flow.topic));
     // QoS 1: that was all.
     if (cmd === "puback") {
-      const { hold = (_payload, complete) => complete() } = this.#options;
+      const { hold = (_payload, done) => done("accepted") } = this.#options;
       flow.phase = "held";
       flow.ends = 0;
-      hold(flow.payload, () => this.#complete(flow));
+      hold(flow.payload, (outcome) => {
+        if (flow.phase !== "held" || this.#flows.get(flow.messageId) !== flow) return;
+        if (outcome === "accepted") this.#complete(flow);
+        else this.#ready([flow]);
+      });
       return;
     }
     flow.phase = "taken";

@@ -1,9 +1,10 @@
 /** The uplink's part of `tardi doctor`: it logs in as the forwarder does, publishes, and subscribes. */
 import { randomBytes } from "node:crypto";
-import { BRIDGE } from "../../../protocols/topic.ts";
+import { BRIDGE, bridgeTopic } from "../../../protocols/topic.ts";
 import type { ForwardConfig, Kind } from "../../gateway/features/forwarding/config.ts";
 import { uplinkMessage } from "../../gateway/features/forwarding/forwarder-message.ts";
 import { loginProblem } from "../../io/mqtt/connect-errors.ts";
+import { payloadDigest } from "../../io/mqtt/payload-digest.ts";
 import type { MqttVersion } from "../../io/mqtt/publish-packets.ts";
 import type { Peer } from "../../io/mqtt/qos2-packet.ts";
 import { Connection, type Ending, type Probe, problemOf } from "../../io/mqtt/raw-connection.ts";
@@ -29,9 +30,9 @@ export async function examineUplink(forward: ForwardConfig, site: string): Promi
   const plan = planUplink(forward, site);
   const { clientId, qos } = plan.link;
   // The forwarder's own id would interrupt a running gateway, and at QoS 2 would lose its session.
-  const findings = await examineAs(`tardi-doctor-${randomBytes(4).toString("hex")}`, forward, plan);
+  const findings = await examineAs(`tardi-doctor-${randomBytes(4).toString("hex")}`, forward, plan, site);
   if (clientId === undefined || findings.every(({ state }) => state === "ok")) return findings;
-  if (qos === 1) return examineAs(clientId, forward, plan);
+  if (qos === 1) return examineAs(clientId, forward, plan, site);
   const note = " This check uses another client id than forward.clientId.";
   return findings.map((one) => (one.state === "ok" ? one : { ...one, advice: one.advice + note }));
 }
@@ -40,6 +41,7 @@ async function examineAs(
   clientId: string,
   forward: ForwardConfig,
   plan: UplinkPlan,
+  site: string,
 ): Promise<readonly Finding[]> {
   const { link, format } = plan;
   const login = { ...link, ...(link.freshPassword && { password: link.freshPassword() }) };
@@ -60,6 +62,7 @@ async function examineAs(
           finding(`uplink ${kind}`, "warning", `a publish on ${probe.topic} fails: ${problem}`, advice),
         );
     }
+    if (forward.preset === "fleet") findings.push(await examineFleet(await open(), link.probe, site));
     if ((forward.requests ?? "off") === "off") return findings;
     const { filter } = format.requests;
     const problem = problemOf(await (await open()).connection.subscribe([filter], 1));
@@ -117,6 +120,24 @@ async function examinePublish({ connection, peer }: Session, link: UplinkPlan["l
     detail,
     mayDrop ? "MQTT 3.1.1 cannot report a refused message, so check that messages arrive." : "",
   );
+}
+
+async function examineFleet({ connection }: Session, probe: Probe, site: string): Promise<Finding> {
+  const topic = bridgeTopic(site, "confirm");
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  connection.onMessage = (_topic, payload) =>
+    String(payload).includes(payloadDigest(probe.payload)) && resolve(true);
+  await connection.subscribe([topic], 1);
+  await connection.probe(probe, 1);
+  const timer = setTimeout(resolve, connection.answerMs, false);
+  return (await promise.finally(() => clearTimeout(timer)))
+    ? finding("fleet server", "ok", "it has confirmed a publish")
+    : finding(
+        "fleet server",
+        "failed",
+        "no confirmation came",
+        `Check the fleet server and its database, and that the site may read ${topic}.`,
+      );
 }
 
 /** With batches, all kinds share one topic. */

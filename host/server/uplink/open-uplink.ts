@@ -1,9 +1,11 @@
 /** The uplink on a real connection. It is loaded only if the configuration has the section `forward`. */
+import { bridgeTopic } from "../../../protocols/topic.ts";
 import type { Audit } from "../../gateway/access/audit.ts";
 import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
 import type { ForwardingOptions } from "../../gateway/features/forwarding/forwarding.ts";
 import { UplinkLive } from "../../gateway/features/forwarding/live/live-side.ts";
 import { DEFAULT_CLIENT_ID, forwardLink } from "../../io/mqtt/forward-connection.ts";
+import { payloadDigest } from "../../io/mqtt/payload-digest.ts";
 import { clientTlsOptions } from "../../io/tls/client-options.ts";
 import { withoutSecrets } from "../../io/yaml/secrets.ts";
 import { type BrokerParts, reconnects, suffixOf } from "../setup/broker.ts";
@@ -26,6 +28,8 @@ export function uplinkOptions(
     // The gateway starts anyway, because storing readings matters more than forwarding them.
     logger.error("this node cannot use the files in forward.tls", { problem: (error as Error).message });
   }
+  const confirm =
+    forward.preset === "fleet" ? { topic: bridgeTopic(site, "confirm"), digestOf: payloadDigest } : undefined;
   // One after the other forwards for the site, and goes on with the flows of the last.
   const suffix = shared?.copies === undefined ? suffixOf(shared) : "";
   return {
@@ -42,6 +46,6 @@ export function uplinkOptions(
       backoff: reconnects(core),
       logger,
     }),
-    openLive: (host) => new UplinkLive(host, { target, format, batch, kinds, role, audit }),
+    openLive: (host) => new UplinkLive(host, { target, format, batch, kinds, role, audit, confirm }),
   };
 }

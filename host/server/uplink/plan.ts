@@ -43,6 +43,7 @@ const PRESETS: Readonly<
       ...(port === "443" && protocol !== "wss:" && { tls: { alpn } }),
     };
   },
+  fleet: () => ({ version: 5 }),
   "azure-iot-hub": iotHub,
   // At most 64 KB may be in flight.
   "azure-event-grid": ({ clientId }, site) => ({

@@ -132,9 +132,15 @@ test("a POST without fields needs no body", async () => {
   expect((await ask(api.port, "/api/receivers/test", { method: "POST" })).json).toEqual({ receivers: [] });
 });
 
-test("every operation has a route, except a short form, a step between nodes, and the upload in parts", () => {
+test("every operation has a route, except a short form, a step between nodes, and the transfers in parts", () => {
   const verbs = OPERATIONS.filter(({ http }) => http === undefined).map(({ mqtt }) => mqtt.verb);
-  expect(verbs.sort()).toEqual(["config/step", "device/rename", "release/add", "release/part"]);
+  expect(verbs.sort()).toEqual([
+    "config/step",
+    "device/rename",
+    "release/add",
+    "release/part",
+    "uplink/resend",
+  ]);
 });
 
 test("the operations of a viewer are the GET routes, which the audit log leaves out", () => {

@@ -81,7 +81,6 @@ if (process.env.TARDIGRADE_DEEP === "1") {
     { name: "iputils-arping", proof: "/usr/bin/arping" },
     { name: "dnsmasq-base", proof: "/usr/sbin/dnsmasq" },
     { name: "influxdb", proof: "/usr/bin/influxd" },
-    { name: "jq", proof: "/usr/bin/jq" },
     { name: "curl", proof: "/usr/bin/curl" },
   ];
   test.each([
@@ -89,7 +88,7 @@ if (process.env.TARDIGRADE_DEEP === "1") {
     ["a pulled plug costs no acknowledged reading", "pulled-plug.ts", ""],
     ["moved boxes find together by mDNS", "moved-site.ts", "mdns"],
     ["moved boxes find together by seeds in DNS", "moved-site.ts", "dns"],
-    ["the example collects many sites", "many-sites.ts", ""],
+    ["a fleet server writes to InfluxDB", "fleet-influx.ts", ""],
   ])("%s", options, async (_what, program, argument) => {
     expect(installDebianPackages(packages)).toBe(true);
     process.stdout.write(await apart([process.execPath, join(ROOT, "test/support/site", program), argument]));

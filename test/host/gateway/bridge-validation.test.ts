@@ -49,6 +49,7 @@ const LATER: typeof RELEASED = {
   "device/messages": { device },
   "dashboard/save": { id: "a", title: "A", tiles: [], version: 0 },
   "dashboard/remove": { id: "a" },
+  "uplink/resend": { fromMs: 0 },
   "rule/preview": {
     above: 1,
     below: 0,

@@ -9,7 +9,7 @@ import { closed, MQTT_URL, oneOf, text, whole } from "../../../io/yaml/schema-pa
 
 export const KINDS = ["telemetry", "states", "status", "alerts", "health"] as const;
 export type Kind = (typeof KINDS)[number];
-export const PRESETS = ["aws-iot", "azure-iot-hub", "azure-event-grid", "thingsboard"] as const;
+export const PRESETS = ["aws-iot", "azure-iot-hub", "azure-event-grid", "thingsboard", "fleet"] as const;
 /** AWS and Event Grid allow eight levels in a topic, and a response takes up to six. */
 const PREFIX_LEVELS_MAX = 2;
 
@@ -102,8 +102,9 @@ function presetProblem(forward: ForwardConfig): string | undefined {
   const password = forward.password ?? forward.passwordEnv;
   if (qos === 2) return "works only with qos 1; remove forward.qos";
   if (!URL.canParse(url)) return "needs a url such as mqtts://HOST:8883";
-  if (topicPrefix !== undefined && (preset === "thingsboard" || preset === "azure-iot-hub"))
+  if (topicPrefix !== undefined && preset !== "aws-iot" && preset !== "azure-event-grid")
     return "has fixed topics; remove forward.topicPrefix";
+  if (preset === "fleet") return undefined;
   if (preset === "thingsboard")
     return (forward.token ?? forward.tokenEnv ?? username ?? tls?.cert)
       ? undefined

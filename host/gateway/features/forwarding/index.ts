@@ -2,11 +2,28 @@
 
 import { Type } from "typebox";
 import { counter, gauge } from "../../../io/metric-rows.ts";
+import { operationsOn } from "../../operations/operation.ts";
+import { fields } from "../../operations/schema-parts.ts";
 import { configSection, declareFeature } from "../declaration.ts";
 import { checkForward, Forward } from "./config.ts";
+import type { Resender } from "./resend.ts";
 
 export const forwarding = declareFeature({
   sections: { forward: configSection({ schema: Type.Optional(Forward), check: checkForward }) },
+  operations: [
+    operationsOn<Resender>()({
+      summary: "Returns a page of the uplink's messages that were stored since a time, for a fleet server",
+      role: "viewer",
+      input: fields({
+        fromMs: Type.Optional(Type.Number({ minimum: 0 })),
+        cursor: Type.Optional(Type.String({ maxLength: 128 })),
+      }),
+      output: Type.Object({ messages: Type.Array(Type.Unknown()), next: Type.Optional(Type.String()) }),
+      mqtt: { verb: "uplink/resend" },
+      handle: ({ fromMs = 0, cursor }, { service }) => service.page(fromMs, cursor),
+    }),
+  ] as const,
+  start: async ({ settings }) => settings().forward && (await import("./resend.ts")).resender,
   metrics: [
     counter("tardigrade_forwarded_total", "Records that the upstream broker has acknowledged."),
     counter(

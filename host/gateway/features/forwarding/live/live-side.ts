@@ -3,7 +3,7 @@
  * the status of devices. None of it is journaled, because a new forwarder sends the whole present again.
  */
 import { HEARTBEAT_MS } from "../../../../../protocols/uplink.ts";
-import type { Dispose, LiveMessage } from "../../../../io/seams.ts";
+import type { Dispose, Hold, LiveMessage } from "../../../../io/seams.ts";
 import { VERB_PATTERN } from "../../../bridge/responses.ts";
 import { every } from "../../../every.ts";
 import type { Applied } from "../../../state/apply-message.ts";
@@ -16,12 +16,15 @@ import { FRAME_BYTES, type UplinkFormat } from "../format.ts";
 import type { Forwarder } from "../forwarder.ts";
 import type { UplinkMessage } from "../forwarder-message.ts";
 import type { LiveSide } from "../forwarding.ts";
+import { Confirmations } from "./confirmations.ts";
 import { Lane, type LaneOptions } from "./lane.ts";
 import { type RequestOptions, UplinkRequests } from "./requests.ts";
 import { ResponseQueue } from "./response-queue.ts";
 import { alertMessage, deviceStatus, siteHealth } from "./status-messages.ts";
 
 const LOOK_MS = 500;
+/** When the number of devices changes, the next heartbeat follows the last one this soon. */
+const NEW_DEVICES_MS = 5000;
 /** With more of the log waiting, the stored readings are too old to serve as current values. */
 const BEHIND_BYTES = 256 * 1024;
 /** A *round* sends the status of every device with new values. The backlog gets most of the time. */
@@ -37,10 +40,16 @@ export interface LiveOptions extends Omit<RequestOptions, "role"> {
   /** Without it, all kinds are sent as far as the broker accepts them. */
   readonly kinds: readonly Kind[] | undefined;
   readonly role: RequestOptions["role"] | undefined;
+  /** Set if a fleet server confirms each publish on this topic. */
+  readonly confirm?:
+    | { readonly topic: string; readonly digestOf: (payload: Uint8Array) => string }
+    | undefined;
 }
 
 export class UplinkLive implements LiveSide {
   readonly filters: readonly string[];
+  readonly hold: Hold | undefined;
+  readonly #confirmations: Confirmations | undefined;
   readonly #host: GatewayHost;
   readonly #options: LiveOptions;
   readonly #requests: UplinkRequests | undefined;
@@ -54,6 +63,7 @@ export class UplinkLive implements LiveSide {
   #alerts: readonly AlertView[] = [];
   #alertsByKey = new Map<string, AlertView>();
   #round = { beganMs: 0, endedMs: 0, isRunning: false };
+  #devicesTold = 0;
   #heartbeatMs = 0;
   /** The limit of the present connection, or of the last one. */
   #packetBytesMax = Number.POSITIVE_INFINITY;
@@ -61,11 +71,13 @@ export class UplinkLive implements LiveSide {
   #stop: Dispose | undefined;
 
   constructor(host: GatewayHost, options: LiveOptions) {
-    const { format, role, batch, kinds = KINDS } = options;
+    const { format, role, batch, confirm, kinds = KINDS } = options;
     const { clock } = host;
     this.#host = host;
     this.#options = options;
-    this.filters = role === undefined ? [] : [format.requests.filter];
+    this.filters = [role && format.requests.filter, confirm?.topic].filter((one) => one !== undefined);
+    this.#confirmations = confirm && new Confirmations(clock, confirm.digestOf);
+    this.hold = this.#confirmations?.hold;
     this.#requests = role && new UplinkRequests(host, { ...options, role });
     const outcomeOf =
       (what: string): LaneOptions["onOutcome"] =>
@@ -110,7 +122,7 @@ export class UplinkLive implements LiveSide {
 
   start(forwarder: Forwarder): void {
     this.#forwarder = forwarder;
-    for (const device of this.#host.projection.rows.keys()) this.#lanes.status.add(device);
+    this.#refresh();
     this.#stop = every(LOOK_MS, this.#host.clock, () => this.#look());
   }
 
@@ -131,6 +143,7 @@ export class UplinkLive implements LiveSide {
   }
 
   connected(): void {
+    this.#confirmations?.expire();
     if (!this.#isReady) return;
     for (const lane of this.#sending) lane.reset();
     this.#lookAtAlerts();
@@ -143,7 +156,7 @@ export class UplinkLive implements LiveSide {
   next(): LiveMessage | undefined {
     if (!this.#isReady) return undefined;
     let message = this.#responses.next();
-    for (const lane of this.#sending) message ??= lane.next();
+    for (const lane of this.#sending) message ??= this.#held(lane.next());
     if (this.#round.isRunning && this.#lanes.status.isEmpty)
       this.#round = { ...this.#round, endedMs: this.#host.clock.monotonicMs(), isRunning: false };
     return message;
@@ -157,6 +170,7 @@ export class UplinkLive implements LiveSide {
   }
 
   received(topic: string, payload: Uint8Array): void {
+    if (topic === this.#options.confirm?.topic && this.#confirmations?.received(payload)) this.#refresh();
     const { requests } = this.#options.format;
     const request = requests.read(topic, payload);
     if (request === undefined || !this.#isReady || !this.#speaksForSite) return;
@@ -181,11 +195,25 @@ export class UplinkLive implements LiveSide {
     return this.#isOnlyUplink || this.#host.ownership.isSpokesman;
   }
 
+  #refresh(): void {
+    for (const device of this.#host.projection.rows.keys()) this.#lanes.status.add(device);
+    for (const key of this.#alertsByKey.keys()) this.#lanes.alerts.add(key);
+    this.#lanes.health.add("");
+  }
+
+  #held(message: LiveMessage | undefined): LiveMessage | undefined {
+    const { hold } = this;
+    if (message === undefined || hold === undefined) return message;
+    const { payload, done } = message;
+    return { ...message, done: (outcome) => (outcome === "accepted" ? hold(payload, done) : done(outcome)) };
+  }
+
   #look(): void {
     const { connected = false, backlogBytes = 0 } = this.#forwarder?.info() ?? {};
     if (!connected) return;
     this.#lookAtAlerts();
-    if (this.#host.clock.monotonicMs() >= this.#heartbeatMs) this.#lanes.health.add("");
+    const earlyMs = this.#host.projection.rows.size === this.#devicesTold ? 0 : HEARTBEAT_MS - NEW_DEVICES_MS;
+    if (this.#host.clock.monotonicMs() >= this.#heartbeatMs - earlyMs) this.#lanes.health.add("");
     if (backlogBytes > BEHIND_BYTES) this.#beginRound(ROUND_PAUSE.leastMs);
     this.#forwarder?.wake();
     this.#forwarder?.link.wake?.();
@@ -222,6 +250,7 @@ export class UplinkLive implements LiveSide {
   }
 
   #health(): UplinkMessage | undefined {
+    this.#devicesTold = this.#host.projection.rows.size;
     this.#heartbeatMs = this.#host.clock.monotonicMs() + HEARTBEAT_MS - LOOK_MS;
     if (!this.#speaksForSite) return undefined;
     const { backlogBytes = 0, delivery } = this.#forwarder?.info() ?? {};

@@ -1,0 +1,105 @@
+/** Creates and lists jobs, which are rows that every instance works on (job-runner.ts). */
+import { type Static, Type } from "typebox";
+import { TardigradeError } from "../../protocols/error.ts";
+import { policyOf } from "../gateway/features/rollouts/policy.ts";
+import { NewRollout } from "../gateway/features/rollouts/schemas.ts";
+import { closed, ShadowValue, Tag, valuesByName } from "../gateway/operations/schema-parts.ts";
+import { isGroup, tagOf } from "../gateway/tags.ts";
+import { read } from "../server/tasks/release-tasks.ts";
+import { type Database, type Query, storableJson } from "./database.ts";
+import { IS_ALLOWED, msOf, type Sites } from "./queries.ts";
+import type { FleetJob } from "./types.ts";
+
+const LISTED_MAX = 50;
+const WAVES = [10, 50];
+
+export const NewJob = Type.Object(
+  {
+    rollout: Type.Optional(NewRollout),
+    settings: Type.Optional(Type.Object({ tag: Tag, desired: valuesByName(ShadowValue) }, closed)),
+    resend: Type.Optional(Type.Object({ fromMs: Type.Number({ minimum: 0, maximum: 1e14 }) }, closed)),
+    sites: Type.Optional(Type.Array(Type.String({ pattern: "^[a-z0-9-]{1,31}$" }), { minItems: 1 })),
+    /** The percentages of the sites that have begun after each wave. A single site goes before them. */
+    waves: Type.Optional(Type.Array(Type.Number({ minimum: 0, maximum: 100 }), { maxItems: 20 })),
+  },
+  closed,
+);
+export type JobRequest = Static<typeof NewJob>;
+
+export async function addRelease(query: Query, file: Buffer): Promise<ReturnType<typeof read>> {
+  const release = read(file);
+  await query("insert into fleet.releases values ($1, $2) on conflict do nothing", [release.id, file]);
+  return release;
+}
+
+/** Throws NOT_FOUND. */
+export async function releaseFile(query: Query, id: string): Promise<Uint8Array> {
+  const [row] = await query<{ file: Uint8Array }>("select file from fleet.releases where id = $1", [id]);
+  if (row === undefined)
+    throw new TardigradeError(
+      "NOT_FOUND",
+      "There is no such release. Post its file to /api/fleet/releases first.",
+    );
+  return new Uint8Array(row.file);
+}
+
+/** The job covers the allowed sites that have the target's devices now. Throws REQUEST_INVALID. */
+export function createJob(
+  database: Database,
+  request: JobRequest,
+  { by, allowed }: { readonly by: string; readonly allowed: Sites },
+): Promise<{ readonly id: unknown }> {
+  const { rollout, settings, resend, waves = WAVES } = request;
+  const invalid = (message: string): Error => new TardigradeError("REQUEST_INVALID", message);
+  if ([rollout, settings, resend].filter(Boolean).length !== 1)
+    throw invalid("A job needs exactly one of rollout, settings and resend.");
+  const { release, target: typed, force, ...policy } = rollout ?? {};
+  policyOf(policy);
+  const target = typed?.trim().toLowerCase() ?? (settings && `tag:${settings.tag}`) ?? "";
+  return database.transaction(async (query) => {
+    const rows = await query<{ site: string }>(
+      `select site from fleet.sites s where ${IS_ALLOWED} and ($4 or exists (
+         select from fleet.devices where site = s.site and presence <> 'removed' and (device = $2 or status->'tags' ? $3)))`,
+      [allowed, target, isGroup(target) ? tagOf(target) : "", resend !== undefined],
+    );
+    const fitting = rows.map(({ site }) => site);
+    const sites = [...new Set(request.sites ?? fitting)];
+    const unfit = sites.find((site) => !fitting.includes(site));
+    if (unfit !== undefined || sites.length === 0)
+      throw invalid(`You have no site${unfit ? ` "${unfit}"` : ""}${target && ` with ${target}`}.`);
+    const file = release === undefined ? undefined : read(await releaseFile(query, release));
+    const what = file ? `${file.name} ${file.version}` : JSON.stringify(settings?.desired);
+    const title = resend
+      ? `Send again from ${new Date(resend.fromMs).toISOString()}`
+      : `${what} to ${target}`;
+    const early = resend ? [] : [1, ...waves.map((percent) => Math.ceil((sites.length * percent) / 100))];
+    const [job] = await query(
+      "insert into fleet.jobs (request, waves, created_by) values ($1::text::jsonb, $2, $3) returning id",
+      [storableJson({ ...request, title }), [...early, sites.length], by],
+    );
+    await query("insert into fleet.job_sites (job, site) select $1, unnest($2::text[])", [job?.id, sites]);
+    return { id: job?.id };
+  });
+}
+
+/** No further site begins. Only somebody who has all of the job's sites can stop it. Throws NOT_FOUND. */
+export async function stopJob(query: Query, allowed: Sites, id: number): Promise<void> {
+  const rows = await query(
+    `update fleet.jobs set is_stopped = true where id = $2
+       and not exists (select from fleet.job_sites where job = $2 and not ${IS_ALLOWED}) returning id`,
+    [allowed, id],
+  );
+  if (rows.length === 0)
+    throw new TardigradeError("NOT_FOUND", `There is no job ${id} that covers only your sites.`);
+}
+
+export function listJobs(query: Query, allowed: Sites): Promise<FleetJob[]> {
+  return query(
+    `select id, request->>'title' as title, created_by as by, ${msOf("created")} as "createdMs",
+       case when bool_or(state = 'failed') then 'failed' when bool_and(state = 'done') then 'done'
+         when is_stopped then 'stopped' else 'running' end as state,
+       json_agg(json_build_object('site', site, 'state', state, 'detail', detail) order by site) as sites
+     from fleet.jobs join fleet.job_sites on job = id where ${IS_ALLOWED} group by id order by id desc limit ${LISTED_MAX}`,
+    [allowed],
+  );
+}

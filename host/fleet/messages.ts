@@ -1,0 +1,124 @@
+/** Checks what a site has published. docs/reference/uplink.md describes the messages. */
+import { hash } from "node:crypto";
+import { type Static, type TProperties, Type } from "typebox";
+import { Compile } from "typebox/compile";
+import { problemsOf } from "../gateway/operations/problems.ts";
+
+export const PAYLOAD_BYTES_MAX = 1024 * 1024;
+const BEGINNING_CHARS = 1000;
+
+const Name = Type.String({ maxLength: 256 });
+const Text = Type.Optional(Type.String());
+const Texts = Type.Optional(Type.Array(Type.String()));
+const device = Type.String({ pattern: "^[a-z0-9][a-z0-9-]{0,30}$" });
+const timeMs = Type.Number({ minimum: -1e13, maximum: 1e14 });
+/** JSON writes NaN as null. */
+const value = Type.Union([Type.Number(), Type.Null()]);
+const Count = Type.Number({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+const object = <P extends TProperties>(properties: P) => Type.Object({ type: Name, ...properties });
+
+const SCHEMAS = {
+  telemetry: object({
+    id: Name,
+    device,
+    readings: Type.Array(Type.Object({ metric: Name, unit: Name, timeMs, value })),
+  }),
+  status: object({
+    device,
+    timeMs,
+    presence: Name,
+    label: Text,
+    place: Text,
+    app: Text,
+    version: Text,
+    tags: Texts,
+    commands: Texts,
+    values: Type.Optional(Type.Record(Type.String(), Type.Object({ unit: Name, timeMs, value }))),
+  }),
+  alert: object({
+    alert: Type.Object({
+      id: Type.String({ maxLength: 512 }),
+      severity: Name,
+      message: Type.String(),
+      summary: Text,
+      devices: Texts,
+      raisedMs: timeMs,
+      clearedMs: Type.Optional(timeMs),
+    }),
+  }),
+  site: object({
+    state: Name,
+    version: Text,
+    devices: Count,
+    online: Count,
+    backlogBytes: Count,
+    requests: Name,
+    problems: Texts,
+  }),
+  /** Every other type, also one of a later version. */
+  event: object({ id: Name, device, timeMs: Type.Optional(timeMs) }),
+};
+type Kind = keyof typeof SCHEMAS;
+const CHECKS = new Map(Object.entries(SCHEMAS).map(([kind, schema]) => [kind, Compile(schema)]));
+
+/** A site's messages, by what becomes of them. */
+export type Sorted = { readonly [K in Kind]: Static<(typeof SCHEMAS)[K]>[] } & {
+  /** It comes from the topic, which the broker guards, and never from the payload. */
+  readonly from: string;
+  readonly rejected: { readonly reason: string; readonly beginning: string }[];
+};
+
+/** Never throws. */
+export function readPublish(from: string, payload: Buffer): Sorted {
+  if (payload.length > PAYLOAD_BYTES_MAX)
+    return rejectedWhole(from, payload, `It has more than ${PAYLOAD_BYTES_MAX} bytes.`);
+  try {
+    const { messages } = JSON.parse(payload.toString());
+    if (Array.isArray(messages)) return sortMessages(from, messages);
+  } catch {
+    // It is set aside below.
+  }
+  return rejectedWhole(from, payload, "It is not a batch in JSON.");
+}
+
+export function rejectedWhole(from: string, payload: Buffer, reason: string): Sorted {
+  return {
+    ...sortMessages(from, []),
+    rejected: [{ reason, beginning: payload.toString("utf8", 0, BEGINNING_CHARS) }],
+  };
+}
+
+export function sortMessages(from: string, messages: readonly unknown[]): Sorted {
+  const sorted: Sorted = { from, telemetry: [], status: [], alert: [], site: [], event: [], rejected: [] };
+  for (const message of messages) {
+    const { type } = Object(message);
+    const kind: Kind = CHECKS.has(type) ? type : "event";
+    if (CHECKS.get(kind)?.Check(message)) (sorted[kind] as unknown[]).push(message);
+    else {
+      // Explaining is slow, and a publish may hold a great many.
+      const reason =
+        sorted.rejected.length < 10 ? problemsOf(SCHEMAS[kind], message, "message") : "It is not valid.";
+      sorted.rejected.push({ reason, beginning: JSON.stringify(message).slice(0, BEGINNING_CHARS) });
+    }
+  }
+  return sorted;
+}
+
+/** A series' number follows from its name, so no instance has a cache that a restore could outdate. */
+export function seriesOf(site: string, deviceId: string, metric: string): string {
+  return String(
+    BigInt.asIntN(64, BigInt(`0x${hash("sha256", `${site}/${deviceId}/${metric}`).slice(0, 16)}`)),
+  );
+}
+
+/** Returns the words by which a search finds a text. */
+export function wordsOf(text: string): string[] {
+  return [
+    ...new Set(
+      text
+        .normalize("NFKC")
+        .toLowerCase()
+        .match(/[\p{L}\p{M}\p{N}]{1,64}/gu),
+    ),
+  ];
+}

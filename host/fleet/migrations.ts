@@ -1,0 +1,83 @@
+/** The fleet's tables. Never change a released migration: add one, which must keep the data. */
+import { TardigradeError } from "../../protocols/error.ts";
+import type { Database } from "./database.ts";
+
+/** The advisory lock of whoever changes the schema. */
+export const SCHEMA_LOCK = 0x7461_7264;
+
+export const MIGRATIONS: readonly string[] = [
+  `create table fleet.sites (
+     site text primary key,
+     last_seen timestamptz not null default now(),
+     health jsonb not null default '{}',
+     backlog_growing_since timestamptz,
+     probed timestamptz not null default now(),
+     probe_failures int not null default 0,
+     rejected bigint not null default 0);
+   create table fleet.devices (
+     site text, device text, presence text not null, reported_at timestamptz not null,
+     status jsonb not null, words text[] not null, primary key (site, device));
+   create table fleet.device_words (word text collate "C", site text, device text, primary key (word, site, device));
+   create function fleet.index_words() returns trigger language plpgsql as $body$ begin
+     if new.words is distinct from old.words then
+       delete from fleet.device_words where word = any(old.words) and site = old.site and device = old.device;
+       insert into fleet.device_words select unnest(new.words), new.site, new.device;
+     end if;
+     return null;
+   end $body$;
+   create trigger index_words after insert or update or delete on fleet.devices
+     for each row execute function fleet.index_words();
+   create table fleet.latest (
+     series bigint primary key, site text not null, device text not null, metric text not null,
+     unit text not null, time timestamptz not null, value float8) with (fillfactor = 70);
+   create index on fleet.latest (site, device);
+   create table fleet.readings (series bigint not null, time timestamptz not null, value float8)
+     partition by range (time);
+   create index on fleet.readings (series, time);
+   create table fleet.readings_other partition of fleet.readings default;
+   create table fleet.hourly (
+     series bigint, hour timestamptz, count int not null, sum float8 not null, min float8 not null,
+     max float8 not null, primary key (series, hour)) with (fillfactor = 85);
+   create table fleet.events (
+     site text not null, device text not null, type text not null, time timestamptz not null, message jsonb not null);
+   create index on fleet.events (site, device, time);
+   create table fleet.alerts (
+     site text, id text, raised timestamptz, cleared timestamptz, alert jsonb not null, primary key (site, id, raised));
+   create index on fleet.alerts (site) where cleared is null;
+   create table fleet.message_ids (id uuid primary key, received timestamptz not null default now());
+   create index on fleet.message_ids using brin (received);
+   create table fleet.rejected (
+     number bigint generated always as identity, site text, received timestamptz not null default now(),
+     reason text not null, beginning text not null, primary key (site, number));
+   create table fleet.chores (name text primary key, done timestamptz not null);`,
+  `create table fleet.releases (id text primary key, file bytea not null);
+   create table fleet.jobs (
+     id int generated always as identity primary key, key uuid not null default gen_random_uuid(),
+     request jsonb not null, waves int[] not null, is_stopped boolean not null default false,
+     created_by text not null, created timestamptz not null default now());
+   create table fleet.job_sites (
+     job int references fleet.jobs on delete cascade, site text, state text not null default 'waiting',
+     detail text not null default '', cursor text, due timestamptz not null default now(), primary key (job, site));
+   create index on fleet.job_sites (due) where state in ('waiting', 'running');`,
+];
+
+/** Several instances may call it at once. Throws FORMAT_VERSION. */
+export function migrate(database: Database, migrations = MIGRATIONS): Promise<void> {
+  return database.transaction(async (query) => {
+    await query(`select pg_advisory_xact_lock(${SCHEMA_LOCK})`);
+    await query("create schema if not exists fleet");
+    await query(
+      "create table if not exists fleet.migrations (version int primary key, applied timestamptz default now())",
+    );
+    const { length: version } = await query("select version from fleet.migrations");
+    if (version > migrations.length)
+      throw new TardigradeError(
+        "FORMAT_VERSION",
+        `The database has schema version ${version}, but this fleet server knows only ${migrations.length}. Upgrade it.`,
+      );
+    for (let next = version; next < migrations.length; next += 1) {
+      await query(`do $migration$ begin ${migrations[next]} end $migration$`);
+      await query("insert into fleet.migrations (version) values ($1)", [next + 1]);
+    }
+  });
+}

@@ -1,0 +1,82 @@
+/** An instance's connection to the broker, through which it hears the sites and asks them. */
+import type { MqttClient } from "mqtt";
+import { TardigradeError } from "../../protocols/error.ts";
+import { bridgeTopic, isSite } from "../../protocols/topic.ts";
+import type { Confirmation } from "../../protocols/uplink.ts";
+import { BridgeClient } from "../client/bridge-client.ts";
+import { connectBroker } from "../io/mqtt/connect.ts";
+import { loginProblem } from "../io/mqtt/connect-errors.ts";
+import type { BrokerLogin } from "../io/mqtt/login.ts";
+import { sendAtOnce } from "../io/mqtt/no-delay.ts";
+
+/** The broker gives each batch to one instance, and each response to all of them. */
+const FILTERS = ["$share/tardigrade-fleet/tardi/+/bridge/batch", "tardi/+/bridge/response/#"];
+const ASKING_MAX = 512;
+
+export interface SiteLinkEvents {
+  readonly onBatch: (site: string, payload: Buffer) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+export class SiteLink {
+  isUp = false;
+  readonly #client: MqttClient;
+  #asking = 0;
+
+  constructor(login: BrokerLogin, { onBatch, onError }: SiteLinkEvents) {
+    const clientId = `tardigrade-fleet-${crypto.randomUUID().slice(0, 8)}`;
+    const client = connectBroker(login, {
+      clientId,
+      protocolVersion: 5,
+      keepalive: 20,
+      resubscribe: false,
+      queueQoSZero: false,
+      reconnectOnConnackError: true,
+    });
+    this.#client = client;
+    client.setMaxListeners(ASKING_MAX + 1);
+    sendAtOnce(client);
+    client.on("connect", () =>
+      client.subscribe(FILTERS, { qos: 1 }, (error) => {
+        this.isUp = !error;
+        if (error) onError(`The subscription to ${FILTERS.join(" and ")} failed: ${error.message}`);
+      }),
+    );
+    client.on("close", () => {
+      this.isUp = false;
+    });
+    client.on("error", (error) => {
+      const { detail, advice } = loginProblem(error, login);
+      onError(`${detail}. ${advice}`);
+    });
+    client.on("message", (topic, payload) => {
+      const [, site = "", , channel] = topic.split("/");
+      if (channel === "batch" && isSite(site)) onBatch(site, payload);
+    });
+  }
+
+  confirm(site: string, confirmation: Confirmation): void {
+    this.#client.publish(bridgeTopic(site, "confirm"), JSON.stringify(confirmation));
+  }
+
+  /** `caller` appears in the site's audit log. */
+  async ask<T>(site: string, caller: string, work: (client: BridgeClient) => Promise<T>): Promise<T> {
+    if (!this.isUp)
+      throw new TardigradeError("BROKER_UNREACHABLE", "The fleet server is not connected to its broker.");
+    if (this.#asking >= ASKING_MAX)
+      throw new TardigradeError("QUEUE_FULL", "Too many requests wait for sites; try again soon.");
+    const client = new BridgeClient(this.#client, { site }, caller);
+    this.#asking += 1;
+    try {
+      return await work(client);
+    } finally {
+      this.#asking -= 1;
+      client.detach();
+    }
+  }
+
+  close(): Promise<void> {
+    this.isUp = false;
+    return this.#client.endAsync(true);
+  }
+}

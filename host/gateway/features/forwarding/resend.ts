@@ -1,0 +1,45 @@
+/** Reads the log again, page by page, for a receiver that has lost what it was sent. */
+import { decodeRecord } from "../../ingest/record.ts";
+import { newId } from "../../operations/neighbours.ts";
+import type { Serving } from "../declaration.ts";
+import { forwardedMessage } from "./forwarder-message.ts";
+
+const READ_BYTES = 32 * 1024;
+/** A page ends with the first read that has messages, or after so many without. */
+const READS_MAX = 128;
+
+export interface Resender {
+  /** `next` is the cursor of the following page, and is absent after the last. */
+  page(fromMs: number, cursor?: string): Promise<{ messages: unknown[]; next?: string }>;
+}
+
+export const resender: Serving<Resender> = (host) => {
+  const { log, projection } = host;
+  // An offset means nothing at another node, so a cursor from elsewhere starts from the beginning.
+  const own = newId(host.random);
+  const page: Resender["page"] = async (fromMs, cursor = "") => {
+    const [, issuer, at, until] = /^(.+):(\d+):(\d+)$/.exec(cursor) ?? [];
+    const last = Math.min(issuer === own ? Number(until) : Number.POSITIVE_INFINITY, projection.applied);
+    let next = Math.max(issuer === own ? Number(at) : 0, log.start);
+    const messages: unknown[] = [];
+    for (let reads = 0; reads < READS_MAX && messages.length === 0 && next <= last; reads += 1) {
+      const read = await log.read(next, READ_BYTES);
+      next = read.records.length === 0 ? last + 1 : read.next;
+      for (const { offset, payload: bytes } of read.records) {
+        const record = decodeRecord(bytes);
+        const row = offset <= last && record.wallMs >= fromMs ? host.row(record.device) : undefined;
+        const message =
+          row &&
+          forwardedMessage(row, {
+            offset,
+            record,
+            bytes,
+            source: projection.runs.sourceAt(offset, record.origin),
+          });
+        if (message !== undefined) messages.push(JSON.parse(message.json));
+      }
+    }
+    return { messages, ...(next <= last && { next: `${own}:${next}:${last}` }) };
+  };
+  return { name: "resend", service: { page } };
+};

@@ -1,0 +1,29 @@
+/** `tardi fleet run`: runs one instance of the fleet server until it gets a signal. */
+import { readFleetConfig } from "../../fleet/config.ts";
+import { openFleetServer } from "../../fleet/fleet-server.ts";
+import { systemClock } from "../../io/clock.ts";
+import { withoutSecrets } from "../../io/yaml/secrets.ts";
+import { createLogger } from "../../observe/logger.ts";
+import { print } from "../../terminal/output.ts";
+import { endWithin, STOP_MS } from "./end-within.ts";
+
+export async function fleetCommand(options: {
+  readonly config?: string;
+  readonly json?: boolean;
+}): Promise<void> {
+  const clock = systemClock();
+  const server = await openFleetServer(readFleetConfig(options.config), {
+    clock,
+    logger: createLogger({ clock }),
+  });
+  const signalled = new Promise((resolve) => process.once("SIGINT", resolve).once("SIGTERM", resolve));
+  const [url, broker] = [server.httpUrl, withoutSecrets(server.brokerUrl)];
+  print(
+    options.json
+      ? JSON.stringify({ type: "ready", url, broker })
+      : `The fleet's dashboard is at ${url}. Give each site: forward: { preset: fleet, url: "${broker}" }`,
+  );
+  await signalled;
+  endWithin(STOP_MS, 0);
+  await server.close();
+}

@@ -1,0 +1,116 @@
+/** Jobs site by site, and the forms that start a rollout or change settings. */
+import { useState } from "preact/hooks";
+import type { FleetJob } from "../../fleet/types.ts";
+import { useAction } from "../action.ts";
+import { nowMs } from "../clock.ts";
+import { Choice, Failure } from "../fields.tsx";
+import { WATCHES } from "../firmware.tsx";
+import { parseArguments, timeText } from "../format.ts";
+import { Prose } from "../parts.tsx";
+import { usePolled } from "../polled.ts";
+import { useRefusal } from "../refusal.ts";
+import { ask } from "../store.ts";
+import { Pill, REFRESH_MS, SiteLink, Table } from "./lists.tsx";
+
+const JOBS = "api/fleet/jobs";
+
+export function Jobs() {
+  const refusal = useRefusal();
+  const { run, failure, isBusy } = useAction();
+  const [watch, setWatch] = useState<string>(WATCHES[1][0]);
+  const jobs = usePolled<{ jobs: FleetJob[] }>(JOBS, isBusy, REFRESH_MS)[0]?.jobs;
+  const guard = { disabled: refusal !== undefined || isBusy, title: refusal };
+  const submit = (jobOf: (fields: FormData, tag: string) => Promise<object>) => (event: Event) => {
+    event.preventDefault();
+    const fields = new FormData(event.currentTarget as HTMLFormElement);
+    const tag = String(fields.get("tag")).trim().replace(/^tag:/, "");
+    run(async () => ask(JOBS, { method: "POST", body: await jobOf(fields, tag) }));
+  };
+  const rollOut = submit(async (fields, tag) => {
+    const { id } = await ask<{ id: string }>("api/fleet/releases", {
+      method: "POST",
+      body: fields.get("file"),
+      headers: { "content-type": "application/wasm" },
+    });
+    return { rollout: { release: id, target: `tag:${tag}`, watchMs: Number(watch) } };
+  });
+  const apply = submit(async (fields, tag) => {
+    const parsed = parseArguments(String(fields.get("settings")));
+    if ("wrong" in parsed) throw new Error(`"${parsed.wrong}" is not name=value, for example fanOnC=27.`);
+    return { settings: { tag, desired: parsed.args } };
+  });
+  const tagField = (
+    <label>
+      Devices with the tag
+      <input name="tag" required />
+    </label>
+  );
+  return (
+    <>
+      <h1>Jobs</h1>
+      <div class="panel">
+        <p class="quiet">
+          A job goes to one site first, then to 10 %, 50 % and all of them. A failure stops the rest.
+        </p>
+        <form class="filters" aria-label="Rollout" onSubmit={rollOut}>
+          <label class="grow">
+            Release
+            <input type="file" name="file" accept=".wasm" required />
+          </label>
+          {tagField}
+          <Choice label="Watch each wave" value={watch} options={WATCHES} onChange={setWatch} />
+          <button type="submit" class="primary" {...guard}>
+            Roll out
+          </button>
+        </form>
+        <form class="filters" aria-label="Settings" onSubmit={apply}>
+          <label class="grow">
+            Settings
+            <input name="settings" placeholder="fanOnC=27" required />
+          </label>
+          {tagField}
+          <button type="submit" {...guard}>
+            Apply
+          </button>
+        </form>
+        <Failure text={failure} />
+      </div>
+      {jobs?.map(({ id, title, state, by, createdMs, sites }) => (
+        <section key={id} class="panel" aria-label={`Job ${id}`}>
+          <h2>
+            {title} <Pill state={state} />
+          </h2>
+          <p class="quiet">
+            Job {id}, started {timeText(createdMs, nowMs())} by {by}
+          </p>
+          <Table heads={["Site", "State", "Details"]}>
+            {sites.map((step) => (
+              <tr key={step.site}>
+                <th scope="row">
+                  <SiteLink site={step.site} />
+                </th>
+                <td>
+                  <Pill
+                    state={step.state === "waiting" && state !== "running" ? "not started" : step.state}
+                  />
+                </td>
+                <td>
+                  <Prose text={step.detail} />
+                </td>
+              </tr>
+            ))}
+          </Table>
+          {state === "running" && (
+            <button
+              type="button"
+              {...guard}
+              onClick={() => run(() => ask(`${JOBS}/${id}`, { method: "DELETE" }))}
+            >
+              Start no more sites
+            </button>
+          )}
+        </section>
+      ))}
+    </>
+  );
+}

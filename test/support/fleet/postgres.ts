@@ -1,0 +1,66 @@
+/** Debian's PostgreSQL in a temporary folder. */
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { chownSync, globSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openPostgres } from "../../../host/fleet/database.ts";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { ended } from "../processes.ts";
+import { until } from "../until.ts";
+
+export const POSTGRES_BIN = globSync("/usr/lib/postgresql/*/bin")[0] ?? "";
+const NOBODY = 65_534;
+/** It refuses to run as root. */
+const USER = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined;
+
+export async function startPostgres(settings: readonly string[] = []) {
+  const [cwd, port] = [mkdtempSync(join(tmpdir(), "tardigrade-postgres-")), await freePort()];
+  if (USER !== undefined) chownSync(cwd, NOBODY, NOBODY);
+  execFileSync(
+    join(POSTGRES_BIN, "initdb"),
+    "-D data -A trust -U test -E UTF8 --no-locale --no-sync".split(" "),
+    { ...USER, cwd },
+  );
+  const urlOf = (name: string): string => `postgres://test@127.0.0.1:${port}/${name}`;
+  const admin = await openPostgres(urlOf("postgres"));
+  const args = [
+    "-D",
+    "data",
+    "-h",
+    "127.0.0.1",
+    "-p",
+    String(port),
+    "-k",
+    "",
+    ...settings.flatMap((one) => ["-c", one]),
+  ];
+  let child: ChildProcess;
+  let made = 0;
+  const start = (): Promise<void> => {
+    child = spawn(join(POSTGRES_BIN, "postgres"), args, { ...USER, cwd, stdio: "ignore" });
+    return until("PostgreSQL answers", () => admin.query("select 1").then(Boolean, () => false), {
+      limitMs: 120_000,
+    });
+  };
+  /** SIGQUIT ends all of its processes without writing anything, so the next start is a crash recovery. */
+  const kill = (): Promise<void> => {
+    child.kill("SIGQUIT");
+    return ended(child);
+  };
+  await start();
+  return {
+    start,
+    kill,
+    /** Resolves with the URL of an empty database. */
+    create: async (): Promise<string> => {
+      const name = `fleet${++made}`;
+      await admin.query(`create database ${name}`);
+      return urlOf(name);
+    },
+    [Symbol.asyncDispose]: async () => {
+      await admin.close();
+      await kill();
+      rmSync(cwd, { recursive: true, force: true });
+    },
+  };
+}
