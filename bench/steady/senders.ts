@@ -1,17 +1,14 @@
 /** Devices that send at their own pace, evenly spread over the period, and time their acknowledgements. */
+
 import { connectAsync, type MqttClient } from "mqtt";
-import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
-import type { Hello } from "../../protocols/messages.generated.ts";
-import { deviceTopic } from "../../protocols/topic.ts";
-import { SITE } from "../gateway-process.ts";
-import { helloOf } from "../load-messages.ts";
+import { type Board, openBoard } from "./board.ts";
 import { METRICS, PERIOD_MS, valuesOf } from "./values.ts";
 
 /** A Zigbee network is seldom larger. A gateway reads at most 16 of them. */
 const BRIDGE_DEVICES = 500;
 const BRIDGES_MAX = 16;
 const TICK_MS = 2;
-const HELLO_MS = 2000;
+const CONNECTING_MAX = 50;
 
 export interface Senders {
   /** Resolves when the message is acknowledged. */
@@ -63,39 +60,17 @@ export async function zigbeeSenders(ports: readonly number[], devices: number): 
 
 /** Boards that speak Tardigrade's protocol, each on its own connection. */
 export async function boardSenders(ports: readonly number[], devices: number): Promise<Senders> {
-  const bootMs = performance.now();
-  const uptimeUs = (): number => Math.round((performance.now() - bootMs) * 1000);
-  const metrics = METRICS.map(({ name }) => ({ name, unit: "1" }));
-  const clients: MqttClient[] = [];
-  const waiting = Array.from({ length: devices }, () => new Map<number, (value: unknown) => void>());
-  const up = (device: number, payload: Uint8Array): void =>
-    void clients[device]?.publish(deviceTopic(SITE, `board${device}`, "up"), Buffer.from(payload));
-  for (const [device, bySeq] of waiting.entries()) {
-    const client = await connect(ports, device, `board${device}`);
-    clients.push(client);
-    client.on("message", (_, payload) => {
-      const decoded = decodeMessage(payload);
-      if (!decoded.ok || (decoded.message.kind !== "welcome" && decoded.message.kind !== "durableAck"))
-        return;
-      for (const [seq, resolve] of bySeq) if (seq <= decoded.message.seq && bySeq.delete(seq)) resolve(seq);
+  const boards: Board[] = [];
+  while (boards.length < devices) {
+    const some = Array.from({ length: Math.min(CONNECTING_MAX, devices - boards.length) }, async (_, at) => {
+      const number = boards.length + at;
+      return openBoard(await connect(ports, number, `board${number}`), number);
     });
-    await client.subscribeAsync(deviceTopic(SITE, `board${device}`, "down"));
-    const greet = (): void =>
-      up(device, encodeMessage({ ...(helloOf(1) as Hello), uptimeUs: uptimeUs(), metrics }));
-    using _again = setInterval(greet, HELLO_MS);
-    greet();
-    await new Promise((resolve) => bySeq.set(0, resolve));
+    boards.push(...(await Promise.all(some)));
   }
   return {
-    clients,
-    send: (device, round) => {
-      const readings = valuesOf(device, round).map(([, value], metric) => ({ metric, offsetUs: 0, value }));
-      up(
-        device,
-        encodeMessage({ kind: "telemetry", boot: 1, seq: round + 1, uptimeUs: uptimeUs(), readings }),
-      );
-      return new Promise((resolve) => waiting[device]?.set(round + 1, resolve));
-    },
+    clients: boards.map(({ client }) => client),
+    send: (device, round) => (boards[device] as Board).send(round),
   };
 }
 
