@@ -150,7 +150,7 @@ export class Ingest {
 
   /** Devices that count against the limit: where others may have taken some over, those that are served. */
   #held(): number {
-    if (!this.#options.isShared()) return this.sessions.size;
+    if (!this.#options.isShared() || this.sessions.size < this.#options.devicesMax) return this.sessions.size;
     let open = 0;
     for (const { device, open: isOpen } of this.sessions.values())
       if (isOpen && this.#options.serves(device)) open += 1;
