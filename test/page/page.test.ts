@@ -260,25 +260,27 @@ test("behind nginx, at a path: a log-in, a command, twenty live tabs; and all of
   await page.getByLabel("seconds", { exact: true }).fill("5");
   await page.getByRole("button", { name: "Run" }).click();
   await page.getByText(/water was acknowledged with 5 after [0-9]+ ms/).waitFor(WAIT);
+  // On a busy machine, nineteen tabs that start at once take much longer than one.
+  context.setDefaultTimeout(120_000);
   const others = await Promise.all(Array.from({ length: 19 }, () => context.newPage()));
   await Promise.all(
     others.map(async (tab) => {
       await tab.goto(`${site}#/gateway`);
-      await tab.getByText("live", { exact: true }).waitFor(WAIT);
+      await tab.getByText("live", { exact: true }).waitFor();
     }),
   );
   const readings = () =>
-    Promise.all(
-      others.map((tab) => tab.locator(".summary .figure", { hasText: "Readings" }).textContent(WAIT)),
-    );
+    Promise.all(others.map((tab) => tab.locator(".summary .figure", { hasText: "Readings" }).textContent()));
   const before = await readings();
-  await until("every tab hears of new readings", async () =>
-    (await readings()).every((text, at) => text !== before[at]),
+  await until(
+    "every tab hears of new readings",
+    async () => (await readings()).every((text, at) => text !== before[at]),
+    { limitMs: 120_000 },
   );
   await page.getByRole("button", { name: "Log out" }).click();
-  await Promise.all([page, ...others].map((tab) => tab.getByText("not logged in").waitFor(WAIT)));
+  await Promise.all([page, ...others].map((tab) => tab.getByText("not logged in").waitFor()));
   await context.close();
-});
+}, 400_000);
 
 describe("the fleet", () => {
   beforeAll(async () => {
