@@ -18,9 +18,14 @@ const FLAGS = [
 /**
  * Left to itself, glibc serves large buffers from its heap once one of them has been freed. Whether 17 MB of
  * them that are never used stay resident then depends on when the collector ran. At 128 KB, and not 4 MB,
- * what the start has freed goes back too: 9 MB.
+ * what the start has freed goes back too: 9 MB. With an arena for each thread, every thread that has once
+ * written a checkpoint would keep its own pages: 40 MB with 4,900 devices.
  */
-const MALLOC = { MALLOC_MMAP_THRESHOLD_: String(2 ** 17), MALLOC_TRIM_THRESHOLD_: String(2 ** 17) };
+const MALLOC = {
+  MALLOC_ARENA_MAX: "1",
+  MALLOC_MMAP_THRESHOLD_: String(2 ** 17),
+  MALLOC_TRIM_THRESHOLD_: String(2 ** 17),
+};
 
 /** Called before anything large is loaded. */
 export function becomeSmall(): void {
