@@ -25,7 +25,8 @@ export function bridgesOf(devices: number): string[] {
 
 function connect(ports: readonly number[], number: number, clientId: string): Promise<MqttClient> {
   const url = `mqtt://127.0.0.1:${ports[number % ports.length]}`;
-  return connectAsync(url, { clientId, reconnectPeriod: 0 });
+  // A ping would wait behind the backlog of a gateway that is short of CPU, and end the connection.
+  return connectAsync(url, { clientId, reconnectPeriod: 0, keepalive: 0 });
 }
 
 /** Zigbee2MQTT bridges, which describe their devices and then publish JSON at QoS 1. */
