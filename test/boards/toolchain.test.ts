@@ -71,7 +71,7 @@ describe("says what to write instead of", () => {
       "a driver that is not there",
       `import { Bmp280 } from "tardigrade/firmware/drivers/bmp280";`,
       "BUILD_IMPORT",
-      /bme280, button, dht22, ds18b20, ina219/,
+      /bme280, button, dht22, ds18b20, ds3231, gps/,
     ],
     [
       "a callback that uses the variable in whose declaration it is passed",
