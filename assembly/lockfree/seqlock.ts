@@ -36,12 +36,21 @@ export function seqlockInit(at: usize, words: u32): i32 {
 /** The one writer's: takes the value from memory of its own at `from`. */
 export function seqlockWrite(at: usize, from: usize): void {
   const words = load<u32>(at, WORDS);
-  let next = atomic.load<u32>(at) + 1;
-  // 0 stands for never written.
-  if (next == 0) next = 2;
-  const copy = copyAt(at, words, next);
+  const next = seqlockNext(at);
+  const copy = seqlockCopyAt(at, next);
   for (let offset: usize = 0; offset < (<usize>words) << 3; offset += 8)
     atomic.store<u64>(copy + offset, load<u64>(from + offset));
+  seqlockPublish(at, next);
+}
+
+/** Returns the sequence of the writer's next value. It skips 0, which stands for never written. */
+export function seqlockNext(at: usize): u32 {
+  const next = atomic.load<u32>(at) + 1;
+  return next == 0 ? 2 : next;
+}
+
+/** Sends readers to the copy that the writer has just filled. */
+export function seqlockPublish(at: usize, next: u32): void {
   atomic.store<u32>(at, next);
 }
 
@@ -50,7 +59,7 @@ export function seqlockRead(at: usize, to: usize, rounds: u32): i32 {
   const words = load<u32>(at, WORDS);
   for (let round: u32 = 0; round < rounds; ++round) {
     const sequence = atomic.load<u32>(at);
-    const copy = copyAt(at, words, sequence);
+    const copy = seqlockCopyAt(at, sequence);
     for (let offset: usize = 0; offset < (<usize>words) << 3; offset += 8)
       store<u64>(to + offset, atomic.load<u64>(copy + offset));
     if (atomic.load<u32>(at) == sequence) return 0;
@@ -63,8 +72,9 @@ export function seqlockCount(at: usize): u32 {
   return atomic.load<u32>(at);
 }
 
-function copyAt(at: usize, words: u32, sequence: u32): usize {
-  return at + COPIES + <usize>((sequence & 1) * copyBytes(words));
+/** Returns the address of the copy that belongs to a sequence. */
+export function seqlockCopyAt(at: usize, sequence: u32): usize {
+  return at + COPIES + <usize>((sequence & 1) * copyBytes(load<u32>(at, WORDS)));
 }
 
 function copyBytes(words: u32): u32 {

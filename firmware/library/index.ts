@@ -53,6 +53,18 @@ export {
 } from "../../assembly/consensus/raft/snapshot";
 export { stepMessage } from "../../assembly/consensus/raft/step";
 export {
+  mapAdd,
+  mapBytes,
+  mapCompareAndSet,
+  mapCount,
+  mapDelete,
+  mapGet,
+  mapInit,
+  mapKeyAt,
+  mapNext,
+  mapSet,
+} from "../../assembly/lockfree/hash-map";
+export {
   mpmcBytes,
   mpmcClaim,
   mpmcInit,
@@ -60,6 +72,14 @@ export {
   mpmcRelease,
   mpmcTake,
 } from "../../assembly/lockfree/mpmc-queue";
+export {
+  seqlockBytes,
+  seqlockCopyAt,
+  seqlockCount,
+  seqlockInit,
+  seqlockNext,
+  seqlockPublish,
+} from "../../assembly/lockfree/seqlock";
 export {
   spscBytes,
   spscCount,
@@ -71,6 +91,7 @@ export {
   spscReserve,
   spscWriteAt,
 } from "../../assembly/lockfree/spsc-ring";
+export { stackBytes, stackInit, stackPop, stackPush } from "../../assembly/lockfree/stack";
 export {
   breakerAcquire,
   breakerInit,

@@ -56,17 +56,18 @@ static inline void atomic_store_word(volatile cell32* word, u32 value) {
   FENCE();
 }
 
+#ifdef __ZEPHYR__
+#include <zephyr/irq.h>
+#define tardi_mask_interrupts irq_lock
+#define tardi_restore_interrupts irq_unlock
+#endif
+
 #if __GCC_ATOMIC_INT_LOCK_FREE == 2 || SDK_EMULATES_ATOMICS
 static inline u32 exchange_if_equal(volatile cell32* word, u32 expected, u32 value) {
   __atomic_compare_exchange_n(word, &expected, value, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
   return expected;
 }
 #else
-#ifdef __ZEPHYR__
-#include <zephyr/irq.h>
-#define tardi_mask_interrupts irq_lock
-#define tardi_restore_interrupts irq_unlock
-#endif
 static inline u32 exchange_if_equal(volatile cell32* word, u32 expected, u32 value) {
   u32 before = tardi_mask_interrupts();
   u32 found = atomic_load_word(word);
@@ -76,6 +77,44 @@ static inline u32 exchange_if_equal(volatile cell32* word, u32 expected, u32 val
 }
 #endif
 
+static inline u32 atomic_add_word(volatile cell32* word, u32 amount) {
+  for (;;) {
+    u32 before = atomic_load_word(word);
+    if (exchange_if_equal(word, before, before + amount) == before) return before;
+  }
+}
+
+/* The stack and the map change pairs of words, for which Cortex-M and RV32 have no atomic instruction. */
+
+#if __GCC_ATOMIC_LLONG_LOCK_FREE == 2 || SDK_EMULATES_ATOMICS
+static inline u64 atomic_load_pair(const volatile cell64* pair) {
+  return __atomic_load_n(pair, __ATOMIC_SEQ_CST);
+}
+static inline u64 exchange_pair_if_equal(volatile cell64* pair, u64 expected, u64 value) {
+  __atomic_compare_exchange_n(pair, &expected, value, false, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
+  return expected;
+}
+#else
+static inline u64 exchange_pair_if_equal(volatile cell64* pair, u64 expected, u64 value) {
+  u32 before = tardi_mask_interrupts();
+  FENCE();
+  u64 found = *pair;
+  if (found == expected) *pair = value;
+  FENCE();
+  tardi_restore_interrupts(before);
+  return found;
+}
+static inline u64 atomic_load_pair(volatile cell64* pair) {
+  return exchange_pair_if_equal(pair, 0, 0);
+}
+#endif
+
 #define i32_atomic_load(a) atomic_load_word(&CELL(cell32, a))
 #define i32_atomic_store(a, v) atomic_store_word(&CELL(cell32, a), v)
 #define i32_atomic_rmw_cmpxchg(a, expected, v) exchange_if_equal(&CELL(cell32, a), expected, v)
+#define i32_atomic_rmw_add(a, v) atomic_add_word(&CELL(cell32, a), v)
+#define i32_atomic_rmw_sub(a, v) atomic_add_word(&CELL(cell32, a), 0u - (v))
+#define i64_atomic_load32_u(a) ((u64)i32_atomic_load(a))
+#define i64_atomic_store32(a, v) i32_atomic_store(a, (u32)(v))
+#define i64_atomic_load(a) atomic_load_pair(&CELL(cell64, a))
+#define i64_atomic_rmw_cmpxchg(a, expected, v) exchange_pair_if_equal(&CELL(cell64, a), expected, v)

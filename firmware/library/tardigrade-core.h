@@ -3,8 +3,8 @@
  * same source that the gateway and the boards run.
  *
  * You own all memory, and pass in the time and the random numbers. Nothing here allocates, blocks, or keeps a
- * global. Initialise an object before you use it, and do not touch its members. Only rings and queues may be
- * used by several tasks or interrupts at once; protect any other object with a lock of your own.
+ * global. Initialise an object before you use it, and do not touch its members. Several tasks or interrupts
+ * may share a ring, queue, stack, map or seqlock. Protect any other object with a lock of your own.
  *
  * `now_us` is microseconds of a clock that never goes back. Functions that return `int`, `int32_t` or
  * `int64_t` return a negative status when they fail.
@@ -32,6 +32,7 @@ extern "C" {
 #define TARDI_FULL (-800)              /* SHARED_FULL */
 #define TARDI_EMPTY (-801)             /* SHARED_EMPTY */
 #define TARDI_STALLED (-802)           /* SHARED_STALLED */
+#define TARDI_ABSENT (-805)            /* SHARED_KEY_ABSENT */
 #define TARDI_NO_LEADER (-900)         /* RAFT_NO_LEADER */
 #define TARDI_LOG_FULL (-903)          /* RAFT_LOG_FULL */
 #define TARDI_BAD_MESSAGE (-906)       /* RAFT_MESSAGE */
@@ -203,10 +204,71 @@ int tardi_queue_push(tardi_queue_t* queue, const void* item);
 /** Returns 0, TARDI_EMPTY or TARDI_STALLED. */
 int tardi_queue_pop(tardi_queue_t* queue, void* item);
 
+/*
+ * Stack: returns the newest item first, for any number of writers and readers. It is safe from the ABA
+ * problem, so a stack of pointers can serve as a pool of buffers. An interrupted call holds one slot, and
+ * delays nobody.
+ */
+
+typedef struct tardi_stack tardi_stack_t;
+#define TARDI_STACK_WORDS(capacity, item_bytes) \
+  (TARDI_STACK_HEADER_WORDS + ((capacity) + 15) / 16 * 16 + ((capacity) * (item_bytes) + 7) / 8)
+/** Returns NULL if a size is invalid, or if the memory is too small. */
+tardi_stack_t* tardi_stack_init(uint64_t* memory, size_t memory_bytes, uint32_t capacity, uint32_t item_bytes);
+/** Returns 0 or TARDI_FULL. */
+int tardi_stack_push(tardi_stack_t* stack, const void* item);
+/** Returns 0 or TARDI_EMPTY. */
+int tardi_stack_pop(tardi_stack_t* stack, void* item);
+
+/*
+ * Hash map: has 64-bit keys and 32-bit values, for any number of writers and readers. No call waits for
+ * another. The key 0 is refused with TARDI_ARGUMENT.
+ *
+ * `capacity` is a power of two, at least 4. It limits the different keys that the map ever gets, because a
+ * deleted key keeps its slot. A call may search every slot of a full map, so leave a quarter of them free.
+ */
+
+typedef struct tardi_map tardi_map_t;
+#define TARDI_MAP_WORDS(capacity) (TARDI_MAP_HEADER_WORDS + 2 * (capacity))
+/** Returns NULL if the capacity is invalid, or if the memory is too small. */
+tardi_map_t* tardi_map_init(uint64_t* memory, size_t memory_bytes, uint32_t capacity);
+/** Returns the value, or TARDI_ABSENT. */
+int64_t tardi_map_get(const tardi_map_t* map, uint64_t key);
+/** Returns 0 or TARDI_FULL. */
+int tardi_map_set(tardi_map_t* map, uint64_t key, uint32_t value);
+/** Sets a key that has no value. Returns 1 if it did, 0 if the key has a value, or TARDI_FULL. */
+int tardi_map_add(tardi_map_t* map, uint64_t key, uint32_t value);
+/** Sets a key whose value is `expected`. Returns 1 if it did, 0 if the value differs, or TARDI_ABSENT. */
+int tardi_map_compare_and_set(tardi_map_t* map, uint64_t key, uint32_t expected, uint32_t value);
+/** Returns the value that the key had, or TARDI_ABSENT. */
+int64_t tardi_map_delete(tardi_map_t* map, uint64_t key);
+/** Returns how many keys have a value. The count can be off by one for each call that is under way. */
+uint32_t tardi_map_count(const tardi_map_t* map);
+/** Returns another key that has a value, or 0 after the last one. Start with a `cursor` of 0. */
+uint64_t tardi_map_next_key(const tardi_map_t* map, uint32_t* cursor);
+
+/*
+ * Seqlock: holds the latest value of a struct, for one writer and any number of readers. No call waits, and
+ * none masks interrupts. A reader that interrupts the writer gets the previous value at its first attempt.
+ */
+
+typedef struct tardi_seqlock tardi_seqlock_t;
+#define TARDI_SEQLOCK_WORDS(value_bytes) (TARDI_SEQLOCK_HEADER_WORDS + ((value_bytes) + 63) / 64 * 16)
+#define TARDI_SEQLOCK_ATTEMPTS 8
+/** Returns NULL if the size is invalid, or if the memory is too small. */
+tardi_seqlock_t* tardi_seqlock_init(uint64_t* memory, size_t memory_bytes, uint32_t value_bytes);
+void tardi_seqlock_write(tardi_seqlock_t* lock, const void* value);
 /**
- * A queue needs compare-and-swap, which the Cortex-M0+ and RV32IMC lack. ESP-IDF, Zephyr and the Pico SDK
- * provide it. In another program for such a processor, define these two. They mask interrupts and restore
- * them, and must work in tasks and in interrupts.
+ * Returns 0, or TARDI_EMPTY before the first write. Returns TARDI_STALLED if the writer finished a new value
+ * during each attempt. In that case `value` may be a mixture, so do not use it.
+ */
+int tardi_seqlock_read(const tardi_seqlock_t* lock, void* value);
+
+/**
+ * A queue needs compare-and-swap, which the Cortex-M0+ and RV32IMC lack. A stack and a map need it for 64
+ * bits, which every Cortex-M and RV32 lacks. ESP-IDF, Zephyr and the Pico SDK provide it. In another program
+ * for such a processor, define these two. They mask interrupts and restore them, and must work in tasks and
+ * in interrupts. If two cores share an object, these functions must also take and release a spinlock.
  */
 uint32_t tardi_mask_interrupts(void);
 void tardi_restore_interrupts(uint32_t before);

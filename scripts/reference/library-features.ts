@@ -177,10 +177,14 @@ export const LIBRARY_FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/concurrency/tasks.test.ts", "interleavings/tasks.test.ts"],
     },
     {
-      name: "Lock-free structures between threads",
+      name: "Lock-free structures between threads, and between an interrupt and the main loop in C",
       limits:
-        "Between an interrupt handler and C code, only the ring and the queue are available, through the library for C.",
-      tests: ["interleavings/structures.test.ts", "host/concurrency/histories.test.ts"],
+        "Where a microcontroller lacks the compare-and-swap that a structure needs, interrupts are masked for that step.",
+      tests: [
+        "interleavings/structures.test.ts",
+        "host/concurrency/histories.test.ts",
+        "boards/component/core.test.ts",
+      ],
     },
   ],
 };

@@ -114,8 +114,8 @@ export const PLANTED: readonly PlantedBug[] = [
     name: "one copy: the writer writes where readers read",
     structure: "seqlock",
     file: "seqlock",
-    from: "const copy = copyAt(at, words, next);",
-    to: "const copy = copyAt(at, words, 0);",
+    from: "const copy = seqlockCopyAt(at, next);",
+    to: "const copy = seqlockCopyAt(at, 0);",
   },
   {
     name: "a double take: the last number is not fought for",

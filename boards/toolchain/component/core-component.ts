@@ -14,9 +14,10 @@ import { buildFiles, type Sdk } from "./sdks.ts";
 
 const HEADER = "tardigrade-core.h";
 const COPIED = [
-  ...["breaker.c", "clocks.c", "limiters.c", "memory.h", "queue.c", "raft.c", "ring.c"].map(
-    (name) => `library/${name}`,
+  ...["breaker", "clocks", "limiters", "map", "queue", "raft", "ring", "seqlock", "stack"].map(
+    (name) => `library/${name}.c`,
   ),
+  "library/memory.h",
   ...["port/common/crc32.c", "port/common/crc32.h", "port/wasm/numbers.h", "component/prelude.h"],
   "component/double-sum.h",
 ];
@@ -51,6 +52,11 @@ export async function buildCoreComponent(sdk: Sdk): Promise<ComponentFiles> {
     // The C functions put one word before the core's memory. These slots take one word, and four words.
     TARDI_RING_HEADER_WORDS: 1 + words("spscBytes", 1, 8) - 1,
     TARDI_QUEUE_HEADER_WORDS: 1 + words("mpmcBytes", 2, 8) - 4,
+    // The two stacks' links, and the seqlock's two copies, grow in steps of 16 words.
+    TARDI_STACK_HEADER_WORDS: 1 + 2 * words("stackBytes", 1) - 16,
+    TARDI_SEQLOCK_HEADER_WORDS: 1 + words("seqlockBytes", 1) - 16,
+    // The smallest map has four slots of two words.
+    TARDI_MAP_HEADER_WORDS: words("mapBytes", 2, 2) - 8,
     TARDI_RAFT_WORDS: words("raftBytes", ...Object.values(RAFT)),
   });
   const settings = { ...RAFT, VECTOR_NODES, SDK_EMULATES_ATOMICS: ["esp-idf", "pico-sdk"].includes(sdk) };

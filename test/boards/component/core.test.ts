@@ -8,7 +8,7 @@ import { qemuBoard } from "../../support/boards/qemu-board.ts";
 import { hostProgram, MACHINES, type Machine, machineImage } from "../../support/component/programs.ts";
 import { until } from "../../support/until.ts";
 
-const CHECKS = ["core-policies.c", "core-raft.c"];
+const CHECKS = ["core-policies.c", "core-raft.c", "core-shared.c"];
 const SANITIZE = ["-fsanitize=address,undefined", "-fno-sanitize-recover=all"];
 
 let files: ComponentFiles;
@@ -31,12 +31,12 @@ beforeAll(async () => {
 
 test("gives the known answers, keeps Raft's history, and passes a million items between threads", async () => {
   expect(await onHost(process.env.TARDIGRADE_DEEP === "1" ? 60 : 3)).toMatch(
-    /^raft \d+\nring 1000000\nqueue 1000000\n$/,
+    /^raft \d+\nring 1000000\nqueue 1000000\nshared 20000\n$/,
   );
 });
 
 test.for<Machine>(process.env.TARDIGRADE_DEEP === "1" ? ["cortex-m3", "rv32imc"] : ["rv32imc"])(
-  "decides the same on %s, and its ring and queue lose nothing that an interrupt writes",
+  "decides the same on %s, and its lock-free structures lose and tear nothing under interrupts",
   async (name) => {
     const image = await machineImage(name, files, [...CHECKS, "core-interrupts.c"]);
     const parts = [{ offset: 0, bytes: Uint8Array.from(image) }];
@@ -51,7 +51,7 @@ test.for<Machine>(process.env.TARDIGRADE_DEEP === "1" ? ["cortex-m3", "rv32imc"]
       limitMs: 120_000,
     });
     const [raft] = (await onHost(3)).split("\n");
-    expect(printed).toBe(`${raft}\nring 50000\nqueue 50000\nwrong 0\n`);
+    expect(printed).toBe(`${raft}\nring 50000\nqueue 50000\nshared 4000\nwrong 0\n`);
   },
 );
 
