@@ -82,7 +82,7 @@ function adapt(request: Http2ServerRequest, clock: Clock, requestMs: number): vo
   headers.host = request.authority;
   if (stream.endAfterHeaders) return;
   if (headers["content-length"] === undefined) headers["transfer-encoding"] = "chunked";
-  // Node ends the body of a stream that was reset as if it were complete.
+  // Node ends the body of a stream that was reset with NO_ERROR as if it were complete.
   request.once("aborted", () => request.destroy());
   const stop = clock.alarm(requestMs, () => stream.state.remoteClose || stream.destroy(CUT), {
     background: true,

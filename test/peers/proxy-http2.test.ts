@@ -3,8 +3,13 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { RequestListener, ServerResponse } from "node:http";
 import { type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from "node:http2";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { systemClock } from "../../host/io/clock.ts";
+import { heldBody } from "../../host/proxy/forward.ts";
+import { ALPN, acceptHttp2 } from "../../host/proxy/http2.ts";
 import { somePeople } from "../support/access.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { ask, placeWith, proxyAt, service } from "../support/proxy-rig.ts";
@@ -81,27 +86,45 @@ test("bodies arrive whole, with or without a stated length", async () => {
       expect((await send({ ":method": "POST", ...length }, body)).text === body).toBe(true);
 });
 
-test.each([{}, { bufferKb: 64 }])(
-  "an upload that is cut never looks complete, on a route with %j",
-  async (route) => {
-    const { it, session, send } = await opened(
-      (request, response) => void request.resume().once("end", () => response.end()),
-      route,
-    );
-    const abort = new AbortController();
-    const stream = session
-      .request({ ":method": "POST" }, { signal: abort.signal })
-      .on("error", () => undefined);
-    stream.write("half");
-    await send();
-    abort.abort();
-    await send();
-    await send();
-    const uploads = it.seen.filter(({ method }) => method === "POST");
-    await until("the upload's end", () => uploads.every(({ destroyed }) => destroyed));
-    expect(uploads.map(({ complete }) => complete)).toEqual("bufferKb" in route ? [] : [false]);
-  },
-);
+test.each(
+  ["CANCEL", "NO_ERROR"].flatMap((code) => [{}, { bufferKb: 64 }].map((route) => [code, route] as const)),
+)("an upload that is reset with %s never looks complete, on a route with %j", async (code, route) => {
+  const { it, session, send } = await opened(
+    (request, response) => void request.resume().once("end", () => response.end()),
+    route,
+  );
+  const abort = new AbortController();
+  const stream = session
+    .request({ ":method": "POST" }, { signal: abort.signal })
+    .on("error", () => undefined);
+  stream.write("half");
+  await send();
+  if (code === "CANCEL") abort.abort();
+  else stream.destroy();
+  await send();
+  await send();
+  const uploads = it.seen.filter(({ method }) => method === "POST");
+  await until("the upload's end", () => uploads.every(({ destroyed }) => destroyed));
+  expect(uploads.map(({ complete }) => complete)).toEqual("bufferKb" in route ? [] : [false]);
+});
+
+test("half a body is not taken for a whole one, although Node ends a stream that is reset with NO_ERROR", async () => {
+  const server = createServer({ ...Object.fromEntries(pems), ...ALPN }).listen(0, "127.0.0.1");
+  const held = Promise.withResolvers();
+  acceptHttp2(server, systemClock(), (request) => {
+    held.resolve(heldBody(request, 1024));
+    request.once("data", () => stream.destroy());
+  });
+  await once(server, "listening");
+  const session = connect(`https://127.0.0.1:${(server.address() as AddressInfo).port}`, ana);
+  onTestFinished(() => {
+    session.destroy();
+    server.close();
+  });
+  const stream = session.request({ ":method": "POST" });
+  stream.write("half");
+  expect(await held.promise).toBeUndefined();
+});
 
 test("responses that HTTP/2 cannot carry as they are still arrive, and a cut one fails", async () => {
   const RAW: Record<string, string> = {
