@@ -450,6 +450,8 @@ export interface Resources {
   readonly temperatureDecikelvin?: number;
   /** Voltage at the board's supply input. */
   readonly supplyMv?: number;
+  /** Received signal strength of the board's radio: 67 means -67 dBm. */
+  readonly signalMinusDbm?: number;
 }
 
 /** A step of an update. Each may be repeated, and is answered by updateStatus. (down) */

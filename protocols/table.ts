@@ -1817,6 +1817,10 @@ export const MESSAGES = [
         uint(9, "temperatureDecikelvin", 65535, "Chip temperature, from its uncalibrated internal sensor."),
       ),
       optional(uint(10, "supplyMv", 65535, "Voltage at the board's supply input.")),
+      later(
+        15,
+        uint(11, "signalMinusDbm", 255, "Received signal strength of the board's radio: 67 means -67 dBm."),
+      ),
     ],
   },
   {

@@ -222,6 +222,10 @@ _Noreturn void port_restart(uint32_t reason) {
   __builtin_trap();
 }
 int32_t port_usage(uint32_t which) {
+  if (which == RESOURCE_SIGNAL && component_port.signal_dbm) {
+    int dbm = component_port.signal_dbm();
+    return dbm < 0 && dbm >= -UINT8_MAX ? -dbm : TARDI_NOT_SUPPORTED;
+  }
   if (!component_port.stack_used || which > RESOURCE_STACK) return TARDI_NOT_SUPPORTED;
   return (int32_t)(which == RESOURCE_STACK ? component_port.stack_bytes : component_port.stack_used());
 }

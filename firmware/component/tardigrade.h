@@ -238,6 +238,12 @@ typedef struct {
   uint32_t slots_bytes;
   /** Where the processor reads that flash, and where it runs it. Most chips have one address for both. */
   const void *slots_data, *slots_code;
+
+  /**
+   * Returns the signal strength that the radio receives now, from -255 to -1 dBm, or 0 if it is not known.
+   * The app's task calls it for each report of the board's resources, so it must return quickly.
+   */
+  int (*signal_dbm)(void);
 } tardi_port_t;
 
 #if TARDI_HAS_DEFAULT_PORT

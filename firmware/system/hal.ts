@@ -18,7 +18,8 @@ export declare function hal_identity(which: u32, ptr: usize, capacity: i32): i32
 export declare function hal_chip_id(): u64;
 /**
  * 0 stack used and 1 its size in bytes, 2 per mille of the time not spent waiting since the last call,
- * 3 flash writes, 4 tenths of a kelvin, 5 millivolts of supply. Negative where the board cannot tell.
+ * 3 flash writes, 4 tenths of a kelvin, 5 millivolts of supply, 6 the radio signal in dB below a milliwatt.
+ * Negative where the board cannot tell.
  */
 export declare function hal_usage(which: u32): i32;
 

@@ -12,7 +12,7 @@ const FIRST_US: u64 = 60_000_000;
 const PERIOD_US: u64 = 300_000_000;
 const OUTBOX_KEY: u8 = 4;
 /** Those of hal_usage(), whose keys follow the outbox's. */
-const FIGURES: u8 = 6;
+const FIGURES: u8 = 7;
 
 let dueAt: u64 = FIRST_US;
 

@@ -45,15 +45,22 @@ export function observeFleet(
     countByGroup("group_errors", "errors");
     countByGroup("group_dropped_readings", "dropped");
     before = countsOf(all);
-    const gaugeByGroup = (name: string, of: (devices: readonly DeviceSummary[]) => number): void =>
+    const gaugeByGroup = (
+      name: string,
+      of: (devices: readonly DeviceSummary[]) => number | undefined,
+    ): void =>
       metrics.replaceGauge(
         name,
-        Array.from(groups, ([group, devices]) => ({ labels: { group }, value: of(devices) })),
+        [...groups].flatMap(([group, devices]) => {
+          const value = of(devices);
+          return value === undefined ? [] : { labels: { group }, value };
+        }),
       );
     gaugeByGroup("group_devices", ({ length }) => length);
     gaugeByGroup("group_devices_online", (devices) => devices.filter(isOnline).length);
     gaugeByGroup("group_processor_max_ratio", (devices) => highest(devices, "processorShare"));
     gaugeByGroup("group_outbox_max_ratio", (devices) => highest(devices, "outboxShare"));
+    gaugeByGroup("group_signal_min_dbm", weakestSignal);
     const values = (readings.length === 0 ? [] : served.filter(isOnline)).flatMap(
       ({ id: device, metrics: own }) =>
         own.flatMap(({ name: metric, unit, value, kind }) =>
@@ -85,6 +92,11 @@ function groupsOf(devices: DeviceSummary[]): ReadonlyMap<string, readonly Device
 
 function highest(devices: readonly DeviceSummary[], share: "processorShare" | "outboxShare"): number {
   return devices.filter(isOnline).reduce((most, { resources }) => Math.max(most, resources?.[share] ?? 0), 0);
+}
+
+function weakestSignal(devices: readonly DeviceSummary[]): number | undefined {
+  const signals = devices.filter(isOnline).flatMap(({ resources }) => resources?.signalDbm ?? []);
+  return signals.length === 0 ? undefined : signals.reduce((least, dbm) => Math.min(least, dbm));
 }
 
 function fits(name: string, pattern: string): boolean {

@@ -67,6 +67,11 @@ export const METRICS: readonly MetricRow[] = [
     ["group"],
   ),
   gauge(
+    "tardigrade_group_signal_min_dbm",
+    "Weakest radio signal among the online boards with a tag; absent if none of them reports one.",
+    ["group"],
+  ),
+  gauge(
     "tardigrade_reading",
     "Latest reading of an online device, for the metrics listed in `prometheus.readings`.",
     ["device", "metric", "unit"],

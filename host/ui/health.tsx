@@ -80,7 +80,7 @@ export function BoardHealth({ device }: { readonly device: DeviceSummary }) {
 }
 
 function Board(board: NonNullable<DeviceSummary["resources"]>) {
-  const { stackUsedBytes = NaN, stackBytes, flashWrites, temperatureC, supplyV } = board;
+  const { stackUsedBytes = NaN, stackBytes, flashWrites, temperatureC, supplyV, signalDbm } = board;
   return (
     <dl class="summary">
       <Gauge
@@ -95,6 +95,7 @@ function Board(board: NonNullable<DeviceSummary["resources"]>) {
       )}
       {temperatureC !== undefined && <Figure label="Chip" value={valueText(temperatureC, "Cel")} />}
       {supplyV !== undefined && <Figure label="Supply" value={valueText(supplyV, "V")} />}
+      {signalDbm !== undefined && <Figure label="Signal" value={valueText(signalDbm, "dBm")} />}
       <Figure label="Measured" value={agoText(nowMs() - board.timeMs)} />
     </dl>
   );

@@ -291,13 +291,15 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/api/gateway-api.test.ts", "host/gateway/health.test.ts"],
     },
     {
-      name: "Monitoring of memory, stack, CPU, event loop, storage, link, battery and temperature",
-      limits: "The strength of a radio signal is not measured.",
+      name: "Monitoring of memory, stack, CPU, event loop, storage, link, radio signal, battery and temperature",
+      limits:
+        "The signal strength has been read from a model of an ESP-AT module, and not from a real radio.",
       ran: "emulated",
       tests: [
         "host/observe/metrics.test.ts",
         "host/gateway/health.test.ts",
         "boards/native/resources.test.ts",
+        "boards/native/wifi.test.ts",
       ],
     },
     {

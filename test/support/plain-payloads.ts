@@ -291,6 +291,12 @@ export const PAYLOADS: Readonly<
         ],
       },
       {
+        of: "Gen1: Wi-Fi signal",
+        topic: "shellies/shelly1-8CAAB5/info",
+        payload: { wifi_sta: { connected: true, ssid: "Barn", rssi: -59 } },
+        metrics: { "wifi-signal": [-59, "dBm"] },
+      },
+      {
         of: "Gen1: motion",
         topic: "shellies/shellymotionsensor-60A423/status",
         payload: { motion: true, vibration: false, lux: 52, bat: 87 },

@@ -8,6 +8,7 @@
  *                       HAL: pins, ADC, journal, clock (this file); buses (peripherals.ts)
  */
 
+import { TardigradeError } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode, LIMITS, RESET_REASONS, type ResetReason } from "../../../protocols/table.ts";
 import { type BoardPins, boardNamed } from "../../definitions/definition.ts";
 import { Circuit } from "../../parts/circuit.ts";
@@ -99,6 +100,7 @@ export interface BoardFigures {
 }
 
 const RESOURCE_FLASH_WRITES = 3;
+const RESOURCE_SIGNAL = 6;
 const ROUTE_GATEWAY = 1;
 const ROUTE_BROKER = 2;
 const BOARD_NAME = "virtual";
@@ -125,6 +127,7 @@ export class VirtualBoard {
   #image: BoardImage;
   #system: SystemExports | undefined;
   #flashWrites = 0;
+  #signalDbm: number | undefined;
   #bootedNs = 0;
   #reason: ResetReason = "power-on";
   #linkUp = false;
@@ -229,6 +232,16 @@ export class VirtualBoard {
     this.#linkUp = up;
     this.#enter((system) => (up ? system.link_up() : system.link_down()));
     this.#poll();
+  }
+
+  /**
+   * Sets the signal strength in the board's next reports of its resources. With `undefined`, as at first, the
+   * board has no radio. A weak signal does not disturb the link.
+   */
+  setSignal(dbm: number | undefined): void {
+    if (dbm !== undefined && !(dbm >= -255 && dbm <= -1))
+      throw new TardigradeError("ARGUMENT", `A signal strength must be -255 to -1 dBm, not ${dbm}.`);
+    this.#signalDbm = dbm && Math.round(dbm);
   }
 
   /** Bytes from the link: one message, or any piece of a stream. */
@@ -387,7 +400,10 @@ export class VirtualBoard {
       hal_identity: (which: number, ptr: number, capacity: number) => this.#identity(which, ptr, capacity),
       hal_chip_id: () => options.chipId ?? 0n,
       // Its stack and processor are the host's.
-      hal_usage: (which: number) => (which === RESOURCE_FLASH_WRITES ? this.#flashWrites : -1),
+      hal_usage: (which: number) => {
+        if (which === RESOURCE_SIGNAL && this.#signalDbm !== undefined) return -this.#signalDbm;
+        return which === RESOURCE_FLASH_WRITES ? this.#flashWrites : -1;
+      },
       hal_link_kind: () => (options.link.kind === "stream" ? 1 : 0),
       hal_link_room: () => options.link.room?.() ?? STREAM_ROOM,
       hal_link_send: (ptr: number, length: number) => this.#send(ptr, length),

@@ -34,6 +34,11 @@ int tardi_esp_network_status(void) {
   return network_status;
 }
 
+static int signal_dbm(void) {
+  wifi_ap_record_t access_point;
+  return esp_wifi_sta_get_ap_info(&access_point) == ESP_OK ? access_point.rssi : 0;
+}
+
 static const char* words_for(uint8_t reason) {
   switch (reason) {
     case WIFI_REASON_NO_AP_FOUND:
@@ -165,6 +170,7 @@ int tardi_esp_add_wifi(tardi_port_t* port) {
       .stream = tardi_esp_stream(settings.authority),
   };
   port->mqtt = &mqtt;
+  port->signal_dbm = signal_dbm;
   return 0;
 }
 #endif

@@ -43,7 +43,8 @@ enum {
   RESOURCE_PROCESSOR,
   RESOURCE_FLASH_WRITES,
   RESOURCE_TEMPERATURE,
-  RESOURCE_SUPPLY
+  RESOURCE_SUPPLY,
+  RESOURCE_SIGNAL
 };
 /** Negative where the board cannot tell. A port may leave it out. */
 int32_t port_usage(uint32_t which);

@@ -16,6 +16,10 @@
 /** Changes between two turns of the base only, so never within a frame. */
 static bool link_is_usb;
 
+static void link_print_to_usb(const char* text) {
+  for (; *text != 0; text += 1) usb_write((const uint8_t*)text, 1);
+}
+
 /** A terminal at the USB port reads how the Wi-Fi is. A gateway has spoken before the first line is due. */
 static void link_tell_terminal(void) {
   static uint32_t told_us;
@@ -25,7 +29,7 @@ static void link_tell_terminal(void) {
   was_there = usb_is_open() && !link_is_usb;
   if (!was_there || now_us - told_us < STATUS_US) return;
   told_us = now_us;
-  for (const char* at = wifi_status(); *at != 0; at += 1) usb_write((const uint8_t*)at, 1);
+  wifi_print_status(link_print_to_usb);
 }
 
 uint32_t port_link_room(void) {

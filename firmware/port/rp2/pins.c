@@ -6,6 +6,7 @@
 #include "../common/stack-mark.h"
 #include "../common/table.generated.h"
 #include "registers.h"
+#include "wifi.h"
 
 #define OFF 0
 #define INPUT 1
@@ -96,6 +97,7 @@ int32_t port_adc_read(uint32_t channel) {
 /** What the board would not run at is left out: the input is wired otherwise, as on a Pico W. */
 int32_t port_usage(uint32_t which) {
   if (which <= RESOURCE_STACK) return stack_resource(which);
+  if (which == RESOURCE_SIGNAL) return wifi_signal();
   bool is_supply = which == RESOURCE_SUPPLY;
   if (is_supply && (modes[ADC_PIN + ADC_SUPPLY] != OFF || port_adc_read(ADC_SUPPLY) < 0)) return -1;
   int32_t raw = 0;

@@ -9,6 +9,7 @@
  * Each way back leads through a PAUSE that doubles. Where TLS fails, TCP is tried only to tell a gateway that
  * is away from one that refuses: nothing is sent there. The module's passthrough mode would hide all of this.
  * An answer to ASK or SEND can be lost while flash is erased; RESYNC then leads back to ONLINE.
+ * SIGNAL asks for the signal strength, as soon as a connection is open and then twice a minute.
  * Times are looked at when the base wakes, which is every 1.3 s at the least.
  */
 #include "wifi.h"
@@ -43,43 +44,54 @@ extern const struct {
 #define RESYNCS_MAX 6
 /** Data that stands still for so long has lost bytes in a full ring. */
 #define DATA_GAP_US 100000u
+#define SIGNAL_SECONDS 30
 
-enum { PAUSE, FLUSH, RESTART, NO_ECHO, NO_STORE, STATION, JOIN, CLOSE, JOINED, KEY, TLS, TCP, ONLINE, ASK, SEND, RESYNC };
-static const struct {
-  const char* command;
-  const char* arguments;
-  uint32_t seconds;
-} wifi_steps[] = {
-    [FLUSH] = {"", "", 1},
-    [RESTART] = {"AT+RST", "", 5},
-    [NO_ECHO] = {"ATE0", "", 2},
-    [NO_STORE] = {"AT+SYSSTORE=0", "", 2},
-    [STATION] = {"AT+CWMODE=1", "", 5},
-    [JOIN] = {"AT+CWJAP=", wifi_settings.network, 20},
-    [CLOSE] = {"AT+CIPCLOSE", "", 10},
-    [KEY] = {"AT+CIPSSLCPSK=", wifi_settings.key, 2},
-    [TLS] = {"AT+CIPSTART=\"SSL\",", wifi_settings.gateway, 60},
-    [TCP] = {"AT+CIPSTART=\"TCP\",", wifi_settings.gateway, 60},
-    [ASK] = {0, 0, 1},
-    [SEND] = {0, 0, 1},
-    [RESYNC] = {"", "", 1},
+enum {
+  PAUSE, FLUSH, RESTART, NO_ECHO, NO_STORE, STATION, JOIN, CLOSE, JOINED, KEY, TLS, TCP,
+  ONLINE, ASK, SEND, RESYNC, SIGNAL
+};
+/**
+ * Each command follows "AT". These are two tables, because padding would nearly double the flash that a table
+ * of structs takes.
+ */
+static const char* const wifi_commands[] = {
+    [FLUSH] = "",
+    [RESTART] = "+RST",
+    [NO_ECHO] = "E0",
+    [NO_STORE] = "+SYSSTORE=0",
+    [STATION] = "+CWMODE=1",
+    [JOIN] = "+CWJAP=",
+    [CLOSE] = "+CIPCLOSE",
+    [KEY] = "+CIPSSLCPSK=",
+    [TLS] = "+CIPSTART=\"SSL\",",
+    [TCP] = "+CIPSTART=\"TCP\",",
+    [ASK] = "+CIPSEND=",
+    [RESYNC] = "",
+    [SIGNAL] = "+CWJAP?",
+};
+static const uint8_t wifi_wait_seconds[] = {
+    [FLUSH] = 1, [RESTART] = 5, [NO_ECHO] = 2, [NO_STORE] = 2, [STATION] = 5, [JOIN] = 20,  [CLOSE] = 10,
+    [KEY] = 2,   [TLS] = 60,    [TCP] = 60,    [ASK] = 1,      [SEND] = 1,    [RESYNC] = 1, [SIGNAL] = 1,
 };
 
-#define STATUS(text) "wifi: " text "\r\n"
-static const char wifi_resting[] = STATUS("resting");
+static const char wifi_resting[] = "resting";
 
 static struct {
-  bool is_checked, is_set;
+  bool is_set;
   /** The gateway has spoken on this connection, so it has accepted the board. */
   bool is_heard;
   uint8_t step, after_pause, failures, resyncs;
   /** The digit of "+CWJAP:". */
   char join_error;
+  /** In dB below a milliwatt, or 0: the last whole answer to SIGNAL, and the one that is arriving. */
+  uint8_t signal, next_signal;
+  bool is_in_signal;
   uint8_t send_bytes, line_bytes;
   char line[LINE_BYTES_MAX + 1];
   /** What is left of a "+IPD,length:". */
   uint16_t data_bytes;
-  uint32_t began_us, wait_us, heard_us;
+  uint32_t began_us, wait_us, heard_us, signal_us;
+  /** It is null until the settings have been checked. */
   const char* status;
 } wifi;
 RING(wifi_out, LINK_OUT_BYTES);
@@ -96,21 +108,28 @@ static void wifi_print_number(uint32_t number) {
 }
 
 static void wifi_tell(const char* status) {
-  if (status != wifi.status) port_console(status);
+  if (status == wifi.status) return;
   wifi.status = status;
+  wifi_print_status(port_console);
 }
 
 static void wifi_enter(uint32_t step) {
   wifi.step = step;
   wifi.began_us = REGISTER(TIMER_RAW_LOW);
-  wifi.wait_us = wifi_steps[step].seconds * SECOND_US;
-  wifi.join_error = 0;
+  wifi.wait_us = wifi_wait_seconds[step] * SECOND_US;
+  wifi.join_error = wifi.next_signal = 0;
+  if (step == SIGNAL) wifi.signal_us = wifi.began_us;
+  else if (step < ONLINE || step == RESYNC) wifi.signal = 0;
   /* A reset of this chip, or a lost prompt, may have left the module waiting for data. */
   if (step == FLUSH || step == RESYNC)
     for (uint32_t count = 0; count < SEND_BYTES_MAX; count += 1) wifi_put(' ');
-  if (wifi_steps[step].command == 0) return;
-  wifi_print(wifi_steps[step].command);
-  wifi_print(wifi_steps[step].arguments);
+  if (wifi_commands[step] == 0) return;
+  if (wifi_commands[step][0] != 0) wifi_print("AT");
+  wifi_print(wifi_commands[step]);
+  if (step == JOIN) wifi_print(wifi_settings.network);
+  if (step == KEY) wifi_print(wifi_settings.key);
+  if (step == TLS || step == TCP) wifi_print(wifi_settings.gateway);
+  if (step == ASK) wifi_print_number(wifi.send_bytes);
   wifi_print("\r\n");
 }
 
@@ -122,6 +141,11 @@ static void wifi_fail(const char* status, uint32_t step) {
   if (wifi.failures < DOUBLINGS_MAX) wifi.failures += 1;
 }
 
+static void wifi_on_signal(void) {
+  wifi.signal = wifi.next_signal;
+  wifi_enter(ONLINE);
+}
+
 static void wifi_on_ok(void) {
   bool is_plain = wifi_settings.key[0] == 0;
   if (wifi.step == (is_plain ? TCP : TLS)) {
@@ -129,28 +153,30 @@ static void wifi_on_ok(void) {
     wifi.resyncs = 0;
     wifi_out.tail = wifi_out.head;
     for (const char* at = wifi_settings.login; *at != 0; at += 1) ring_put(&wifi_out, *at);
-    wifi_enter(ONLINE);
-  } else if (wifi.step == TCP) wifi_fail(STATUS("gateway refuses"), CLOSE);
+    wifi_enter(SIGNAL);
+  } else if (wifi.step == SIGNAL) wifi_on_signal();
+  else if (wifi.step == TCP) wifi_fail("gateway refuses", CLOSE);
   else if (wifi.step >= NO_ECHO && wifi.step <= KEY && wifi.step != JOINED) wifi_enter(wifi.step + 1);
 }
 
 static void wifi_on_end(void) {
-  if (wifi.step >= ONLINE) wifi_fail(wifi.is_heard ? STATUS("connection lost") : STATUS("gateway refuses"), CLOSE);
+  if (wifi.step >= ONLINE) wifi_fail(wifi.is_heard ? "connection lost" : "gateway refuses", CLOSE);
 }
 
 static void wifi_on_error(void) {
   switch (wifi.step) {
     case NO_STORE:
-    case KEY: return wifi_fail(STATUS("module too old"), FLUSH);
+    case KEY: return wifi_fail("module too old", FLUSH);
     case JOIN:
-      return wifi_fail(wifi.join_error == '2'   ? STATUS("wrong password")
-                       : wifi.join_error == '3' ? STATUS("network not found")
-                                                : STATUS("cannot join"),
+      return wifi_fail(wifi.join_error == '2'   ? "wrong password"
+                       : wifi.join_error == '3' ? "network not found"
+                                                : "cannot join",
                        JOIN);
     case CLOSE: return wifi_enter(JOINED);
     case TLS: return wifi_enter(TCP);
-    case TCP: return wifi_fail(STATUS("gateway not reached"), NO_ECHO);
+    case TCP: return wifi_fail("gateway not reached", NO_ECHO);
     case RESYNC: return;
+    case SIGNAL: return wifi_on_signal();
     default: return wifi_on_end();
   }
 }
@@ -171,13 +197,24 @@ static void wifi_on_line(void) {
   else if (wifi_after("SEND OK") && wifi.step == SEND) wifi_enter(ONLINE);
   else if (wifi_after("CLOSED") || wifi_after("SEND FAIL") || wifi_after("WIFI DISC")) wifi_on_end();
   else if (wifi_after("ready\r")) {
-    if (wifi.step > RESTART) wifi_fail(STATUS("module restarted"), NO_ECHO);
+    if (wifi.step > RESTART) wifi_fail("module restarted", NO_ECHO);
     else wifi_enter(NO_ECHO);
   }
 }
 
+/**
+ * The answer is +CWJAP:"ssid","bssid",channel,rssi,... and longer than `line`. A network's name may contain
+ * anything, but after the last quote only the signal is negative.
+ */
+static void wifi_scan_for_signal(uint8_t byte) {
+  if (byte == '"') wifi.next_signal = 0;
+  if (byte < '0' || byte > '9') wifi.is_in_signal = byte == '-';
+  else if (wifi.is_in_signal) wifi.next_signal = 10 * wifi.next_signal + byte - '0';
+}
+
 /** Any byte but data. The prompt and the head of data end without a line feed. */
 static void wifi_on_byte(uint8_t byte) {
+  wifi_scan_for_signal(byte);
   const char* digits = byte == ':' ? wifi_after("+IPD,") : 0;
   if (digits != 0) {
     while (*digits >= '0' && *digits <= '9') wifi.data_bytes = 10 * wifi.data_bytes + *digits++ - '0';
@@ -198,9 +235,6 @@ static void wifi_ask_to_send(void) {
   uint32_t waiting = ring_used(&wifi_out);
   if (waiting == 0) return;
   wifi.send_bytes = waiting < SEND_BYTES_MAX ? waiting : SEND_BYTES_MAX;
-  wifi_print("AT+CIPSEND=");
-  wifi_print_number(wifi.send_bytes);
-  wifi_print("\r\n");
   wifi_enter(ASK);
 }
 
@@ -210,17 +244,18 @@ static void wifi_go_on(bool is_wanted) {
   if (now_us - wifi.heard_us > DATA_GAP_US) wifi.data_bytes = 0;
   if (wifi.step == JOINED) {
     if (!is_wanted) return wifi_tell(wifi_resting);
-    if (wifi.status == wifi_resting) wifi_tell(STATUS("starting"));
+    if (wifi.status == wifi_resting) wifi_tell("starting");
     wifi_enter(wifi_settings.key[0] == 0 ? TCP : KEY);
   } else if (wifi.step == ONLINE) {
-    if (is_wanted) wifi_ask_to_send();
-    else wifi_enter(CLOSE);
+    if (!is_wanted) wifi_enter(CLOSE);
+    else if (now_us - wifi.signal_us >= SIGNAL_SECONDS * SECOND_US) wifi_enter(SIGNAL);
+    else wifi_ask_to_send();
   } else if (now_us - wifi.began_us < wifi.wait_us) return;
   else if (wifi.step == PAUSE) wifi_enter(wifi.after_pause);
   else if (wifi.step == FLUSH) wifi_enter(RESTART);
   else if (wifi.step == RESYNC) wifi_enter(ONLINE);
   else if (wifi.step > ONLINE && wifi.resyncs++ < RESYNCS_MAX) wifi_enter(RESYNC);
-  else wifi_fail(STATUS("module silent"), FLUSH);
+  else wifi_fail("module silent", FLUSH);
 }
 
 uint32_t wifi_read(uint8_t* bytes, uint32_t capacity, bool is_wanted) {
@@ -237,7 +272,7 @@ uint32_t wifi_read(uint8_t* bytes, uint32_t capacity, bool is_wanted) {
     bytes[length++] = byte;
     wifi.is_heard = true;
     wifi.failures = 0;
-    wifi_tell(STATUS("online"));
+    wifi_tell("online");
   }
   if (length < capacity) wifi_go_on(is_wanted);
   return length;
@@ -252,17 +287,21 @@ void wifi_write(const uint8_t* bytes, uint32_t length) {
 }
 
 bool wifi_is_set(void) {
-  if (wifi.is_checked) return wifi.is_set;
-  wifi.is_checked = true;
+  if (wifi.status != 0) return wifi.is_set;
   wifi.is_set = wifi_settings.magic == MAGIC &&
                 wifi_settings.crc == crc32_update(0, (const uint8_t*)wifi_settings.network, sizeof wifi_settings - 8);
-  wifi.status = wifi.is_set ? STATUS("starting") : STATUS("off");
+  wifi.status = wifi.is_set ? "starting" : "off";
   wifi.after_pause = FLUSH;
   return wifi.is_set;
 }
 bool wifi_is_idle(void) {
   return wifi.step == PAUSE || wifi.step == JOINED;
 }
-const char* wifi_status(void) {
-  return wifi.status;
+void wifi_print_status(void (*print)(const char* text)) {
+  print("wifi: ");
+  print(wifi.status);
+  print("\r\n");
+}
+int32_t wifi_signal(void) {
+  return wifi.signal == 0 ? -1 : wifi.signal;
 }

@@ -2,6 +2,8 @@
 import type { Resources } from "../../../protocols/messages.generated.ts";
 import type { DeviceResources } from "../features/health/types.ts";
 
+/** At this signal strength or below, Wi-Fi loses many packets. */
+export const WEAK_SIGNAL_DBM = -85;
 const ZERO_CELSIUS_DECIKELVIN = 2732;
 
 export function resourcesOf(message: Resources, timeMs: number): DeviceResources {
@@ -11,6 +13,7 @@ export function resourcesOf(message: Resources, timeMs: number): DeviceResources
     processorPermille,
     temperatureDecikelvin,
     supplyMv,
+    signalMinusDbm,
     ...counts
   } = message;
   return {
@@ -22,5 +25,6 @@ export function resourcesOf(message: Resources, timeMs: number): DeviceResources
       ? {}
       : { temperatureC: (temperatureDecikelvin - ZERO_CELSIUS_DECIKELVIN) / 10 }),
     ...(supplyMv === undefined ? {} : { supplyV: supplyMv / 1000 }),
+    ...(signalMinusDbm ? { signalDbm: -signalMinusDbm } : {}),
   };
 }

@@ -7,7 +7,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildAppComponent } from "../../../boards/toolchain/component/app-component.ts";
 import { type ComponentFiles, writeComponent } from "../../../boards/toolchain/component/files.ts";
 import { run } from "../../../boards/toolchain/native/tools.ts";
-import { ERRORS } from "../../../protocols/table.ts";
+import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
@@ -76,7 +76,10 @@ beforeAll(async () => {
   ({ files } = await buildAppComponent("test/fixtures/apps/component/app.ts", "cmake"));
 });
 
-async function started(program: string): Promise<{ readonly rig: StreamRig; readonly printed: string }> {
+async function started(
+  program: string,
+  minor?: number,
+): Promise<{ readonly rig: StreamRig; readonly printed: string }> {
   const child = spawn(program);
   onTestFinished(() => void child.kill());
   let printed = "";
@@ -95,6 +98,7 @@ async function started(program: string): Promise<{ readonly rig: StreamRig; read
     run: (_ms, holds = () => true) => until("the board reports its errors", holds),
   };
   const rig = new StreamRig(link as TargetBoard);
+  if (minor !== undefined) rig.minor = minor;
   child.stdout.on("data", (bytes: Buffer) => rig.board.onBytes(bytes));
   await until("the program has made its calls", () => hasEnded || printed.endsWith("done\n"));
   return { rig, printed };
@@ -116,6 +120,16 @@ test.for(COMPILERS.map((compiler) => [compiler.join(" "), compiler] as const))(
     expect(rig.hello).toMatchObject({ board: "host", app: "component", reason: 0 });
   },
 );
+
+test.for([
+  [PROTOCOL_MINOR, 67],
+  [12, undefined],
+])("a gateway of protocol 1.%i gets the port's signal as %s", async ([minor, signal]) => {
+  const { rig } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"]), minor);
+  const report = () => rig.received.find((one) => one.kind === "resources");
+  await rig.until(0, () => report() !== undefined);
+  expect(report()?.signalMinusDbm).toBe(signal);
+});
 
 test("the app does not start in a program whose start-up code flushes small numbers to zero", async () => {
   const { printed } = await started(await hostProgram(files, ["calls.c"], ["gcc", "-O0"], ["-ffast-math"]));

@@ -37,6 +37,7 @@ test("a Pico tells its stack, processor, flash, temperature and supply", async (
       supplyV: between(4.78, 4.82),
     },
   ]);
+  expect(reports[0]).not.toHaveProperty("signalDbm");
 });
 
 test("a gateway of protocol 1.9 is told nothing", async () => {
@@ -61,4 +62,25 @@ test("an outbox that ran full degrades its device until a report says otherwise"
   const before = resources();
   await world.crashGateway("kill");
   expect(resources()).toEqual(before);
+});
+
+test("a weak signal degrades its device, and explains why it fell silent", async () => {
+  const world = new SerialWorld();
+  await world.open(world.serialOptions());
+  await world.powerBoard();
+  const check = () => world.gateway.deviceHealth(DEVICE).checks.find(({ name }) => name === "signal");
+  expect(() => world.board.setSignal(67)).toThrow("-255 to -1 dBm, not 67");
+  for (const [dbm, expected] of [
+    [-84, { name: "signal", ok: true, detail: "-84 dBm" }],
+    [undefined, undefined],
+    [-85, { name: "signal", ok: false, detail: "-85 dBm" }],
+  ] as const) {
+    world.board.setSignal(dbm);
+    await world.clock.advance(300_000);
+    expect([world.gateway.device(DEVICE)?.resources?.signalDbm, check()]).toEqual([dbm, expected]);
+  }
+  world.board.powerCut();
+  await world.clock.advance(600_000);
+  expect(check()).toBeUndefined();
+  expect(JSON.stringify(world.gateway.alerts())).toContain("signal was weak: -85 dBm");
 });

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";
 import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
+import { PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { EspAtModule, type EspCall } from "../../support/boards/esp-at.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
@@ -9,6 +10,7 @@ import type { TargetBoard } from "../../support/boards/target.ts";
 import { CONFORM, expectAllTicks } from "../../support/boards/ticks.ts";
 
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
+const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 const BATTERY = "test/fixtures/apps/battery/app.ts";
 /** Each as long as it may be, and of what must be escaped. */
 const SETTINGS = {
@@ -87,6 +89,41 @@ test.each(DEEP ? [false, true] : [false])(
     module.restart();
     await says("module restarted");
     await expectAllTicks(rig);
+  },
+);
+
+test.for([
+  ["answers", 101],
+  ["refuses", undefined],
+  ...(DEEP ? ([["is cut short", undefined]] as const) : []),
+] as const)(
+  "a report never has the signal from the time of joining: the module %s",
+  async ([how, reported]) => {
+    const network = 'a",1,-23,';
+    const { module, world, rig, says } = await onWifi({
+      app: GREENHOUSE,
+      settings: encodeWifiSettings({ ...SETTINGS, network }),
+    });
+    module.networks.set(network, SETTINGS.password);
+    rig.minor = PROTOCOL_MINOR;
+    await says("online");
+    const { call } = world;
+    await rig.run(1000);
+    module.signalDbm = -101;
+    if (how === "refuses") module.lacks.add("AT+CWJAP?");
+    if (how === "is cut short")
+      world.noise = (bytes) =>
+        Buffer.from(
+          Buffer.from(bytes)
+            .toString("latin1")
+            .replace(/,-101.*/s, ",-10"),
+          "latin1",
+        );
+    const signals = () =>
+      rig.received.flatMap((one) => (one.kind === "resources" ? [one.signalMinusDbm] : []));
+    await rig.run(62_000);
+    expect(signals()).toEqual([reported]);
+    expect(world.call).toBe(call);
   },
 );
 

@@ -34,3 +34,18 @@ test("the reading of a counter is a counter for Prometheus too", async () => {
     'tardigrade_meter_total{device="a",metric="counter",unit="L"} 7',
   ]);
 });
+
+test("a group's signal is that of its weakest online board, and a group without radios has none", async () => {
+  const devices = [
+    { state: "online", tags: ["near"], resources: { signalDbm: -50 } },
+    { state: "online", resources: { signalDbm: -80 } },
+    { state: "offline", tags: ["near"], resources: { signalDbm: -95 } },
+    { state: "online", tags: ["wired"], resources: {} },
+  ].map((one, id) => ({ ...one, id, counts: { readings: 0, errors: 0, dropped: 0 } }));
+  const metrics = createMetrics();
+  observeFleet(metrics, { devices: () => devices as never }, { readings: [], readingsMax: 1 });
+  expect((await metrics.metricsText()).match(/^tardigrade_group_signal.*/gm)).toEqual([
+    'tardigrade_group_signal_min_dbm{group="*"} -80',
+    'tardigrade_group_signal_min_dbm{group="near"} -50',
+  ]);
+});

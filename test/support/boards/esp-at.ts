@@ -47,6 +47,7 @@ export class EspAtModule {
   readonly networks = new Map<string, string>();
   /** Commands that an older firmware does not have. */
   readonly lacks = new Set<string>();
+  signalDbm = -60;
   /** What the module has written to its own flash. */
   storedPassword: string | undefined;
   readonly #options: EspAtOptions;
@@ -136,6 +137,9 @@ export class EspAtModule {
         if (number > MODE.both) return ERROR;
         this.#mode = number;
         return OK;
+      case "AT+CWJAP?":
+        if (this.#joined === undefined) return `No AP\r\n${OK}`;
+        return `+CWJAP:"${this.#joined}","02:00:00:00:00:01",11,${this.signalDbm},0,1,3,0,1\r\n${OK}`;
       case "AT+CWJAP string string":
         return this.#join({ network: first, password: second });
       case "AT+CIPSSLCPSK string string":

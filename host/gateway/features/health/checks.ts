@@ -1,6 +1,7 @@
 /** From what is known of a device or a cluster to its health. */
 
 import type { GatewayInfo } from "../../service.ts";
+import { WEAK_SIGNAL_DBM } from "../../state/device-resources.ts";
 import type { DeviceSummary } from "../devices/types.ts";
 import type { DeviceHealth, Health, HealthCheck } from "./types.ts";
 
@@ -33,9 +34,9 @@ export function deviceHealthOf(device: Device): Omit<DeviceHealth, "device" | "h
   };
 }
 
-function resourceChecks({ resources }: Device): HealthCheck[] {
+function resourceChecks({ resources, state }: Device): HealthCheck[] {
   if (resources === undefined) return [];
-  const { stackUsedBytes = 0, stackBytes, outboxShare, processorShare, temperatureC } = resources;
+  const { stackUsedBytes = 0, stackBytes, outboxShare, processorShare, temperatureC, signalDbm } = resources;
   const stack = stackBytes ? stackUsedBytes / stackBytes : undefined;
   const checks = Object.entries({ stack, outbox: outboxShare, processor: processorShare }).flatMap(
     ([name, share]) =>
@@ -45,6 +46,8 @@ function resourceChecks({ resources }: Device): HealthCheck[] {
   );
   if (temperatureC !== undefined)
     checks.push({ name: "temperature", ok: temperatureC <= TEMPERATURE_C_MAX, detail: `${temperatureC} °C` });
+  if (signalDbm !== undefined && state === "online")
+    checks.push({ name: "signal", ok: signalDbm > WEAK_SIGNAL_DBM, detail: `${signalDbm} dBm` });
   return checks;
 }
 

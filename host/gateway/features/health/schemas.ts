@@ -41,6 +41,7 @@ export const DeviceResources = Type.Object({
   flashWrites: figure("Flash writes since the board booted"),
   temperatureC: figure("Temperature of the chip"),
   supplyV: figure("Voltage at the board's supply input"),
+  signalDbm: figure("Signal strength that the board's radio receives; absent without a radio"),
 });
 
 export const Health = Type.Object(

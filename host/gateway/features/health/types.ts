@@ -72,6 +72,8 @@ export interface DeviceResources {
   /** The temperature of the chip. */
   readonly temperatureC?: number;
   readonly supplyV?: number;
+  /** The signal strength that the board's radio receives. A board without a radio has none. */
+  readonly signalDbm?: number;
 }
 
 export interface HealthService {

@@ -7,6 +7,7 @@ import { KINDS } from "../kinds.ts";
 import type { AlertView } from "../types.ts";
 import { type Finding, nameOf } from "./findings.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+import { weakSignalOf } from "./weak-signal.ts";
 
 /** After a start, for the parts to find again what was wrong before it. */
 const AGAIN_MS = 30_000;
@@ -56,11 +57,14 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
     const more = message.slice(summary.length + 1).trim();
     const advice = given ?? (more || (code in KINDS ? "" : ERRORS[code as ErrorCode].help));
     const causedBy = monitor.causeOf(id);
+    // A board on Wi-Fi has a serial link too, whose port is its connection.
+    const row = device && /^SERIAL_(SILENT|LOST)$/.test(code) ? host.row(device) : undefined;
     const finding: Finding = {
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
       ...(given && more && { cause: more }),
       ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_)/.test(code) && OF_PORT) }),
+      ...(row && weakSignalOf(row)),
       ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),
     };

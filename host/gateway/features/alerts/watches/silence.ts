@@ -12,6 +12,7 @@ import { WriteBehind } from "../write-behind.ts";
 import { type Finding, nameOf } from "./findings.ts";
 import { Partition } from "./partition.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
+import { weakSignalOf } from "./weak-signal.ts";
 
 const PAUSES_KEPT = 32;
 const PATIENCE = 3;
@@ -194,19 +195,15 @@ function differs(one: Patience, other: Patience): boolean {
   return one.stays !== other.stays || isFar(one.quietMs, other.quietMs) || isFar(one.goneMs, other.goneMs);
 }
 
-function whySilent({ values }: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
-  const { battery } = values;
+function whySilent(row: DeviceRow, isGone: boolean): Pick<Finding, "cause" | "advice"> {
+  const { battery } = row.values;
   if (battery?.unit === "%" && battery.value <= 20)
     return {
       cause: `The device's battery was at ${quantity(battery.value, "%")}.`,
       advice: "Replace or charge the battery.",
     };
-  const signal = Object.values(values).find(({ unit, value }) => unit === "dBm" && value <= -85);
-  if (signal !== undefined)
-    return {
-      cause: `The device's signal was weak: ${quantity(signal.value, "dBm")}.`,
-      advice: "Move the device or the access point.",
-    };
+  const weakSignal = weakSignalOf(row);
+  if (weakSignal !== undefined) return weakSignal;
   if (isGone) return {};
   return {
     cause:

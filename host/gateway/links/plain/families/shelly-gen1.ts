@@ -50,10 +50,17 @@ export const SHELLY_GEN1: Topics = [
   ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
   ["announce", (said, payload) => said.version("fw_ver", fieldsOf(payload).fw_ver)],
   ["status", status],
+  ["info", info],
   ["{what}", whole],
   ["{part}/{n}", part],
   ["{part}/{n}/{what}", detail],
 ];
+
+/** The other values of this payload have topics of their own. */
+function info(said: Said, payload: Json): void {
+  const { connected, rssi } = fieldsOf(fieldsOf(payload).wifi_sta);
+  if (connected === true) said.measure("wifi_sta.rssi", rssi, { name: "wifi-signal", unit: "dBm" });
+}
 
 function whole(said: Said, payload: Json, { what = "" }: TopicNames): void {
   if (what === "temperature") said.measure(what, payload, { unit: "C" });
