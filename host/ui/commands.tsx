@@ -85,7 +85,7 @@ export function Commands({ device }: { readonly device: DeviceSummary }) {
       <ul class="past">
         {past.map((command) => (
           <li key={command.id}>
-            <code>{command.name}</code> <span class={`outcome ${command.state}`}>{command.state}</span>
+            <code>{command.name}</code> <Outcome {...command} />
             {command.code === undefined ? "" : ` ${command.code}`}
             {command.result === undefined ? "" : ` ${command.result}`}{" "}
             <small>{agoText(nowMs() - command.sentMs)}</small>
@@ -93,5 +93,17 @@ export function Commands({ device }: { readonly device: DeviceSummary }) {
         ))}
       </ul>
     </section>
+  );
+}
+
+/** Shows a command's state, and how far the device has got if it has not finished. */
+function Outcome({ name, state, percent }: CommandView) {
+  const isRunning = state === "sent" && percent !== undefined;
+  return (
+    <>
+      <span class={`outcome ${state}`}>{isRunning ? "running" : state}</span>
+      {isRunning && <progress aria-label={`Progress of ${name}`} max={100} value={percent} />}
+      {percent !== undefined && state !== "acked" && `${isRunning ? "" : " at"} ${percent} %`}
+    </>
   );
 }

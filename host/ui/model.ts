@@ -75,8 +75,13 @@ export function apply(model: Model, event: GatewayEvent): void {
       return;
     case "command": {
       const { command } = event;
-      const others = (model.commands.get(command.device) ?? []).filter(({ id }) => id !== command.id);
-      model.commands.set(command.device, [command, ...others].slice(0, COMMANDS_MAX));
+      const past = model.commands.get(command.device) ?? [];
+      // A command keeps its place, or two that report progress would keep swapping places.
+      const at = past.findIndex(({ id }) => id === command.id);
+      model.commands.set(
+        command.device,
+        at < 0 ? [command, ...past].slice(0, COMMANDS_MAX) : past.with(at, command),
+      );
       return;
     }
     case "alert":

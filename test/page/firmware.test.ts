@@ -56,3 +56,29 @@ test("a release is added, rolled out, paused, seen to be taken back, and inspect
   await expectUsable(page, "inspection");
   expect((await fetch(`http://127.0.0.1:${rig.api.port}/api/releases/nope/inspection`)).status).toBe(404);
 });
+
+test("a device's page shows its signal, and how far its commands have got", async () => {
+  await using rig = await apiRig();
+  const device = {
+    ...rig.service.device("gh-1"),
+    resources: { timeMs: Date.now(), signalDbm: -67 },
+  };
+  Object.assign(rig.service, { device: () => device, devices: () => [device] });
+  await using browser = await launchBrowser();
+  const page = await browser.newPage();
+  await page.goto(`http://127.0.0.1:${rig.api.port}/#/device/gh-1`);
+  await page.getByText("live", { exact: true }).waitFor();
+  for (const [id, state, percent] of [
+    [1, "sent", 0],
+    [2, "failed", 80],
+    [3, "acked", 100],
+    [1, "sent", 40],
+  ] as const) {
+    const command = { device: "gh-1", name: "water", sentMs: Date.now(), id, state, percent };
+    rig.service.tell({ type: "command", offset: -1, command });
+  }
+  await page.locator('progress[value="40"]').waitFor();
+  const rows = await page.getByRole("region", { name: "Commands" }).getByRole("listitem").allTextContents();
+  expect(rows.join("\n")).toMatch(/^water acked [^%]*\nwater failed at 80 % .*\nwater running 40 % /);
+  await page.getByText(/67 dBm/).waitFor();
+});
