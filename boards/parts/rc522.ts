@@ -37,7 +37,8 @@ export class Rc522 implements Part {
 
   constructor(options: Readonly<Record<"sck" | "mosi" | "miso" | "cs", number>>) {
     checkOptionsOrWarn("parts", options, { sck: "number", mosi: "number", miso: "number", cs: "number" });
-    this.leads = new SpiTarget({ ...options, answer: (received) => this.#access(received) }).leads;
+    const { sck, mosi, miso, cs } = options;
+    this.leads = new SpiTarget({ sck, mosi, miso, cs, answer: (received) => this.#access(received) }).leads;
   }
 
   /** The identifier of the card on the reader, as 8, 14 or 20 hexadecimal digits, or "" for no card. */

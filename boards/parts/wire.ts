@@ -2,7 +2,9 @@
  * A wire joins one pin of the board with leads of parts. Whoever drives it low wins; a part's pull-up
  * resistor wins over the chip's weak pull.
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import type { Timeline } from "./timeline.ts";
 
 export type Level = 0 | 1;
@@ -77,7 +79,9 @@ export class Lead {
   #isCut = false;
   #seen: Level;
 
-  constructor(pin: number, { pullUp = false, onChange }: LeadOptions = {}) {
+  constructor(pin: number, options: LeadOptions = {}) {
+    checkOptionsOrWarn("parts", options, { pullUp: "boolean", onChange: "function" });
+    const { pullUp = false, onChange } = options;
     if (!Number.isInteger(pin) || pin < 0)
       throw new TardigradeError(
         "ARGUMENT",

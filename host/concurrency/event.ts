@@ -1,4 +1,5 @@
 /** Sleeping until another thread has changed a structure: assembly/lockfree/event.ts has the protocol. */
+import { TardigradeError } from "../../protocols/error.ts";
 import { sleep, sleepClockMs, sleepSync } from "../io/thread-sleep.ts";
 import type { Space } from "./space.ts";
 
@@ -25,6 +26,11 @@ export class SharedEvent {
 
   /** Blocks this thread until `isReady`; false when that took longer than `timeoutMs`. */
   waitSync(isReady: () => boolean, timeoutMs = Number.POSITIVE_INFINITY): boolean {
+    if (Number.isNaN(Number(timeoutMs)))
+      throw new TardigradeError(
+        "ARGUMENT",
+        "Pass this timeout as a number of milliseconds, and not as options.",
+      );
     const spins = this.#shortWaits === 0 && timeoutMs > 0 ? LONG_SPINS : SPINS;
     for (let spin = 0; spin < spins; spin += 1) if (isReady()) return true;
     this.#shortWaits = this.#shortWaits === 0 ? SHORT_WAITS : this.#shortWaits - 1;

@@ -2,7 +2,9 @@
  * Lamport and vector clocks over the core's: assembly/clock/lamport.ts and vector.ts. Stamps, counters and
  * node numbers are u64, BigInts here.
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
+import { checkOptionsOrWarn } from "../../protocols/options.ts";
 import { type Core, codeOfStatus } from "./core.ts";
 import { argument, Struct } from "./struct.ts";
 
@@ -104,7 +106,9 @@ export function createVectorClock(core: Core, options: VectorClockOptions = {}):
     merge: (other, nowMs = 0) => checkVector(raw.vectorMerge(struct.at, theirs(other), milliseconds(nowMs))),
     compare: (other) => ORDERS[raw.vectorCompare(struct.at, theirs(other))] as Order,
     entries: () => vectorEntries(core, struct.at),
-    prune: ({ keep, beforeMs }) => {
+    prune: (limits) => {
+      checkOptionsOrWarn("vector-clock", limits, { keep: "any", beforeMs: "any" });
+      const { keep, beforeMs } = limits;
       if (!Number.isInteger(keep) || keep < 0)
         throw argument(
           "vector-clock",

@@ -6,6 +6,7 @@
  *     console.log(gateway.devices());
  */
 import { checkOptionsOrWarn, type Kinds } from "../core/policy/options.ts";
+import { checkedGateway } from "../gateway/checked-gateway.ts";
 import { type Gateway, type GatewayOptions, openGateway as open } from "../gateway/gateway.ts";
 import type { RunningGateway } from "../gateway/options.ts";
 
@@ -68,7 +69,7 @@ const OPTIONS: Kinds<GatewayOptions> = {
 /** Opens a gateway on the disk, clock, broker and other parts that you supply. */
 export async function openGateway(options: GatewayOptions): Promise<Gateway & AsyncDisposable> {
   checkOptionsOrWarn("gateway", options, OPTIONS);
-  return disposable(await open(options));
+  return disposable(checkedGateway(await open(options)));
 }
 
 /** The same settings as in `tardigrade.yaml`. docs/reference/configuration.md lists the keys. */
@@ -91,9 +92,10 @@ export async function startGateway(config: GatewayConfig = {}): Promise<RunningG
     import("../config/load.ts"),
     import("../server/setup/access.ts"),
   ]);
-  return disposable(
-    await runGateway(loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn)),
+  const running = await runGateway(
+    loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn),
   );
+  return disposable({ ...running, gateway: checkedGateway(running.gateway) });
 }
 
 function disposable<Opened extends { close(): Promise<void> }>(opened: Opened): Opened & AsyncDisposable {

@@ -63,6 +63,11 @@ export class VirtualBoard extends Board {
     checkOptionsOrWarn("virtual-board", options, BOARD);
     super(options);
   }
+
+  /** Cuts the power, which stops the board's timers. */
+  [Symbol.dispose](): void {
+    this.powerCut();
+  }
 }
 
 /** A clock whose time passes only when you advance it. Throws ARGUMENT for an unknown option. */
@@ -70,6 +75,14 @@ export class SimulatedClock extends Clock {
   constructor(options: ConstructorParameters<typeof Clock>[0] = {}) {
     checkOptionsOrWarn("clock", options, { startMs: "number", wallMs: "number", isPure: "boolean" });
     super(options);
+  }
+
+  override async runUntil(
+    condition: () => boolean,
+    options: { readonly limitMs?: number } = {},
+  ): Promise<void> {
+    checkOptionsOrWarn("clock", options, { limitMs: "number" });
+    await super.runUntil(condition, options);
   }
 }
 

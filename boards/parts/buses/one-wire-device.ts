@@ -2,6 +2,7 @@
  * The 1-Wire interface of a part: reset, time slots and the ROM commands. Its timing is the least forgiving
  * that the DS18B20's data sheet allows, so that a master which works here has kept to all of it.
  */
+import { checkOptionsOrWarn } from "../../../protocols/options.ts";
 import { US } from "../timeline.ts";
 import { Lead, type Level } from "../wire.ts";
 
@@ -59,6 +60,12 @@ export class OneWireDevice {
   #deafUntilNs = 0;
 
   constructor(options: { pin: number; family: number; serial: number; selected: () => Slots }) {
+    checkOptionsOrWarn("parts", options, {
+      pin: "any",
+      family: "number",
+      serial: "number",
+      selected: "function",
+    });
     const serial = Array.from({ length: 6 }, (_, at) => Math.floor(options.serial / 256 ** at) % 256);
     this.rom = [options.family, ...serial, oneWireCrc([options.family, ...serial])];
     this.#selected = options.selected;

@@ -1,4 +1,5 @@
 /** A part on SPI, bit by bit; what it answers is a function of the test's. */
+import { checkOptionsOrWarn } from "../../../protocols/options.ts";
 import type { Part } from "../circuit.ts";
 import { Lead, type Level } from "../wire.ts";
 
@@ -26,7 +27,16 @@ export class SpiTarget implements Part {
   #incoming = 0;
   #outgoing = 0;
 
-  constructor({ sck, mosi, miso, cs, mode = 0, answer }: SpiTargetOptions) {
+  constructor(options: SpiTargetOptions) {
+    checkOptionsOrWarn("parts", options, {
+      sck: "any",
+      mosi: "any",
+      miso: "any",
+      cs: "any",
+      mode: "number",
+      answer: "function",
+    });
+    const { sck, mosi, miso, cs, mode = 0, answer } = options;
     const samplesAt: Level = mode === 0 || mode === 3 ? 1 : 0;
     const clocked = (level: Level): void => {
       if (this.leads.cs.level === 1) return;

@@ -2,7 +2,9 @@
  * A store of one process: a segment log of [key, value], with all that is current in memory. When most of the
  * log is outdated, what is current is appended once more and all before it removed.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptionsOrWarn } from "../../../protocols/options.ts";
 import { OrderedMap } from "../../store/ordered-map.ts";
 import { openSegmentLog, type SegmentLog, type SegmentLogOptions } from "../../store/segment-log.ts";
 import type { KeyRange, Store } from "./store.ts";
@@ -47,6 +49,12 @@ export class FolderStore implements Store {
   }
 
   async range(range: KeyRange): Promise<readonly (readonly [string, string])[]> {
+    checkOptionsOrWarn("transactions", range, {
+      from: "string",
+      to: "string",
+      limit: "number",
+      reverse: "boolean",
+    });
     return [...this.#durable.range({ reverse: false, ...range })];
   }
 

@@ -3,7 +3,9 @@
  * made when somebody asks for one: an AbortController costs more than most decisions, and most work never
  * looks.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
+import { checkOptionsOrWarn } from "../../../protocols/options.ts";
 import { contextOfNow, within } from "./context.ts";
 
 /** The context that your function receives for each call. */
@@ -161,11 +163,16 @@ export function plainScope(): CallScope {
 export function scopeOf(options: ExecuteOptions | undefined, first: About = FIRST): CallScope {
   if (options === undefined) return new CallScope(undefined, undefined, first);
   const { signal, priority = 0 } = options;
+  if (typeof options !== "object") checkOptionsOrWarn("policy", options, OPTIONS);
   if ("aborted" in options || (signal !== undefined && typeof signal?.aborted !== "boolean"))
     throw new TardigradeError("ARGUMENT", "Pass the signal in an object: execute(work, { signal }).");
+  // The full check allocates, and this runs for every call.
+  for (const name in options)
+    if (name !== "signal" && name !== "priority") checkOptionsOrWarn("policy", options, OPTIONS);
   return new CallScope(undefined, signal, priority === 0 ? first : { ...first, priority });
 }
 
+const OPTIONS = { signal: "any", priority: "any" };
 const FIRST: About = { attempt: 1, priority: 0, isCuttable: false };
 /** The call of executeSync. */
 export const FIRST_SYNC: About = { attempt: 1, priority: 0, isCuttable: false, isSync: true };

@@ -17,6 +17,16 @@ test("a gateway in three lines, with the machine's own parts", async () => {
   });
   try {
     expect(gateway.devices()).toEqual([]);
+    expect(() => gateway.logs({ devcie: "pump" } as never)).toThrow("did you mean device?");
+    await expect(gateway.setDesired("pump", {}, { ifVerison: 1 } as never)).rejects.toThrow(
+      "did you mean ifVersion?",
+    );
+    await expect(gateway.command("pump", { name: "run", timeout: 1 } as never)).rejects.toThrow(
+      "did you mean timeoutMs?",
+    );
+    await expect(gateway.command("pump", { name: "run", timeoutMs: 1000 })).rejects.toMatchObject({
+      code: "DEVICE_UNKNOWN",
+    });
     expect((await fetch(`http://127.0.0.1:${httpPort}/api/health/live`)).status).toBeLessThan(500);
   } finally {
     await close();

@@ -25,6 +25,7 @@ import * as transactions from "../../../host/exports/transactions.ts";
 import * as virtual from "../../../host/exports/virtual.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { PART_TYPES } from "../../../host/testing/part-types.ts";
+import { builtApp } from "../../support/board-rig.ts";
 
 const WRONG = { timeout: 10 } as never;
 const NOWHERE = { endpoints: ["127.0.0.1:1"] };
@@ -56,6 +57,8 @@ const CALLS: readonly (() => unknown)[] = [
   () => taskPool(import.meta.url).run("any", 1, WRONG),
   () => clock.lamportClock(WRONG),
   () => clock.versioned(WRONG),
+  () => clock.versioned().write(1, WRONG),
+  () => clock.vectorClock().prune(WRONG),
   () => cluster.openCluster(WRONG),
   () => cluster.openCluster(NOWHERE).put("key", new Uint8Array(), WRONG),
   () => cluster.openCluster(NOWHERE).range(WRONG),
@@ -69,6 +72,8 @@ const CALLS: readonly (() => unknown)[] = [
   () => insight.isolationForest([], WRONG),
   () => insight.tuner(WRONG),
   () => insight.crossing(WRONG, WRONG),
+  () => policy.retry().execute(() => 1, WRONG),
+  () => policy.circuitBreaker().executeSync(() => 1, WRONG),
   () => policy.keyed(() => 1, WRONG),
   () => policy.recover(new Error(), {}, WRONG),
   () => new policy.RecoveryLadder(WRONG),
@@ -76,6 +81,14 @@ const CALLS: readonly (() => unknown)[] = [
   () => new virtual.VirtualBoard(WRONG),
   () => new virtual.MqttLink(WRONG),
   () => new virtual.SimulatedClock(WRONG),
+  () => new virtual.SimulatedClock().runUntil(() => true, WRONG),
+  () => new testing.Lead(1, WRONG),
+  () => new testing.SpiTarget(WRONG),
+  () => new testing.OneWireDevice(WRONG),
+  async () => {
+    await using store = await transactions.folderStore(temporaryFolder());
+    await store.range(WRONG);
+  },
   () => virtual.buildApp(WRONG),
   () => virtual.replay(WRONG),
   ...[
@@ -141,6 +154,42 @@ test("a wait refuses a bare number or signal, and suggests the right name", asyn
   await expect(empty.receive(WRONG)).rejects.toThrow("did you mean timeoutMs?");
   await expect(empty.receive(10 as never)).rejects.toThrow("must be an object");
   await expect(empty.receive(AbortSignal.abort() as never)).rejects.toThrow("as { signal }");
+});
+
+test("a blocking wait refuses options, instead of giving up at once", () => {
+  const options = { timeoutMs: 500 } as never;
+  const queue = lockfree.queue({ schema: { value: "u8" }, capacity: 2 });
+  expect(() => queue.shiftSync(() => {}, options)).toThrow("as a number of milliseconds");
+  expect(() => lockfree.deque({ capacity: 8 }).stealSync(options)).toThrow("as a number of milliseconds");
+});
+
+test("a policy takes the call of a policy around it as its options, but no bare number", async () => {
+  using warn = vi.spyOn(console, "warn");
+  expect(await policy.retry().execute((call) => policy.retry().execute(() => 1, call))).toBe(1);
+  expect(warn).not.toHaveBeenCalled();
+  await expect(policy.retry().execute(() => 1, 10 as never)).rejects.toThrow("must be an object");
+});
+
+test("`using` stops a virtual board", async () => {
+  const { manifest, capabilities, arenaBytes, watched } = await builtApp("firmware/apps/greenhouse/app.ts");
+  const time = new virtual.SimulatedClock();
+  const send = vi.fn(() => true);
+  {
+    using board = new virtual.VirtualBoard({
+      id: "shed",
+      system: await WebAssembly.compile((await virtual.buildSystem()).wasm),
+      image: { ...manifest, capabilities, arenaBytes, app: await WebAssembly.compile(watched) },
+      clock: time,
+      random: () => 1,
+      link: { kind: "message", send },
+    });
+    board.powerOn();
+    board.setLink(true);
+    await time.runUntil(() => send.mock.calls.length > 1);
+  }
+  send.mockClear();
+  await time.advance(120_000);
+  expect(send).not.toHaveBeenCalled();
 });
 
 test("`using` closes what holds a resource", async () => {
