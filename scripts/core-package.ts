@@ -177,7 +177,7 @@ function withoutSpaces(declarations: string): string {
   return tight
     .replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/")
     .replaceAll(/(?<=export type\{[\w,]+)\};export type\{(?=[\w,]+\};)/g, ",")
-    .replaceAll(/(\/\*[\s\S]*?\*\/)|;(?=\})|(?<=>) (?=\{)/g, "$1");
+    .replaceAll(/(\/\*[\s\S]*?\*\/)|;(?=\}|\n\/\*\*)|(?<=>) (?=\{)/g, "$1");
 }
 
 if (import.meta.main) await buildCorePackage(join(ROOT, "dist", CORE_PACKAGE));
