@@ -13,6 +13,8 @@ export function jsonAt(json: string, path: string): string | null {
     if (at < 0) return null;
   }
   const end = valueEnd(json, at);
+  // At least a bracket follows a value, unless the message was cut off.
+  if (end >= json.length) return null;
   if (json.charCodeAt(at) == 0x22) return unescaped(json.substring(at + 1, end - 1));
   return json.substring(at, end).trimEnd();
 }
@@ -61,34 +63,58 @@ export function base64Text(bytes: Uint8Array): string {
 
 /** Milliseconds since 1970 of an ISO 8601 time, UTC where it names no zone; NaN for anything else. */
 export function isoTime(text: string): f64 {
-  if (text.length < 19 || text.charCodeAt(4) != 0x2d || text.charCodeAt(13) != 0x3a) return NaN;
-  const month = digits(text, 5, 2);
-  const year = digits(text, 0, 4) - (month <= 2 ? 1 : 0);
-  // Days from March on, so that a leap day is a year's last.
-  const dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + digits(text, 8, 2) - 1;
-  const days = year * 365 + year / 4 - year / 100 + year / 400 + dayOfYear - 719468;
-  let ms =
-    <f64>days * 86400000 +
-    <f64>(digits(text, 11, 2) * 3600 + digits(text, 14, 2) * 60 + digits(text, 17, 2)) * 1000;
-  let at = 19;
-  if (at < text.length && text.charCodeAt(at) == 0x2e) {
-    let unit: f64 = 100;
-    for (++at; at < text.length && isDigit(text.charCodeAt(at)); ++at, unit /= 10)
-      ms += <f64>(text.charCodeAt(at) - 0x30) * unit;
+  if (text.charCodeAt(4) != 0x2d || text.charCodeAt(13) != 0x3a) return NaN;
+  const hasSeconds = text.charCodeAt(16) == 0x3a;
+  const hour = digits(text, 11, 2);
+  const minute = digits(text, 14, 2);
+  const second = hasSeconds ? digits(text, 17, 2) : 0;
+  const seconds = hour * 3600 + minute * 60 + second;
+  // A leap second is number 60, and 24:00:00 is the end of the day.
+  if ((hour | minute | second) < 0 || minute > 59 || second > 60 || seconds > 86400) return NaN;
+  let ms = seconds * 1000;
+  let at = hasSeconds ? 19 : 16;
+  if (hasSeconds && (text.charCodeAt(at) == 0x2e || text.charCodeAt(at) == 0x2c)) {
+    for (let unit = 100; isDigit(text.charCodeAt(++at)); unit /= 10) ms += digits(text, at, 1) * unit;
   }
-  const sign = at < text.length ? text.charCodeAt(at) : 0;
-  if (sign == 0x2b || sign == 0x2d) {
-    const minutes =
-      digits(text, at + 1, 2) * 60 + digits(text, text.charCodeAt(at + 3) == 0x3a ? at + 4 : at + 3, 2);
-    ms -= <f64>(sign == 0x2b ? minutes : -minutes) * 60000;
-  }
-  return Math.floor(ms);
+  const days = daysSince1970(digits(text, 0, 4), digits(text, 5, 2), digits(text, 8, 2));
+  return days * 86400000 + <f64>ms - offsetMinutes(text.substring(at).trim()) * 60000;
 }
 
+/** Returns NaN for a date that the calendar does not have. */
+function daysSince1970(year: i32, month: i32, day: i32): f64 {
+  if (year < 1 || month < 1 || month > 12 || day < 1) return NaN;
+  const days = firstDayOf(year, month) + day - 1;
+  return days < firstDayOf(year, month + 1) ? <f64>days : NaN;
+}
+
+/** Counts the year from March on, so that a leap day is its last. Month 13 is the next January. */
+function firstDayOf(year: i32, month: i32): i32 {
+  if (month <= 2) year -= 1;
+  const dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5;
+  return year * 365 + year / 4 - year / 100 + year / 400 + dayOfYear - 719468;
+}
+
+/** Returns NaN for a zone that has only a name, such as CEST. A name behind the offset is ignored. */
+function offsetMinutes(zone: string): f64 {
+  let at = zone.startsWith("UTC") || zone.startsWith("GMT") ? 3 : 0;
+  const sign = zone.charAt(at);
+  if (sign == "" || sign == "Z" || sign == "z") return 0;
+  if (sign != "+" && sign != "-") return NaN;
+  const hours = digits(zone, at + 1, 2);
+  const hasColon = zone.charCodeAt(at + 3) == 0x3a;
+  at += hasColon ? 4 : 3;
+  const minutes = hasColon || isDigit(zone.charCodeAt(at)) ? digits(zone, at, 2) : 0;
+  if ((hours | minutes) < 0 || hours > 23 || minutes > 59) return NaN;
+  return <f64>((hours * 60 + minutes) * (sign == "+" ? 1 : -1));
+}
+
+/** Returns -1 unless there are `count` digits. */
 function digits(text: string, at: i32, count: i32): i32 {
   let number = 0;
-  for (let end = at + count; at < end && at < text.length; ++at)
+  for (let end = at + count; at < end; ++at) {
+    if (!isDigit(text.charCodeAt(at))) return -1;
     number = number * 10 + text.charCodeAt(at) - 0x30;
+  }
   return number;
 }
 
