@@ -7,6 +7,7 @@ import { seededRandom } from "../../host/world/random.ts";
 import { ERRORS } from "../../protocols/table.ts";
 
 const I2C = { sda: 2, scl: 3 };
+const ARGUMENT = -ERRORS.ARGUMENT.number;
 const MISSING = -ERRORS.PART_MISSING.number;
 const DATA = -ERRORS.PART_DATA.number;
 const RANGE = -ERRORS.SENSOR_RANGE.number;
@@ -143,6 +144,16 @@ describe.each(["virtual", "pico"] as const)("%s", async (kind) => {
     expect([await ask("pins", { pin: 0 }), part.outputs]).toEqual([`${0xbffc}`, 0x0200]);
     part.reset();
     expect([await ask("pins"), part.outputs]).toEqual([`${0xbffc}`, 0x0200]);
+  });
+
+  test("an output of an MCP23017 becomes an input again, and a missing part gives no level", async () => {
+    const { part, ask, board } = await wired(new kit.Mcp23017(I2C));
+    await ask("pins", { pin: 15, high: 1 });
+    expect([await ask("input", { pin: 15, open: 1 }), part.outputs]).toEqual(["0 0", 0]);
+    expect(await ask("input", { pin: 15 })).toBe("0 1");
+    expect(await ask("input", { pin: 16 })).toBe(`${ARGUMENT} ${ARGUMENT}`);
+    board.unplug("part");
+    expect(await ask("input", { pin: 15 })).toBe(`${MISSING} ${MISSING}`);
   });
 
   test("an HC-SR04 measures to the centimetre, and tells no echo from no sensor", async () => {
