@@ -1,78 +1,101 @@
 /**
- * Statement coverage of the AssemblyScript in assembly/ and firmware/system/, file by file. It compiles each
- * module with counters, and runs the tests that load them. It exits with 1 if a test fails or a file is below
- * the bar. Given test files, it runs only those, and adds what they cover to the last run.
+ * Statement coverage, file by file, of the AssemblyScript and of the library for apps in TypeScript.
+ * It runs the tests with counted sources (test/support/assembly-coverage), and exits with 1 if a test fails or
+ * a file is below the bar. Given test files, it runs only those, and adds what they cover to the last run.
  */
-import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
-import { buildSystem } from "../boards/toolchain/build.ts";
-import { instrumentAssembly } from "../test/support/assembly-coverage.ts";
+import { buildOwn } from "../boards/toolchain/build.ts";
+import { readManifest } from "../boards/toolchain/manifest.ts";
+import {
+  countedModulePath,
+  digestOf,
+  FOLDER,
+  HITS,
+  readSources,
+  SOURCES,
+} from "../test/support/assembly-coverage/files.ts";
+import { type CountedSource, countedSource } from "../test/support/assembly-coverage/instrument.ts";
+import { LEFT_OUT, TESTS, TITLES } from "../test/support/assembly-coverage/tests.ts";
 import { buildWasm, compileAssembly, HOST_FLAGS, SHARED_FLAGS } from "./build-wasm.ts";
 import { printReport } from "./coverage/report.ts";
 import { WASM_MODULES } from "./entry-points.ts";
 import { ROOT, runStep } from "./run-steps.ts";
 
-const FOLDER = join(ROOT, "build/coverage-assembly");
-const [HITS, SOURCES] = [join(FOLDER, "hits.txt"), join(FOLDER, "sources.json")];
-const SYSTEM_FLAGS =
-  "--noAssert --runtime stub --use abort= --exportStart start --initialMemory 1 --lowMemoryLimit 65536".split(
-    " ",
-  );
-const TESTS = [
-  "test/assembly",
-  "test/host/core",
-  "test/host/concurrency",
-  "test/host/library",
-  "test/host/exports",
-  "test/boards",
-  "test/conform/board",
-  "test/host/gateway/app-topics",
+const FIRMWARE_FLAGS = [
+  ...["--noAssert", "--runtime", "stub", "--use", "abort=", "--exportStart", "start"],
+  ...["--initialMemory", "1", "--lowMemoryLimit", "65536"],
 ];
+/** Each further worker would spend seconds on warming up the compilers. */
+const WHOLE_RUN = ["--maxWorkers=2", "-t", TITLES, ...TESTS];
 
 const filters = process.argv.slice(2);
-const { sources, counters } = instrumentAssembly(ROOT);
-const sourcesText = JSON.stringify([...sources]);
-
-async function compileCounted(plain: Uint8Array, entry: string, flags: readonly string[]): Promise<void> {
-  const counted = await compileAssembly(
-    [entry],
-    flags.filter((flag) => !flag.startsWith("-O")),
-    sources,
+if (filters.length === 0) rmSync(FOLDER, { recursive: true, force: true });
+mkdirSync(FOLDER, { recursive: true });
+appendFileSync(HITS, "");
+const { sources, hasChanged } = countSources();
+await buildWasm();
+for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
+  await countModule(
+    readFileSync(join(ROOT, `build/${name}.wasm`)),
+    source,
+    isShared ? SHARED_FLAGS : HOST_FLAGS,
   );
-  writeFileSync(join(FOLDER, `${hash("sha256", plain)}.wasm`), counted);
-}
+await countModule((await buildOwn("system")).wasm, "firmware/system/index.ts", FIRMWARE_FLAGS);
+await countModule((await buildOwn("mqtt")).wasm, "firmware/mqtt/index.ts", FIRMWARE_FLAGS);
+await countModule((await buildOwn("runtime")).wasm, "firmware/port/wasm/runtime.ts", FIRMWARE_FLAGS);
 
-if (filters.length === 0 || !existsSync(SOURCES) || readFileSync(SOURCES, "utf8") !== sourcesText) {
-  rmSync(FOLDER, { recursive: true, force: true });
-  mkdirSync(FOLDER, { recursive: true });
-  await buildWasm();
-  await compileCounted((await buildSystem()).wasm, "firmware/system/index.ts", SYSTEM_FLAGS);
-  for (const [name, { source, isShared }] of Object.entries(WASM_MODULES))
-    await compileCounted(
-      readFileSync(join(ROOT, `build/${name}.wasm`)),
-      source,
-      isShared ? SHARED_FLAGS : HOST_FLAGS,
-    );
-  writeFileSync(HITS, "");
-  writeFileSync(SOURCES, sourcesText);
-}
-
-const tests = runStep({
+const hasPassed = runStep({
   name: "tests, with counters",
-  args: ["node_modules/vitest/vitest.mjs", "run", ...(filters.length > 0 ? filters : TESTS)],
+  args: ["node_modules/vitest/vitest.mjs", "run", ...(filters.length > 0 ? filters : WHOLE_RUN)],
   env: {
     // Threads that start from a string ignore --import.
-    NODE_OPTIONS: `--require=${JSON.stringify(join(ROOT, "test/support/counted-wasm.mjs"))}`,
-    TARDIGRADE_COUNTED_SOURCES: SOURCES,
+    NODE_OPTIONS: `--require=${JSON.stringify(join(ROOT, "test/support/assembly-coverage/preload.mjs"))}`,
+    TARDIGRADE_CACHE: join(FOLDER, "cache"),
+    TARDIGRADE_TESTS_WITHOUT: filters.length > 0 ? "" : LEFT_OUT.join("\n"),
   },
 });
 
 const hits = new Set(readFileSync(HITS, "utf8").split("\n"));
-const report: Record<string, { lineCount: number; missed: number[] }> = {};
-for (const [id, { path, line }] of counters.entries()) {
-  report[path] ??= { lineCount: 0, missed: [] };
-  report[path].lineCount += 1;
-  if (!hits.has(String(id))) report[path].missed.push(line);
+const report = sources.map(([path, { firstId, lines }]) => [
+  path,
+  { lineCount: lines.length, missed: lines.filter((_, index) => !hits.has(String(firstId + index))) },
+]);
+if (!printReport(Object.fromEntries(report), "statements") || !hasPassed) process.exitCode = 1;
+
+/** A file keeps its counters from the last run until it changes. */
+function countSources(): { sources: (readonly [string, CountedSource])[]; hasChanged: boolean } {
+  const known = readSources();
+  const knownCount = Object.keys(known).length;
+  const paths = [
+    ...globSync("{assembly,firmware}/**/*.ts", { cwd: ROOT, exclude: ["firmware/apps/**"] }),
+    ...globSync("firmware/apps/*/app.ts", { cwd: ROOT }).filter(
+      (path) => readManifest(join(ROOT, path)).language !== "typescript",
+    ),
+  ];
+  const sources = paths.sort().map((path) => {
+    const plain = readFileSync(join(ROOT, path), "utf8");
+    const digest = digestOf(plain);
+    const nextId = Object.values(known).reduce((sum, { lines }) => sum + lines.length, 0);
+    known[digest] ??= countedSource(path, plain, nextId);
+    return [path, known[digest]] as const;
+  });
+  writeFileSync(SOURCES, JSON.stringify(known));
+  return { sources, hasChanged: Object.keys(known).length > knownCount };
 }
-if (!printReport(report, "statements") || !tests) process.exitCode = 1;
+
+async function countModule(plain: Uint8Array, entry: string, flags: readonly string[]): Promise<void> {
+  const path = countedModulePath(plain);
+  if (existsSync(path) && !hasChanged) return;
+  const texts = new Map(sources.map(([name, { text }]) => [name, text]));
+  const unoptimized = flags.filter((flag) => !flag.startsWith("-O"));
+  writeFileSync(path, await compileAssembly([entry], unoptimized, texts));
+}

@@ -2,7 +2,6 @@
  * The core's own modules, with what devices link and the host does not get: structs in the caller's
  * memory, times in microseconds. While scripts/mutants.ts runs the tests, with the fault in them.
  */
-import { readFileSync } from "node:fs";
 import { compileAssembly } from "../../scripts/build-wasm.ts";
 import { mutatedSources } from "./mutated.ts";
 
@@ -28,13 +27,7 @@ export interface Inside {
 
 export async function openInside(modules: readonly string[]): Promise<Inside> {
   const paths = modules.map((name) => `assembly/${name}.ts`);
-  // scripts/coverage-assembly.ts sets this.
-  const { TARDIGRADE_COUNTED_SOURCES: counted } = process.env;
-  const sources =
-    counted === undefined
-      ? mutatedSources
-      : new Map<string, string>(JSON.parse(readFileSync(counted, "utf8")));
-  const wasm = await compileAssembly(paths, FLAGS, sources);
+  const wasm = await compileAssembly(paths, FLAGS, mutatedSources);
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(wasm));
   const memory = exports.memory as WebAssembly.Memory;
   let free = FREE_FROM;
