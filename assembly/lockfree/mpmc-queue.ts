@@ -74,8 +74,9 @@ export function mpmcClaim(at: usize): i32 {
     } else if (turn < 0) {
       const now = atomic.load<u32>(at, TAIL);
       if (now == position) {
-        const used = position - atomic.load<u32>(at, HEAD);
-        return used >= load<u32>(at, CAPACITY) ? -SHARED_FULL : -SHARED_STALLED;
+        // This is negative if other threads have pushed and taken values since the tail was read.
+        const used = <i32>(position - atomic.load<u32>(at, HEAD));
+        if (used >= 0) return used >= load<i32>(at, CAPACITY) ? -SHARED_FULL : -SHARED_STALLED;
       }
       position = now;
     } else position = atomic.load<u32>(at, TAIL);

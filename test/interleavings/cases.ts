@@ -243,6 +243,25 @@ export const CASES: readonly Case[] = [
     },
   },
   {
+    name: "a producer that is overtaken does not call an empty queue full",
+    structure: "mpmc-queue",
+    search: {
+      // The queue is empty, but the first thread still holds its first slot.
+      setup: (make) => {
+        make("mpmcInit", AT, 2, 4);
+        for (const value of [1, 2]) make("mpmcPush", AT, value);
+        make("mpmcTake", AT);
+        make("mpmcShift", AT);
+      },
+      threads: [
+        [call("mpmcReleaseRow", 0, 1), call("mpmcPush", 3), call("mpmcShift")],
+        [call("mpmcPush", 4)],
+      ],
+      history: true,
+      check: notStalled(sequence("fifo", 2, { push: "mpmcPush", take: "mpmcShift" })),
+    },
+  },
+  {
     name: "rows of two beside single values, in a queue of two",
     structure: "mpmc-queue",
     search: {

@@ -52,7 +52,7 @@ export function recordsShift(at: usize): i32 {
 `,
   "mpmc-queue": `
 import { MPMC_VALUE, mpmcClaimRow, mpmcPublishRow, mpmcReleaseRow, mpmcSlotAt, mpmcTakeRow } from "./lockfree/mpmc-queue";
-export { mpmcCount, mpmcInit, mpmcPush, mpmcShift } from "./lockfree/mpmc-queue";
+export { mpmcCount, mpmcInit, mpmcPush, mpmcReleaseRow, mpmcShift, mpmcTake } from "./lockfree/mpmc-queue";
 /** Two in a row: how many were pushed; what was taken as one number, -1 for none. */
 export function mpmcPushTwo(at: usize, first: u32): u32 {
   const row = mpmcClaimRow(at, 2);

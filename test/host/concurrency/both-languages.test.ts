@@ -3,7 +3,7 @@
  * them in JavaScript. Here one language writes and the other reads, so that they stay the same structure.
  */
 import { expect, test } from "vitest";
-import { latest, ring, space } from "../../../host/exports/lockfree.ts";
+import { latest, queue, ring, space } from "../../../host/exports/lockfree.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 
 const schema = { a: "f64", b: "f64" } as const;
@@ -52,4 +52,29 @@ test.each([
   expect(call("seqlockRead", at, own, 0)).toBe(-ERRORS.SHARED_STALLED.number);
   expect([call("seqlockRead", at, own, 1), ...numbers.subarray(0, 3)]).toEqual([0, 3, 4, 99]);
   expect([call("seqlockCount", at), one.version]).toEqual([to, to]);
+});
+
+test("a queue carries every 32-bit value, and tells full from empty", () => {
+  const { within, call } = shared();
+  const one = queue({ schema: { value: "u32" }, capacity: 2 }, within);
+  const { at } = one.handle;
+  one.tryPush({ value: 2 ** 32 - 1 });
+  expect([call("mpmcPush", at, 7), call("mpmcPush", at, 8)]).toEqual([0, -ERRORS.SHARED_FULL.number]);
+  expect(call("mpmcShift", at)).toBe(2n ** 32n - 1n);
+  expect(one.tryShift(({ value }) => expect(value).toBe(7))).toBe(true);
+  expect(call("mpmcShift", at)).toBe(BigInt(-ERRORS.SHARED_EMPTY.number));
+});
+
+test.each([
+  ["mpmcInit", [1, 8]],
+  ["mpmcInit", [3, 8]],
+  ["mpmcInit", [2, 0]],
+  ["mpmcInit", [2 ** 26, 64]],
+  ["spscInit", [3, 8]],
+  ["seqlockInit", [2 ** 17 + 1]],
+  ["stackInit", [0]],
+])("%s refuses the sizes %j, and writes nothing", (name, sizes) => {
+  const { own, call, numbers } = shared();
+  expect(call(name, own, ...sizes)).toBe(-ERRORS.ARGUMENT.number);
+  expect(numbers).toEqual(new Float64Array(16));
 });
