@@ -23,7 +23,11 @@ import {
   readSources,
   SOURCES,
 } from "../test/support/assembly-coverage/files.ts";
-import { type CountedSource, countedSource } from "../test/support/assembly-coverage/instrument.ts";
+import {
+  type CountedSource,
+  countedSource,
+  countingOnce,
+} from "../test/support/assembly-coverage/instrument.ts";
 import { LEFT_OUT, TESTS, TITLES } from "../test/support/assembly-coverage/tests.ts";
 import { buildWasm, compileAssembly, HOST_FLAGS, SHARED_FLAGS } from "./build-wasm.ts";
 import { printReport } from "./coverage/report.ts";
@@ -95,7 +99,7 @@ function countSources(): { sources: (readonly [string, CountedSource])[]; hasCha
 async function countModule(plain: Uint8Array, entry: string, flags: readonly string[]): Promise<void> {
   const path = countedModulePath(plain);
   if (existsSync(path) && !hasChanged) return;
-  const texts = new Map(sources.map(([name, { text }]) => [name, text]));
+  const texts = new Map(sources.map(([name, source]) => [name, countingOnce(source)]));
   const unoptimized = flags.filter((flag) => !flag.startsWith("-O"));
   writeFileSync(path, await compileAssembly([entry], unoptimized, texts));
 }

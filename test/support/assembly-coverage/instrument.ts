@@ -29,6 +29,12 @@ export function countedSource(path: string, plain: string, firstId: number): Cou
   return { text: (HEADS[path] ?? (lines.length > 0 ? head : "")) + text, firstId, lines };
 }
 
+/** Makes each counter call the import only once, which is faster in code that runs millions of times. */
+export function countingOnce({ text, firstId, lines }: CountedSource): string {
+  const flags = lines.map((_, index) => `@lazy let $seen${firstId + index}: bool = false; `);
+  return flags.join("") + text.replace(/\$hit\((\d+)\);/g, "if (!$$seen$1) { $$seen$1 = true; $& }");
+}
+
 function instrument(text: string, counterAt: (line: number) => number): string {
   const file = ts.createSourceFile("module.ts", text, ts.ScriptTarget.Latest, true);
   const insertions: { at: number; text: string }[] = [];
