@@ -12,6 +12,8 @@ export const USES_SPI_HZ: u32 = 6;
 export const USES_SPI_MODE: u32 = 7;
 export const USES_WRONG_ARGUMENT: u32 = 8;
 export const USES_WRITES_A_DAY: u32 = 9;
+export const USES_DURATION_MS: u32 = 10;
+export const USES_BUCKET_OPTION: u32 = 11;
 
 /** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
 export function announce(_what: u32, _value: u32): void {}

@@ -11,6 +11,8 @@ import {
   WINDOW_BYTES,
   windowInit,
 } from "../../assembly/resilience/window";
+import { announce, USES_BUCKET_OPTION } from "./announce";
+import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
 /**
@@ -22,7 +24,8 @@ export class TokenBucket {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32, burst: u32) {
-    this.status = bucketInit(this.at, limit, periodMs * 1000, burst, tardi.now_us());
+    announce(USES_BUCKET_OPTION, min(limit, min(periodMs, burst)));
+    this.status = bucketInit(this.at, limit, durationUs(periodMs), burst, tardi.now_us());
   }
   take(tokens: u32 = 1): bool {
     return bucketTake(this.at, tokens, tardi.now_us()) == 0;
@@ -42,7 +45,7 @@ export class Gcra {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32, burst: u32) {
-    this.status = gcraInit(this.at, limit, periodMs * 1000, burst);
+    this.status = gcraInit(this.at, limit, durationUs(periodMs), burst);
   }
   take(tokens: u32 = 1): bool {
     return gcraTake(this.at, tokens, tardi.now_us()) == 0;
@@ -68,7 +71,7 @@ export class FixedWindow {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32) {
-    this.status = windowInit(this.at, limit, periodMs * 1000, tardi.now_us());
+    this.status = windowInit(this.at, limit, durationUs(periodMs), tardi.now_us());
   }
   take(tokens: u32 = 1): bool {
     return fixedTake(this.at, tokens, tardi.now_us()) == 0;
@@ -88,7 +91,7 @@ export class SlidingCounter {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32) {
-    this.status = windowInit(this.at, limit, periodMs * 1000, tardi.now_us());
+    this.status = windowInit(this.at, limit, durationUs(periodMs), tardi.now_us());
   }
   take(tokens: u32 = 1): bool {
     return slidingTake(this.at, tokens, tardi.now_us()) == 0;
@@ -108,7 +111,7 @@ export class SlidingLog {
     this.status =
       limit > LOG_LIMIT_MAX
         ? -ARGUMENT
-        : logInit(this.at, limit, periodMs * 1000, heap.alloc(<usize>limit * 8));
+        : logInit(this.at, limit, durationUs(periodMs), heap.alloc(<usize>limit * 8));
   }
   take(tokens: u32 = 1): bool {
     return logTake(this.at, tokens, tardi.now_us()) == 0;

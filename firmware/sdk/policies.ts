@@ -65,6 +65,7 @@ import {
   wheelNextUs,
   wheelPop,
 } from "../../assembly/resilience/timer-wheel";
+import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
 const WINDOW_SLOTS: u32 = 6;
@@ -97,7 +98,7 @@ export class Breaker {
    * have taken `slowMs` or longer. 0 turns a check off. The checks begin after `callsMin` calls.
    */
   rates(failureMilli: u32, slowMilli: u32, slowMs: u32, callsMin: u32): void {
-    this.keep(breakerTripRates(this.at, failureMilli, slowMilli, slowMs * 1000, callsMin));
+    this.keep(breakerTripRates(this.at, failureMilli, slowMilli, durationUs(slowMs), callsMin));
   }
   /** Sets how many trial calls may run at once while half-open, and how many successes close the breaker. */
   probes(permits: u32, successes: u32): void {
@@ -145,7 +146,7 @@ export class Throttle {
   readonly status: i32;
 
   constructor(kMilli: u32, spanMs: u32) {
-    this.status = throttleInit(this.at, kMilli, spanMs * 1000, WINDOW_SLOTS, tardi.now_us());
+    this.status = throttleInit(this.at, kMilli, durationUs(spanMs), WINDOW_SLOTS, tardi.now_us());
   }
   /** Returns whether to make a call now. */
   admit(): bool {
@@ -174,7 +175,7 @@ export class Retry {
   readonly status: i32;
 
   constructor(baseMs: u32, capMs: u32, attempts: u32, jitter: u32 = 1, backoff: u32 = 0) {
-    this.status = retryInit(this.at, backoff, baseMs * 1000, capMs * 1000, attempts, jitter);
+    this.status = retryInit(this.at, backoff, durationUs(baseMs), durationUs(capMs), attempts, jitter);
   }
   /**
    * Records a failed attempt. Returns the microseconds until the next one, or a negative error code if none
@@ -197,7 +198,14 @@ export class RetryBudget {
   readonly status: i32;
 
   constructor(shareMilli: u32, perSecond: u32, spanMs: u32 = 10_000) {
-    this.status = budgetInit(this.at, shareMilli, perSecond, spanMs * 1000, WINDOW_SLOTS, tardi.now_us());
+    this.status = budgetInit(
+      this.at,
+      shareMilli,
+      perSecond,
+      durationUs(spanMs),
+      WINDOW_SLOTS,
+      tardi.now_us(),
+    );
   }
   /** Records a call. Do not call it for retries. */
   call(): void {
@@ -322,7 +330,15 @@ export class AdaptiveLimit {
   readonly status: i32;
 
   constructor(kind: u32, limit: u32, limitMin: u32, limitMax: u32, windowMs: u32) {
-    this.status = concurrencyInit(this.at, kind, limit, limitMin, limitMax, windowMs * 1000, tardi.now_us());
+    this.status = concurrencyInit(
+      this.at,
+      kind,
+      limit,
+      limitMin,
+      limitMax,
+      durationUs(windowMs),
+      tardi.now_us(),
+    );
   }
   /**
    * Records a finished call: when it started, how many calls were running then, and whether it timed out or

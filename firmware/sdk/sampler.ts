@@ -13,6 +13,7 @@ import {
   samplerRatio,
   samplerRatioInit,
 } from "../../assembly/trace/sampler";
+import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
 /** Keeps a fixed share of all traces. Any sampler with a larger share keeps the same traces too. */
@@ -40,7 +41,7 @@ export class RateSampler {
 
   /** `periodMs` can be up to 4,294,967. `burst` is how many traces can be kept at once after a quiet time. */
   constructor(ratio: f64, limit: u32, periodMs: u32, burst: u32) {
-    this.status = samplerRateInit(this.at, ratio, limit, periodMs * 1000, burst);
+    this.status = samplerRateInit(this.at, ratio, limit, durationUs(periodMs), burst);
   }
   sample(high: u32, low: u32): bool {
     return this.status == 0 && samplerRate(this.at, high, low, tardi.now_us()) == 1;

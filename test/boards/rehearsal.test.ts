@@ -100,6 +100,23 @@ describe("a declaration that the board refuses", () => {
   });
 });
 
+test("a duration of over 71 minutes and a bucket without a burst give warnings with their lines", async () => {
+  const policies = [
+    "new Retry(1000, 4_294_967, 3);",
+    "new FixedWindow(10, 86_400_000);",
+    "new TokenBucket(1, 1, 1);",
+    "new TokenBucket(1, 1, 0);",
+  ];
+  const { warnings } = await build([
+    ...inSetup(policies),
+    "import { FixedWindow, Retry, TokenBucket } from 'tardigrade/firmware';",
+  ]);
+  expect(warnings).toEqual([
+    expect.stringMatching(/app\.ts:4: .*71 minutes.*86400000 ms is shortened/),
+    expect.stringMatching(/app\.ts:6: This TokenBucket limits nothing/),
+  ]);
+});
+
 test("all 16 timers run beside after()", async () => {
   const timers = Array.from({ length: 16 }, (_, id) => `every(1000, () => { line("${id}").info(); });`);
   const app = await buildFirmware(

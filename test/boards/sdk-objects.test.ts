@@ -1,5 +1,5 @@
 /**
- * The SDK's detectors, statistics, clocks and calls to C, without a board. Each case is a piece of
+ * The SDK's detectors, statistics, limiters, clocks and calls to C, without a board. Each case is a piece of
  * AssemblyScript that shows some values, and all are compiled together.
  */
 import assert from "node:assert/strict";
@@ -68,6 +68,27 @@ const CASES: Record<string, readonly [code: string, shown: readonly unknown[]]> 
     one.reset(); show(one.count);`,
     [0, 1e9 + 10, 30, 0],
   ],
+  "a Gcra queues as many calls as its burst, evenly spaced": [
+    `const one = new sdk.Gcra(10, 1000, 2);
+    for (let turn = 0; turn < 3; turn++) show(one.reserveUs());
+    wait(40); show(one.waitUs());`,
+    [0, 100_000, -ERRORS.RATE_LIMITED.number, 60_000],
+  ],
+  "a duration beyond 32 bits of microseconds does not wrap round to a short one": [
+    `const ms: u32 = 4_294_968, bucket = new sdk.TokenBucket(1, ms, 1), gcra = new sdk.Gcra(1, ms, 1);
+    const fixed = new sdk.FixedWindow(1, ms), log = new sdk.SlidingLog(1, ms), counter = new sdk.SlidingCounter(1, ms);
+    bucket.take(); gcra.take(); fixed.take(); log.take(); counter.take();
+    show(bucket.waitUs()); show(gcra.waitUs()); show(fixed.waitUs()); show(log.waitUs());
+    show(new sdk.Retry(ms, ms, 3, 0).failed()); show(counter.waitUs());`,
+    // A SlidingCounter's token keeps some weight for a second period.
+    [1, 1, 1, 1, 1, 2].map((periods) => periods * 4_294_967_000),
+  ],
+  "a Gcra or a window with a limit of 0 grants nothing": [
+    `show(new sdk.Gcra(0, 1000, 1).take());
+    show(new sdk.FixedWindow(0, 1000).take()); show(new sdk.SlidingLog(0, 1000).take());
+    show(new sdk.SlidingCounter(0, 1000).take());`,
+    [0, 0, 0, 0],
+  ],
   "a LamportClock refuses a timestamp that is too far ahead": [
     `const one = new sdk.LamportClock(7);
     show(one.receive(8 + (u64(1) << 40))); show(one.last); show(one.tick());`,
@@ -134,6 +155,7 @@ function start() {
   const { exports } = new WebAssembly.Instance(module, {
     test: { show: (value: number) => shown.push(value), wait: (ms: number) => (state.nowMs += ms) },
     tardi: {
+      random: () => 0,
       now_us: () => BigInt(1000 * state.nowMs),
       error: (code: number, _: number, at: number, length: number) =>
         shown.push(`${-code} ${textAt(at, length)}`),

@@ -5,7 +5,7 @@ import type { BoardPins } from "../../definitions/definition.ts";
 
 export interface Problem {
   readonly text: string;
-  /** The board lacks a kind of hardware or has an erratum, which the app's author may know. */
+  /** The app can still run, such as where the board lacks a kind of hardware or has an erratum. */
   readonly isWarning?: boolean;
 }
 
@@ -38,6 +38,8 @@ const PWM_TWIN = 16;
 const BUS_HZ_MIN = 10_000;
 const I2C_HZ_MAX = 400_000;
 const I2C_TIMEOUT_MS_MAX = 500;
+/** As firmware/sdk/duration.ts has it. */
+const DURATION_MS_MAX = 4_294_967;
 
 const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
   every: ({ code, values: [periodUs] }) =>
@@ -127,12 +129,19 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   8: () =>
     `An argument must follow an onCommand() that succeeded, and needs a name of 1 to ${LIMITS.NAME_BYTES_MAX} bytes. A number needs a finite range from low to high, and a string can have up to ${LIMITS.TEXT_VALUE_BYTES_MAX} bytes.`,
   9: (writes) => writes === 0 && "writesADay of stored() must be at least 1.",
+  10: (ms) =>
+    ms > DURATION_MS_MAX &&
+    `A period or delay of a policy can be up to 4,294,967 ms (71 minutes), so ${ms} ms is shortened to that. Choose a shorter one, and scale a limit to match.`,
+  11: (least) =>
+    least === 0 && "This TokenBucket limits nothing. Its limit, period and burst must each be at least 1.",
 };
+/** Earlier versions accepted apps with these problems, so they still build. */
+const ONLY_WARNED = [10, 11];
 
 export function announcedProblem(what: number, value: number, board: Board): Problem | undefined {
   if (what === 1 && board.adcChannels === 0) return lacking(board, "ADC");
   const text = ANNOUNCED[what]?.(value, board);
-  return text ? { text } : undefined;
+  return text ? { text, isWarning: ONLY_WARNED.includes(what) } : undefined;
 }
 
 /** Returns the pins that an app may use as ranges, such as "2, 3, 6 to 22". */
