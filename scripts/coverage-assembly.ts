@@ -1,6 +1,6 @@
 /**
  * Statement coverage, file by file, of the AssemblyScript and of the library for apps in TypeScript.
- * It runs the tests with counted sources (test/support/assembly-coverage), and exits with 1 if a test fails or
+ * It runs the tests with counters (test/support/assembly-coverage), and exits with 1 if a test fails or
  * a file is below the bar. Given test files, it runs only those, and adds what they cover to the last run.
  */
 import {
