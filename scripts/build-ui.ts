@@ -13,10 +13,13 @@ import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD } from "./entry-points.ts";
 const ROOT = join(import.meta.dirname, "..");
 const SOURCE = "host/ui";
 
-/** Files that went into it; none when there was nothing to do. */
-export async function buildUi(folder: string): Promise<readonly string[]> {
+/**
+ * Returns the files that went into it, or none if there was nothing to do. `isCounted` is for
+ * scripts/coverage.ts, which needs source maps, and statements that are not merged.
+ */
+export async function buildUi(folder: string, { isCounted = false } = {}): Promise<readonly string[]> {
   const stamp = join(folder, ".hash");
-  const hash = sourcesHash();
+  const hash = `${sourcesHash()} ${isCounted}`;
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === hash) return [];
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
@@ -34,7 +37,10 @@ export async function buildUi(folder: string): Promise<readonly string[]> {
     chunkNames: "[name]-[hash]",
     bundle: true,
     splitting: true,
-    minify: true,
+    minifyWhitespace: true,
+    minifyIdentifiers: true,
+    minifySyntax: !isCounted,
+    sourcemap: isCounted && "external",
     format: "esm",
     target: "es2022",
     jsx: "automatic",

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
+import { countInPages } from "./browser-coverage.ts";
 
 /** The shell is the same engine without a browser around it, and takes less of the processor. */
 const CHROMIUM = [
@@ -27,11 +28,13 @@ const FLAGS = [
 ];
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
-export function launchBrowser(): Promise<Browser> {
+export async function launchBrowser(): Promise<Browser> {
   const executablePath = CHROMIUM.find((path) => existsSync(path));
   if (executablePath === undefined)
     throw new Error("This test needs Chromium: install the Debian package `chromium`.");
-  return chromium.launch({ executablePath, args: FLAGS });
+  const browser = await chromium.launch({ executablePath, args: FLAGS });
+  if (process.env.NODE_V8_COVERAGE) countInPages(browser, process.env.NODE_V8_COVERAGE);
+  return browser;
 }
 
 /** Elements that reach beyond the screen, or hide some of their words. The topology scrolls by design. */

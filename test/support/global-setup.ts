@@ -10,6 +10,6 @@ export default async function setup(): Promise<void> {
   if (mutated !== undefined) return;
   await buildWasm();
   const build = join(import.meta.dirname, "../../build");
-  await buildUi(join(build, "ui"));
+  await buildUi(join(build, "ui"), { isCounted: process.env.NODE_V8_COVERAGE !== undefined });
   await buildPrograms(join(build, "programs"));
 }
