@@ -10,11 +10,13 @@ import { V8_FLAGS } from "./test/support/v8-flags.ts";
  */
 const TOGETHER = [
   "test/{assembly,conform,firmware,interleavings,mutants,protocols}/**/*.test.ts",
-  "test/{docs,tidy,bench/device,bench/native}.test.ts",
+  "test/{docs,tidy,bench/device,bench/native,bench/peripherals}.test.ts",
   "test/boards/*.test.ts",
-  "test/boards/{compiler,component,inspect,native,pico,typescript,uno,flashers,updates}/*.test.ts",
+  "test/boards/{compiler,component,inspect,native,pico,typescript,uno,flash,flashers,updates}/*.test.ts",
   // These compile firmware, and a new process spends seconds on loading and warming up the compiler.
-  "test/{page/firmware,peers/app-topics,peers/pico-pty}.test.ts",
+  "test/{page/firmware,page/first-run,peers/app-topics,peers/board-mqtt,peers/otlp,peers/pico-pty}.test.ts",
+  "test/page/{fleet,forms,groups,insight,metrics,model,night,series,settings,site-words,triage}.test.ts",
+  "test/peers/{alert-services,fleet,forwarder-*,modbus,proxy-*,serial-pty,sparkplug,uplink-*}.test.ts",
   "test/host/**/*.test.ts",
   "firmware/apps/*/*.test.ts",
 ];

@@ -6,11 +6,23 @@ import { compileOwn } from "../boards/toolchain/build.ts";
 import { baseRecipe, buildBase } from "../boards/toolchain/native/gcc.ts";
 import { buildLoader, loaderRecipe } from "../boards/toolchain/native/loader.ts";
 import { baseKindsOf } from "../boards/toolchain/native/module.ts";
+import type { NativeImage } from "../boards/toolchain/native/slot.ts";
 import { armTools } from "../boards/toolchain/native/tools.ts";
-import { type Digests, prebuiltPath, sha256, sourcesDigest } from "../boards/toolchain/prebuilt.ts";
+import {
+  type Digests,
+  prebuiltBase,
+  prebuiltPath,
+  sha256,
+  sourcesDigest,
+} from "../boards/toolchain/prebuilt.ts";
 
-/** Contents by file name. */
-export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> {
+/**
+ * Returns the contents by file name. An image for which `mayKeep` is true is built only if its sources have
+ * changed.
+ */
+export async function prebuiltFiles(
+  mayKeep: (image: string) => boolean = () => false,
+): Promise<ReadonlyMap<string, Uint8Array>> {
   const { version: compiler } = await armTools();
   const files = new Map<string, Uint8Array>();
   const add = (file: string, bytes: Uint8Array, madeFrom: string, facts: object) => {
@@ -19,6 +31,11 @@ export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> 
       ([key, value]) => `  "${key}": ${JSON.stringify(value)}`,
     );
     files.set(file, bytes).set(file.replace(/\w+$/, "json"), Buffer.from(`{\n${lines.join(",\n")}\n}\n`));
+  };
+  const addImage = async (name: string, madeFrom: string, build: () => Promise<NativeImage>) => {
+    const kept = mayKeep(name) ? prebuiltBase(name, madeFrom) : undefined;
+    const { bytes, ...facts } = kept ?? (await build());
+    add(`${name}.bin`, bytes, madeFrom, { compiler, ...facts });
   };
   const modules = {
     system: await compileOwn("system"),
@@ -29,15 +46,10 @@ export async function prebuiltFiles(): Promise<ReadonlyMap<string, Uint8Array>> 
     add(`${name}.wasm`, wasm, sourcesDigest(facts.sources), facts);
   for (const board of BOARDS.map(boardNamed).filter((one) => one.kind === "native"))
     for (const kind of baseKindsOf(board)) {
-      if (kind === "updatable-extended") {
-        const { bytes, ...facts } = await buildLoader(board);
-        add(`${board.name}-loader.bin`, bytes, loaderRecipe(board).digest, { compiler, ...facts });
-      }
-      const { bytes, ...facts } = await buildBase(board, modules.system, kind);
-      add(`${board.name}-${kind}.bin`, bytes, baseRecipe(board, modules.system, kind).digest, {
-        compiler,
-        ...facts,
-      });
+      if (kind === "updatable-extended")
+        await addImage(`${board.name}-loader`, loaderRecipe(board).digest, () => buildLoader(board));
+      const { digest } = baseRecipe(board, modules.system, kind);
+      await addImage(`${board.name}-${kind}`, digest, () => buildBase(board, modules.system, kind));
     }
   return files;
 }

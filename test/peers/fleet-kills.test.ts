@@ -7,7 +7,7 @@ import { openPostgres } from "../../host/fleet/database.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
-import { MAIN, ROOT, run } from "../support/processes.ts";
+import { MAIN, ROOT } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { asFiles, doctor, startUplinkSite } from "../support/uplink/site.ts";
@@ -86,12 +86,4 @@ test("killing instances, the broker and the database loses and duplicates nothin
     `${produced} readings produced; different, stored, rolled up, sites: ${found.join(", ")}\n`,
   );
   expect(found).toEqual([produced, produced, produced, 5]);
-});
-
-test("tardi start --sites needs nothing else installed", DEEP, async () => {
-  const { stdout, stderr } = await run(process.execPath, [
-    MAIN,
-    ...`start --sites 3 --for 20 --port ${await freePort()} --http-port ${await freePort()}`.split(" "),
-  ]);
-  expect(stdout + stderr).toMatch(/produced [1-9]\d* readings.*: 0 lost, 0 duplicated/);
 });

@@ -1,4 +1,5 @@
 /** One suite for the locks of every real server. ZooKeeper, which brings Java along, is for test:deep. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,6 +13,7 @@ import { redisLocks, redlock } from "../../host/exports/locks.ts";
 import { freePort, freePorts } from "../../host/io/free-ports.ts";
 import { type LockKind, openLocks } from "../support/lock-holder.ts";
 import { ROOT, run, running } from "../support/processes.ts";
+import { WITH_SLOW } from "../support/slow.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-locks-"));
 const children: { kill(signal: "SIGKILL"): unknown }[] = [];
@@ -58,7 +60,7 @@ const SERVERS: Partial<Record<LockKind, () => Promise<readonly string[]>>> = {
     );
     return [client ?? ""];
   },
-  ...(process.env.TARDIGRADE_DEEP === "1" && { zookeeper: () => started(1, startZooKeeper) }),
+  ...(WITH_SLOW && { zookeeper: () => started(1, startZooKeeper) }),
 };
 
 describe.concurrent("real servers", () => {

@@ -12,4 +12,9 @@ export const V8_FLAGS = [
   "--no-wasm-inlining",
   "--no-wasm-loop-unrolling",
   "--no-wasm-loop-peeling",
+  // The compilers have much code that is only warm, and optimizing it costs more than it gains.
+  "--wasm-tiering-budget=300000000",
+  "--invocation-count-for-turbofan=30000",
+  // A test that set this flag later would make the compile cache useless for the rest of its process.
+  "--expose-gc",
 ];

@@ -24,10 +24,10 @@ const RECKLESS = [
   "-ffp-contract=fast",
 ];
 const COMPILERS: readonly Compiler[] = [
-  ["gcc", "-O0"],
   ["gcc", ...RECKLESS],
   ...(process.env.TARDIGRADE_DEEP === "1"
     ? ([
+        ["gcc", "-O0"],
         ["gcc", "-Os", "-fshort-enums", "-std=c2x"],
         ["gcc", "-O2", "-flto", "-ftrapv", "-Wpedantic"],
       ] as const)

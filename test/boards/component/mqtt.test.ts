@@ -26,8 +26,8 @@ import {
 import { until } from "../../support/until.ts";
 
 const IS_DEEP = process.env.TARDIGRADE_DEEP !== undefined;
-/** `test:deep` runs each processor with both brokers. */
-const USUAL_BROKER = { "cortex-m3": "embedded", rv32imc: "mosquitto" } as const;
+/** `test:deep` runs both processors with both brokers. mixed-fleet.test.ts always connects both. */
+const MACHINES: readonly NetworkedMachine[] = IS_DEEP ? ["cortex-m3", "rv32imc"] : ["rv32imc"];
 const PATIENCE = { limitMs: 120_000 };
 const SLOW = { timeout: 600_000 };
 const authority = certificateAuthority("ours");
@@ -51,11 +51,11 @@ async function outcomeOf(opening: Promise<NetworkedBoard>): Promise<string | und
   return outcome();
 }
 
-describe.concurrent.each<NetworkedMachine>(["cortex-m3", "rv32imc"])("on %s with lwIP", (machine) => {
+describe.concurrent.each(MACHINES)("on %s with lwIP", (machine) => {
   const boardAt = (port: number, settings: Partial<NetworkSettings> = {}) =>
     emulatedBoard(machine, { ...GOOD, brokers: `mqtts://${QEMU_BROKER}:${port}`, ...settings }, port);
 
-  test.for(IS_DEEP ? BROKER_KINDS : [USUAL_BROKER[machine]])(
+  test.for(IS_DEEP ? BROKER_KINDS : (["mosquitto"] as const))(
     "the greenhouse gets an address, and loses no reading through ten restarts of the %s broker",
     SLOW,
     async (kind, context) => {

@@ -66,7 +66,11 @@ describe("images", () => {
   });
 
   test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async () => {
-    const files = await prebuiltFiles();
+    // Only test:deep compiles all images. Here, the digests of their sources vouch for the others.
+    const compiled = ["pico-updatable-extended", "pico-loader"];
+    const files = await prebuiltFiles(
+      (image) => process.env.TARDIGRADE_DEEP !== "1" && !compiled.includes(image),
+    );
     expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
     const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
     expect(stale.map(([file]) => file)).toEqual([]);

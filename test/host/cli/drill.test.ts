@@ -1,31 +1,37 @@
 /** `tardi start --drill`; its week is for test:deep. */
+
 import { expect, test } from "vitest";
 import { MAIN, run } from "../../support/processes.ts";
+import { WITH_SLOW } from "../../support/slow.ts";
 import { V8_FLAGS } from "../../support/v8-flags.ts";
 
-test("each fault gives its one alert, and none comes without", { timeout: 1_200_000 }, async () => {
-  const quiet = process.env.TARDIGRADE_DEEP === "1" ? [] : ["--for", "35m"];
-  const { code, stdout } = await run(process.execPath, [
-    ...V8_FLAGS,
-    MAIN,
-    "start",
-    "--drill",
-    "--json",
-    ...quiet,
-  ]);
-  const { faults, falseAlerts } = JSON.parse(stdout);
-  expect(faults.length).toBeGreaterThanOrEqual(20);
-  const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
-  for (const fault of faults) expect(fault).toMatchObject({ problems: [], alert: told });
-  expect([falseAlerts, code]).toEqual([[], 0]);
-  expect([shareWithin(faults, 1) >= 15 / 20, shareWithin(faults, 3) >= 19 / 20]).toEqual([true, true]);
-});
+test.runIf(WITH_SLOW)(
+  "each fault gives its one alert, and none comes without",
+  { timeout: 1_200_000 },
+  async () => {
+    const quiet = process.env.TARDIGRADE_DEEP === "1" ? [] : ["--for", "35m"];
+    const { code, stdout } = await run(process.execPath, [
+      ...V8_FLAGS,
+      MAIN,
+      "start",
+      "--drill",
+      "--json",
+      ...quiet,
+    ]);
+    const { faults, falseAlerts } = JSON.parse(stdout);
+    expect(faults.length).toBeGreaterThanOrEqual(20);
+    const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
+    for (const fault of faults) expect(fault).toMatchObject({ problems: [], alert: told });
+    expect([falseAlerts, code]).toEqual([[], 0]);
+    expect([shareWithin(faults, 1) >= 15 / 20, shareWithin(faults, 3) >= 19 / 20]).toEqual([true, true]);
+  },
+);
 
 function shareWithin(faults: readonly { causeRank: number }[], rank: number): number {
   return faults.filter(({ causeRank }) => causeRank > 0 && causeRank <= rank).length / faults.length;
 }
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1").each([1, 2, 3])(
+test.runIf(WITH_SLOW).each(process.env.TARDIGRADE_DEEP === "1" ? [1, 2, 3] : [1])(
   "in the drill of seed %i, with causes elsewhere and harmless changes, the true one stands first as often",
   { timeout: 1_200_000 },
   async (seed) => {

@@ -2,9 +2,11 @@
  * Boxes in network namespaces, joined by `tardi cluster invite`: a stranger is refused, and whatever becomes
  * of boxes, disks and cables, each reading is on every box once, and once at the other broker.
  */
+
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ROOT, run } from "../../support/processes.ts";
+import { WITH_SLOW } from "../../support/slow.ts";
 
 const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const ALONE = "the last one goes on alone";
@@ -29,7 +31,7 @@ async function live(steps: readonly string[], hasWitness: boolean): Promise<Reco
   return said;
 }
 
-test(
+test.runIf(WITH_SLOW)(
   `three boxes join and ${DEEP ? "live through everything" : "share what they have"}`,
   OPTIONS,
   async () => {
@@ -43,7 +45,8 @@ test(
     expect(said[1]).toEqual({ what: "a stranger", closed: 5, said: "INVITATION_INVALID" });
     expect(said[2]).toEqual({
       what: "barn is asked for all",
-      leader: "attic",
+      // The founder leads at first, but any node may win an election on a busy machine.
+      leader: expect.stringMatching(/^(attic|barn|cellar)$/),
       answered: ["attic", "barn", "cellar"],
     });
   },

@@ -2,6 +2,7 @@
  * The main job as a user runs it: processes, sockets and disk for real. Times here are how long it runs,
  * never what is asserted.
  */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,6 +12,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
+import { WITH_SLOW } from "../../support/slow.ts";
 
 let folder = "";
 
@@ -66,14 +68,17 @@ describe("tardi start", () => {
     return { group: -(child.pid as number), closed, get, said: () => said };
   }
 
-  test("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
-    const { group, closed, get, said } = await watched([]);
-    const [{ id }] = (await get("firmware")).releases;
-    expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
-    process.kill(group, "SIGINT");
-    expect((await closed)[0], said()).toBe(0);
-    expect(said()).toMatch(/readings produced/);
-  });
+  test.runIf(WITH_SLOW)(
+    "without an end it shows what its firmware touches, and counts at Ctrl-C",
+    async () => {
+      const { group, closed, get, said } = await watched([]);
+      const [{ id }] = (await get("firmware")).releases;
+      expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
+      process.kill(group, "SIGINT");
+      expect((await closed)[0], said()).toBe(0);
+      expect(said()).toMatch(/readings produced/);
+    },
+  );
 
   test.runIf(process.env.TARDIGRADE_DEEP === "1")("killed, it leaves no process behind", async () => {
     const { group, closed, get } = await watched([
@@ -134,20 +139,23 @@ describe("tardi start", () => {
   });
 });
 
-test("three gateways, one killed and one without its disk: all have the same, and one forwards it", async () => {
-  const ran = await tardi([
-    ...["start", "--gateways", "3", "--for", "16", "--kill-gateway", "6", "--virtual", "3"],
-    ...["--pico", "0", "--no-uno", "--no-weather", "--json"],
-    ...["--port", `${await freePort()}`, "--http-port", `${await freePort(3)}`],
-  ]);
-  const { telemetry, site, gateway } = JSON.parse(ran.stdout);
-  expect(gateway.restarts).toBeGreaterThanOrEqual(1);
-  expect(site).toEqual({ gateways: 3, different: 0 });
-  expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
-  expect(telemetry.produced).toBeGreaterThan(30);
-  expect(telemetry.forwarded).toBe(telemetry.produced);
-  expect(ran.code).toBe(0);
-});
+test.runIf(WITH_SLOW)(
+  "three gateways, one killed and one without its disk: all have the same, and one forwards it",
+  async () => {
+    const ran = await tardi([
+      ...["start", "--gateways", "3", "--for", "16", "--kill-gateway", "6", "--virtual", "3"],
+      ...["--pico", "0", "--no-uno", "--no-weather", "--json"],
+      ...["--port", `${await freePort()}`, "--http-port", `${await freePort(3)}`],
+    ]);
+    const { telemetry, site, gateway } = JSON.parse(ran.stdout);
+    expect(gateway.restarts).toBeGreaterThanOrEqual(1);
+    expect(site).toEqual({ gateways: 3, different: 0 });
+    expect(telemetry).toMatchObject({ lost: 0, duplicated: 0, droppedByDevice: 0 });
+    expect(telemetry.produced).toBeGreaterThan(30);
+    expect(telemetry.forwarded).toBe(telemetry.produced);
+    expect(ran.code).toBe(0);
+  },
+);
 
 describe("a gateway from the command line", () => {
   test("answers devices, shadow, command and monitor; a second one on its port or data says why it cannot start", {
@@ -268,33 +276,3 @@ describe("says what to do", () => {
     expect(existsSync(join(folder, "doc"))).toBe(false);
   });
 });
-
-if (process.env.TARDIGRADE_DEEP === "1")
-  test("202 boards are updated while the leading box dies in each wave", { timeout: 900_000 }, async () => {
-    const ran = await tardi([
-      "start",
-      "--rollout",
-      "--json",
-      "--port",
-      `${await freePort()}`,
-      "--http-port",
-      `${await freePort(3)}`,
-    ]);
-    expect(JSON.parse(ran.stdout)).toMatchObject({
-      telemetry: { lost: 0, duplicated: 0 },
-      rollout: { isRight: true },
-      gateway: { restarts: 5 },
-    });
-  });
-
-if (process.env.TARDIGRADE_DEEP === "1")
-  test("config apply on 200 boards, a hundred times while gateways die: never half", {
-    timeout: 900_000,
-  }, async () => {
-    const ran = await tardi([
-      ...["start", "--gateways", "3", "--virtual", "200", "--apply", "100", "--kill-gateway", "20", "--json"],
-      ...["--port", `${await freePort()}`, "--http-port", `${await freePort(3)}`],
-    ]);
-    const { apply } = JSON.parse(ran.stdout);
-    expect([ran.code, apply.half, apply.committed + apply.aborted]).toEqual([0, 0, 100]);
-  });

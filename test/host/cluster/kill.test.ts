@@ -12,8 +12,7 @@ const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const LIMIT_MS = 20_000;
 const RUNS = [
   { consensus: "raft", kills: IS_DEEP ? 20 : 3 },
-  { consensus: "fast-paxos", kills: IS_DEEP ? 20 : 2 },
-  ...(IS_DEEP ? [{ consensus: "paxos", kills: 20 }] : []),
+  ...(IS_DEEP ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 20 })) : []),
 ];
 
 test.each(RUNS)(

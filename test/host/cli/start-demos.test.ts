@@ -1,0 +1,39 @@
+/** The long demos of `tardi start`. test:deep runs them at full size, and a coverage run with few boards. */
+import { describe, expect, test } from "vitest";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { MAIN, run } from "../../support/processes.ts";
+import { WITH_SLOW } from "../../support/slow.ts";
+
+const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
+
+async function start(flags: string) {
+  const line = `start --port ${await freePort()} --http-port ${await freePort(3)} ${flags}`;
+  const ran = await run(process.execPath, [MAIN, ...line.split(" ")]);
+  expect(ran.code, ran.stdout + ran.stderr).toBe(0);
+  return ran;
+}
+
+describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
+  test("--rollout updates all boards, although the leader is killed in each wave", async () => {
+    const { stdout } = await start(IS_DEEP ? "--rollout --json" : "--rollout --json --virtual 10 --pico 0");
+    expect(JSON.parse(stdout)).toMatchObject({
+      telemetry: { lost: 0, duplicated: 0 },
+      rollout: { isRight: true },
+      gateway: { restarts: IS_DEEP ? 5 : expect.toSatisfy((count) => count >= 2) },
+    });
+  });
+
+  test("--apply never changes only some of the boards", async () => {
+    const [runs, flags] = IS_DEEP
+      ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]
+      : [3, "--gateways 2 --coordination etcd --virtual 3 --pico 0 --no-uno --no-weather"];
+    const { apply } = JSON.parse((await start(`--apply ${runs} --json ${flags}`)).stdout);
+    expect([apply.half, apply.committed + apply.aborted]).toEqual([0, runs]);
+  });
+
+  test("--sites needs nothing else installed", async () => {
+    const { stdout, stderr } = await start("--sites 3 --for 20");
+    expect(stdout).toMatch(/produced [1-9]\d* readings.*: 0 lost, 0 duplicated/);
+    expect(stderr).not.toContain("outside");
+  });
+});
