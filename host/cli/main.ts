@@ -52,7 +52,7 @@ interface ColumnOption {
 /** Greenhouse's scales: 0 is temperature, 1 is moisture (rain stands for it, above a dry ground of 25 %). */
 const WEATHER_COLUMNS: readonly ColumnOption[] = [
   { column: "temp_max", low: -40, high: 85 },
-  { column: "precipitation", low: -20, high: 60 },
+  { column: "precipitation", low: -40, high: 120 },
 ];
 
 function addStart(program: Command): void {

@@ -19,10 +19,10 @@ import { askEach } from "./ask-each.ts";
 
 const TAG = "greenhouses";
 const [GOOD, FAULTY] = ["2.0.0", "2.1.0"];
-/** Every tenth board is set so, and the faulty version divides by it. */
+/** Every tenth board is set so, and the faulty version crashes on that value. */
 const DRY = { tag: "cacti", desired: { pumpOnPercent: 0 } };
-const SETUP = "export function setup(): void {";
-const BUG = "every(SAMPLE_MS, () => { if (100 / i32(pumpOnPercent.value) > 50) sendBatch(); });";
+const SETUP = /export function setup\(\).*\{/;
+const BUG = 'every(SAMPLE_MS, () => { if (pumpOnPercent.value === 0) throw new Error("no threshold"); });';
 const SETTLE_MS = 3000;
 const WATCH_MS = 5000;
 
@@ -50,8 +50,13 @@ export async function makeReleases(
   };
   const faulty = join(folder, "greenhouse/app.ts");
   await cp(dirname(app), dirname(faulty), { recursive: true });
-  await writeFile(faulty, (await readFile(app, "utf8")).replace(SETUP, SETUP + BUG));
+  await writeFile(faulty, withBug(await readFile(app, "utf8")));
   return { good: await release(app, GOOD, 1), faulty: await release(faulty, FAULTY, 2) };
+}
+
+/** Returns the greenhouse's source with the bug in it. */
+export function withBug(source: string): string {
+  return source.replace(SETUP, (head) => head + BUG);
 }
 
 interface Site {

@@ -1,8 +1,14 @@
 /** The long demos of `tardi start`. test:deep runs them at full size, and a coverage run with few boards. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { withBug } from "../../../host/demo/rollout-runs.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
-import { MAIN, run } from "../../support/processes.ts";
+import { buildFirmware } from "../../../host/testing/firmware.ts";
+import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
+import { appWriter } from "../../support/written-app.ts";
 
 const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 
@@ -12,6 +18,20 @@ async function start(flags: string) {
   expect(ran.code, ran.stdout + ran.stderr).toBe(0);
   return ran;
 }
+
+const write = appWriter();
+
+test("the faulty version of --rollout crashes only on the boards that are set to 0", async () => {
+  const source = withBug(readFileSync(join(ROOT, "firmware/apps/greenhouse/app.ts"), "utf8"));
+  const firmware = await buildFirmware(write([source], { language: "typescript" }));
+  const { gateway, clock } = await firmware.start();
+  await clock.advance("5s");
+  const runDry = async () => {
+    await gateway.setDesired({ pumpOnPercent: 0 });
+    await clock.advance("5s");
+  };
+  await expect(runDry()).rejects.toMatchObject({ code: "APP_TRAP" });
+});
 
 describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
   test("--rollout updates all boards, although the leader is killed in each wave", async () => {
@@ -26,7 +46,7 @@ describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
   test("--apply never changes only some of the boards", async () => {
     const [runs, flags] = IS_DEEP
       ? [100, "--gateways 3 --virtual 200 --kill-gateway 20"]
-      : [3, "--gateways 2 --coordination etcd --virtual 3 --pico 0 --no-uno --no-weather"];
+      : [3, "--gateways 3 --own-brokers --virtual 3 --pico 0 --no-uno --no-weather"];
     const { apply } = JSON.parse((await start(`--apply ${runs} --json ${flags}`)).stdout);
     expect([apply.half, apply.committed + apply.aborted]).toEqual([0, runs]);
   });
