@@ -19,10 +19,22 @@ export function jsonAt(json: string, path: string): string | null {
   return json.substring(at, end).trimEnd();
 }
 
-/** The number at a path; NaN when there is none. */
+/**
+ * Returns the number at a path, which may be in a string and have a unit behind it. Returns NaN if there is
+ * none, or if only a part of it could be read, as in "21,5" or "12:30".
+ */
 export function jsonNumber(json: string, path: string): f64 {
   const text = jsonAt(json, path);
-  return text === null || text.length == 0 ? NaN : F64.parseFloat(text);
+  return text === null || text.length == 0 || hasSeveralParts(text.trim()) ? NaN : F64.parseFloat(text);
+}
+
+function hasSeveralParts(text: string): bool {
+  if (text.startsWith("0x") || text.startsWith("0X")) return true;
+  let at = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
+  while (isDigit(text.charCodeAt(at))) ++at;
+  if (text.charAt(at) == ".") ++at;
+  while (isDigit(text.charCodeAt(at))) ++at;
+  return isDigit(text.charCodeAt(at + 1)) && ",.:-/'_ \u00a0\u202f".includes(text.charAt(at));
 }
 
 /** Bytes of base64, with either alphabet; what is none of its letters is skipped. */

@@ -149,6 +149,13 @@ test("jsonAt finds what JSON.parse finds, behind any other value", () => {
   );
 });
 
+test("jsonNumber reads a whole number from a string, or none", () => {
+  const read = (a: string) => decode("json/a", JSON.stringify({ a }))?.readings.number ?? Number.NaN;
+  expect(["21.5", " -3.5 °C", "5m3", "1e3", "2.5e-1"].map(read)).toEqual([21.5, -3.5, 5, 1000, 0.25]);
+  for (const text of ["21,5", "-1.234,5", "1 234", "1\u00a0234", "12:30", "1.2.3", "2026-01-02", "0x1f"])
+    expect(read(text), text).toBeNaN();
+});
+
 test("a message that was cut off gives the whole value or none", () => {
   const json = '{"a": {"text": "2\\"15", "list": [1, 2], "number": 2150}}';
   for (const [key, whole] of Object.entries({ text: '2"15', list: "[1, 2]", number: "2150" })) {
