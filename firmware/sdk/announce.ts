@@ -13,7 +13,13 @@ export const USES_SPI_MODE: u32 = 7;
 export const USES_WRONG_ARGUMENT: u32 = 8;
 export const USES_WRITES_A_DAY: u32 = 9;
 export const USES_DURATION_MS: u32 = 10;
-export const USES_BUCKET_OPTION: u32 = 11;
+export const USES_OPTIONS: u32 = 11;
 
 /** Does nothing on a board, and the optimizer removes it. The build replaces it while it runs setup(). */
 export function announce(_what: u32, _value: u32): void {}
+
+/** Returns the status with which the core has checked some options. The build warns if it is an error. */
+export function announced(status: i32): i32 {
+  announce(USES_OPTIONS, status < 0 ? 1 : 0);
+  return status;
+}

@@ -1,6 +1,7 @@
 /**
  * Seasonal anomaly detection. Create these objects at the top level or in setup(), and use them in callbacks.
  */
+
 import {
   ANOMALY_ALPHA,
   ANOMALY_WARMUP,
@@ -19,6 +20,7 @@ import {
   seasonalUpdate,
   seasonalZ,
 } from "../../assembly/stats/seasonal";
+import { announced } from "./announce";
 import * as tardi from "./tardi";
 
 export { FALLEN, RISEN, SPIKE } from "../../assembly/stats/anomaly";
@@ -60,15 +62,17 @@ export class AnomalyMonitor {
   constructor(deviationMin: f32 = 0, periodMs: u32 = DAY_MS, slots: u32 = 24) {
     this.at = room(anomalyBytes(slots));
     const periodUs = <u64>periodMs * 1000;
-    this.status = anomalyInit(
-      this.at,
-      periodUs,
-      slots,
-      ANOMALY_ALPHA,
-      ANOMALY_Z,
-      deviationMin,
-      ANOMALY_WARMUP,
-      <u64>DAY_MS * 1000,
+    this.status = announced(
+      anomalyInit(
+        this.at,
+        periodUs,
+        slots,
+        ANOMALY_ALPHA,
+        ANOMALY_Z,
+        deviationMin,
+        ANOMALY_WARMUP,
+        <u64>DAY_MS * 1000,
+      ),
     );
   }
   /**
@@ -103,7 +107,9 @@ export class Seasonal {
    */
   constructor(periodMs: u32, slots: u32, alpha: f32, z: f32, deviationMin: f32, warmup: u32) {
     this.at = room(seasonalBytes(slots));
-    this.status = seasonalInit(this.at, <u64>periodMs * 1000, slots, alpha, z, deviationMin, warmup);
+    this.status = announced(
+      seasonalInit(this.at, <u64>periodMs * 1000, slots, alpha, z, deviationMin, warmup),
+    );
   }
   /**
    * Checks a reading and then learns from it. Returns true if the reading is too far from the usual value.

@@ -1,4 +1,5 @@
 /** Logical clocks, which order the events of several machines. Timestamps and counters are u64. */
+
 import {
   dotCounter,
   dotNode,
@@ -34,6 +35,7 @@ import {
   vectorPrune,
   vectorTick,
 } from "../../assembly/clock/vector";
+import { announced } from "./announce";
 
 export { AFTER, BEFORE, CONCURRENT, EQUAL } from "../../assembly/clock/vector";
 
@@ -106,7 +108,7 @@ export class VectorClock {
   /** `capacity` is the number of nodes that the clock can track (1 to 4,096, at 24 bytes each). */
   constructor(capacity: u32) {
     this.at = heap.alloc(<usize>max<u32>(vectorBytes(capacity), 8));
-    this.status = vectorInit(this.at, capacity);
+    this.status = announced(vectorInit(this.at, capacity));
   }
   /** Records an event at `node`, which must not be 0. Returns 0, or -POOL_FULL if the node does not fit. */
   tick(node: u64, nowMs: u64): i32 {
@@ -162,7 +164,7 @@ export class Versions {
     this.at = heap.alloc(<usize>max<u32>(dotsBytes(siblings), 8));
     this.seen = new VectorClock(nodes);
     const status = dotsInit(this.at, siblings);
-    this.status = status != 0 ? status : this.seen.status;
+    this.status = announced(status != 0 ? status : this.seen.status);
   }
   /**
    * Records a write at `node` (not 0) whose writer had seen `context`. The new write is the last in the list.

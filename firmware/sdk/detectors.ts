@@ -1,7 +1,9 @@
 /** Anomaly detectors. Create them at the top level or in setup(), and use them in callbacks. */
+
 import { CUSUM_BYTES, cusumInit, cusumReset, cusumUpdate } from "../../assembly/stats/cusum";
 import { EWMA_BYTES, ewmaInit, ewmaMean, ewmaUpdate, ewmaZ } from "../../assembly/stats/ewma";
 import { madBytes, madDeviation, madInit, madMedian, madUpdate } from "../../assembly/stats/mad";
+import { announced } from "./announce";
 
 /** Flags readings that are too many standard deviations from an exponentially weighted mean. */
 export class Detector {
@@ -15,7 +17,7 @@ export class Detector {
    * the sensor's resolution. The first `warmup` readings are never flagged.
    */
   constructor(alpha: f32, z: f32, deviationMin: f32, warmup: u32) {
-    this.status = ewmaInit(this.at, alpha, z, deviationMin, warmup);
+    this.status = announced(ewmaInit(this.at, alpha, z, deviationMin, warmup));
   }
   /** Checks a reading and then learns from it. Returns true for an anomaly. */
   update(reading: f32): bool {
@@ -40,7 +42,7 @@ export class Cusum {
    * to about four or five standard deviations.
    */
   constructor(target: f32, slack: f32, threshold: f32) {
-    this.status = cusumInit(this.at, target, slack, threshold);
+    this.status = announced(cusumInit(this.at, target, slack, threshold));
   }
   /**
    * Adds a reading. Returns 1 if the mean has risen, -1 if it has fallen, and otherwise 0. The detector
@@ -69,7 +71,7 @@ export class Hampel {
    */
   constructor(window: u32, z: f32, deviationMin: f32) {
     this.at = heap.alloc(max<u32>(madBytes(window), 32));
-    this.status = madInit(this.at, window, z, deviationMin);
+    this.status = announced(madInit(this.at, window, z, deviationMin));
   }
   /**
    * Checks a reading and then adds it to the window. Returns true for an outlier, but never before the window

@@ -1,4 +1,5 @@
 /** Rate limiters. Create them at the top level or in setup(), and use them in callbacks. */
+
 import { ARGUMENT } from "../../assembly/errors/codes.generated";
 import { GCRA_BYTES, gcraInit, gcraReserve, gcraTake, gcraWaitUs } from "../../assembly/resilience/gcra";
 import { LOG_BYTES, LOG_LIMIT_MAX, logInit, logTake, logWaitUs } from "../../assembly/resilience/sliding-log";
@@ -11,7 +12,7 @@ import {
   WINDOW_BYTES,
   windowInit,
 } from "../../assembly/resilience/window";
-import { announce, USES_BUCKET_OPTION } from "./announce";
+import { announced } from "./announce";
 import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
@@ -24,8 +25,7 @@ export class TokenBucket {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32, burst: u32) {
-    announce(USES_BUCKET_OPTION, min(limit, min(periodMs, burst)));
-    this.status = bucketInit(this.at, limit, durationUs(periodMs), burst, tardi.now_us());
+    this.status = announced(bucketInit(this.at, limit, durationUs(periodMs), burst, tardi.now_us()));
   }
   take(tokens: u32 = 1): bool {
     return bucketTake(this.at, tokens, tardi.now_us()) == 0;
@@ -45,7 +45,7 @@ export class Gcra {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32, burst: u32) {
-    this.status = gcraInit(this.at, limit, durationUs(periodMs), burst);
+    this.status = announced(gcraInit(this.at, limit, durationUs(periodMs), burst));
   }
   take(tokens: u32 = 1): bool {
     return gcraTake(this.at, tokens, tardi.now_us()) == 0;
@@ -71,7 +71,7 @@ export class FixedWindow {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32) {
-    this.status = windowInit(this.at, limit, durationUs(periodMs), tardi.now_us());
+    this.status = announced(windowInit(this.at, limit, durationUs(periodMs), tardi.now_us()));
   }
   take(tokens: u32 = 1): bool {
     return fixedTake(this.at, tokens, tardi.now_us()) == 0;
@@ -91,7 +91,7 @@ export class SlidingCounter {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32) {
-    this.status = windowInit(this.at, limit, durationUs(periodMs), tardi.now_us());
+    this.status = announced(windowInit(this.at, limit, durationUs(periodMs), tardi.now_us()));
   }
   take(tokens: u32 = 1): bool {
     return slidingTake(this.at, tokens, tardi.now_us()) == 0;
@@ -108,10 +108,11 @@ export class SlidingLog {
   readonly status: i32;
 
   constructor(limit: u32, periodMs: u32) {
-    this.status =
+    this.status = announced(
       limit > LOG_LIMIT_MAX
         ? -ARGUMENT
-        : logInit(this.at, limit, durationUs(periodMs), heap.alloc(<usize>limit * 8));
+        : logInit(this.at, limit, durationUs(periodMs), heap.alloc(<usize>limit * 8)),
+    );
   }
   take(tokens: u32 = 1): bool {
     return logTake(this.at, tokens, tardi.now_us()) == 0;

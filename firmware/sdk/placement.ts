@@ -2,6 +2,7 @@
  * Assigns keys to nodes with the same results as tardigrade/hash on the host, so that a device can find its
  * gateway or shard by itself. An owner is given as an index, in the order in which the nodes were added.
  */
+
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import { jumpHash } from "../../assembly/hash/jump";
 import { maglevBuild, maglevBytes, maglevOwner } from "../../assembly/hash/maglev";
@@ -9,6 +10,7 @@ import { NODE_BYTES, NODES_MAX } from "../../assembly/hash/nodes";
 import { rendezvousOwner, rendezvousRank } from "../../assembly/hash/rendezvous";
 import { ringBuild, ringBytes, ringOwner, ringOwners } from "../../assembly/hash/ring";
 import { xxh64 } from "../../assembly/hash/xxh64";
+import { announced } from "./announce";
 import { textAppend, textLength, textPtr, textStart } from "./text";
 
 /**
@@ -121,7 +123,7 @@ export class HashRing {
     this.at = heap.alloc(max<usize>(<usize>bytes, 8));
     this.most = min<u32>(deputies, 255) + 1;
     this.owners = heap.alloc((<usize>this.most) << 2);
-    this.status = ringBuild(this.at, bytes, nodes.at, nodes.count, points);
+    this.status = announced(ringBuild(this.at, bytes, nodes.at, nodes.count, points));
   }
   owner(key: u64): i32 {
     return this.status == 0 ? ringOwner(this.at, key) : this.status;
@@ -150,7 +152,7 @@ export class Maglev {
   constructor(nodes: Nodes, slots: u32) {
     const bytes = maglevBytes(slots, nodes.count);
     this.at = heap.alloc(max<usize>(<usize>bytes, 8));
-    this.status = maglevBuild(this.at, bytes, slots, nodes.at, nodes.count);
+    this.status = announced(maglevBuild(this.at, bytes, slots, nodes.at, nodes.count));
   }
   owner(key: u64): i32 {
     return this.status == 0 ? maglevOwner(this.at, key) : this.status;

@@ -3,6 +3,7 @@
  * level or in setup(), and use them in callbacks; they allocate nothing after that. A `status` other than 0
  * is a negative error code, and means that an option is out of range.
  */
+
 import {
   BREAKER_BYTES,
   breakerAcquire,
@@ -65,6 +66,7 @@ import {
   wheelNextUs,
   wheelPop,
 } from "../../assembly/resilience/timer-wheel";
+import { announced } from "./announce";
 import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
@@ -89,7 +91,7 @@ export class Breaker {
 
   constructor(failures: u32, openMs: u32, windowCalls: u32 = 0) {
     this.at = heap.alloc(BREAKER_BYTES + (windowCalls == 0 ? 0 : outcomesBytesByCount(windowCalls)));
-    this.status = breakerInit(this.at, openMs, HALF_OPEN_MS);
+    this.status = announced(breakerInit(this.at, openMs, HALF_OPEN_MS));
     this.keep(breakerTripConsecutive(this.at, failures));
     if (windowCalls != 0) this.keep(breakerWindowByCount(this.at, windowCalls));
   }
@@ -105,7 +107,7 @@ export class Breaker {
     this.keep(breakerProbes(this.at, permits, successes));
   }
   private keep(status: i32): void {
-    if (this.status == 0) this.status = status;
+    if (this.status == 0) this.status = announced(status);
   }
   /**
    * Returns a permit, or a negative error code if the call must not be made now. Return every permit with
@@ -146,7 +148,7 @@ export class Throttle {
   readonly status: i32;
 
   constructor(kMilli: u32, spanMs: u32) {
-    this.status = throttleInit(this.at, kMilli, durationUs(spanMs), WINDOW_SLOTS, tardi.now_us());
+    this.status = announced(throttleInit(this.at, kMilli, durationUs(spanMs), WINDOW_SLOTS, tardi.now_us()));
   }
   /** Returns whether to make a call now. */
   admit(): bool {
@@ -175,7 +177,9 @@ export class Retry {
   readonly status: i32;
 
   constructor(baseMs: u32, capMs: u32, attempts: u32, jitter: u32 = 1, backoff: u32 = 0) {
-    this.status = retryInit(this.at, backoff, durationUs(baseMs), durationUs(capMs), attempts, jitter);
+    this.status = announced(
+      retryInit(this.at, backoff, durationUs(baseMs), durationUs(capMs), attempts, jitter),
+    );
   }
   /**
    * Records a failed attempt. Returns the microseconds until the next one, or a negative error code if none
@@ -198,13 +202,8 @@ export class RetryBudget {
   readonly status: i32;
 
   constructor(shareMilli: u32, perSecond: u32, spanMs: u32 = 10_000) {
-    this.status = budgetInit(
-      this.at,
-      shareMilli,
-      perSecond,
-      durationUs(spanMs),
-      WINDOW_SLOTS,
-      tardi.now_us(),
+    this.status = announced(
+      budgetInit(this.at, shareMilli, perSecond, durationUs(spanMs), WINDOW_SLOTS, tardi.now_us()),
     );
   }
   /** Records a call. Do not call it for retries. */
@@ -231,7 +230,7 @@ export class Timeout {
     private minUs: u32,
     private maxUs: u32,
   ) {
-    this.status = latencyInit(this.at, qMilli);
+    this.status = announced(latencyInit(this.at, qMilli));
   }
   /** Records how many microseconds a call took. */
   record(tookUs: u32): void {
@@ -255,7 +254,7 @@ export class TimerWheel {
   /** `capacity` is the number of timers. The wheel uses 688 bytes, plus 24 for each timer. */
   constructor(capacity: u32) {
     this.at = heap.alloc(wheelBytes(capacity));
-    this.status = wheelInit(this.at, capacity, tardi.now_us());
+    this.status = announced(wheelInit(this.at, capacity, tardi.now_us()));
   }
   /** Starts a timer. Returns its handle, or a negative error code if the wheel is full. */
   add(delayUs: u64, tag: u32): i32 {
@@ -286,7 +285,7 @@ export class Bulkhead {
 
   constructor(limit: u32, queueMax: u32) {
     this.at = heap.alloc(bulkheadBytes(queueMax));
-    this.status = bulkheadInit(this.at, limit, queueMax);
+    this.status = announced(bulkheadInit(this.at, limit, queueMax));
   }
   /** Takes a slot without queueing, and returns whether one was free. Release the slot with `leave`. */
   tryEnter(priority: u32 = 0): bool {
@@ -330,14 +329,8 @@ export class AdaptiveLimit {
   readonly status: i32;
 
   constructor(kind: u32, limit: u32, limitMin: u32, limitMax: u32, windowMs: u32) {
-    this.status = concurrencyInit(
-      this.at,
-      kind,
-      limit,
-      limitMin,
-      limitMax,
-      durationUs(windowMs),
-      tardi.now_us(),
+    this.status = announced(
+      concurrencyInit(this.at, kind, limit, limitMin, limitMax, durationUs(windowMs), tardi.now_us()),
     );
   }
   /**

@@ -2,6 +2,7 @@
  * Trace samplers that make the same decisions on every machine. Pass the last 64 bits of a trace's id, in two
  * halves.
  */
+
 import {
   ADAPTIVE_BYTES,
   RATE_BYTES,
@@ -13,6 +14,7 @@ import {
   samplerRatio,
   samplerRatioInit,
 } from "../../assembly/trace/sampler";
+import { announced } from "./announce";
 import { durationUs } from "./duration";
 import * as tardi from "./tardi";
 
@@ -24,7 +26,7 @@ export class RatioSampler {
 
   /** `ratio` is the share to keep, from 0 to 1. */
   constructor(ratio: f64) {
-    this.status = samplerRatioInit(this.at, ratio);
+    this.status = announced(samplerRatioInit(this.at, ratio));
   }
   sample(high: u32, low: u32): bool {
     return this.status == 0 && samplerRatio(this.at, high, low) == 1;
@@ -41,7 +43,7 @@ export class RateSampler {
 
   /** `periodMs` can be up to 4,294,967. `burst` is how many traces can be kept at once after a quiet time. */
   constructor(ratio: f64, limit: u32, periodMs: u32, burst: u32) {
-    this.status = samplerRateInit(this.at, ratio, limit, durationUs(periodMs), burst);
+    this.status = announced(samplerRateInit(this.at, ratio, limit, durationUs(periodMs), burst));
   }
   sample(high: u32, low: u32): bool {
     return this.status == 0 && samplerRate(this.at, high, low, tardi.now_us()) == 1;
@@ -57,7 +59,7 @@ export class AdaptiveSampler {
   readonly status: i32;
 
   constructor(target: u32, periodMs: u32) {
-    this.status = samplerAdaptiveInit(this.at, target, <u64>periodMs * 1000, 1);
+    this.status = announced(samplerAdaptiveInit(this.at, target, <u64>periodMs * 1000, 1));
   }
   sample(high: u32, low: u32): bool {
     return this.status == 0 && samplerAdaptive(this.at, high, low, tardi.now_us()) == 1;

@@ -1,6 +1,7 @@
 /**
  * Statistics of measurements. Create these objects at the top level or in setup(), and use them in callbacks.
  */
+
 import { HISTOGRAM_BYTES_MAX } from "../../assembly/codec/limits.generated";
 import { MESSAGE_OVERSIZE } from "../../assembly/errors/codes.generated";
 import {
@@ -26,6 +27,7 @@ import {
   welfordUpdate,
   welfordVariance,
 } from "../../assembly/stats/welford";
+import { announced } from "./announce";
 import * as tardi from "./tardi";
 
 /**
@@ -46,7 +48,7 @@ export class Histogram {
   constructor(bits: u32) {
     // Where bits are out of range the status says so, and nothing is read of it.
     this.at = heap.alloc(<usize>max<u32>(histogramBytes(bits), 8));
-    this.status = histogramInit(this.at, bits);
+    this.status = announced(histogramInit(this.at, bits));
   }
   record(value: u32, times: u32 = 1): void {
     if (this.status == 0) histogramRecord(this.at, value, times);
@@ -108,7 +110,7 @@ export class Quantile {
 
   /** `quantile` is between 0 and 1, such as 0.5 for the median. */
   constructor(quantile: f64) {
-    this.status = p2Init(this.at, quantile);
+    this.status = announced(p2Init(this.at, quantile));
   }
   update(value: f64): void {
     if (this.status == 0) p2Update(this.at, value);

@@ -8,7 +8,7 @@ import { appWriter } from "../support/written-app.ts";
 const write = appWriter();
 const IMPORTS = [
   "import { after, Analog, Args, commandArgument, commandText, Edges, every, HIGH, I2c, Input, line, metric,",
-  "onCommand, Output, Pin, Pwm, shadowNumber, shadowText, Spi, stored, Uart } from 'tardigrade/firmware';",
+  "onCommand, Output, Pin, Pwm, shadowNumber, shadowText, Spi, stored, Uart, wallMs } from 'tardigrade/firmware';",
   "import { Dht22 } from 'tardigrade/firmware/drivers/dht22';",
   "function nothing(): void {} function done(_args: Args): i32 { return 0; }",
 ].join(" ");
@@ -106,14 +106,17 @@ test("a duration of over 71 minutes and a bucket without a burst give warnings w
     "new FixedWindow(10, 86_400_000);",
     "new TokenBucket(1, 1, 1);",
     "new TokenBucket(1, 1, 0);",
+    "new Detector(0.1, 3, 0, 10);",
+    "new Detector(10, 3, 0, 10);",
+    "new FixedWindow(0, 1000);",
   ];
   const { warnings } = await build([
     ...inSetup(policies),
-    "import { FixedWindow, Retry, TokenBucket } from 'tardigrade/firmware';",
+    "import { Detector, FixedWindow, Retry, TokenBucket } from 'tardigrade/firmware';",
   ]);
   expect(warnings).toEqual([
     expect.stringMatching(/app\.ts:4: .*71 minutes.*86400000 ms is shortened/),
-    expect.stringMatching(/app\.ts:6: This TokenBucket limits nothing/),
+    ...[6, 8, 9].map((line) => expect.stringContaining(`app.ts:${line}: An option is out of range`)),
   ]);
 });
 
@@ -164,6 +167,8 @@ describe("memory", () => {
   test.each([
     "if (new Input(2).read()) new Output(3);",
     "new StaticArray<u8>(new Analog(0).read() & 255);",
+    "if (wallMs() > 0) new StaticArray<u8>(8);",
+    "const got = new StaticArray<u8>(1); new Spi(18, 19, 16, 17).transfer(got, 1); new StaticArray<u8>(got[0]);",
     "if (new I2c(16, 17).readRegister(0x76, 0) >= 0) new StaticArray<u8>(8);",
   ])("depends on input in %s", async (statement) => {
     expect((await build(inSetup(["new Output(6);", statement]))).warnings).toEqual([

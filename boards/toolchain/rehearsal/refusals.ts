@@ -132,8 +132,9 @@ const ANNOUNCED: Readonly<Record<number, (value: number, board: Board) => string
   10: (ms) =>
     ms > DURATION_MS_MAX &&
     `A period or delay of a policy can be up to 4,294,967 ms (71 minutes), so ${ms} ms is shortened to that. Choose a shorter one, and scale a limit to match.`,
-  11: (least) =>
-    least === 0 && "This TokenBucket limits nothing. Its limit, period and burst must each be at least 1.",
+  11: (isWrong) =>
+    isWrong === 1 &&
+    "An option is out of range, so this object does not work, and its `status` is negative. docs/reference/firmware.md lists the ranges.",
 };
 /** Earlier versions accepted apps with these problems, so they still build. */
 const ONLY_WARNED = [10, 11];
