@@ -14,8 +14,8 @@ const TOGETHER = [
   "test/boards/*.test.ts",
   "test/boards/{compiler,component,inspect,native,pico,typescript,uno,flash,flashers,updates}/*.test.ts",
   // These compile firmware, and a new process spends seconds on loading and warming up the compiler.
-  "test/{page/firmware,page/first-run,peers/app-topics,peers/board-mqtt,peers/otlp,peers/pico-pty}.test.ts",
-  "test/page/{fleet,forms,groups,insight,metrics,model,night,series,settings,site-words,triage}.test.ts",
+  "test/{page/firmware,page/first-run,peers/app-topics,peers/board-mqtt,peers/pico-pty}.test.ts",
+  "test/page/{details,fleet,forms,groups,insight,metrics,model,night,series,settings,site-words,stream-worker,triage}.test.ts",
   "test/peers/{alert-services,fleet,forwarder-*,modbus,proxy-*,serial-pty,sparkplug,uplink-*}.test.ts",
   "test/host/**/*.test.ts",
   "firmware/apps/*/*.test.ts",

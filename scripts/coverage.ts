@@ -14,6 +14,8 @@ import { ROOT, runStep } from "./run-steps.ts";
 const COUNTERS = join(ROOT, "build/coverage-counters");
 /** With the usual cache, the toolchain would not have to run. */
 const CACHE = join(ROOT, "build/coverage-cache");
+/** These take long, and run packed copies or other people's code, which are not counted. */
+const LEFT_OUT = ["test/packages/**", "test/peers/pack.test.ts", "test/boards/component/pico-sdk.test.ts"];
 const filters = process.argv.slice(2);
 const isWhole = filters.length === 0;
 
@@ -27,6 +29,7 @@ const tests = runStep({
     NODE_V8_COVERAGE: COUNTERS,
     NODE_OPTIONS: `--import=${pathToFileURL(join(ROOT, "test/support/coverage-timer.mjs"))}`,
     TARDIGRADE_CACHE: CACHE,
+    TARDIGRADE_TESTS_WITHOUT: LEFT_OUT.join("\n"),
   },
 });
 const isCovered = printReport(addCounters(COUNTERS));

@@ -38,6 +38,7 @@ const NEEDS_DEBIAN = [
   "test/host/cli/site-boxes.test.ts",
   "test/host/cluster/cut-off.test.ts",
   "test/host/proxy/proxy.test.ts",
+  "test/page/details.test.ts",
   "test/page/dev.test.ts",
   "test/page/firmware.test.ts",
   "test/page/first-run.test.ts",

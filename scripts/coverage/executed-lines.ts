@@ -68,14 +68,18 @@ function mark(scopes: readonly Scope[], functions: readonly Profiler.FunctionCov
   );
   const found = called.map(({ functionName, ranges: [whole] }) => {
     const at = whole?.startOffset ?? 0;
-    return at === 0 && functionName === "" ? scopes[0] : scopes.findLast(({ start, bodyStart }) => start <= at && at < bodyStart);
+    return at === 0 && functionName === ""
+      ? scopes[0]
+      : scopes.findLast(({ start, bodyStart }) => start <= at && at < bodyStart);
   });
   // Vite has rewritten this script for a test with mocks, so its positions are not those of the file.
   if (found.includes(undefined)) return;
   for (const [index, { ranges }] of called.entries())
     for (const point of found[index]?.points ?? []) {
       const { offset } = point;
-      point.hasRun ||= Boolean(ranges.findLast((range) => range.startOffset <= offset && offset < range.endOffset)?.count);
+      point.hasRun ||= Boolean(
+        ranges.findLast((range) => range.startOffset <= offset && offset < range.endOffset)?.count,
+      );
     }
 }
 
@@ -90,16 +94,26 @@ function scopesOf(path: string): Scope[] {
     points.push({ offset, line, column, hasRun: false });
   };
   const visit = (node: ts.Node, outer: Scope): void => {
-    if (ts.canHaveModifiers(node) && node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.DeclareKeyword)) return;
-    if (node.kind >= ts.SyntaxKind.FirstStatement && node.kind <= ts.SyntaxKind.LastStatement) add(node, outer);
+    if (
+      ts.canHaveModifiers(node) &&
+      node.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.DeclareKeyword)
+    )
+      return;
+    if (node.kind >= ts.SyntaxKind.FirstStatement && node.kind <= ts.SyntaxKind.LastStatement)
+      add(node, outer);
     const body = ts.isFunctionLike(node) ? (node as ts.FunctionLikeDeclaration).body : undefined;
     const scope = body ? { start: node.getStart(file), bodyStart: body.getStart(file), points: [] } : outer;
     if (body !== undefined) scopes.push(scope);
-    if (body !== undefined && !ts.isBlock(body)) add(body, scope);
+    if (body !== undefined && !ts.isBlock(body)) add(withoutParentheses(body), scope);
     ts.forEachChild(node, (child) => visit(child, scope));
   };
   visit(file, top);
   return scopes;
+}
+
+/** A bundler drops them, so no source map leads to their line. */
+function withoutParentheses(node: ts.Node): ts.Node {
+  return ts.isParenthesizedExpression(node) ? withoutParentheses(node.expression) : node;
 }
 
 function inSources(path: string, points: readonly Point[]): (readonly [path: string, line: number])[] {

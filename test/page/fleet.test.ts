@@ -1,4 +1,5 @@
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
+
 import { randomInt } from "node:crypto";
 import { connectAsync } from "mqtt";
 import { expect, test } from "vitest";
@@ -12,13 +13,14 @@ import { launchBrowser } from "../support/browser.ts";
 import { startFleet } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
+import { WITH_SLOW } from "../support/slow.ts";
 import { until } from "../support/until.ts";
 import { APP, KEY, releaseOf } from "../support/updates/releases.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
 import { expectUsable } from "../support/usable.ts";
 
-const DEEP = { skip: process.env.TARDIGRADE_DEEP !== "1", timeout: 900_000 };
+const SLOW = { skip: !WITH_SLOW, timeout: 900_000 };
 const TOKEN = "t".repeat(32);
 const PATIENT = { timeout: 150_000, interval: 500 };
 const TRAPS = 0.4;
@@ -53,7 +55,7 @@ async function addBoard(
   stack.defer(() => board.powerCut());
 }
 
-test("an operator finds and commands a device, and follows a bad and a good release", DEEP, async () => {
+test("an operator finds and commands a device, and follows a bad and a good release", SLOW, async () => {
   await using stack = new AsyncDisposableStack();
   const database = await stack.use(await startPostgres(["fsync=off"])).create();
   const fleet = stack.use(

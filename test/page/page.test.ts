@@ -2,6 +2,7 @@
  * The page in Chromium, on a gateway and virtual boards that are processes of their own: what a person would
  * see and do.
  */
+
 import type { ChildProcess } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -18,6 +19,7 @@ import { pressOn } from "../support/keyboard.ts";
 import { type Nginx, startNginx } from "../support/nginx.ts";
 import { MAIN, ROOT, run, running } from "../support/processes.ts";
 import { siteBoxes } from "../support/site/some-boxes.ts";
+import { SLOWDOWN } from "../support/timeout.ts";
 import { STANDARD_FIRMATA } from "../support/uno-stream.ts";
 import { until } from "../support/until.ts";
 import { expectUsable } from "../support/usable.ts";
@@ -28,7 +30,7 @@ const DEVICES = 2000;
 const FLEET = DEVICES + 6;
 /** A browser opens at most six connections to one host, so more tabs work only if they share a stream. */
 const TABS = process.env.TARDIGRADE_DEEP === "1" ? 20 : 8;
-const WAIT = { timeout: 30_000 };
+const WAIT = { timeout: 30_000 * SLOWDOWN };
 
 let folder = "";
 let mqttPort = 0;

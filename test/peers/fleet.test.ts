@@ -1,11 +1,12 @@
 /** The fleet server on a real PostgreSQL. */
+
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { loadFleetConfig } from "../../host/fleet/config.ts";
 import { openPostgres } from "../../host/fleet/database.ts";
 import { PAYLOAD_BYTES_MAX, readPublish, sortMessages } from "../../host/fleet/messages.ts";
@@ -13,16 +14,19 @@ import { MIGRATIONS, migrate } from "../../host/fleet/migrations.ts";
 import { deleteExpired, keepPartitions } from "../../host/fleet/retention.ts";
 import { judgeSites, probeSites } from "../../host/fleet/site-watch.ts";
 import { writeMessages } from "../../host/fleet/write-messages.ts";
+import { freePort } from "../../host/io/free-ports.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import { scratchFolder } from "../support/command-line.ts";
 import { health, startFleet, status, telemetry } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
-import { ROOT } from "../support/processes.ts";
+import { ROOT, running } from "../support/processes.ts";
 import { until } from "../support/until.ts";
 import { doctor, startUplinkSite } from "../support/uplink/site.ts";
 
 const DAY_MS = 86_400_000;
 const VALUES = "select value from fleet.readings order by 1";
+const folder = scratchFolder();
 const postgres = await startPostgres(["fsync=off"]);
 afterAll(() => postgres[Symbol.asyncDispose]());
 const open = async (config = {}) => startFleet({ database: await postgres.create(), ...config });
@@ -241,6 +245,16 @@ test("a real site reports, takes a command and settings, and sends again what a 
     .poll(async () => (await fleet.ask("/api/fleet/jobs")).jobs[0].sites, { timeout: 40_000 })
     .toEqual([{ site: "north", state: "done", detail: "" }]);
   await reports(3);
+});
+
+test("`tardi fleet run` serves until it gets a signal", async () => {
+  const [file, port] = [join(folder, "fleet.yaml"), await freePort()];
+  writeFileSync(file, `database: ${await postgres.create()}\nmqtt: { port: 0 }\nhttp: { port: ${port} }\n`);
+  const server = await running(["fleet", "run"], /Give each site: forward: \{ preset: fleet/, folder);
+  onTestFinished(() => void server.kill("SIGKILL"));
+  expect(await (await fetch(`http://127.0.0.1:${port}/api/fleet/sites`)).json()).toEqual({ sites: [] });
+  server.kill("SIGTERM");
+  expect(await once(server, "exit")).toEqual([0, null]);
 });
 
 test("a wrong configuration is refused with its cause", async () => {

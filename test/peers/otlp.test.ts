@@ -85,7 +85,7 @@ const boards = Array.from({ length: BOARDS }, (_, index) => {
 
 afterAll(async () => {
   for (const { board } of boards) board.powerCut();
-  for (const child of children) child.kill("SIGKILL");
+  for (const child of children) child.kill();
   await Promise.all([
     ...children.map(ended),
     subscriber.endAsync(true),

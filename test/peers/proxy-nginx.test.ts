@@ -71,7 +71,7 @@ beforeAll(async () => {
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(proxy, "exit");
-  ends.push(() => proxy.kill("SIGKILL") && exited);
+  ends.push(() => proxy.kill() && exited);
   await once(proxy.stdout, "data");
   const site = `server {
     listen 127.0.0.1:${ports.nginx};

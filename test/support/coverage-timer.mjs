@@ -5,5 +5,14 @@
 import { takeCoverage } from "node:v8";
 
 const EVERY_MS = 3000;
+/** A write takes long in a process that has loaded a compiler. This bounds its share of the time. */
+const PAUSE_PER_WRITE = 40;
 
-setInterval(takeCoverage, EVERY_MS).unref();
+function write() {
+  const startMs = performance.now();
+  takeCoverage();
+  setTimeout(write, Math.max(EVERY_MS, PAUSE_PER_WRITE * (performance.now() - startMs))).unref();
+}
+
+// Vitest's workers write after each file (flush-coverage.ts), and npm runs nothing of ours.
+if (!/vitest|\/np[mx]\b/.test(process.argv[1] ?? "")) setTimeout(write, EVERY_MS).unref();

@@ -37,6 +37,7 @@ test("the command writes a component, and names what is wrong with its options",
   await expect(build(APP, "--sdk", "arduino", "--out", out)).rejects.toThrow("The SDKs are: cmake");
   await expect(build("core", "--out", out)).rejects.toThrow("The library for C needs an SDK");
   const { prints, fails } = dialogue(`--sdk cmake --out ${scratch()}`);
+  await prints(`build ${APP}`, /conform 1.2.3 for cmake\nwritten to .*tardigrade.h says how/);
   await fails("build core --mqtt", "The core has no link");
   await prints("build core", "include/tardigrade-core.h says how to use it");
 });

@@ -1,9 +1,10 @@
 /**
  * `tardi boards check` against an emulated Pico: one that is well passes, and what is planted in board, wires
- * or line is found, the right cause first. Two defects always, all of them in `npm run test:deep`. The
+ * or line is found, the right cause first. Five defects always, all of them in `npm run test:deep`. The
  * figures that reports show beside a board's are written anew by `TARDIGRADE_REWRITE=1 npm run test:deep --
  * test/boards/native/board-check.test.ts`.
  */
+
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +14,9 @@ import { markdown } from "../../../host/develop/board-check/check-report.ts";
 import { type BoardReport, runChecks } from "../../../host/develop/board-check/run-checks.ts";
 import { systemSerial } from "../../../host/io/devices/serial.ts";
 import { type BenchOptions, BenchPico } from "../../support/boards/bench-pico.ts";
+import { dialogue } from "../../support/command-line.ts";
 import { PtyPair } from "../../support/pty-pair.ts";
+import { WITH_SLOW } from "../../support/slow.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FIGURES = join(ROOT, "host/develop/board-check/emulated-pico.json");
@@ -148,6 +151,7 @@ const DEFECTS: readonly Defect[] = [
     options: () => ({ up: () => new Uint8Array(), down: () => new Uint8Array() }),
     check: "hello",
     cause: /^RX and TX are swapped/,
+    always: true,
   },
   {
     name: "a line that loses bytes",
@@ -202,12 +206,14 @@ const DEFECTS: readonly Defect[] = [
     },
     check: "link-up",
     cause: /^The board has hung/,
+    always: true,
   },
   {
     name: "another app",
     options: () => ({ app: "test/fixtures/apps/conform/app.ts" }),
     check: "hello",
     cause: /^The board has another app: .*`tardi flash check --board pico`/,
+    always: true,
   },
 ];
 
@@ -233,7 +239,7 @@ describe("finds", () => {
     });
 });
 
-if (DEEP) {
+if (WITH_SLOW) {
   test("the long form passes, with a power cycle, within ten minutes", async () => {
     const report = await checked(
       {},
@@ -253,7 +259,23 @@ if (DEEP) {
     expectNear(figures, JSON.parse(readFileSync(FIGURES, "utf8")));
   });
 
-  test("the command passes at a pseudo-terminal, and its report names no path", async () => {
+  test("the command explains a board with another app, and fails", async () => {
+    const pair = new PtyPair();
+    await pair.plug();
+    const port = await systemSerial().open(pair.board, { baudRate: 115_200 });
+    const detach = (await BenchPico.open({ app: "test/fixtures/apps/conform/app.ts" })).attach(port);
+    onTestFinished(() => {
+      detach();
+      port.close();
+      return pair.close();
+    });
+    const explained =
+      /✗ the board identifies itself\n {2}saw the app conform.*1\. The board has another app.*not run.*0 of 12 passed/s;
+    await dialogue().fails(`boards check ${pair.host} --quick`, explained);
+  });
+
+  // The emulator must keep up with real time, which it cannot do with counters.
+  test.runIf(DEEP)("the command passes at a pseudo-terminal, and its report names no path", async () => {
     const pair = new PtyPair();
     await pair.plug();
     const port = await systemSerial().open(pair.board, { baudRate: 115_200 });

@@ -1,9 +1,14 @@
 /** `tardi start --drill`; its week is for test:deep. */
 
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
+import { scratchFolder } from "../../support/command-line.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
 import { V8_FLAGS } from "../../support/v8-flags.ts";
+
+const folder = scratchFolder();
 
 test.runIf(WITH_SLOW)(
   "each fault gives its one alert, and none comes without",
@@ -35,17 +40,13 @@ test.runIf(WITH_SLOW).each(process.env.TARDIGRADE_DEEP === "1" ? [1, 2, 3] : [1]
   "in the drill of seed %i, with causes elsewhere and harmless changes, the true one stands first as often",
   { timeout: 1_200_000 },
   async (seed) => {
-    const { stdout } = await run(process.execPath, [
-      MAIN,
-      "start",
-      "--drill",
-      "--json",
-      "--for",
-      "1",
-      "--seed",
-      `${seed}`,
-    ]);
-    const { faults } = JSON.parse(stdout);
+    const report = join(folder, `${seed}.json`);
+    const flags = ["--drill", "--for", "1", "--seed", `${seed}`, "--report", report];
+    const { stdout } = await run(process.execPath, [...V8_FLAGS, MAIN, "start", ...flags]);
+    const { faults } = JSON.parse(readFileSync(report, "utf8"));
+    const firsts = Math.round(shareWithin(faults, 1) * faults.length);
+    expect(stdout).toContain(`The true cause was ranked first for ${firsts},`);
+    for (const { name } of faults) expect(stdout).toContain(name);
     expect(shareWithin(faults, 1)).toBeGreaterThanOrEqual(0.9);
     expect(shareWithin(faults, 3)).toBeGreaterThanOrEqual(0.95);
   },

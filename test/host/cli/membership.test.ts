@@ -2,6 +2,7 @@
  * One site of real processes on loopback, through its life: nodes join, credentials are revoked, and nodes
  * are removed, restored and added again. Each test continues with the site that the one before has left.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -210,6 +211,8 @@ test("join brings alert rules and receivers along, with their secrets", async ()
   barn.configure();
   await barn.start();
   await untilAllVote(attic.data, systemClock());
+  const status = async () => (await attic.tardi("cluster", "status")).stdout;
+  await expect.poll(status, { timeout: 60_000, interval: 500 }).toMatch(/(in sync.*){3}/s);
 });
 
 test("revoke confirms with the other nodes, and names one that does not answer", async () => {
@@ -225,6 +228,12 @@ test("revoke confirms with the other nodes, and names one that does not answer",
   await cellar.stop();
   const { stderr } = await attic.tardi("token", "revoke", second);
   expect(stderr).toContain("node cellar may still accept the token: it does not answer");
+  const extra = JSON.parse(
+    (await cellar.tardi("token", "add", "extra", "--role", "admin", "--json")).stdout,
+  ).id;
+  expect((await cellar.tardi("token", "revoke", extra)).stderr).toContain(
+    "the gateway of this node is not running",
+  );
 });
 
 test("a node that was removed while offline learns it, hands over what only it has, and stops", async () => {

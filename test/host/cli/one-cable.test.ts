@@ -13,6 +13,7 @@ import { flashCommand } from "../../../host/cli/boards/flash-command.ts";
 import { wifiForget, wifiSet, wifiStatus } from "../../../host/cli/wifi/commands.ts";
 import { loadConfig } from "../../../host/config/load.ts";
 import { BoardSession } from "../../../host/develop/board-check/session.ts";
+import { flashAndAttach } from "../../../host/develop/flash/flash-and-attach.ts";
 import { openLink } from "../../../host/develop/usb-boards.ts";
 import { UNPROVEN_MAX, WifiListener } from "../../../host/io/devices/wifi-listener.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
@@ -80,6 +81,31 @@ test.for(PICO_BOARDS)(
     session.close();
   },
 );
+
+test("a board that has just been flashed is attached by its own USB port", async () => {
+  const desk = await deskWith();
+  const { computer, pico } = desk;
+  const { title, stream } = await desk.during(
+    flashAndAttach(computer, undefined, (choice) =>
+      flashCommand(CONFORM, { board: "pico", ...choice }, computer),
+    ),
+  );
+  expect(BigInt(title.replace("the Pico at usb:", "0x"))).toBe(pico.chipId);
+  const session = new BoardSession({ stream, clock: computer.clock, firstId: 1 });
+  await desk.during(session.open(10_000));
+  expect(session.hello?.app).toBe("conform");
+  session.close();
+});
+
+test("a serial adapter is closed again if flashing fails", async () => {
+  const { computer } = await deskWith();
+  const close = vi.fn();
+  computer.ports.open = async () => ({ close }) as never;
+  await expect(flashAndAttach(computer, "COM7", () => Promise.reject(new Error("no drive")))).rejects.toThrow(
+    "no drive",
+  );
+  expect(close).toHaveBeenCalledOnce();
+});
 
 test("what is wrong or in doubt is refused, and the board runs on", async () => {
   const { computer, pico } = await deskWith(CONFORM);

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { withAdvice } from "../../../boards/toolchain/typescript/advice.ts";
+import { playWorlds } from "../../../host/cli/simulate/world-play.ts";
 import { isWhole, type StartReport, summarize } from "../../../host/demo/report.ts";
 import { trapPlacesOf } from "../../../host/develop/trap-places.ts";
 import type { DeviceSummary } from "../../../host/gateway/features/devices/types.ts";
@@ -24,6 +25,8 @@ test("a build names its sizes, and where it was written", async () => {
 test("wrong options are explained before a board is looked for", async () => {
   await fails(`flash ${APP} --enrol 1234`, "the 32 digits");
   await fails("wifi set pump --network a --gateway b --site farm", "apply only with --board esp32");
+  await fails("wifi set pump --network a --gateway localhost", "the board itself");
+  for (const verb of ["status", "forget"]) await fails(`wifi ${verb} --board esp32`, "with --port");
   await fails("cluster run --id 1 --node 1=nowhere", "must be ID=NODES/CLIENTS");
   await fails(`test ${folder}/none.yaml`, "none.yaml");
 });
@@ -37,6 +40,22 @@ test("a simulation prints what it has counted", async () => {
     "world run --seed 1 --for 2s --gateways 3 --copies --own-brokers --boards 1 --meters 1",
     /messages stored +[1-9].*third-party devices +\d.*No guarantee was violated/s,
   );
+});
+
+test("a simulation that finds a violation says how to reproduce it", async () => {
+  const users = [() => Promise.reject(new Error("the counter went back"))];
+  const job = { kind: "cluster", options: { forMs: 1000, users } } as const;
+  const world = { job, rows: () => [], doubts: () => [], again: () => "--nodes 3" };
+  const options = { seed: 7, seeds: 3, jobs: 1, for: 1, faultEvery: { crash: 500 } };
+  const play = (json: boolean) =>
+    outputOf(async () => expect(await playWorlds({ ...options, json }, world)).toBe(1));
+  expect(await play(false)).toMatch(
+    /Seed 7, .*the counter went back.*tardi world run --seed 7 --for 1s --fault-every crash=500ms --nodes 3 --trace/s,
+  );
+  expect(JSON.parse(await play(true))).toMatchObject({
+    seed: 7,
+    violation: { what: "user 0: the counter went back" },
+  });
 });
 
 test("the demo's summary hides no failure", async () => {

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { freePort } from "../../../host/io/free-ports.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
+import { SLOWDOWN, timeoutFor } from "../../support/timeout.ts";
 
 let folder = "";
 
@@ -27,10 +28,11 @@ const tardi = (args: readonly string[], whenOut?: (text: string, stop: () => voi
 const ports = async () => ["--port", `${await freePort()}`, "--http-port", `${await freePort()}`];
 
 /** The emulated Uno needs some seconds to greet, more with counters (npm run coverage). */
-const RUN_S = process.env.NODE_V8_COVERAGE === undefined ? "8" : "40";
+const RUN_S = `${8 * SLOWDOWN}`;
 
 describe("tardi start", () => {
-  test("ten boards, nothing lost, nothing twice, a report", async () => {
+  // As the first test of a run, it also compiles all of the demo's firmware.
+  test("ten boards, nothing lost, nothing twice, a report", { timeout: timeoutFor(1, 180_000) }, async () => {
     const report = join(folder, "r.json");
     const ran = await tardi(["start", "--for", RUN_S, "--report", report, ...(await ports())]);
     expect(ran.stderr).toMatch(/readings produced/);

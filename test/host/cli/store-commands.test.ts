@@ -1,14 +1,16 @@
 /** `tardi cluster` against real nodes: a stand-alone store, and a site of one gateway with a witness. */
+
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { configOf } from "../../../host/config/config-file.ts";
+import { openService } from "../../../host/exports/services.ts";
 import { freePorts } from "../../../host/io/free-ports.ts";
 import { silentLogger as logger } from "../../../host/observe/logger.ts";
 import { runGateway } from "../../../host/server/run-gateway.ts";
 import { openClusterNode } from "../../../host/server/store-node.ts";
 import { dialogue, scratchFolder, tardi } from "../../support/command-line.ts";
-import { ended, running } from "../../support/processes.ts";
+import { ended, MAIN, run, running } from "../../support/processes.ts";
 import { until } from "../../support/until.ts";
 
 const folder = scratchFolder();
@@ -38,6 +40,11 @@ test("a store gets a second node, hands its leadership over, and is saved", asyn
   await prints("cluster status", /1 +127\S+ +leader +voter/);
   await prints(`cluster snapshot ${folder}/store.bin`, /\d+ bytes/);
   expect(readFileSync(join(folder, "store.bin"), "latin1")).toContain("turquoise");
+  const again = ["cluster", "run", "--id", "1", "--node", `1=${a}/${b}`, "--data", join(folder, "again")];
+  expect(await run(process.execPath, [MAIN, ...again])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("PORT_IN_USE"),
+  });
   await fails("cluster owners", "No gateways are registered");
   await fails("cluster remove barn", "neither a node id nor the name");
   await prints(`cluster add 2 --peer ${peer} --client ${client}`, "Adding node 2: voter");
@@ -88,6 +95,13 @@ enrolment: { token: ${"e".repeat(32)} }
   await prints("config set alerts.waitSeconds 77 --site", "Nothing to change");
   await prints("config history --site", new RegExp(`${version} .*barn.*waitSeconds.*77`));
 
+  await prints(`cluster find --seed 127.0.0.1:${own}`, /home +barn +127\S+ .* [\w-]{22} +yes/);
+  await fails(`cluster find --seed 127.0.0.1:${other}`, "No node was found");
+  {
+    await using scale = await openService({ data: join(barn, "data"), name: "scale" });
+    await expect(scale.fetch("/")).rejects.toMatchObject({ code: "BREAKER_OPEN" });
+  }
+
   const remote = dialogue(`--url mqtt://127.0.0.1:${mqtt}`);
   await remote.prints("enrol", "No board has requested enrolment yet");
   await remote.prints("enrol code", /--enrol [0-9a-f]{32}\n/);
@@ -97,6 +111,12 @@ enrolment: { token: ${"e".repeat(32)} }
     `cluster witness ${invitation} --name shed --host 127.0.0.1 --port ${other}`,
     shed,
   );
+  process.chdir(folder);
+  await prints(
+    `cluster find --seed 127.0.0.1:${own} --seed 127.0.0.1:${other}`,
+    /barn .*unproven\n.*shed .*unproven.*Anyone on the network/s,
+  );
+  process.chdir(barn);
   await shows("cluster status", /barn .*leads.*\nshed .*witness/);
   await prints("cluster status --json", '"isWitness": true');
   await fails("cluster remove nobody --now", "neither a node id nor the name");
