@@ -33,7 +33,9 @@ export interface Releases {
 
 export interface RolloutCount {
   readonly rollouts: RolloutView[];
-  /** The good version is on every board, and the faulty one came no further than the canary. */
+  /**
+   * The good version is on every board, and the faulty one stopped in the first wave that could show its bug.
+   */
   isRight: boolean;
 }
 
@@ -77,7 +79,8 @@ export class RolloutRuns {
 
   async run({ good, faulty }: Releases): Promise<void> {
     const { bridge, devices } = this.#site;
-    await this.#tag();
+    const dry = devices.filter((_, at) => at % 10 === Math.min(9, devices.length - 1));
+    await this.#tag(dry);
     const ids = [(await uploadRelease(bridge, good)).id, (await uploadRelease(bridge, faulty)).id];
     for (const id of ids) if (!this.isOver) await this.#rollOut(id);
     const [first, second] = this.count.rollouts;
@@ -86,14 +89,14 @@ export class RolloutRuns {
     this.count.isRight =
       first?.state === "done" &&
       second?.state === "reverted" &&
-      second.wave === 0 &&
+      // That is the canary, unless it is too small to hold one board of each kind.
+      second.wave === second.waveDevices?.findIndex((wave) => wave.some((id) => dry.includes(id))) &&
       (await askEach(bridge, devices, { verb: "device", holds: runsGood }));
     this.isOver = true;
   }
 
-  async #tag(): Promise<void> {
+  async #tag(dry: readonly string[]): Promise<void> {
     const { bridge, devices } = this.#site;
-    const dry = devices.filter((_, at) => at % 10 === Math.min(9, devices.length - 1));
     const isReady =
       (await askEach(bridge, devices, { verb: "device/note", body: { addTags: [TAG] } })) &&
       (await askEach(bridge, dry, { verb: "device/note", body: { addTags: [DRY.tag] } })) &&

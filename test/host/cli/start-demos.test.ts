@@ -38,7 +38,7 @@ describe.runIf(WITH_SLOW)("tardi start", { timeout: 900_000 }, () => {
     const { stdout } = await start(IS_DEEP ? "--rollout --json" : "--rollout --json --virtual 10 --pico 0");
     expect(JSON.parse(stdout)).toMatchObject({
       telemetry: { lost: 0, duplicated: 0 },
-      rollout: { isRight: true },
+      rollout: { isRight: true, rollouts: [{ state: "done" }, { state: "reverted", wave: IS_DEEP ? 0 : 1 }] },
       gateway: { restarts: IS_DEEP ? 5 : expect.toSatisfy((count) => count >= 2) },
     });
   });
