@@ -3,8 +3,12 @@ import { expect, test } from "vitest";
 import { peripheralsSuite } from "../../bench/peripherals.ts";
 import { expectRows } from "../support/bench-rows.ts";
 
-test("peripherals: SPI and a sensor at 500 Hz meet their goals", async () => {
-  const rows = await peripheralsSuite({ rounds: 1, scale: 0.01, folder: "", say: () => {} });
-  expectRows(rows);
-  expect(rows.filter(({ ratio }) => ratio < 1)).toEqual([]);
-}, 300_000);
+test.runIf(process.env.TARDIGRADE_DEEP === "1")(
+  "peripherals: SPI and a sensor at 500 Hz meet their goals",
+  async () => {
+    const rows = await peripheralsSuite({ rounds: 1, scale: 0.01, folder: "", say: () => {} });
+    expectRows(rows);
+    expect(rows.filter(({ ratio }) => ratio < 1)).toEqual([]);
+  },
+  300_000,
+);

@@ -55,7 +55,8 @@ async function firstStatus(...given: Parameters<typeof linkTo>): Promise<MqttLin
   return statuses[1];
 }
 
-test.concurrent.for(BROKER_KINDS)(
+// In `npm test`, the same client meets mosquitto's restarts in boards/component/mqtt.test.ts.
+test.concurrent.for(process.env.TARDIGRADE_DEEP === "1" ? BROKER_KINDS : (["embedded"] as const))(
   "the greenhouse loses no reading through ten restarts of the %s broker",
   { timeout: 180_000 },
   async (kind, context) => {

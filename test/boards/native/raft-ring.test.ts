@@ -70,10 +70,11 @@ test("the power goes in the middle of an erase, of a snapshot, of a vote and of 
   expect([...kinds].sort()).toEqual(["erase", "program"]);
 });
 
-test("storms of power cuts, flash cuts and cut wires", () => {
-  for (let seed = 1; seed <= (DEEP ? 60 : 1); seed += 1) {
-    const ring = new Ring(boards, seed + (DEEP ? process.pid * 100 : 0));
-    const did = storm(ring, DEEP ? 30_000 : 12_000);
+// ../raft-ring.test.ts always runs such storms on virtual boards.
+test.runIf(DEEP)("storms of power cuts, flash cuts and cut wires", () => {
+  for (let seed = 1; seed <= 60; seed += 1) {
+    const ring = new Ring(boards, seed + process.pid * 100);
+    const did = storm(ring, 30_000);
     ring.settle();
     expect(Math.min(...Object.values(did))).toBeGreaterThan(0);
     expect(ring.count).toBeLessThanOrEqual(ring.presses);

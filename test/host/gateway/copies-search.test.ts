@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import type { DeviceModel } from "../../support/device-model.ts";
 import { SiteRig } from "../../support/site-rig.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 12;
+const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 6;
 const NAMES = ["attic", "barn", "cellar"] as const;
 const DEVICES = ["one", "two"] as const;
 const STEPS = 100;

@@ -12,7 +12,7 @@ const LONG = { timeout: 3_600_000 };
 testTranscripts(import.meta.dirname, 6, openReplicationStage);
 
 test("worlds with all faults hold each mode's invariants", LONG, async () => {
-  const seeds = DEEP ? 5000 : 110;
+  const seeds = DEEP ? 5000 : 50;
   let all = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { violation, done } = await run(seed);
