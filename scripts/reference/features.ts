@@ -70,7 +70,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["peers/app-topics.test.ts", "boards/native/topics.test.ts", "host/gateway/app-topics.test.ts"],
     },
     {
-      name: "Breaker, retry, limiters, clocks, ring, queue and Raft are available as a library for C",
+      name: "Breaker, retry, limiters, clocks, lock-free structures and Raft are available as a library for C",
       limits: "Raft in C has fixed members, a state of at most 384 bytes, and no linearizable reads.",
       ran: "emulated",
       tests: ["boards/component/core.test.ts"],
