@@ -13,6 +13,7 @@
  */
 import type { Module } from "../compiler/decode.ts";
 import {
+  addressesIn,
   anything,
   computedFrom,
   dependingOn,
@@ -149,9 +150,10 @@ export class Memory {
         .filter((bits) => bits !== 0n || among.length === 1 || offset > FIELD_OFFSET_MAX)
         .map((bits) => ({ from: Number(bits) + offset, to: Number(bits) + offset + width }))
         .filter(({ to }) => to <= MEMORY_BYTES);
-    const starts = offset > FIELD_OFFSET_MAX ? [...bases, offset] : bases;
+    const starts = addressesIn(bases);
+    if (offset > FIELD_OFFSET_MAX) starts.push(offset);
     if (starts.length === 0) return [EVERYWHERE];
-    return [...new Set(starts.map((start) => this.#objectAt(Number(start))))];
+    return [...new Set(starts.map((start) => this.#objectAt(start)))];
   }
 
   #buffers(address: Value, length: Value): readonly Span[] {
@@ -191,7 +193,8 @@ export class Memory {
 
   #at(address: number, width: number): Value {
     let value = exactly(BigInt.asUintN(8 * width, this.#view.getBigUint64(address, true)));
-    for (let at = address; at < address + width; at += 1)
+    for (let at = address; at < address + width; at += 1) {
+      if (at > address && this.#cellsAt[at] === this.#cellsAt[at - 1]) continue;
       for (const cell of this.#cellsAt[at] ?? []) {
         if (at > address && this.#cellsAt[at - 1]?.includes(cell)) continue;
         if (cell.isStatic && cell.width === 1 && width === 4) continue;
@@ -202,6 +205,7 @@ export class Memory {
           fits ? cell.value : width === 4 ? computedFrom(cell.value) : anything(cell.value.inputs),
         );
       }
+    }
     return value;
   }
 
@@ -210,12 +214,21 @@ export class Memory {
     let value = this.#elements.get(key);
     if (value !== undefined) return value;
     for (let at = Math.ceil(from / width) * width; at + width <= to; at += width) {
-      const isKnownAlready = value && !value.among && width !== 4 && !this.#cellsAt[at];
+      const isKnownAlready =
+        value && ((!value.among && width !== 4 && !this.#cellsAt[at]) || this.#repeats(at, width));
       if (!isKnownAlready) value = value ? join(value, this.#at(at, width)) : this.#at(at, width);
     }
     value ??= anything();
     this.#elements.set(key, value);
     return value;
+  }
+
+  /** Whether the element there has the bytes and the cells of the one before it. */
+  #repeats(address: number, width: number): boolean {
+    for (let at = address; at < address + width; at += 1)
+      if (this.#bytes[at] !== this.#bytes[at - width] || this.#cellsAt[at] !== this.#cellsAt[at - width])
+        return false;
+    return true;
   }
 
   #replace({ from, to }: Span, bits: bigint): void {
@@ -237,8 +250,12 @@ export class Memory {
     if (known === undefined) {
       const cell = { ...span, key, width, value };
       this.#cells.set(key, cell);
-      for (let at = span.from; at < span.to; at += 1)
-        this.#cellsAt[at] = [...(this.#cellsAt[at] ?? []), cell];
+      // Neighbours with the same cells share one list, so that comparing them is cheap.
+      for (let at = span.from; at < span.to; ) {
+        const before = this.#cellsAt[at];
+        const after = [...(before ?? []), cell];
+        for (; at < span.to && this.#cellsAt[at] === before; at += 1) this.#cellsAt[at] = after;
+      }
     } else {
       const wider = widen(known.value, value);
       if (wider === known.value) return;

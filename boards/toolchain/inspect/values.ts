@@ -3,8 +3,11 @@
 export interface Value {
   /** Bit patterns, unsigned and ascending. Undefined when it may be any. */
   readonly among: readonly bigint[] | undefined;
-  /** For one that may be any: the addresses that it was computed from, as `array` in `array + index`. */
-  readonly bases: readonly bigint[];
+  /**
+   * For one that may be any: the addresses that it was computed from, as `array` in `array + index`. It is a
+   * bit set with one bit for every 16 bytes, because objects begin at multiples of 16.
+   */
+  readonly bases: bigint;
   /** Bit set of the inputs that it depends on. */
   readonly inputs: bigint;
 }
@@ -18,13 +21,14 @@ const FIRST_ADDRESS = 8;
 export const MEMORY_BYTES = 65_536;
 
 export const isAddress = (bits: bigint): boolean => bits >= FIRST_ADDRESS && bits < MEMORY_BYTES;
-export const exactly = (bits: bigint | number): Value => ({ among: [BigInt(bits)], bases: [], inputs: 0n });
-export const anything = (inputs = 0n): Value => ({ among: undefined, bases: [], inputs });
+export const exactly = (bits: bigint | number): Value => ({ among: [BigInt(bits)], bases: 0n, inputs: 0n });
+export const anything = (inputs = 0n): Value => ({ among: undefined, bases: 0n, inputs });
 export const only = ({ among }: Value): bigint | undefined => (among?.length === 1 ? among[0] : undefined);
-export const keyOf = ({ among, bases, inputs }: Value): string => `${among ?? `~${bases}`}/${inputs}`;
+export const keyOf = ({ among, bases, inputs }: Value): string =>
+  `${among ?? `~${bases.toString(32)}`}/${inputs}`;
 
 export function oneOf(all: readonly bigint[], inputs: bigint): Value {
-  const value = { among: all.length === 1 ? all : sorted(all), bases: [], inputs };
+  const value = { among: all.length === 1 ? all : sorted(all), bases: 0n, inputs };
   return value.among.length > AMONG_MAX ? computedFrom(value) : value;
 }
 
@@ -34,7 +38,7 @@ export function dependingOn(value: Value, inputs: bigint): Value {
 
 /** Any number, which as an address lies in an object that one of `values` points into. */
 export function computedFrom(...values: readonly Value[]): Value {
-  const bases = sorted(values.flatMap(({ among, bases }) => among?.filter(isAddress).map(baseOf) ?? bases));
+  const bases = values.reduce((all, value) => all | basesOf(value), 0n);
   return { among: undefined, bases, inputs: inputsOf(values) };
 }
 
@@ -60,15 +64,22 @@ export function widen(known: Value, other: Value): Value {
     : computedFrom(value);
 }
 
-function covers(known: Value, { among, bases }: Value): boolean {
-  if (known.among !== undefined) return among?.every((bits) => known.among?.includes(bits)) === true;
-  if (among === undefined) return bases.every((base) => known.bases.includes(base));
-  return among.every((bits) => !isAddress(bits) || known.bases.includes(baseOf(bits)));
+/** Lists the addresses in a value's `bases`, in ascending order. */
+export function addressesIn(bases: bigint): number[] {
+  const digits = bases.toString(2);
+  const addresses: number[] = [];
+  for (let at = digits.indexOf("1"); at >= 0; at = digits.indexOf("1", at + 1))
+    addresses.push((digits.length - 1 - at) * 16);
+  return addresses.reverse();
 }
 
-/** Objects begin at multiples of 16, so one address stands for its neighbours. */
-function baseOf(address: bigint): bigint {
-  return address & ~15n;
+function covers(known: Value, other: Value): boolean {
+  if (known.among === undefined) return (known.bases | basesOf(other)) === known.bases;
+  return other.among?.every((bits) => known.among?.includes(bits)) === true;
+}
+
+function basesOf({ among, bases }: Value): bigint {
+  return among?.reduce((all, bits) => (isAddress(bits) ? all | (1n << (bits >> 4n)) : all), 0n) ?? bases;
 }
 
 function sorted(all: readonly bigint[]): bigint[] {

@@ -1,7 +1,8 @@
 /**
  * Apps run on the emulated Pico, watched at every instruction, and stay within what `inspect` says of them.
  */
-import { readdirSync } from "node:fs";
+import { globSync } from "node:fs";
+import { dirname } from "node:path";
 import type { RP2040 } from "rp2040js";
 import { expect, test } from "vitest";
 import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
@@ -32,8 +33,8 @@ Object.defineProperty(Machine.prototype, "sleeps", {
 XipCache.prototype.touch = () => 0;
 
 const IS_DEEP = Boolean(process.env.TARDIGRADE_DEEP);
-const SHIPPED = IS_DEEP ? readdirSync("firmware/apps") : ["cellar-pump"];
-const APPS = ["test/fixtures/apps/inspected", ...SHIPPED.map((name) => `firmware/apps/${name}`)];
+const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`);
+const APPS = ["test/fixtures/apps/inspected", ...SHIPPED.map(dirname)];
 const PICO = boardNamed("pico") as NativeDefinition;
 /** Commands that end the board, or take long. */
 const SPARED = /command (fail|memory|flash|burst)/;
@@ -126,8 +127,12 @@ test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
     for (const run of runs.splice(0)) {
       const entry = entryOf(entries, run, command) as Entry;
       const said = entry.touches.map(({ verb, what }) => `${verb} ${what}`);
-      const isSaid = (touch: string) =>
-        said.includes(touch) || said.includes(touch.replace(/pin \d+/, "some pin"));
+      const isSaid = (touch: string) => {
+        const onAnyPin = touch.replace(/(pins?) [\d, ]+$/, "some $1");
+        return [touch, onAnyPin, onAnyPin.replace(/I2C 0x\w+/, "some I2C address")].some((one) =>
+          said.includes(one),
+        );
+      };
       const isWritten = (at: number) => entry.memory.written.some(([from, to]) => at >= from && at < to);
       expect(
         [...run.touches].filter((touch) => !isSaid(touch)),
@@ -148,7 +153,7 @@ test.each(APPS)("%s", { timeout: 300_000 }, async (folder) => {
   };
   for (const share of [0, 0.9]) {
     for (const channel of [0, 1]) board.setAnalog(channel, share);
-    await clock.advance(IS_DEEP ? "16s" : "1s");
+    await clock.advance(IS_DEEP ? "16s" : "6s");
   }
   for (const [name, part] of Object.entries(parts)) if ("press" in part) await board.press(name);
   const numbers = Object.entries(gateway.shadow().reported).filter(([, value]) => typeof value === "number");
