@@ -133,6 +133,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Static analysis of what a firmware image can access, and of its stack and cycles",
+      limits: "In larger apps it often cannot tell which pin or metric a callback uses, and then says so.",
       ran: "emulated",
       tests: ["boards/inspect/inspect.test.ts", "boards/inspect/against-runs.test.ts"],
     },
@@ -175,7 +176,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Firmware rollouts in waves, with automatic rollback",
       ran: "emulated",
-      tests: ["host/gateway/rollouts/rollouts.test.ts", "host/cli/start.test.ts"],
+      tests: ["host/gateway/rollouts/rollouts.test.ts", "host/cli/start-demos.test.ts"],
     },
     {
       name: "A setting that is applied to all devices of a group or to none",

@@ -10,6 +10,9 @@ const OCCASIONS: Readonly<Record<string, string>> = {
   "after() and drivers": "runs on one-shot timers, such as those of drivers",
 };
 
+/** Two versions that both drive "some pin" need not drive the same one. */
+const CAVEAT = "may differ in pins, addresses or names that the analysis could not determine";
+
 export function changesBetween(before: Inspection, after: Inspection): string[] {
   const [old, fresh] = [factsOf(before), factsOf(after)];
   // What a new pin or sensor is connected to would only repeat that it is new.
@@ -25,7 +28,12 @@ export function changesBetween(before: Inspection, after: Inspection): string[] 
     ...told("now", freshFlows, oldFlows),
     ...told("no longer", oldFlows, freshFlows),
     ...(stackOf(before) === stackOf(after) ? [] : [`needs ${stackOf(after)}, before ${stackOf(before)}`]),
+    ...(isExact(before) && isExact(after) ? [] : [CAVEAT]),
   ];
+}
+
+function isExact({ entries }: Inspection): boolean {
+  return entries.every(({ touches }) => touches.every((touch) => touch.isExact));
 }
 
 function factsOf({ entries }: Inspection): Set<string> {

@@ -14,6 +14,7 @@ import { flipped, KEY } from "../../support/updates/releases.ts";
 import { RolloutFleet } from "../../support/updates/rollout-fleet.ts";
 
 const SOURCE = "test/fixtures/apps/inspected/app.ts";
+const BLINK = "firmware/apps/blink/app.ts";
 const app = await builtApp(SOURCE);
 const inspection = await inspect(app);
 const release = await makeRelease(app, { key: KEY, sequence: 2, boards: ["virtual"] });
@@ -81,11 +82,17 @@ test.each([
 });
 
 test("of two versions it tells what is new and what is gone", async () => {
-  const text = await printed({ app: "firmware/apps/blink/app.ts", newer: SOURCE }, {});
+  const text = await printed({ app: BLINK, newer: SOURCE }, {});
   expect(text).toContain("  now drives pin 7\n");
   expect(text).toContain("  no longer drives pin 25\n");
   expect(text).toContain("needs stack without a bound");
-  expect(await printed({ app: SOURCE, newer: SOURCE }, {})).toContain("uses the same pins and resources");
+  expect(await printed({ app: BLINK, newer: BLINK }, {})).toContain("uses the same pins and resources");
+});
+
+test("it does not say that two versions use the same pins if it does not know a pin", async () => {
+  const text = await printed({ app: SOURCE, newer: SOURCE }, {});
+  expect(text).toContain("  may differ in pins, addresses or names");
+  expect(text).not.toContain("the same pins");
 });
 
 test("a rollout tells it too, where the gateway keeps the release that its devices run", async () => {
