@@ -51,10 +51,18 @@ test.each([
         `tcp://${at}`,
       ]),
   ],
-])("%s writes a sketch over an older one", async (_name, flash) => {
+])("%s writes a sketch over an older one", async (name, flash) => {
   const { machine, answer } = board();
+  // avrdude first sends two requests of two bytes, and discards what arrives in the next moment. A later
+  // answer would put it out of step, so the board misses them, as one does that is still starting.
+  let missedBytes = name === "avrdude" ? 4 : 0;
+  const heard = (bytes: Buffer) => {
+    const rest = bytes.subarray(missedBytes);
+    missedBytes -= bytes.length - rest.length;
+    return rest;
+  };
   await using server = createServer({ noDelay: true }, (socket) =>
-    socket.on("data", (bytes: Buffer) => socket.write(answer(bytes))).on("error", () => {}),
+    socket.on("data", (bytes: Buffer) => socket.write(answer(heard(bytes)))).on("error", () => {}),
   ).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { code, stdout, stderr } = await flash(`127.0.0.1:${(server.address() as AddressInfo).port}`);
