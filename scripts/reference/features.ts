@@ -427,9 +427,9 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: ["host/gateway/gateway.test.ts", "host/gateway/brokers.test.ts"],
     },
     {
-      name: "Test coverage that is measured for each file, in TypeScript and AssemblyScript",
+      name: "Tests that run at least 80 % of each file, in TypeScript and AssemblyScript",
       limits:
-        "Some files are still below the bar of 80 %, and `npm run coverage` lists them. The dashboard, the SDK and the drivers are not measured.",
+        "`npm run coverage` checks this before a release, and CI does not. The C code of the ports is not measured.",
       tests: ["README.md"],
     },
     {

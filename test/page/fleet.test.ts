@@ -10,6 +10,7 @@ import { systemClock } from "../../host/io/clock.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { builtApp, systemModule } from "../support/board-rig.ts";
 import { launchBrowser } from "../support/browser.ts";
+import { saveCounters } from "../support/browser-coverage.ts";
 import { startFleet } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
@@ -92,7 +93,10 @@ test("an operator finds and commands a device, and follows a bad and a good rele
   const page = await stack.use(await launchBrowser()).newPage();
   const faults: string[] = [];
   const check = (name: string) => expectUsable(page, `sites-${name}`);
-  const follow = (name: string) => page.getByRole("link", { name, exact: true }).click();
+  const follow = async (name: string) => {
+    await saveCounters(page);
+    await page.getByRole("link", { name, exact: true }).click();
+  };
   const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
   page.on("pageerror", (error) => faults.push(String(error.stack))).setDefaultTimeout(60_000);
   await page.goto(fleet.httpUrl);

@@ -59,7 +59,9 @@ const startBoards = (prefix: string, count: number, more: readonly string[] = []
   const args = ["boards", "run", "--image", "image", "--url", url, "--site", "lab", "--prefix", prefix];
   const series = ["--csv", WEATHER, "--column", "temp_max:-40:85", "--column", "precipitation:-20:60"];
   const all = [...args, "--count", `${count}`, ...series, ...more];
-  return running(all, new RegExp(`"connected":${count}`), folder);
+  // Coverage counters slow the emulated Uno down twenty times, and it would miss the gateway's handshake.
+  const env = more.includes("--uno-hex") ? { ...process.env, NODE_V8_COVERAGE: "" } : process.env;
+  return running(all, new RegExp(`"connected":${count}`), folder, env);
 };
 
 /** A browser of its own, logged in by token as a person would. */

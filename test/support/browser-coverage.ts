@@ -8,6 +8,13 @@ import { ROOT } from "./processes.ts";
 
 const FOLDERS = ["build/ui", "build/ui/fleet"];
 
+const savers = new WeakMap<Page, () => Promise<void>>();
+
+/** Call this before a click that loads another document. It does nothing outside a coverage run. */
+export async function saveCounters(page: Page): Promise<void> {
+  await savers.get(page)?.();
+}
+
 /** A page's counters are lost when it closes or loads another document, so they are saved before that. */
 export function countInPages(browser: Browser, folder: string): void {
   const saves: (() => Promise<void>)[] = [];
@@ -23,6 +30,7 @@ export function countInPages(browser: Browser, folder: string): void {
       const page = await newPage();
       const save = await startCounting(page, folder);
       saves.push(save);
+      savers.set(page, save);
       for (const method of ["goto", "reload", "close"] as const) before(page, method, save);
       return page;
     };

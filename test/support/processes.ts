@@ -42,8 +42,13 @@ export function run(
 }
 
 /** A command of ours that goes on until ended; resolves when its output matches. */
-export async function running(args: readonly string[], ready: RegExp, cwd: string): Promise<ChildProcess> {
-  const child = spawn(process.execPath, [MAIN, ...args], { cwd, stdio: ["pipe", "pipe", "inherit"] });
+export async function running(
+  args: readonly string[],
+  ready: RegExp,
+  cwd: string,
+  env = process.env,
+): Promise<ChildProcess> {
+  const child = spawn(process.execPath, [MAIN, ...args], { cwd, env, stdio: ["pipe", "pipe", "inherit"] });
   await new Promise<void>((resolve, reject) => {
     let text = "";
     child.stdout?.on("data", (chunk: Buffer) => {
