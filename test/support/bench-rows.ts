@@ -6,9 +6,11 @@ export function expectRows(rows: readonly BenchRow[]): void {
   expect(rows.length).toBeGreaterThan(0);
   expect(new Set(rows.map(({ claim }) => claim)).size).toBe(rows.length);
   for (const row of rows) {
-    expect(Object.keys(row).sort()).toEqual(
-      ["checksum", "claim", "goal", "note", "ours", "peer", "ratio", "unit"].sort(),
-    );
+    expect(
+      Object.keys(row)
+        .filter((key) => key !== "cells")
+        .sort(),
+    ).toEqual(["checksum", "claim", "goal", "note", "ours", "peer", "ratio", "unit"].sort());
     expect(Object.keys(row.peer).sort()).toEqual(["name", "value", "version"]);
     expect(row.claim).not.toBe("");
     expect(row.unit).not.toBe("");
