@@ -1,4 +1,5 @@
 /** Our store's interface on real etcd: what a site's gateways ask of it. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -6,10 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Cluster, etcdBinary, startEtcd } from "../../bench/etcd.ts";
+import { EtcdStore } from "../../host/cluster/client/etcd-store.ts";
 import { openEtcdStore } from "../../host/cluster/client/open-client.ts";
 import type { KvEvent } from "../../host/cluster/kv/events.ts";
 import { openEtcd } from "../../host/exports/cluster.ts";
 import { clusterStore, eventLog } from "../../host/exports/transactions.ts";
+import { systemClock } from "../../host/io/clock.ts";
+import { seededRandom } from "../../host/world/random.ts";
 import { codeOfRejection } from "../support/policy-rig.ts";
 import { until } from "../support/until.ts";
 
@@ -60,6 +64,19 @@ test("keys, conditions and ranges are those of our store", async () => {
   expect(await store.delete("b", { revision: 1 })).toMatchObject({ done: false });
   expect(await store.delete("b")).toMatchObject({ done: true });
   expect(await store.delete("b")).toMatchObject({ previousRevision: 0 });
+});
+
+test("two clients that draw the same lease id in the same millisecond do not share a lease", async () => {
+  const endpoints = cluster.ports.map((port) => `http://127.0.0.1:${port}`);
+  const clock = { ...systemClock(), wallMs: () => 1000 };
+  const twin = ({ u32 } = seededRandom(1)) =>
+    new EtcdStore({ endpoints, clock, backoff: () => 50, dice: (sides) => u32() % sides });
+  using first = twin();
+  using second = twin();
+  const [kept, revoked] = await Promise.all([first.grantLease(60_000), second.grantLease(60_000)]);
+  expect(kept).not.toBe(revoked);
+  await second.revokeLease(revoked);
+  await first.keepAlive(kept);
 });
 
 test("a program keeps its events there, with what the package exports", async () => {

@@ -29,8 +29,9 @@ const NOT_FOUND = 5;
 const EXISTS = 9;
 const text = new TextDecoder();
 const KEYS_MAX = 10_000;
-/** Leases are numbered by the time, and by so many dice. */
-const LEASE_DICE = 2 ** 11;
+/** etcd's own lease ids do not fit into a number, so the client draws one from two halves of this size. */
+const LEASE_ID_HALF = 2 ** 26;
+const GRANT_TRIES = 10;
 
 export interface EtcdStoreOptions extends EtcdHttpOptions {
   /** Whole number below its argument. */
@@ -114,15 +115,24 @@ export class EtcdStore implements SharedStore {
   }
 
   async grantLease(ttlMs: number): Promise<number> {
-    const { clock, dice } = this.#options;
-    const id = clock.wallMs() * LEASE_DICE + dice(LEASE_DICE);
-    try {
-      await this.#ask("lease/grant", { ID: String(id), TTL: String(Math.ceil(ttlMs / 1000)) }, READ);
-    } catch (error) {
-      // An earlier try whose answer was lost.
-      if (!(error instanceof EtcdRefusal && error.code === EXISTS)) throw error;
+    const { dice } = this.#options;
+    for (let tries = 0; tries < GRANT_TRIES; tries += 1) {
+      const id = 1 + dice(LEASE_ID_HALF) * LEASE_ID_HALF + dice(LEASE_ID_HALF);
+      try {
+        await this.#ask("lease/grant", { ID: String(id), TTL: String(Math.ceil(ttlMs / 1000)) }, READ);
+        return id;
+      } catch (error) {
+        // The lease may be another client's. If it is from a try whose answer was lost, it expires unused.
+        if (!(error instanceof EtcdRefusal && error.code === EXISTS)) throw error;
+      }
     }
-    return id;
+    throw new TardigradeError(
+      "TIMED_OUT",
+      `etcd confirmed no lease in ${GRANT_TRIES} tries; check the connection to it.`,
+      {
+        context: { component: "etcd" },
+      },
+    );
   }
 
   async keepAlive(lease: number): Promise<void> {
