@@ -114,6 +114,7 @@ export function layersOf(
     logger,
     ownership,
     isFull: () => monitor.isRaised("disk-full"),
+    hasCopies: options.copies !== undefined,
     mayHaveOlderNodes: () => (copies?.siteVersion ?? FIRST_VERSION) < DIGESTS_VERSION,
     onStandInEnded: (device) => {
       if (!ownership.serves(device)) presence.leave(device);

@@ -24,6 +24,8 @@ export interface StoringParts {
   readonly logger: Logger;
   readonly ownership: OwnershipGate;
   readonly isFull: () => boolean;
+  /** The nodes replicate each other's logs. */
+  readonly hasCopies: boolean;
   readonly mayHaveOlderNodes: () => boolean;
   readonly onStandInEnded: (device: string) => void;
   /** Senders that wait for an acknowledgement should be disconnected now. */
@@ -82,11 +84,17 @@ export class Storing {
       delivery.shed?.();
       return false;
     }
-    if (this.#parts.ownership.serves(device)) return true;
+    const { ownership, hasCopies } = this.#parts;
     const isGreeting = (): boolean => {
       const decoded = decodeMessage(delivery.payload);
       return decoded.ok && decoded.message.kind === "hello";
     };
+    // Another gateway may have answered a hello that the broker kept, and stored what follows it. Only a copy
+    // of its log would show that. A board that is still waiting sends its hello again.
+    if (delivery.isLate && ownership.isShared && !hasCopies && isGreeting()) return false;
+    if (ownership.serves(device)) return true;
+    // An owner that is starting would answer the same hello, and both would store the same readings.
+    if (!hasCopies && ownership.owner(device) !== undefined) return false;
     if (!this.#standsIn(device, delivery, isGreeting)) return false;
     delivery.keep?.();
     return true;

@@ -153,23 +153,30 @@ try {
   const valuesOf = async (port: number, device: string): Promise<readonly number[]> => {
     const query = "metric=temperature&resolution=raw&limit=10000&from=0";
     const answer = await fetch(`http://127.0.0.1:${port}/api/devices/${device}/telemetry?${query}`);
+    // A gateway that never served the device does not know it.
+    if (!answer.ok && answer.status !== 404) throw new Error(await answer.text());
     const { points = [] } = (await answer.json()) as { points?: readonly { readonly value: number }[] };
     return points.map(({ value }) => value);
   };
-  const all = JSON.stringify(Array.from({ length: said }, (_, at) => at));
-  const inOrder = (values: readonly number[]) => JSON.stringify([...values].sort((a, b) => a - b));
-  await until(
-    `each reading is stored once${hasCopies ? " at each gateway" : ""}`,
-    async () => {
-      for (const device of names) {
-        const found = await Promise.all(https.map((port) => valuesOf(port, device)));
-        const wanted = hasCopies ? found : [found.flat()];
-        if (wanted.some((values) => inOrder(values) !== all)) return false;
+  /** Names the first readings that are not stored exactly once. */
+  const problem = async (): Promise<string | undefined> => {
+    for (const device of names) {
+      const found = await Promise.all(https.map((port) => valuesOf(port, device)));
+      for (const values of hasCopies ? found : [found.flat()]) {
+        const counts = new Array<number>(said).fill(0);
+        for (const value of values) counts[value] = (counts[value] ?? 0) + 1;
+        const wrong = counts.flatMap((count, value) => (count === 1 ? [] : [`${value} (${count} times)`]));
+        if (wrong.length > 0 || values.length !== said)
+          return `${device} sent ${said} readings, and the gateways have ${found.map(({ length }) => length).join(", ")}. These are wrong: ${wrong.slice(0, 20).join(", ")}.`;
       }
-      return true;
-    },
-    { limitMs: LIMIT_MS },
-  );
+    }
+    return undefined;
+  };
+  for (const endMs = performance.now() + LIMIT_MS; ; await pause(LOOK_MS)) {
+    const found = await problem();
+    if (found === undefined) break;
+    if (performance.now() > endMs) throw new Error(found);
+  }
   await until("all is forwarded", () => downstream.readings >= said * DEVICES, { limitMs: LIMIT_MS });
   say({ what: "in the end", readings: said * DEVICES, lost: 0, forwardedTwice: downstream.duplicated });
   code = 0;
