@@ -2,7 +2,7 @@
 import type { Span } from "../../../store/history/streams.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
-import { spansOfFirmware } from "./firmware-spans.ts";
+import { spansOfFirmware, spansSinceUpdate } from "./firmware-spans.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 import type { RolloutPolicy } from "./types.ts";
 
@@ -33,14 +33,17 @@ export function watched(
   rollout: Rollout,
   before: Figures | undefined,
 ): Report {
-  const { sinceMs, firmware, policy } = rollout;
+  const { startedMs, sinceMs, firmware, policy } = rollout;
   const failed = (problem: string): Report => ({ phase: "failed", problem });
   // By its hello, which is on the disk before it is served; its update status may have died with a box.
   if (`${row.app} ${row.version}` !== firmware) return failed(`The device is running ${row.version} again.`);
   if (row.stopped) return failed("The device's app has stopped.");
   const after = figuresOf(queries, row, policy, [{ fromMs: sinceMs, toMs: sinceMs + policy.watchMs }]);
+  // The release also ran while the rollout waited for other devices.
+  const unwatched = spansSinceUpdate(row, { fromMs: startedMs, toMs: sinceMs });
+  const crash = after.crash ?? figuresOf(queries, row, { watchMs: policy.watchMs }, unwatched).crash;
   // Where it crashed before as well, the counts decide.
-  if (after.crash !== undefined && before?.crash === undefined) return failed(after.crash);
+  if (crash !== undefined && before?.crash === undefined) return failed(crash);
   if (before?.mean !== undefined && after.mean === undefined)
     return failed(`The device has stopped reporting ${policy.metric?.name}.`);
   return { phase: "updated", after };
@@ -49,7 +52,7 @@ export function watched(
 function figuresOf(
   queries: Queries,
   { id: device, boots }: DeviceRow,
-  { watchMs, metric }: RolloutPolicy,
+  { watchMs, metric }: Pick<RolloutPolicy, "watchMs" | "metric">,
   spans: readonly Span[],
 ): Figures {
   const entries = spans.flatMap(

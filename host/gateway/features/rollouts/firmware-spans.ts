@@ -42,3 +42,13 @@ export function spansOfFirmware(
   }
   return spans;
 }
+
+/** Returns the part of `span` that follows the device's first boot into its current firmware within it. */
+export function spansSinceUpdate(
+  { app, version, boots }: Pick<DeviceRow, "app" | "version" | "boots">,
+  { fromMs, toMs }: Span,
+): readonly Span[] {
+  const first = boots.find((boot) => boot.originMs >= fromMs && boot.app === app && boot.version === version);
+  const sinceMs = (first?.originMs ?? toMs) + CRASH_REPORT_MS;
+  return sinceMs < toMs ? [{ fromMs: sinceMs, toMs }] : [];
+}

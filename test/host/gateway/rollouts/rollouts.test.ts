@@ -60,6 +60,20 @@ test("the gateway logs the source line of a trap from the release that ran, alth
   );
 });
 
+test("one crash while the wave still waits for another board is not overlooked", async () => {
+  const fleet = await RolloutFleet.of(2);
+  let dial: number = DIAL.well;
+  fleet.dial = (id) => (id === "b0" ? dial : DIAL.holds);
+  await fleet.clock.advance(1000);
+  await fleet.start({ waves: [100], patienceMs: 120_000 });
+  await fleet.clock.advance(60_000);
+  expect(await fleet.newest()).toMatchObject({ state: "updating", waves: [{ updated: 1 }] });
+  dial = DIAL.traps;
+  await fleet.clock.advance(250);
+  dial = DIAL.well;
+  expect((await fleet.until("reverted")).reason).toMatch(/1 of 2 failed. b0/);
+});
+
 test("a crash after the board has confirmed is seen by the watch", async () => {
   const fleet = await RolloutFleet.of(1);
   await fleet.start();
