@@ -73,3 +73,5 @@ function disableServices(packages: readonly string[], machine: Machine): void {
     else if (INIT_SCRIPT.test(file)) machine.run("update-rc.d", [basename(file), "disable"]);
   }
 }
+
+if (import.meta.main) installWithoutServices(process.argv.slice(2));

@@ -1,4 +1,3 @@
-/** The greenhouse as a component on Renode's nRF52840, a Cortex-M4 with a floating-point unit. */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +14,6 @@ import { FIXTURES, STRICT } from "../../support/component/programs.ts";
 import { until } from "../../support/until.ts";
 
 const APP = "firmware/apps/greenhouse/app.ts";
-const RENODE = join(import.meta.dirname, "../../../build/renode");
 /** The flash beyond the program stands in for the memory that board.c shares with a test. */
 const SHARED_AT = 0x8_0000;
 const SERIES = [
@@ -23,17 +21,6 @@ const SERIES = [
   [0x8008, 0x7007, 0x6006],
 ];
 const READINGS = 40;
-
-async function installRenode(): Promise<void> {
-  if (existsSync(join(RENODE, "bin/renode"))) return;
-  await run(
-    "micromamba",
-    ["create", "-y", "-q", "-p", RENODE, "-c", "conda-forge", "renode-cli=1.16"],
-    ".",
-  ).catch((cause) => {
-    throw new Error("This test installs Renode from conda-forge, and needs micromamba for that.", { cause });
-  });
-}
 
 async function buildFirmware(folder: string): Promise<void> {
   const { files } = await buildAppComponent(APP, "cmake");
@@ -58,7 +45,7 @@ async function buildFirmware(folder: string): Promise<void> {
 
 async function renodeBoard(folder: string): Promise<TargetBoard> {
   // The chip's description would download a file that only names its registers.
-  const chip = readFileSync(join(RENODE, "share/renode-cli/platforms/cpus/nrf52840.repl"), "utf8")
+  const chip = readFileSync(join(installed, "share/renode-cli/platforms/cpus/nrf52840.repl"), "utf8")
     .replace(/^ +ApplySVD .*\n/m, "")
     .replace("easyDMA: true", "easyDMA: false");
   if (chip.includes("https:")) throw new Error("Renode's description of the chip has changed.");
@@ -81,12 +68,12 @@ async function renodeBoard(folder: string): Promise<TargetBoard> {
   writeFileSync(join(folder, "run.resc"), `${commands.join("\n")}\n`);
   const env = {
     ...process.env,
-    CONDA_PREFIX: RENODE,
-    DOTNET_ROOT: join(RENODE, "lib/dotnet"),
+    CONDA_PREFIX: installed,
+    DOTNET_ROOT: join(installed, "lib/dotnet"),
     XDG_CONFIG_HOME: folder,
   };
   const renode = spawn(
-    join(RENODE, "bin/renode"),
+    join(installed, "bin/renode"),
     ["--console", "--disable-gui", "--plain", join(folder, "run.resc")],
     {
       env,
