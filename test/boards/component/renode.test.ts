@@ -11,6 +11,7 @@ import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { FIXTURES, STRICT } from "../../support/component/programs.ts";
+import { condaForge } from "../../support/programs.ts";
 import { until } from "../../support/until.ts";
 
 const APP = "firmware/apps/greenhouse/app.ts";
@@ -44,6 +45,7 @@ async function buildFirmware(folder: string): Promise<void> {
 }
 
 async function renodeBoard(folder: string): Promise<TargetBoard> {
+  const installed = condaForge("renode", ["renode-cli=1.16"]);
   // The chip's description would download a file that only names its registers.
   const chip = readFileSync(join(installed, "share/renode-cli/platforms/cpus/nrf52840.repl"), "utf8")
     .replace(/^ +ApplySVD .*\n/m, "")
@@ -110,7 +112,7 @@ test.runIf(process.env.TARDIGRADE_DEEP === "1")(
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "tardigrade-renode-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    await Promise.all([installRenode(), buildFirmware(folder)]);
+    await buildFirmware(folder);
     const virtual = new StreamRig(await virtualTarget({ app: APP, series: SERIES }));
     await virtual.board.powerOn();
     const expected = await firstReadings(virtual);
