@@ -70,7 +70,7 @@ test("two clients that draw the same lease id in the same millisecond do not sha
   const endpoints = cluster.ports.map((port) => `http://127.0.0.1:${port}`);
   const clock = { ...systemClock(), wallMs: () => 1000 };
   const twin = ({ u32 } = seededRandom(1)) =>
-    new EtcdStore({ endpoints, clock, backoff: () => 50, dice: (sides) => u32() % sides });
+    new EtcdStore({ endpoints, clock, backoff: () => 50, randomBelow: (bound) => u32() % bound });
   using first = twin();
   using second = twin();
   const [kept, revoked] = await Promise.all([first.grantLease(60_000), second.grantLease(60_000)]);

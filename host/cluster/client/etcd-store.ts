@@ -35,7 +35,7 @@ const GRANT_TRIES = 10;
 
 export interface EtcdStoreOptions extends EtcdHttpOptions {
   /** Whole number below its argument. */
-  readonly dice: (sides: number) => number;
+  readonly randomBelow: (bound: number) => number;
 }
 
 export class EtcdStore implements SharedStore {
@@ -115,9 +115,9 @@ export class EtcdStore implements SharedStore {
   }
 
   async grantLease(ttlMs: number): Promise<number> {
-    const { dice } = this.#options;
+    const { randomBelow } = this.#options;
     for (let tries = 0; tries < GRANT_TRIES; tries += 1) {
-      const id = 1 + dice(LEASE_ID_HALF) * LEASE_ID_HALF + dice(LEASE_ID_HALF);
+      const id = 1 + randomBelow(LEASE_ID_HALF) * LEASE_ID_HALF + randomBelow(LEASE_ID_HALF);
       try {
         await this.#ask("lease/grant", { ID: String(id), TTL: String(Math.ceil(ttlMs / 1000)) }, READ);
         return id;

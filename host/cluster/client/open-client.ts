@@ -1,4 +1,4 @@
-/** A client over TCP with the system's clock and dice, as programs use it. */
+/** A client over TCP with the system's clock and random numbers, as programs use it. */
 import { openCore } from "../../core/core.ts";
 import { readCoreBytes } from "../../core/core-bytes.ts";
 import { createBackoff } from "../../core/policy/backoff.ts";
@@ -63,7 +63,7 @@ export function openEtcdStore(
   return new EtcdStore({
     username,
     password,
-    ...{ endpoints, clock: systemClock(), dice: (sides) => random.u32() % sides },
+    ...{ endpoints, clock: systemClock(), randomBelow: (bound) => random.u32() % bound },
     ...(tls === undefined ? {} : { tls }),
     backoff: createBackoff({ core: openCore(readCoreBytes()), random }, RETRY),
   });

@@ -45,7 +45,7 @@ export async function etcdSubject(): Promise<CoordinationSubject> {
       if (mine === undefined) throw new Error(`The suite has more than ${GATEWAYS} gateways.`);
       const store = new EtcdStore({
         endpoints: mine.map(({ port }) => `http://127.0.0.1:${port}`),
-        ...{ clock: own, dice: (sides) => random.u32() % sides },
+        ...{ clock: own, randomBelow: (bound) => random.u32() % bound },
         backoff: createBackoff({ core, random }, { baseMs: 10, capMs: 300 }),
       });
       stores.push(store);
