@@ -1,12 +1,14 @@
 /** How a device did while it was watched, beside as long a time before its wave. */
+
 import type { Span } from "../../../store/history/streams.ts";
+import type { LogEntry, LogQuery } from "../../log-search.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
 import { spansOfFirmware, spansSinceUpdate } from "./firmware-spans.ts";
 import type { Figures, Report, Rollout } from "./records.ts";
 import type { RolloutPolicy } from "./types.ts";
 
-const ENTRIES_MAX = 1000;
+const PAGE_ENTRIES = 1000;
 const POINTS_MAX = 10_000;
 /** Longer spans are read by the minute. */
 const RAW_MS_MAX = 900_000;
@@ -55,9 +57,7 @@ function figuresOf(
   { watchMs, metric }: Pick<RolloutPolicy, "watchMs" | "metric">,
   spans: readonly Span[],
 ): Figures {
-  const entries = spans.flatMap(
-    (span) => queries.logs({ ...span, device, level: "error", limit: ENTRIES_MAX }).entries,
-  );
+  const entries = spans.flatMap((span) => errorsOf(queries, device, span));
   const isInside = (timeMs: number) => spans.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs < toMs);
   const resolution = watchMs > RAW_MS_MAX ? "minute" : "raw";
   const pointsOf = (span: Span, name: string) =>
@@ -69,6 +69,18 @@ function figuresOf(
     ...(crash && { crash: crash.text ?? crash.name }),
     ...(metric && meanOf(spans.flatMap((span) => pointsOf(span, metric.name)))),
   };
+}
+
+/** Reads every page, because a page ends after a fixed number of lines, even if none of them is an error. */
+function errorsOf(queries: Queries, device: string, span: Span): readonly LogEntry[] {
+  const query: LogQuery = { ...span, device, level: "error", limit: PAGE_ENTRIES };
+  let page = queries.logs(query);
+  const errors = [...page.entries];
+  while (page.next !== undefined) {
+    page = queries.logs({ ...query, before: page.next });
+    errors.push(...page.entries);
+  }
+  return errors;
 }
 
 function meanOf(points: readonly { readonly value: number }[]): Pick<Figures, "mean"> {
