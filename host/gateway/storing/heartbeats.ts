@@ -54,6 +54,9 @@ export class Heartbeats {
   readonly #nodes = new Map<string, NodeView>();
   readonly #startedMs: number;
   #sent = { text: "", atMs: NEVER };
+  #isBrokerUp = true;
+  /** Since when each member has held its lease without being heard. */
+  #cutOffSinceMs: ReadonlyMap<string, number> = new Map();
 
   constructor(options: {
     readonly site: string;
@@ -68,8 +71,15 @@ export class Heartbeats {
     this.#startedMs = options.clock.monotonicMs();
   }
 
-  subscribe(): Promise<Dispose> {
-    return this.#broker.subscribe(this.#topic, ({ payload }) => this.#receive(payload), { isRepeated: true });
+  async subscribe(): Promise<readonly Dispose[]> {
+    return [
+      await this.#broker.subscribe(this.#topic, ({ payload }) => this.#receive(payload), {
+        isRepeated: true,
+      }),
+      this.#broker.onState((isUp) => {
+        this.#isBrokerUp = isUp;
+      }),
+    ];
   }
 
   /** Returns undefined for a node that has sent no heartbeat yet. This node is among the others. */
@@ -83,12 +93,21 @@ export class Heartbeats {
     return [...this.#nodes.values()].filter(({ heardMs }) => nowMs - heardMs < SILENT_MS);
   }
 
+  /** Returns for how long a node has held its lease without reaching the broker. */
+  cutOffForMs(node: string): number {
+    const nowMs = this.#clock.monotonicMs();
+    return nowMs - (this.#cutOffSinceMs.get(node) ?? nowMs);
+  }
+
   /** Sends a heartbeat if one is due or the node's status has changed. */
   tick(): void {
     const nowMs = this.#clock.monotonicMs();
     const own = this.#own();
     this.#note({ ...own, hears: [own.node], uptimeMs: nowMs - this.#startedMs }, own.node);
     const beat = { ...own, hears: this.reachable.map(({ node }) => node) };
+    // While its own connection is down, this node cannot tell who else has one.
+    const unheard = this.#isBrokerUp ? own.members.filter((node) => !beat.hears.includes(node)) : [];
+    this.#cutOffSinceMs = new Map(unheard.map((node) => [node, this.#cutOffSinceMs.get(node) ?? nowMs]));
     const text = JSON.stringify(beat);
     if (text === this.#sent.text && nowMs - this.#sent.atMs < BEAT_MS) return;
     this.#sent = { text, atMs: nowMs };

@@ -16,6 +16,8 @@ const TICK_MS = 250;
 /** The disk must be full for this long before the node sheds, and have room for ROOM_MS before it returns. */
 const FULL_MS = 1_000;
 const ROOM_MS = 10_000;
+/** Without replicated logs, boards wait this long for an owner that has a lease but sends no heartbeats. */
+const CUT_OFF_MS = 30_000;
 
 export interface StoringParts {
   readonly site: string;
@@ -62,7 +64,7 @@ export class Storing {
   async open(): Promise<readonly Dispose[]> {
     if (!this.#parts.ownership.isShared) return [];
     this.#tickedMs = this.#parts.clock.monotonicMs();
-    return [await this.#heartbeats.subscribe(), every(TICK_MS, this.#parts.clock, () => this.tick())];
+    return [...(await this.#heartbeats.subscribe()), every(TICK_MS, this.#parts.clock, () => this.tick())];
   }
 
   get isShedding(): boolean {
@@ -93,8 +95,9 @@ export class Storing {
     // of its log would show that. A board that is still waiting sends its hello again.
     if (delivery.isLate && ownership.isShared && !hasCopies && isGreeting()) return false;
     if (ownership.serves(device)) return true;
+    const owner = hasCopies ? undefined : ownership.owner(device);
     // An owner that is starting would answer the same hello, and both would store the same readings.
-    if (!hasCopies && ownership.owner(device) !== undefined) return false;
+    if (owner !== undefined && this.#heartbeats.cutOffForMs(owner) < CUT_OFF_MS) return false;
     if (!this.#standsIn(device, delivery, isGreeting)) return false;
     delivery.keep?.();
     return true;
