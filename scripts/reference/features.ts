@@ -146,7 +146,8 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
   "Devices and data": [
     {
       name: "Storing and forwarding without loss or duplicates, across crashes and failover",
-      limits: "A board drops its oldest messages when its outbox is full, and reports how many.",
+      limits:
+        "A board drops its oldest messages when its outbox is full, and reports how many. A site [without replicated logs](guides/replicated-store.md) can store a few readings twice during a failover.",
       ran: "simulated",
       tests: [
         "host/gateway/no-loss.test.ts",
@@ -283,9 +284,13 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Alerts that are grouped by cause and sent to receivers",
-      limits:
-        "Of the forecasts, only that of the disk raises an alert. Batteries raise theirs by their level.",
-      tests: ["host/cli/drill.test.ts", "peers/alert-receivers.test.ts"],
+      limits: "Forecasts raise alerts for disks and batteries. Other metrics are forecast on request.",
+      tests: [
+        "host/cli/drill.test.ts",
+        "peers/alert-receivers.test.ts",
+        "host/gateway/alerts/disk-forecast.test.ts",
+        "host/gateway/alerts/battery-forecast.test.ts",
+      ],
     },
     {
       name: "Health checks for start-up, liveness, readiness and dependencies, with their history",

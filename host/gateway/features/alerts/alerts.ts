@@ -19,6 +19,7 @@ import { occurrences } from "./recurring.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
 import type { AlertService, ReceiverTest, Silence } from "./types.ts";
+import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boxesWatch } from "./watches/boxes.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
@@ -45,6 +46,7 @@ const WATCHES = [
   idleRulesWatch,
   resourcesWatch,
   diskForecastWatch,
+  batteryForecastWatch,
   proxyWatch,
 ];
 

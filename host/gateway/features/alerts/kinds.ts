@@ -63,6 +63,13 @@ export const KINDS = {
     cause: "The battery is nearly empty, or very cold.",
     advice: "Replace or charge the battery.",
   },
+  BATTERY_DRAINING: {
+    severity: "warning",
+    when: "a battery's level has fallen three days in a row, and at that rate it is empty within seven days",
+    cause: "The battery is worn out or no longer charged, or the device uses more power than it should.",
+    advice:
+      "Replace or charge the battery before that day. If it is new, check the device's signal and how often it sends.",
+  },
   WATER_LEAK: {
     severity: "critical",
     when: "a state of the class `moisture` is true, unless its name says rain or soil",
