@@ -39,6 +39,7 @@ export async function prebuiltFiles(
   };
   const modules = {
     system: await compileOwn("system"),
+    "system-compact": await compileOwn("system-compact"),
     runtime: await compileOwn("runtime"),
     mqtt: await compileOwn("mqtt"),
   };
@@ -48,8 +49,9 @@ export async function prebuiltFiles(
     for (const kind of baseKindsOf(board)) {
       if (kind === "updatable-extended")
         await addImage(`${board.name}-loader`, loaderRecipe(board).digest, () => buildLoader(board));
-      const { digest } = baseRecipe(board, modules.system, kind);
-      await addImage(`${board.name}-${kind}`, digest, () => buildBase(board, modules.system, kind));
+      const system = modules[board.isCompact ? "system-compact" : "system"];
+      const { digest } = baseRecipe(board, system, kind);
+      await addImage(`${board.name}-${kind}`, digest, () => buildBase(board, system, kind));
     }
   return files;
 }

@@ -1,12 +1,13 @@
 /** Definitions of boards: a JSON file for each beside this one, all of one shape, checked when read. */
 import { TardigradeError } from "../../protocols/error.ts";
+import microbit from "./microbit.json" with { type: "json" };
 import mps2 from "./mps2.json" with { type: "json" };
 import pico from "./pico.json" with { type: "json" };
 import pico2 from "./pico2.json" with { type: "json" };
 import posix from "./posix.json" with { type: "json" };
 import virtual from "./virtual.json" with { type: "json" };
 
-export const BOARDS = ["virtual", "pico", "pico2", "posix", "mps2"] as const;
+export const BOARDS = ["virtual", "pico", "pico2", "posix", "mps2", "microbit"] as const;
 export type BoardName = (typeof BOARDS)[number];
 
 /** The boards that boards/simulators/pico emulates. */
@@ -39,6 +40,11 @@ export interface BoardPins {
   readonly hasPeripherals: boolean;
   /** Any pin may then serve a UART, and no two pins share a PWM channel. Otherwise a Pico's rules apply. */
   readonly hasUnknownPinout?: boolean;
+  /**
+   * The board runs the compact build of the system (firmware/system/sizes.ts). It has no PWM, topics or data
+   * in flash, and an app that needs something that it lacks fails to build.
+   */
+  readonly isCompact?: boolean;
 }
 
 interface Common extends BoardPins {
@@ -100,10 +106,12 @@ export interface NativeDefinition extends Common {
   readonly hasExtendedBaseOnly: boolean;
   /** Of a board whose boot loader is a drive: its chip's family, and what the drive calls itself. */
   readonly uf2?: { readonly family: number; readonly boardId: string };
+  /** The board is flashed with an Intel HEX file. */
+  readonly takesHex: boolean;
 }
 export type BoardDefinition = VirtualDefinition | HostedDefinition | NativeDefinition;
 
-const FILES: Readonly<Record<BoardName, unknown>> = { virtual, pico, pico2, posix, mps2 };
+const FILES: Readonly<Record<BoardName, unknown>> = { virtual, pico, pico2, posix, mps2, microbit };
 const SECTOR = 4096;
 
 /** Throws BUILD_BOARD naming the boards there are. */
@@ -164,10 +172,12 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     adcChannels: number(top, "adcChannels"),
     ...("firstAdcPin" in top && { firstAdcPin: number(top, "firstAdcPin") }),
     hasPeripherals: top.hasPeripherals === true,
+    isCompact: top.isCompact === true,
     retainedBytes: number(top, "retainedBytes"),
   };
-  if (common.retainedBytes < 4096 || common.retainedBytes % 8 !== 0)
-    throw wrong(`"retainedBytes" must be a multiple of 8, and at least 4096`);
+  const retainedMin = common.isCompact ? 2560 : 4096;
+  if (common.retainedBytes < retainedMin || common.retainedBytes % 8 !== 0)
+    throw wrong(`"retainedBytes" must be a multiple of 8, and at least ${retainedMin}`);
   const kind = text(top, "kind");
   if (kind === "virtual") return { ...common, kind };
   if (kind === "hosted") return { ...common, kind, journalBytes: number(top, "journalBytes") };
@@ -210,6 +220,7 @@ export function parseDefinition(value: unknown, file: string): BoardDefinition {
     linkOutBytes: number(top, "linkOutBytes"),
     ...(chip && { chip }),
     hasExtendedBaseOnly: top.hasExtendedBaseOnly === true,
+    takesHex: top.takesHex === true,
     ...("uf2Family" in top && {
       uf2: { family: number(top, "uf2Family"), boardId: text(top, "uf2BoardId") },
     }),

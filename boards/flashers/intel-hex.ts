@@ -9,6 +9,21 @@ const DATA = 0;
 const END = 1;
 const SEGMENT = 2;
 const LINEAR = 4;
+const RECORD_BYTES = 16;
+
+/** Returns the text for parts of a flash that begins at address 0. Each part begins at a multiple of 16. */
+export function intelHexOf(
+  parts: readonly { readonly offset: number; readonly bytes: Uint8Array }[],
+): string {
+  let text = "";
+  for (const { offset, bytes } of parts)
+    for (let at = 0; at < bytes.length; at += RECORD_BYTES) {
+      const address = offset + at;
+      if (at === 0 || address % 65_536 === 0) text += lineOf(LINEAR, 0, [address >>> 24, address >>> 16]);
+      text += lineOf(DATA, address, [...bytes.subarray(at, at + RECORD_BYTES)]);
+    }
+  return text + lineOf(END, 0, []);
+}
 
 /** A flash of `bytes`, 0xff where the text says nothing. Throws FILE_UNREADABLE naming the line. */
 export function parseIntelHex(text: string, bytes: number): Uint8Array<ArrayBuffer> {
@@ -46,6 +61,15 @@ export function parseIntelHex(text: string, bytes: number): Uint8Array<ArrayBuff
       "The HEX file has no end record, so it is incomplete. Download or build it again.",
     );
   return flash;
+}
+
+/** Only the lowest byte of each number is written. */
+function lineOf(type: number, address: number, data: readonly number[]): string {
+  const record = [data.length, address >>> 8, address, type, ...data];
+  const checksum = record.reduce((sum, byte) => sum - byte, 0);
+  return `:${Buffer.from([...record, checksum])
+    .toString("hex")
+    .toUpperCase()}\n`;
 }
 
 function recordOf(line: string, number: number): Uint8Array {

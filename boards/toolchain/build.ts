@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
-import { type BoardName, boardNamed } from "../definitions/definition.ts";
+import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
@@ -71,6 +71,13 @@ const NEEDS: Readonly<Record<string, Capability>> = {
   topic_send: "topics",
 };
 
+const NOT_IN_COMPACT = [
+  { prefix: "topic_", what: "MQTT topics", remedy: "Use events and commands" },
+  { prefix: "value_", what: "Storage", remedy: "Keep numbers with stored()" },
+  { prefix: "outbox_keep", what: "keepOffline()", remedy: "Remove that call" },
+  { prefix: "power_down", what: "powerDown()", remedy: "Use an ordinary sleep" },
+];
+
 /** Throws BUILD_* with a message that says what to write instead. */
 export async function buildApp(
   options: EditOptions & {
@@ -103,10 +110,12 @@ export async function buildApp(
   const { wasm, watched, names, lines, text: listing } = compiled;
   const module = await WebAssembly.compile(wasm);
   checkImports(module, options.path);
+  const pins = options.pins ?? boardNamed(board);
+  if (pins.isCompact) checkCompactImports(module, options.path, board);
   const rehearsed = await rehearse({
     form: compiled.rehearsal,
-    board: options.pins ?? boardNamed(board),
-    system: (await buildSystem()).wasm,
+    board: pins,
+    system: (await buildSystem(pins)).wasm,
     listing,
     shown: options.path,
   });
@@ -233,6 +242,21 @@ export function checkImports(module: WebAssembly.Module, shown: string): void {
   });
 }
 
+/** Refuses the calls that the compact system cannot serve, also if the app makes them only after setup(). */
+function checkCompactImports(module: WebAssembly.Module, shown: string, board: string): void {
+  const missing = new Set(
+    WebAssembly.Module.imports(module).flatMap(({ name }) =>
+      NOT_IN_COMPACT.filter(({ prefix }) => name.startsWith(prefix)),
+    ),
+  );
+  if (missing.size === 0) return;
+  const lines = [...missing].map(
+    ({ what, remedy }) =>
+      `${shown} uses ${what}, which the board ${board} does not support. ${remedy}, or use a Pico.`,
+  );
+  throw new TardigradeError("BUILD_IMPORT", lines.join("\n"), { context: { component: "toolchain" } });
+}
+
 export function usedCapabilities(module: WebAssembly.Module): readonly Capability[] {
   const used = new Set<Capability>();
   for (const { name } of WebAssembly.Module.imports(module)) {
@@ -249,13 +273,14 @@ export interface BuiltSystem {
 
 const OWN_MODULES = {
   system: "firmware/system/index.ts",
+  "system-compact": "firmware/system/index.ts",
   runtime: "firmware/port/wasm/runtime.ts",
   mqtt: "firmware/mqtt/index.ts",
 };
 
-/** `system.wasm`, as the package's own sources give it. */
-export function buildSystem(): Promise<BuiltSystem> {
-  return buildOwn("system");
+/** `system.wasm`, as the package's own sources give it, or its compact build if the board needs that. */
+export function buildSystem(board?: BoardPins): Promise<BuiltSystem> {
+  return buildOwn(board?.isCompact ? "system-compact" : "system");
 }
 
 export async function buildOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
@@ -264,7 +289,11 @@ export async function buildOwn(name: keyof typeof OWN_MODULES): Promise<OwnModul
 
 export async function compileOwn(name: keyof typeof OWN_MODULES): Promise<OwnModule> {
   const root = packageRoot();
-  const { wasm, names, sources, diagnostics } = await compile({ entry: join(root, OWN_MODULES[name]), root });
+  const { wasm, names, sources, diagnostics } = await compile({
+    entry: join(root, OWN_MODULES[name]),
+    root,
+    addedFlags: name === "system-compact" ? ["--use", "COMPACT_SYSTEM=1"] : [],
+  });
   const error = diagnostics.find((diagnostic) => diagnostic.isError);
   if (error) throw new TardigradeError("BUILD_FAILED", formatExplained(explain(error)));
   return { wasm, names, sources };

@@ -16,7 +16,7 @@ export interface Manifest {
 }
 
 const LANGUAGES = ["typescript", "assemblyscript"] as const;
-const HEAP_BYTES = { min: 256, max: 63_488 };
+export const HEAP_BYTES = { min: 256, max: 63_488 };
 
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 const VERSION = /^\d+\.\d+\.\d+(-[0-9a-z.-]+)?$/;

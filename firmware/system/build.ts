@@ -2,14 +2,9 @@
 
 import { isReducible } from "../../assembly/codec/cbor";
 import { encodeMessage } from "../../assembly/codec/message";
-import {
-  FRAME_CRC_BYTES,
-  HISTOGRAM_BYTES_MAX,
-  MESSAGE_BYTES_MAX,
-} from "../../assembly/codec/schema.generated";
+import { FRAME_CRC_BYTES, HISTOGRAM_BYTES_MAX } from "../../assembly/codec/schema.generated";
 import {
   TOKEN_BYTES,
-  TOKENS_MAX,
   TYPE_BOOL,
   TYPE_BYTES,
   TYPE_ELEMENT,
@@ -23,10 +18,11 @@ import {
 } from "../../assembly/codec/token";
 import { FRAME_HEAD_ROOM } from "./frame";
 import { reserve } from "./memory";
+import { SENT_BYTES_MAX, TOKENS_MAX } from "./sizes";
 import { tokens } from "./tokens";
 
 /** Output with room around the message, so that it becomes a frame in place. */
-const output: usize = reserve(FRAME_HEAD_ROOM + MESSAGE_BYTES_MAX + FRAME_CRC_BYTES) + FRAME_HEAD_ROOM;
+const output: usize = reserve(FRAME_HEAD_ROOM + SENT_BYTES_MAX + FRAME_CRC_BYTES) + FRAME_HEAD_ROOM;
 let count: i32 = 0;
 let kind: u32 = 0;
 /** Fields that a message must have; what comes behind them may be left out when it is too long. */
@@ -69,9 +65,9 @@ export function buildText(key: u8, ptr: usize, length: i32): void {
 export function buildBytes(key: u8, ptr: usize, length: i32): void {
   put(TYPE_BYTES, key, <u32>length, <u64>ptr);
 }
-/** Room for a histogram's bytes: the output's end, which that message does not reach. */
+/** Room for a histogram's bytes: the output's end, which the encoder reads before it writes there. */
 export function buildSpare(): usize {
-  return output + MESSAGE_BYTES_MAX - HISTOGRAM_BYTES_MAX;
+  return output + SENT_BYTES_MAX - HISTOGRAM_BYTES_MAX;
 }
 export function buildFloat(key: u8, value: f64): void {
   put(TYPE_FLOAT, key, 0, reinterpret<u64>(value));
@@ -90,7 +86,7 @@ export function buildElement(): void {
 }
 /** Bytes at `built()`, or the negative of a code. */
 export function buildEnd(): i32 {
-  return encodeMessage(kind, tokens, count, output, MESSAGE_BYTES_MAX);
+  return encodeMessage(kind, tokens, count, output, SENT_BYTES_MAX);
 }
 export function built(): usize {
   return output;

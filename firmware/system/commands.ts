@@ -7,8 +7,8 @@
  * so nobody's wall clock counts.
  */
 import {
+  COMMAND_ARGS_MAX,
   COMMANDS_MAX,
-  DECLARED_ARGS_MAX,
   KIND_COMMAND_RESULT,
   NAME_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
@@ -40,6 +40,7 @@ import { hal_app_command, hal_app_read, hal_app_write, hal_now_us } from "./hal"
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
+import { DECLARED_ARGS_MAX } from "./sizes";
 
 /** Fields behind the arguments. */
 const BOOT_KEY: u8 = 4;
@@ -90,8 +91,10 @@ const declared: usize = reserve(<usize>DECLARED_ARGS_MAX * 4);
 let declaredCount: u32 = 0;
 /** Bit set of those that are texts. */
 let declaredTexts: u32 = 0;
-/** Holds either; a call with all its arguments is the shorter one. */
-const call: usize = reserve(DECLARED_BYTES * <usize>DECLARED_ARGS_MAX);
+/** Holds either the declared arguments, or a call with all its arguments. */
+const call: usize = reserve(
+  max(DECLARED_BYTES * <usize>DECLARED_ARGS_MAX, 8 + ARGUMENT_BYTES * <usize>COMMAND_ARGS_MAX),
+);
 /** Arguments of the call that runs. */
 let callCount: u32 = 0;
 let inbox: usize = 0;

@@ -24,13 +24,12 @@ import { frameBreak, frameHead, frameNumber, frameOpen, frameSeal, frameSend, fr
 import { hal_journal_due, hal_journal_prepare, hal_link_kind, hal_link_send, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { gatewayIsOlder, gatewayKnows, gatewayPart } from "./older-gateway";
+import { HELD_BYTES } from "./sizes";
 import { NEVER } from "./timers";
 
 const STREAM: u32 = 1;
 const HEAD_DATA: u32 = 0x10;
 const HEAD_CONTROL: u32 = 0x11;
-/** A frame of the greatest length, or a window of usual ones. */
-const HELD_BYTES: u32 = 1536;
 /** Silence after which unreceipted frames are sent again; doubled each time. */
 const RETRY_US: u64 = 250_000;
 const RETRY_MAX_US: u64 = 4_000_000;

@@ -15,7 +15,7 @@
  *   RETAINED_BASE + 1680   the batch that is still open, BATCH_BYTES (telemetry.ts)
  *   RETAINED_BASE + 2224   the error monitor, MONITOR_ROOM (crash-log.ts)
  *   RETAINED_BASE + 2592   levels and times of outputs (fail-safe.ts)
- *   RETAINED_BASE + 2796   ring
+ *   RETAINED_BASE + 2796   ring             (the compact build has smaller headers and a smaller batch)
  *
  *   header  +0 magic  +4 generation  +8 CRC-32 of the rest  +12 head  +16 tail  +20 records
  *           +24 boot  +28 next sequence  +32 readings dropped  +36 drops  +40 drop records
@@ -24,17 +24,17 @@
  *           length 0xffff: the rest of the ring is unused, the next record is at 0
  */
 import { crc32 } from "../../assembly/codec/crc32";
-import { MESSAGE_WINDOW_MAX } from "../../assembly/codec/schema.generated";
 import { RETAINED_BASE, retainedBytes } from "./memory";
+import { MESSAGE_WINDOW_MAX, READINGS_MAX } from "./sizes";
 
 const MAGIC: u32 = 0x54415246;
-const HEADER_BYTES: usize = 840;
 const DROP_BYTES: usize = 20;
 /** A window of sent ones, and one for each boot that a long outage may span. */
 const DROPS_MAX: u32 = MESSAGE_WINDOW_MAX + 8;
 const HEADER_HEAD: usize = 40;
-/** A batch's 32 readings and its head. */
-const BATCH_BYTES: usize = 544;
+const HEADER_BYTES: usize = HEADER_HEAD + <usize>DROPS_MAX * DROP_BYTES;
+/** A batch's head and its readings. */
+const BATCH_BYTES: usize = 32 + <usize>READINGS_MAX * 16;
 export const BATCH: usize = RETAINED_BASE + HEADER_BYTES * 2;
 const MONITOR_ROOM: usize = 368;
 export const MONITOR: usize = BATCH + BATCH_BYTES;

@@ -3,7 +3,6 @@
 import { decodedKind, decodeMessage } from "../../assembly/codec/message";
 import {
   TOKEN_BYTES,
-  TOKENS_MAX,
   TYPE_BOOL,
   TYPE_FLOAT,
   TYPE_TEXT,
@@ -15,6 +14,7 @@ import {
   tokenValue,
 } from "../../assembly/codec/token";
 import { VALUE_BOOL, VALUE_NUMBER, VALUE_TEXT } from "./build";
+import { TOKENS_MAX } from "./sizes";
 import { STAMP_KEY, tokens } from "./tokens";
 
 let count: i32 = 0;

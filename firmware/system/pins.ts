@@ -3,7 +3,7 @@
  * Whatever ends the app puts its pins back as they are at power-on, or at the level that it declared
  * (fail-safe.ts).
  */
-import { KIND_PIN_STATUS, PINS_MAX } from "../../assembly/codec/schema.generated";
+import { KIND_PIN_STATUS } from "../../assembly/codec/schema.generated";
 import {
   ARGUMENT,
   OUTPUT_TRIPPED,
@@ -36,6 +36,7 @@ import {
 } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
+import { PINS_MAX } from "./sizes";
 import { errorAdd } from "./telemetry";
 import { NEVER } from "./timers";
 

@@ -15,7 +15,6 @@ import {
   HAS_KEY_BIT,
   KIND_DROP,
   KIND_HELLO,
-  MESSAGE_WINDOW_MAX,
   PROTOCOL_MAJOR,
   PROTOCOL_MINOR,
   TAKES_UPDATES_BIT,
@@ -60,6 +59,7 @@ import {
   outboxSent,
   outboxUnsent,
 } from "./outbox";
+import { IS_COMPACT, MESSAGE_WINDOW_MAX } from "./sizes";
 import { appStopped } from "./supervisor";
 import { helloMetrics } from "./telemetry";
 import { NEVER } from "./timers";
@@ -218,6 +218,8 @@ export function sessionWelcome(
   gatewayWelcome();
   traceWelcome();
   window = flightMax < 1 ? 1 : flightMax;
+  // The outbox has drop records for this many messages only.
+  if (IS_COMPACT) window = min(window, <u32>MESSAGE_WINDOW_MAX);
   forget(ackBoot, ackSequence);
   outboxRewind();
   wakeAt = NEVER;

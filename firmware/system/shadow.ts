@@ -6,13 +6,7 @@
  */
 
 import { utf8Status } from "../../assembly/codec/cbor";
-import {
-  KIND_SHADOW,
-  NAME_BYTES_MAX,
-  SHADOW_ENTRIES_MAX,
-  SHADOW_TEXTS_MAX,
-  TEXT_VALUE_BYTES_MAX,
-} from "../../assembly/codec/schema.generated";
+import { KIND_SHADOW, NAME_BYTES_MAX, TEXT_VALUE_BYTES_MAX } from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
 import {
   buildElement,
@@ -32,6 +26,7 @@ import { hal_app_read, hal_app_write } from "./hal";
 import { linkSend } from "./link";
 import { reserve } from "./memory";
 import { parseFind, parseLength, parsePointer, parseUint, parseValue, parseValueType } from "./parse";
+import { SHADOW_ENTRIES_MAX, SHADOW_TEXTS_MAX } from "./sizes";
 
 /**
  * Each slot: +0 value f64, or a text's address u32 and length u32, +8 type u32, +12 name length u32,

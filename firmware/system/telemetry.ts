@@ -11,9 +11,7 @@ import {
   KIND_TELEMETRY,
   LOG_BYTES_MAX,
   METRIC_NAME_BYTES_MAX,
-  METRICS_MAX,
   NAME_BYTES_MAX,
-  READINGS_MAX,
   UNIT_BYTES_MAX,
 } from "../../assembly/codec/schema.generated";
 import { ARGUMENT, POOL_FULL } from "../../assembly/errors/codes.generated";
@@ -38,6 +36,7 @@ import { clockStamp } from "./clock";
 import { hal_app_read, hal_now_us } from "./hal";
 import { reserve } from "./memory";
 import { BATCH, MONITOR, outboxNextSequence, outboxPush } from "./outbox";
+import { METRICS_MAX, READINGS_MAX } from "./sizes";
 import { traceIsSampled, traceSpans } from "./trace";
 
 /** Each metric: +0 name length u8, +1 unit length u8, +2 name, +26 unit. */

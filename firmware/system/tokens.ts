@@ -3,8 +3,9 @@
  * read, its fields are taken, and only then does anything answer it; parse.ts and build.ts each start the
  * table anew.
  */
-import { TOKEN_BYTES, TOKENS_MAX } from "../../assembly/codec/token";
+import { TOKEN_BYTES } from "../../assembly/codec/token";
 import { reserve } from "./memory";
+import { TOKENS_MAX } from "./sizes";
 
 /** Key of a message's stamp, the same in all; no element of a list has one so high. */
 export const STAMP_KEY: u8 = 11;

@@ -23,6 +23,7 @@ import { hal_app_read, hal_app_write, hal_topic_route, hal_topic_send } from "./
 import { linkIsIdle, linkSend } from "./link";
 import { gatewayKnowsKind } from "./older-gateway";
 import { sessionGeneration, sessionIsOpen } from "./session";
+import { IS_COMPACT } from "./sizes";
 import { sleepIsQuiet } from "./sleep";
 import { appStarts, appStopped } from "./supervisor";
 
@@ -57,7 +58,7 @@ let pendingPayload: usize = 0;
 
 /** This is a constant in a base without topics, whose compiler then drops most of this file. */
 export function hasTopics(): bool {
-  return hal_topic_route() != ROUTE_NONE;
+  return !IS_COMPACT && hal_topic_route() != ROUTE_NONE;
 }
 
 export function topicsBrokerState(isUp: bool): void {
@@ -90,6 +91,7 @@ export function topicsReceive(topic: usize, topicLength: u32, payload: usize, pa
 
 /** Asks for the topics' callback, and checks a filter unless it is empty. It is allowed only in setup(). */
 export function topic_listen(filter: usize, length: u32): i32 {
+  if (IS_COMPACT) return -NOT_SUPPORTED;
   let status = setupStatus(CAPABILITY_TOPICS);
   if (status == 0) status = length > <u32>TOPIC_BYTES_MAX ? -ARGUMENT : hal_app_read(filter, built(), length);
   if (status < 0) return status;
@@ -122,6 +124,7 @@ export function topic_send(
   payload: usize,
   payloadLength: u32,
 ): i32 {
+  if (IS_COMPACT) return -NOT_SUPPORTED;
   if (!allowed(CAPABILITY_TOPICS)) return -CAPABILITY_DENIED;
   const isSubscription = action == ACTION_SUBSCRIBE;
   if (action > ACTION_SUBSCRIBE || topicLength - 1 >= <u32>TOPIC_BYTES_MAX) return -ARGUMENT;

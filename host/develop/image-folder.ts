@@ -2,6 +2,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type BoardDefinition, boardNamed } from "../../boards/definitions/definition.ts";
+import { intelHexOf } from "../../boards/flashers/intel-hex.ts";
 import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 import type { NativeBuild } from "../../boards/toolchain/native/image.ts";
 import { isTardigradeError } from "../../protocols/error.ts";
@@ -55,7 +56,10 @@ export async function writeImage(
   const { flashOf, uf2Of } = await import("../../boards/toolchain/native/uf2.ts");
   await writeFile(join(folder, "base.bin"), native.base.bytes);
   await writeFile(join(folder, "app.bin"), native.app.bytes);
-  await writeFile(join(folder, "flash.bin"), flashOf(definition, native));
+  // QEMU loads its file again at each reset, so an image of the whole flash would erase the board's journal.
+  if (definition.takesHex)
+    await writeFile(join(folder, `${name}-${app.board}.hex`), intelHexOf([native.base, native.app]));
+  else await writeFile(join(folder, "flash.bin"), flashOf(definition, native));
   if (definition.uf2 !== undefined)
     await writeFile(join(folder, `${name}-${app.board}.uf2`), uf2Of(definition, native));
 }

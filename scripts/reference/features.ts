@@ -414,9 +414,11 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Deterministic simulation of whole sites from one seed, with thousands of boards or emulated processors",
-      limits: "The micro:bit is not emulated, because it has 16 KB of RAM and the smallest base needs 23 KB.",
+      limits:
+        "The micro:bit runs on QEMU in real time, so a seed does not replay it. Its apps can have 3 KB of RAM.",
       ran: "simulated",
       tests: [
+        "boards/microbit/gateway.test.ts",
         "boards/virtual-board.test.ts",
         "host/world/site-world.test.ts",
         "boards/native/site-world.test.ts",

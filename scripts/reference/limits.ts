@@ -206,6 +206,7 @@ export function limitsPage(): string {
     "## Boards",
     "A pin or an ADC channel that the board lacks fails the build, and so does code that is too large. A stack overflow is a trap.",
     table(BOARDS.map(boardNamed), BOARD_COLUMNS),
+    "A micro:bit has [lower limits](../guides/microbit.md#limits) for apps than those below.",
     ...Object.entries(SECTIONS).flatMap(([title, rows]) => [`## ${title}`, table(rows, columns)]),
   ]);
 }

@@ -21,6 +21,8 @@ export interface BoardSuite {
   /** Real hardware's power cannot be cut by a test. */
   readonly canCutPower: boolean;
   readonly takesUpdates?: boolean;
+  /** Every Pwm of the app is refused, and its pin stays off. */
+  readonly lacksPwm?: boolean;
 }
 
 export function boardSuite(suite: BoardSuite): void {
@@ -107,7 +109,7 @@ export function boardSuite(suite: BoardSuite): void {
       );
     };
     /** The relay's pin is low while it is on. */
-    const ON = { 2: 1, 3: 0, 8: 30_000 };
+    const ON = { 2: 1, 3: 0, 8: suite.lacksPwm ? 0 : 30_000 };
     const OFF = { 2: 0, 3: 1, 8: 0 };
 
     test("what ends the app puts its outputs off, and what it believes then is so", async () => {
@@ -153,17 +155,18 @@ export function boardSuite(suite: BoardSuite): void {
       const { drivePin } = rig.board;
       const read = async () => (await rig.command("pin")).result;
       // Pin 6 is pulled down, pin 9 up; pin 26 would follow pin 10.
-      expect(await read()).toBe(0b0110);
+      const lamp = suite.lacksPwm ? 0 : 0b0100;
+      expect(await read()).toBe(lamp | 0b10);
       if (drivePin === undefined) return;
       drivePin(6, 1);
       drivePin(9, 0);
-      expect(await read()).toBe(0b0101);
+      expect(await read()).toBe(lamp | 0b01);
     });
 
     test("reads its converter as a share of 65535", async () => {
       const rig = await start();
       const first = (await rig.command("read")).result as number;
-      if (suite.name === "mps2") {
+      if (suite.name === "mps2" || suite.name === "microbit") {
         expect(first).toBe(-ERRORS.NOT_SUPPORTED.number);
         return;
       }
@@ -312,7 +315,7 @@ export function boardSuite(suite: BoardSuite): void {
       rig.connected = false;
       await rig.run(6000);
       // Without a gateway an output is what the app makes it.
-      if (rig.board.pinLevel(2) !== undefined) expect(levels(rig, [2, 3, 8])).toEqual([1, 0, 30_000]);
+      if (rig.board.pinLevel(2) !== undefined) expect(levels(rig, [2, 3, 8])).toEqual(Object.values(ON));
       rig.connected = true;
       const before = rig.accepted.length;
       expect(await rig.until(20_000, () => rig.accepted.length >= before + 8)).toBe(true);

@@ -77,6 +77,8 @@ export function serviceSuite(suite: BoardSuite): void {
         expect((await rig.command("call", args)).code).toBe(ERRORS.ARGUMENT.number);
     });
 
+    // A micro:bit has no pin 26.
+    if (suite.name === "microbit") return;
     test("a pin changes its direction, and as an open drain lets others pull it low", async () => {
       const { rig, call } = await peripheralsRig(suite);
       for (const [what, level] of [

@@ -4,12 +4,17 @@ import { loadConfig } from "../../host/config/load.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { type RunningGateway, runGateway } from "../../host/server/run-gateway.ts";
 
-export async function serialGateway(folder: string, port: string, device: string): Promise<RunningGateway> {
+export async function serialGateway(
+  folder: string,
+  port: string,
+  device: string,
+  { keepsHistory = false } = {},
+): Promise<RunningGateway> {
   const text = `
 data: ${join(folder, "data")}
 mqtt: { port: ${await freePort()} }
 http: { port: ${await freePort()} }
-store: { segmentMb: 1, retentionMb: 16, state: memory }
+store: { segmentMb: 1, retentionMb: 16${keepsHistory ? "" : ", state: memory"} }
 log: { level: silent }
 serial:
   - port: ${port}

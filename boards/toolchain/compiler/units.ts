@@ -10,7 +10,7 @@ import { type Pinned, select } from "./select.ts";
 import type { Frame, Target } from "./target.ts";
 
 /** The base leaves a call into the app more stack than this; whatever may need more asks first. */
-const UNCHECKED_STACK_BYTES_MAX = 256;
+export const UNCHECKED_STACK_BYTES_MAX = 256;
 /** Name of the function that sets memory and globals, among the exports. */
 export const INSTANTIATE = "(instantiate)";
 

@@ -9,6 +9,7 @@ import { type BuiltApp, buildOwn, buildSystem } from "../build.ts";
 import type { Module } from "../compiler/decode.ts";
 import { compileThumb, type MachineCode } from "../compiler/thumb/compile.ts";
 import { INSTANTIATE } from "../compiler/units.ts";
+import { HEAP_BYTES } from "../manifest.ts";
 import { prebuiltBase } from "../prebuilt.ts";
 import { locator, type SourceFrame } from "../source-map.ts";
 import { baseRecipe, buildBase } from "./gcc.ts";
@@ -39,7 +40,7 @@ const KEPT_BITS = 0xfffe;
 
 export type Compilable = Pick<
   BuiltApp,
-  "wasm" | "manifest" | "capabilities" | "arenaBytes" | "names" | "lines"
+  "wasm" | "manifest" | "capabilities" | "arenaBytes" | "heapBytes" | "names" | "lines"
 >;
 
 /** With a public `key`, the board takes the updates that it signs. */
@@ -91,22 +92,31 @@ export async function machineCodeOf(
 export async function baseImage(board: NativeDefinition, wanted: BaseKind): Promise<NativeImage> {
   const largest = isUpdatable(wanted) ? "updatable-extended" : "extended";
   const kind = baseKindsOf(board).includes(wanted) ? wanted : largest;
-  const system = await buildSystem();
+  const system = await buildSystem(board);
   return (
     prebuiltBase(`${board.name}-${kind}`, baseRecipe(board, system, kind).digest) ??
     buildBase(board, system, kind)
   );
 }
 
-function checkSize(board: NativeDefinition, { manifest, arenaBytes }: Compilable, code: MachineCode): void {
+function checkSize(
+  board: NativeDefinition,
+  { manifest, arenaBytes, heapBytes = 0 }: Compilable,
+  code: MachineCode,
+): void {
   const { slot } = placeOf(board);
   const flashOver = HEADER_BYTES + code.bytes.length - slot.bytes;
   const ramOver = code.ram.bytes - board.ram.app.bytes;
   if (flashOver <= 0 && ramOver <= 0) return;
+  const fittingHeap = heapBytes - ramOver;
+  const remedy =
+    fittingHeap >= HEAP_BYTES.min
+      ? `Its heap is ${heapBytes} of them, so set "heapBytes" in app.json to ${fittingHeap - (fittingHeap % 8)} or less.`
+      : "Use smaller arrays or fewer strings.";
   const what =
     flashOver > 0
       ? `is ${flashOver} bytes larger than its slot of ${slot.bytes}. Use --stats to see what takes the space, and remove what you do not need.`
-      : `needs ${ramOver} bytes more RAM than the board gives to apps. Its memory takes ${arenaBytes} bytes. Use smaller arrays or fewer strings.`;
+      : `needs ${ramOver} bytes more RAM than the board gives to apps. Its memory takes ${arenaBytes} bytes. ${remedy}`;
   throw new TardigradeError("BUILD_SIZE", `${manifest.name} ${what}`, {
     context: { component: "toolchain" },
   });

@@ -1,6 +1,7 @@
 /** Says why a board refuses a declaration, and what to write instead. The system itself decides whether. */
 import { errorCodeOf } from "../../../protocols/error.ts";
 import { ERRORS, type ErrorCode, LIMITS } from "../../../protocols/table.ts";
+import { appLimitsOf } from "../../definitions/app-limits.ts";
 import type { BoardPins } from "../../definitions/definition.ts";
 
 export interface Problem {
@@ -48,17 +49,18 @@ const REASONS: Readonly<Record<string, (refused: Refused) => string>> = {
       : periodUs > 0 && periodUs < 1000
         ? `The period of everyMicroseconds() must be at least 100, not ${periodUs}.`
         : `The period of every() must be 1 ms to 7 days, not ${Number(periodUs) / 1000} ms.`,
-  metric: ({ code, values: [name, length, unit, unitLength], text }) => {
+  metric: ({ code, values: [name, length, unit, unitLength], text, board }) => {
     if (code === "POOL_FULL")
-      return `${tooMany(LIMITS.METRICS_MAX, "metrics")} Send rare values with eventWith().`;
+      return `${tooMany(appLimitsOf(board).METRICS_MAX, "metrics")} Send rare values with eventWith().`;
     return unitLength > LIMITS.UNIT_BYTES_MAX
       ? `The unit "${text(unit, unitLength)}" is longer than ${LIMITS.UNIT_BYTES_MAX} bytes. Use a short one, such as "Cel".`
       : wrongName("metric", text(name, length));
   },
-  shadow_declare: ({ code, values: [name, length, type], text }) => {
+  shadow_declare: ({ code, values: [name, length, type], text, board }) => {
     if (code !== "POOL_FULL") return wrongName("setting", text(name, length));
-    const strings = type === SHADOW_TEXT ? `, of which ${LIMITS.SHADOW_TEXTS_MAX} can be strings` : "";
-    return `${tooMany(LIMITS.SHADOW_ENTRIES_MAX, `settings${strings}`)} Remove one, or make it a constant.`;
+    const strings =
+      type === SHADOW_TEXT ? `, of which ${appLimitsOf(board).SHADOW_TEXTS_MAX} can be strings` : "";
+    return `${tooMany(appLimitsOf(board).SHADOW_ENTRIES_MAX, `settings${strings}`)} Remove one, or make it a constant.`;
   },
   command: ({ code, values: [name, length], text }) =>
     code === "POOL_FULL"
@@ -100,6 +102,8 @@ export const DECLARATIONS = Object.keys(REASONS);
 export function refusalOf(call: Declaration): Problem | undefined {
   if (NEED_PERIPHERALS.includes(call.name) && !call.board.hasPeripherals)
     return lacking(call.board, "buses, edge detection or PWM frequencies");
+  if (call.board.isCompact && call.name === "pin_output" && call.values[1] === MODE_PWM)
+    return lacking(call.board, "PWM");
   if (call.status >= 0) return weakPullDown(call);
   const code = errorCodeOf(-call.status);
   const reason = REASONS[call.name]?.({ ...call, code, values: call.values as Refused["values"] });
@@ -142,6 +146,13 @@ const ONLY_WARNED = [10, 11];
 export function announcedProblem(what: number, value: number, board: Board): Problem | undefined {
   if (what === 1 && board.adcChannels === 0) return lacking(board, "ADC");
   const text = ANNOUNCED[what]?.(value, board);
+  if (what === 1 && !text && board.name === "microbit")
+    return {
+      text:
+        "QEMU's micro:bit has no ADC, so reading this returns -NOT_SUPPORTED there. " +
+        "For a real board, add // tardi-expect-refusal to this line.",
+      isWarning: true,
+    };
   return text ? { text, isWarning: ONLY_WARNED.includes(what) } : undefined;
 }
 
@@ -162,8 +173,8 @@ function tooMany(most: number, what: string): string {
   return `An app can have at most ${most} ${what}, and this is one more.`;
 }
 
-function tooManyArguments(): string {
-  return `${tooMany(LIMITS.DECLARED_ARGS_MAX, "declared arguments in all its commands")} A number can be read without a declaration.`;
+function tooManyArguments({ board }: Refused): string {
+  return `${tooMany(appLimitsOf(board).DECLARED_ARGS_MAX, "declared arguments in all its commands")} A number can be read without a declaration.`;
 }
 
 function wrongName(what: string, name: string): string {
@@ -174,6 +185,8 @@ function wrongPin({ code, values: [pin, mode, off, maxOnMs], board }: Refused): 
   const missing = missingPin(pin >>> 0, board);
   if (missing !== undefined) return missing;
   if (maxOnMs >>> 0 > MAX_ON_MS) return `maxOnMs can be up to a day (86,400,000), not ${maxOnMs >>> 0}.`;
+  if (code === "POOL_FULL" && board.isCompact)
+    return `${tooMany(appLimitsOf(board).PINS_MAX, "pins in use")} Use fewer, or use a Pico.`;
   if (code === "POOL_FULL")
     return `${tooMany(SAFE_OUTPUTS_MAX, "outputs with a safe level (LOW or HIGH) or maxOnMs")} Leave both out where the pin may float.`;
   if (code === "ARGUMENT" && off >>> 0 > RELEASED)
@@ -204,6 +217,8 @@ function missingChannel(channel: number, board: Board): string {
 }
 
 function lacking(board: Board, what: string): Problem {
+  if (board.isCompact)
+    return { text: `${titleOf(board)} has no driver for ${what}. Remove this, or use a Pico.` };
   return { text: `${titleOf(board)} has no ${what}, so this returns -NOT_SUPPORTED there.`, isWarning: true };
 }
 

@@ -5,6 +5,7 @@
 import { METRICS_MAX } from "../../../assembly/codec/schema.generated";
 import { ENROLMENT_BYTES } from "../enrolment";
 import { hal_data_bytes } from "../hal";
+import { IS_COMPACT } from "../sizes";
 import { takesUpdates, WORK_BYTES, work } from "../update/record";
 
 export const AREA_VALUES: u32 = 0;
@@ -30,7 +31,7 @@ export const FLASH_MEMORY_BYTES: usize = MESSAGE + PAYLOAD_BYTES_MAX;
 
 /** This is a constant in a base without the areas, whose compiler then drops all of this folder. */
 export function hasDataFlash(): bool {
-  return hal_data_bytes(AREA_VALUES) != 0;
+  return !IS_COMPACT && hal_data_bytes(AREA_VALUES) != 0;
 }
 
 export function flashMemory(offset: usize): usize {

@@ -7,6 +7,7 @@
 import { ED25519_BYTES } from "../../../assembly/crypto/ed25519";
 import { hal_record_write, hal_slot_bytes } from "../hal";
 import { RETAINED_BASE, retainedBytes } from "../memory";
+import { IS_COMPACT } from "../sizes";
 
 export const PAGE_BYTES: u32 = 256;
 export const PART_BASE: u32 = 0;
@@ -64,7 +65,7 @@ export class TrialTerms {
 
 /** Constant in a base without updates, whose compiler then drops all of this folder. */
 export function takesUpdates(): bool {
-  return hal_slot_bytes(PART_APP) != 0;
+  return !IS_COMPACT && hal_slot_bytes(PART_APP) != 0;
 }
 
 export function work(): usize {

@@ -67,6 +67,11 @@ export async function flashApp(
 function flashable(definition: BoardDefinition): NativeDefinition & Required<Pick<NativeDefinition, "uf2">> {
   if (definition.kind === "native" && definition.uf2 !== undefined)
     return { ...definition, uf2: definition.uf2 };
+  if (definition.kind === "native" && definition.takesHex)
+    throw new TardigradeError(
+      "BUILD_BOARD",
+      `This command cannot flash a ${definition.name}. Run \`tardi build --board ${definition.name} --out FOLDER\`, and copy the .hex file to the board's drive.`,
+    );
   const what = {
     virtual:
       "it runs in Node.js; start one with `tardi build --out FOLDER` and `tardi boards run --image FOLDER`",

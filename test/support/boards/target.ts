@@ -9,7 +9,7 @@ import type { Processor } from "../../../boards/toolchain/compiler/processors.ts
 export type Series = readonly (readonly number[])[];
 
 export interface TargetBoard {
-  readonly name: "virtual" | "pico" | "pico2" | "posix" | "mps2" | Processor | "serial";
+  readonly name: "virtual" | "pico" | "pico2" | "posix" | "mps2" | "microbit" | Processor | "serial";
   /**
    * Where the board's time is the wall's: how long to wait at least, in its milliseconds, for what must
    * happen.
