@@ -1,12 +1,14 @@
 #!/usr/bin/env node
 /** What `tardi` starts: looks at Node before it reads what an old one cannot. Loads nothing itself. */
 import { nodeProblem } from "../io/machine/node-version.ts";
+import { obeySignalsAsFirstProcess } from "../server/process/first-process.ts";
 import { becomeSmall } from "../server/process/restart-in-place.ts";
 
 const problem = nodeProblem(process.versions.node);
 if (problem === "") {
   // A process that begins again loads nothing twice.
   if (process.argv[2] === "gateway" && process.argv[3] === "run") becomeSmall();
+  obeySignalsAsFirstProcess();
   import("./main.ts").then((main) => main.run());
 } else {
   process.stderr.write(`tardigrade does not run on Node ${process.versions.node}. ${problem}\n`);
