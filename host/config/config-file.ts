@@ -2,11 +2,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { TardigradeError } from "../../protocols/error.ts";
 import { savedText } from "../../protocols/saved-text.ts";
-import { detectPlatform } from "../io/machine/platform.ts";
 import { knownIn } from "../server/setup/access.ts";
 import { type Config, type Environment, type Loaded, loadLayers, loadPlace } from "./load.ts";
 import type { Overrides } from "./overrides.ts";
-import { choicesFor } from "./platform-defaults.ts";
+import { choicesAt } from "./platform-defaults.ts";
 import { effective, latest } from "./versions.ts";
 import { readVersions } from "./versions-file.ts";
 
@@ -50,7 +49,7 @@ export function openConfig(place: ConfigPlace, environment: Environment = proces
     const loaded = loadLayers(text, source, {
       environment,
       knownIn: (configured) => knownIn(place.data ?? configured),
-      choicesAt: (configured) => choicesFor(detectPlatform(place.data ?? configured)),
+      choicesAt: (configured) => choicesAt(place.data ?? configured),
       overrides,
     });
     const { data } = place;

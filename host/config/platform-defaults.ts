@@ -49,6 +49,11 @@ export function choicesFor(platform: Platform): Choice["settings"] {
   return Object.assign({}, ...CHOICES.filter(({ holds }) => holds(platform)).map(({ settings }) => settings));
 }
 
+/** Returns the defaults for a gateway on this machine whose data folder is `data`. */
+export function choicesAt(data: string): Choice["settings"] {
+  return choicesFor(detectPlatform(data));
+}
+
 export function platformText({ kind, cores, memoryMb, storage }: Platform): string {
   const memory = memoryMb === 0 ? "memory unknown" : `${memoryMb} MB`;
   return `${kind}, ${Number(cores.toFixed(2))} ${cores === 1 ? "core" : "cores"}, ${memory}, data on ${storage}`;

@@ -87,14 +87,14 @@ export interface GatewayConfig {
  */
 export async function startGateway(config: GatewayConfig = {}): Promise<RunningGateway & AsyncDisposable> {
   // Whoever brings parts of their own loads none of these.
-  const [{ runGateway }, { loadConfig }, { knownIn }] = await Promise.all([
+  const [{ runGateway }, { loadLayers }, { choicesAt }, { knownIn }] = await Promise.all([
     import("../server/run-gateway.ts"),
     import("../config/load.ts"),
+    import("../config/platform-defaults.ts"),
     import("../server/setup/access.ts"),
   ]);
-  const running = await runGateway(
-    loadConfig(JSON.stringify(config), "startGateway()", process.env, knownIn),
-  );
+  const options = { environment: process.env, knownIn, choicesAt };
+  const running = await runGateway(loadLayers(JSON.stringify(config), "startGateway()", options).config);
   return disposable({ ...running, gateway: checkedGateway(running.gateway) });
 }
 

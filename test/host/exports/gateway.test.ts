@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { startGateway } from "../../../host/exports/gateway.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 
@@ -32,6 +32,24 @@ test("a gateway in three lines, with the machine's own parts", async () => {
     await close();
     rmSync(data, { recursive: true, force: true });
   }
+});
+
+test("it takes the defaults of its environment", async () => {
+  const data = mkdtempSync(join(tmpdir(), "tardigrade-started-"));
+  const { env } = process;
+  // A WebAssembly host keeps the state in memory.
+  process.env = { ...env, SHELL: "/bin/jsh" };
+  onTestFinished(() => {
+    process.env = env;
+    rmSync(data, { recursive: true, force: true });
+  });
+  await using _ = await startGateway({
+    data,
+    mqtt: { port: 0 },
+    http: { port: 0 },
+    log: { level: "silent" },
+  });
+  expect(existsSync(join(data, "state"))).toBe(false);
 });
 
 test("what is wrong in its configuration is said", async () => {
