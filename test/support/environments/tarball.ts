@@ -1,0 +1,28 @@
+/** Packs the package in a copy of the sources, because other tests rebuild dist/ at the same time. */
+import { cpSync, globSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../processes.ts";
+import { cached, outputOf } from "./cache.ts";
+
+const SOURCES = ["{assembly,boards,firmware,host,protocols,scripts}/**", "{package*,tsconfig}.json"];
+/** A change of these files does not cause a new build. */
+const OTHERS = ["docs", "README.md", "LICENSE-*", "build/*.{wasm,hash}"];
+
+/** Returns the path of the file that `npm pack` writes. */
+export async function packedTarball(): Promise<string> {
+  const sources = globSync(SOURCES, { cwd: ROOT })
+    .filter((path) => statSync(join(ROOT, path)).isFile())
+    .sort();
+  const inputs = sources.flatMap((path) => [path, readFileSync(join(ROOT, path))]);
+  const folder = await cached("tarball", inputs, async (draft) => {
+    const copy = join(draft, "sources");
+    mkdirSync(copy);
+    for (const path of [...sources, ...globSync(OTHERS, { cwd: ROOT })])
+      cpSync(join(ROOT, path), join(copy, path), { recursive: true });
+    await outputOf("cp", ["--archive", "--link", "node_modules/", copy]);
+    await outputOf(process.execPath, ["scripts/build.ts"], copy);
+    await outputOf("npm", ["pack", "--silent", "--ignore-scripts", "--pack-destination", draft], copy);
+    rmSync(copy, { recursive: true });
+  });
+  return globSync(join(folder, "*.tgz"))[0] as string;
+}
