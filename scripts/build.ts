@@ -42,6 +42,6 @@ function declarations(): void {
   );
   if (status !== 0) process.exit(1);
   for (const name of globSync("**/*.d.ts", { cwd: types }))
-    if (!/^(host|protocols|boards)\//.test(name)) rmSync(join(types, name));
+    if (!/^(host|protocols|boards)[\\/]/.test(name)) rmSync(join(types, name));
   finishDeclarations(types);
 }

@@ -73,11 +73,15 @@ export async function buildPrograms(folder: string): Promise<void> {
   // The maps lead scripts/coverage.ts back to the sources. Node does not read external maps.
   const { outputs } = await bundle(PROGRAMS, folder, { sourcemap: "external" });
   const page = join(folder, "ui");
-  if (!existsSync(page)) symlinkSync("../ui", page);
+  if (!existsSync(page)) symlinkSync("../ui", page, "junction");
   writeFileSync(stamp, hash);
   // Programs of a test run that began before load their chunks, whose names have their hash, as they go.
   for (const path of globSync(join(folder, "chunks/*")))
-    if (!(relative(ROOT, path) in outputs) && Date.now() - statSync(path).mtimeMs > OLD_MS) rmSync(path);
+    if (
+      !(relative(ROOT, path).replaceAll("\\", "/") in outputs) &&
+      Date.now() - statSync(path).mtimeMs > OLD_MS
+    )
+      rmSync(path);
 }
 
 function sourcesHash(): string {

@@ -3,7 +3,7 @@
  * call.
  */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { type Plugin, rolldown } from "rolldown";
 import { minify, parse } from "rolldown/utils";
 import { CATEGORIES, ERRORS, type ErrorCode, RECOVERIES, SEVERITIES } from "../protocols/table.ts";
@@ -46,7 +46,7 @@ export async function packageCode(entries: Readonly<Record<string, string>>): Pr
   const files = new Map<string, string>();
   for (const chunk of chunks) {
     if (chunk.type !== "chunk") throw new Error(`${chunk.fileName} is no code.`);
-    for (const path of chunk.moduleIds) inputs.add(path.replace(`${ROOT}/`, ""));
+    for (const path of chunk.moduleIds) inputs.add(path.replace(`${ROOT}${sep}`, "").replaceAll("\\", "/"));
     files.set(chunk.fileName, await small(chunk.fileName, chunk.code));
   }
   const texts = await coreTexts([...files.values()].join("\n"));

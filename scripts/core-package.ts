@@ -8,16 +8,8 @@
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import {
-  cpSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cp } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { ERRORS } from "../protocols/table.ts";
 import { packageCode } from "./core-package-code.ts";
@@ -60,7 +52,8 @@ export async function buildCorePackage(folder: string): Promise<void> {
     }
   }
   rmSync(folder, { recursive: true, force: true });
-  cpSync(kept, folder, { recursive: true });
+  // On Windows, cpSync of Node.js 22 crashes if the path is not ASCII.
+  await cp(kept, folder, { recursive: true });
 }
 
 async function build(folder: string): Promise<void> {

@@ -13,7 +13,7 @@ export function finishDeclarations(folder: string): void {
   for (const name of globSync("**/*.d.ts", { cwd: folder })) {
     const path = join(folder, name);
     const text = readFileSync(path, "utf8").replaceAll(/(from|import\()\s*"(\.[^"]+)\.ts"/g, '$1 "$2.js"');
-    const home = relative(dirname(path), join(folder, "webassembly.js"));
+    const home = relative(dirname(path), join(folder, "webassembly.js")).replaceAll("\\", "/");
     const from = home.startsWith(".") ? home : `./${home}`;
     const needed = /\bWebAssembly\./.test(text) ? `import type * as WebAssembly from "${from}";\n` : "";
     writeFileSync(path, needed + text);

@@ -66,7 +66,9 @@ function joined(entry: string, files: Sources): string {
     }
   }
   const heads = [...imports].map(([from, names]) => {
-    const specifier = relative(dirname(entry), from).replace(/\.d\.ts$/, ".ts");
+    const specifier = relative(dirname(entry), from)
+      .replaceAll("\\", "/")
+      .replace(/\.d\.ts$/, ".ts");
     return `import { ${[...names].join(", ")} } from "${specifier}";`;
   });
   return `${[...heads, ...texts].join("\n")}\n`;

@@ -4,14 +4,16 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, isAbsolute, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const given = process.env.INIT_CWD || root;
 // npm sets it for the install that precedes its own packing.
 const isPreparing = Object.keys(process.env).some((name) => name.startsWith("_PACOTE_NO_PREPARE_"));
-if (!isPreparing && relative(root, given).startsWith("..") && !existsSync(join(root, "dist/cli.js"))) {
+// On Windows, the way to another drive is an absolute path.
+const way = relative(root, given);
+if (!isPreparing && (way.startsWith("..") || isAbsolute(way)) && !existsSync(join(root, "dist/cli.js"))) {
   const { status } = spawnSync("node", [join(root, "scripts/build.ts")], {
     cwd: root,
     stdio: ["ignore", 2, 2],

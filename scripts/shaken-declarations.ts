@@ -4,7 +4,7 @@
  * show.
  */
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import ts from "typescript";
 
 interface Place {
@@ -25,7 +25,9 @@ interface Declared {
 /** Shakes all of `folder`; `entries` are paths within it. */
 export function shakeDeclarations(folder: string, entries: readonly string[]): void {
   const files = new Map(
-    globSync("**/*.d.ts", { cwd: folder }).map((path) => [path, read(folder, path)] as const),
+    globSync("**/*.d.ts", { cwd: folder })
+      .map((path) => path.replaceAll("\\", "/"))
+      .map((path) => [path, read(folder, path)] as const),
   );
   const kept = new Set<ts.Node>();
   const names = new Set<string>();
@@ -112,7 +114,7 @@ function read(folder: string, path: string): Declared {
 /** The file that `path` means by a specifier. */
 export function target(path: string, specifier: ts.Node): string {
   const text = ts.isStringLiteral(specifier) ? specifier.text : "";
-  return text.startsWith(".") ? join(dirname(path), text).replace(/(\.d)?\.[tj]s$/, ".d.ts") : text;
+  return text.startsWith(".") ? posix.join(dirname(path), text).replace(/(\.d)?\.[tj]s$/, ".d.ts") : text;
 }
 
 export function namesOf(statement: ts.Statement): readonly string[] {

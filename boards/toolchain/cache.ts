@@ -59,7 +59,8 @@ async function fill(root: string, entry: string, make: (folder: string) => Promi
     await make(work);
     await writeFile(join(work, USED), "");
     await rename(work, entry).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;
+      // Another build was faster. Windows reports that as EPERM.
+      if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST" && !existsSync(entry)) throw error;
     });
   } finally {
     await rm(work, { recursive: true, force: true });

@@ -51,7 +51,8 @@ export async function fromCache<Result>(options: Cacheable<Result>): Promise<Res
   await mkdir(folder, { recursive: true });
   const draft = `${index}.${randomUUID()}`;
   await writeFile(draft, JSON.stringify(paths));
-  await rename(draft, index);
+  // Windows refuses while another build reads the list. The next build then compiles again.
+  await rename(draft, index).catch(() => rm(draft, { force: true }));
   await forgetOldest(folder);
   return result;
 }

@@ -196,7 +196,7 @@ export function compile(options: CompileOptions): Promise<Compiled> {
     ],
     root,
     read: (path) => {
-      const inPackage = PACKAGE_PATH.exec(path)?.[1];
+      const inPackage = PACKAGE_PATH.exec(path.replaceAll("\\", "/"))?.[1];
       if (inPackage === undefined) options.beforeRead?.(path);
       const file = inPackage ? join(packageRoot(), inPackage.replace(ALIAS.from, ALIAS.to)) : path;
       return virtual?.get(path) ?? (existsSync(file) ? savedText(readFileSync(file), { name: file }) : null);

@@ -6,7 +6,8 @@
  * through componentize-js, which puts an engine into the component; without its features for clock, random
  * numbers, output and HTTP it imports nothing.
  */
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { compile, type Diagnostic, packageRoot } from "./compile.ts";
@@ -179,7 +180,7 @@ async function buildScript(file: string): Promise<BuiltPlugin> {
     const message = `${file} does not become a component: ${cause instanceof Error ? cause.message : String(cause)}`;
     throw new TardigradeError("BUILD_FAILED", message, { cause });
   } finally {
-    rmSync(entry, { force: true });
+    await rm(entry, { force: true });
   }
 }
 

@@ -1,6 +1,6 @@
 /** Waits for a change of some files. It watches their folders, since editors save by replacing a file. */
 import { existsSync, type FSWatcher, watch } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, normalize } from "node:path";
 import { systemClock } from "../io/clock.ts";
 
 /** One save is several events. */
@@ -16,7 +16,8 @@ export class SourceWatch {
   readonly add = (file: string): void => {
     const folder = dirname(file);
     if (folder === file) return;
-    this.#files.add(file);
+    // TypeScript writes forward slashes on Windows too.
+    this.#files.add(normalize(file));
     if (this.#folders.has(folder)) return;
     if (!existsSync(folder)) return this.add(folder);
     const watcher = watch(folder, (_event, name) => {

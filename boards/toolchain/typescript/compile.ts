@@ -4,7 +4,7 @@
  * translation is not in the cache.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, normalize, relative } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { savedText } from "../../../protocols/saved-text.ts";
 import { digestOf } from "../cache.ts";
@@ -65,7 +65,7 @@ export async function compileTypeScript(
       `${message}\n  ${error.file}:${error.line} ${error.message}\n  ${error.excerpt}`,
     );
   }
-  const generated = { file: relative(root, entry), translation };
+  const generated = { file: relative(root, entry).replaceAll("\\", "/"), translation };
   const { rehearsal } = compiled;
   return {
     ...compiled,
@@ -99,7 +99,7 @@ function translated({
     key: ["translation", ownDigest(), relative(root, path), JSON.stringify(settings)],
     root,
     read: (file) => {
-      if (!file.startsWith(supportFolder)) beforeRead?.(file);
+      if (!normalize(file).startsWith(supportFolder)) beforeRead?.(file);
       return existsSync(file) && statSync(file).isFile()
         ? savedText(readFileSync(file), { name: file })
         : null;
