@@ -24,7 +24,7 @@ const TOGETHER = [
 const APART = [
   "test/host/cli/{no-modes,start,state-setup}.test.ts",
   "test/host/cluster/bounded.test.ts",
-  "test/host/io/kernel-lock.test.ts",
+  "test/host/io/{kernel-lock,windows}.test.ts",
 ];
 const ALL = ["test/**/*.test.ts"];
 /** Globs to leave out, one a line (scripts/test.ts). The flag --exclude does not reach the projects. */

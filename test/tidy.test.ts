@@ -74,6 +74,9 @@ describe("seams", () => {
     const others = hosts.filter((path) => !/^host\/(library|exports)\//.test(path));
     expect(offenders(others, /(from |import\()"[./]+\/library\//)).toEqual([]);
   });
+  test("nothing calls rmSync or cpSync, which some versions of Node.js break on Windows outside ASCII", () => {
+    expect(offenders(hosts, /\b(rmSync|cpSync)\(/)).toEqual([]);
+  });
   test("native libraries stay behind their one file", () => {
     const homes = { lmdb: "host/store/lmdb-state.ts", serialport: "host/io/devices/serial.ts" };
     for (const [library, home] of Object.entries(homes)) {

@@ -336,7 +336,9 @@ export function listenError(
     case "EACCES":
       return new TardigradeError(
         "CONFIG_INVALID",
-        `This user may not listen on port ${port}; set http.port above 1023.`,
+        process.platform === "win32"
+          ? `Windows or another program has reserved port ${port}; change http.port.`
+          : `This user may not listen on port ${port}; set http.port above 1023.`,
         options,
       );
     case "EADDRNOTAVAIL":

@@ -13,13 +13,16 @@ export interface Child {
 
 /** Lines that are no JSON objects are not for us. */
 export function startChild(args: readonly string[], onLine: (value: Record<string, unknown>) => void): Child {
+  const isWindows = process.platform === "win32";
   const child = spawn(process.execPath, [process.argv[1] as string, ...args], {
-    stdio: ["pipe", "pipe", "inherit"],
-    // A terminal sends Ctrl-C to its whole group, and these must serve on until all is counted.
-    detached: true,
+    stdio: ["pipe", "pipe", isWindows ? "pipe" : "inherit"],
+    // A terminal sends Ctrl-C to its whole group, and these must serve on until all is counted. On Windows,
+    // a detached process could not write to our console, and one that inherits nothing gets a hidden console.
+    detached: !isWindows,
     windowsHide: true,
     env: { ...process.env, [LIFELINE]: "1" },
   });
+  child.stderr?.on("data", (chunk: Buffer) => process.stderr.write(chunk));
   const exited = new Promise<number | NodeJS.Signals>((resolve) => {
     child.once("exit", (code, signal) => resolve(signal ?? code ?? 0));
     child.once("error", () => resolve(1));
@@ -37,6 +40,11 @@ export function startChild(args: readonly string[], onLine: (value: Record<strin
       if (child.exitCode === null) child.stdin?.write(`${line}\n`);
     },
   };
+}
+
+/** Asks a gateway or a store node to shut down. Windows has no signal for that, so this cuts its lifeline. */
+export function askToEnd(child: Pick<Child, "process"> | undefined): void {
+  child?.process.stdin?.end();
 }
 
 const END_MS = 20_000;

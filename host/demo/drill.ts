@@ -1,7 +1,8 @@
 /**
  * `tardi start --drill`: faults one by one in a simulated site, the alert of each, and a week without any.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildApp, buildSystem } from "../../boards/toolchain/build.ts";
@@ -78,7 +79,7 @@ export async function drillCommand(options: DrillCommandOptions): Promise<number
     }
     return right === faults.length && falseAlerts.length === 0 ? 0 : 1;
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import { BridgeClient } from "../client/bridge-client.ts";
 import type { Clock } from "../io/seams.ts";
-import { type Child, endChild, startChild, usageOf } from "./child.ts";
+import { askToEnd, type Child, endChild, startChild, usageOf } from "./child.ts";
 
 const READY_MS = 60_000;
 
@@ -130,7 +130,7 @@ export class GatewayProcess {
     const child = this.#child;
     child?.process.kill("SIGKILL");
     await child?.exited;
-    if (isDiskLost) await rm(this.data, { recursive: true, force: true });
+    if (isDiskLost) await rm(this.data, { recursive: true, force: true, maxRetries: 5 });
     await prepare?.();
     this.restarts += 1;
     await this.#start();
@@ -172,7 +172,7 @@ export class GatewayProcess {
   async close(): Promise<void> {
     this.#isStopping = true;
     await this.#bridge?.close();
-    this.#child?.process.kill("SIGTERM");
+    askToEnd(this.#child);
     await endChild(this.#child, this.#options.clock);
   }
 }

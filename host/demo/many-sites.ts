@@ -22,7 +22,9 @@ export async function startCommand(given: StartOptions & { readonly sites: numbe
   const options = { ...given, pico: 0, uno: false, weather: false };
   const clock = systemClock();
   const folder = await mkdtemp(join(tmpdir(), "tardi-sites-"));
-  const closers: (() => Promise<void>)[] = [() => rm(folder, { recursive: true, force: true })];
+  const closers: (() => Promise<void>)[] = [
+    () => rm(folder, { recursive: true, force: true, maxRetries: 5 }),
+  ];
   const { promise: ended, resolve: end, reject: onFailure } = Promise.withResolvers<unknown>();
   ended.catch(() => undefined);
   process.on("SIGINT", end).once("SIGTERM", end);

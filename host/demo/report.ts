@@ -66,7 +66,9 @@ export function summarize({
     note(
       `The Arduino Uno, counted separately because it cannot resend readings: ${firmata.stored} readings stored, ${firmata.forwarded} forwarded.`,
     );
+  // Memory and CPU time are measured only on Linux.
+  const usage = gateway.rssMb > 0 ? `${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ` : "";
   note(
-    `${commands.acked} of ${commands.sent} commands answered. Gateway: ${gateway.rssMb} MB, ${gateway.cpuPercent} % of a core, ${counted(gateway.restarts, "restart")}.`,
+    `${commands.acked} of ${commands.sent} commands answered. Gateway: ${usage}${counted(gateway.restarts, "restart")}.`,
   );
 }

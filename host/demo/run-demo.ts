@@ -380,6 +380,6 @@ export async function startCommand(options: StartOptions): Promise<number> {
   } finally {
     await run.close();
     await downstream.close();
-    if (options.data === undefined) await rm(data, { recursive: true, force: true });
+    if (options.data === undefined) await rm(data, { recursive: true, force: true, maxRetries: 5 });
   }
 }

@@ -14,7 +14,7 @@ import type { BridgeClient } from "../client/bridge-client.ts";
 import { freePorts } from "../io/free-ports.ts";
 import type { Clock } from "../io/seams.ts";
 import { isMember } from "../server/site/membership-file.ts";
-import { type Child, endChild, startChild } from "./child.ts";
+import { askToEnd, type Child, endChild, startChild } from "./child.ts";
 import { startEtcd } from "./etcd-processes.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import { joinBox, type LocalBox, replaceBox, untilAllVote } from "./joined-boxes.ts";
@@ -187,8 +187,9 @@ export class SiteProcesses {
   async close(): Promise<void> {
     for (const gateway of this.#gateways) await gateway.close();
     // In order etcd takes seven seconds, and its log outlives this.
-    const signal = this.#options.coordination === "etcd" ? "SIGKILL" : "SIGTERM";
-    for (const node of this.#nodes) node.process.kill(signal);
+    for (const node of this.#nodes)
+      if (this.#options.coordination === "etcd") node.process.kill("SIGKILL");
+      else askToEnd(node);
     for (const node of this.#nodes) await endChild(node, this.#options.clock);
     await this.#broker?.close();
   }

@@ -4,21 +4,12 @@
  * owner alone. The gateway looks at the file's state at most every LOOK_MS, so that a revocation counts
  * within that time and a flood of log-ins reads no file.
  */
-import {
-  chownSync,
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { chownSync, closeSync, fsyncSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
+import { removeWhenFreeSync, renameWhenFree } from "./machine/busy-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
 import type { Clock, Logger } from "./seams.ts";
 
@@ -61,7 +52,7 @@ export async function changeText<T>(
   try {
     giveToFolder(`${path}.lock${KERNEL_LOCK}`);
     const { text, result } = await change(readText(path));
-    replaceText(path, text);
+    await replaceText(path, text);
     return result;
   } finally {
     await lock.release();
@@ -81,7 +72,7 @@ async function takeTurn(path: string): Promise<HeldLock> {
 }
 
 /** All of it or nothing: on a full disk the former text stays. */
-function replaceText(path: string, text: string): void {
+async function replaceText(path: string, text: string): Promise<void> {
   if (Buffer.byteLength(text) > FILE_BYTES_MAX)
     throw new TardigradeError(
       "REQUEST_INVALID",
@@ -97,9 +88,9 @@ function replaceText(path: string, text: string): void {
       closeSync(file);
     }
     giveToFolder(partial);
-    renameSync(partial, path);
+    await renameWhenFree(partial, path);
   } catch (cause) {
-    rmSync(partial, { force: true });
+    removeWhenFreeSync(partial);
     throw new TardigradeError("DISK_IO", `${path} could not be written: ${(cause as Error).message}`, {
       cause,
     });

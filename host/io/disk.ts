@@ -18,10 +18,11 @@ import {
   read,
   writeSync,
 } from "node:fs";
-import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, rm } from "node:fs/promises";
 import { resolve as absolute, dirname, join, normalize, sep } from "node:path";
 import { promisify } from "node:util";
 import { TardigradeError } from "../../protocols/error.ts";
+import { renameWhenFree, retryWhileBusy } from "./machine/busy-files.ts";
 import { takeLock } from "./machine/lock-file.ts";
 import type { Disk, DiskFile } from "./seams.ts";
 
@@ -48,8 +49,8 @@ export function nodeDisk(folder: string): Disk {
     list: (folder) => guarded("list", folder, () => listFolder(resolve(folder))),
     makeFolder: (folder) => guarded("make the folder", folder, () => makeFolders(root, resolve(folder))),
     syncFolder: (folder) => syncFolder(resolve(folder)),
-    rename: (from, to) => guarded("rename", from, () => rename(resolve(from), resolve(to))),
-    remove: (path) => guarded("remove", path, () => rm(resolve(path))),
+    rename: (from, to) => guarded("rename", from, () => renameWhenFree(resolve(from), resolve(to))),
+    remove: (path) => guarded("remove", path, () => retryWhileBusy(() => rm(resolve(path)))),
     lock: async (path) => {
       const file = resolve(path);
       await guarded("make the folder", path, () => mkdir(join(file, ".."), { recursive: true }));
@@ -82,6 +83,9 @@ async function listFolder(folder: string): Promise<string[]> {
 async function makeFolders(root: string, folder: string): Promise<void> {
   const first = await mkdir(folder, { recursive: true });
   if (first === undefined || first.startsWith(root + sep)) return;
+  // Windows syncs the folders above by itself ([MS-FSA], "Server Requests Flushing Cached Data"), and a user
+  // may lack the right to open them for writing.
+  if (process.platform === "win32") return syncFolder(root);
   for (let above = dirname(root); ; above = dirname(above)) {
     await syncFolder(above);
     if (above === dirname(first) || above === dirname(above)) return;
@@ -90,7 +94,8 @@ async function makeFolders(root: string, folder: string): Promise<void> {
 
 async function syncFolder(folder: string): Promise<void> {
   try {
-    const descriptor = openSync(folder, constants.O_RDONLY);
+    // Windows flushes only what is open for writing, and other systems never open a folder for writing.
+    const descriptor = openSync(folder, process.platform === "win32" ? "r+" : "r");
     try {
       await fsyncAsync(descriptor);
     } finally {
@@ -103,7 +108,7 @@ async function syncFolder(folder: string): Promise<void> {
 
 async function openFile(path: string, create: boolean): Promise<DiskFile> {
   const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0);
-  const descriptor = await guarded("open", path, () => openAsync(path, flags, 0o640));
+  const descriptor = await guarded("open", path, () => retryWhileBusy(() => openAsync(path, flags, 0o640)));
   return new NodeFile(path, descriptor);
 }
 

@@ -3,14 +3,20 @@ import { spawn } from "node:child_process";
 
 const SAID_CHARS_MAX = 500;
 
-/** Rejects unless it ends with 0. The signal kills it with all that it has started. */
+/** Rejects unless it ends with 0. The signal kills it and, except on Windows, all that it has started. */
 export function runHook([program = "", ...args]: readonly string[], signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    const { PATH } = process.env;
+    const isWindows = process.platform === "win32";
+    if (isWindows && /\.(bat|cmd)$/i.test(program))
+      throw new Error(`Windows runs ${program} only through its shell. Begin the command with "cmd", "/c".`);
+    // The shells of Windows need PATHEXT to find programs.
+    const { PATH, PATHEXT } = process.env;
     const child = spawn(program, args, {
-      env: { PATH },
+      env: { PATH, PATHEXT },
       stdio: ["ignore", "ignore", "pipe"],
-      detached: true,
+      // On Windows it would get no group that can be killed, and would lose the console that shells need.
+      detached: !isWindows,
+      windowsHide: true,
     });
     let said = "";
     const kill = (): void => {

@@ -132,6 +132,7 @@ export interface Disk {
   makeFolder(folder: string): Promise<void>;
   /** Makes creations, renames and removals in the folder durable. */
   syncFolder(folder: string): Promise<void>;
+  /** Close the file `to` first, because Windows does not replace an open file. */
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   /** Held until release or the process's end. Rejects with LOG_LOCKED. */

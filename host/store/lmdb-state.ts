@@ -11,6 +11,7 @@
  */
 import type { RootDatabase } from "lmdb";
 import { TardigradeError } from "../../protocols/error.ts";
+import { isSystemError } from "../io/machine/system-errors.ts";
 import { Overlay } from "./overlay.ts";
 import type { StateReader, StateStore, StateTransaction } from "./state-store.ts";
 
@@ -50,8 +51,8 @@ export async function openLmdbState(options: LmdbStateOptions): Promise<StateSto
     });
     return new LmdbState(database, options.freeBytes);
   } catch (cause) {
-    const { code, message } = cause as Error & { readonly code?: number };
-    if (OUTSIDE.includes(code ?? 0))
+    const { message } = cause as Error;
+    if (isSystemError(cause, "refused") || isSystemError(cause, "full"))
       throw new TardigradeError(
         "DISK_IO",
         `The state database in ${options.path} cannot be opened: ${message}`,
@@ -208,10 +209,6 @@ class LmdbState implements StateStore {
 }
 
 const COMMIT = { component: "state", operation: "commit" };
-/** ENOSPC and EDQUOT. */
-const FULL = [28, 122];
-/** EPERM, EACCES, ENFILE, EMFILE, EROFS and those: they keep a database shut that may be whole. */
-const OUTSIDE = [1, 13, 23, 24, 30, ...FULL];
 /** A disk with less is full. */
 export const ROOM_BYTES_MIN = 64 * 1024;
 
@@ -219,7 +216,7 @@ export const ROOM_BYTES_MIN = 64 * 1024;
 async function failureOf(error: unknown): Promise<TardigradeError> {
   const commitError = (error as { commitError?: Promise<unknown> }).commitError;
   const cause = (await Promise.resolve(commitError).catch((reason: unknown) => reason)) ?? error;
-  if (FULL.includes((cause as { code?: number }).code ?? 0)) return full(cause);
+  if (isSystemError(cause, "full")) return full(cause);
   return new TardigradeError("DISK_IO", `The state database cannot be written: ${(cause as Error).message}`, {
     ...{ cause, context: COMMIT },
   });

@@ -8,12 +8,10 @@ import {
   existsSync,
   fdatasync,
   fstatSync,
-  ftruncateSync,
   openSync,
   readFileSync,
-  renameSync,
-  rmSync,
   statSync,
+  truncateSync,
   writeFileSync,
   writeSync,
 } from "node:fs";
@@ -21,6 +19,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { changeText, giveToFolder, readText, unreadable } from "../access-store.ts";
+import { removeWhenFreeSync, renameWhenFreeSync } from "../machine/busy-files.ts";
 import type { Clock, Logger } from "../seams.ts";
 import {
   type AuditWriter,
@@ -128,7 +127,7 @@ export class AuditLog {
     const text = `${this.#isTorn ? "\n" : ""}${line}\n`;
     // Until all of it is there.
     this.#isTorn = true;
-    appendWhole(this.#file, text);
+    appendWhole(this.#file, this.#path, text);
     this.#isTorn = false;
     this.#head = head;
   }
@@ -165,12 +164,12 @@ export class AuditLog {
     const nowMs = clock.wallMs();
     if (clock.monotonicMs() - this.#tidiedMs > (this.#isFull ? FULL_LOOK_MS : DAY_MS)) this.#tidy();
     // Who tidies up by hand, or by logrotate, takes it away under our feet.
-    const there = statSync(this.#path, { throwIfNoEntry: false });
-    if (there?.ino !== fstatSync(this.#file).ino) this.#reopen();
+    const there = statSync(this.#path, { throwIfNoEntry: false, bigint: true });
+    if (there?.ino !== fstatSync(this.#file, { bigint: true }).ino) this.#reopen();
     const { size } = fstatSync(this.#file);
     if (size === 0) this.#beganMs = nowMs;
     if (size === 0 || (size < fileBytesMax && nowMs - this.#beganMs < FILE_MS_MAX)) return;
-    renameSync(this.#path, join(folder, freeName(folder, nowMs)));
+    renameWhenFreeSync(this.#path, join(folder, freeName(folder, nowMs)));
     this.#reopen();
     this.#beganMs = nowMs;
     this.#tidy();
@@ -222,7 +221,7 @@ export class AuditLog {
             return { text: JSON.stringify(head), result: undefined };
           });
     noted.then(
-      () => rmSync(join(folder, name), { force: true }),
+      () => removeWhenFreeSync(join(folder, name)),
       (error: unknown) => logger.error("an old audit file could not be removed", { name, error }),
     );
   }
@@ -257,7 +256,7 @@ export function appendAudit(folder: string, ...entries: readonly object[]): Prom
         lines += `${next.line}\n`;
         head = next.head;
       }
-      appendWhole(file.fd, lines);
+      appendWhole(file.fd, path, lines);
       await file.sync();
       if (size > FILE_BYTES_MAX) closeFile(folder);
       return { text: JSON.stringify(head), result: undefined };
@@ -284,16 +283,16 @@ function closeFile(folder: string): void {
   const { size = 0, mtimeMs = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
   if (size <= FILE_BYTES_MAX) return;
   const timeMs = Math.max(mtimeMs, (closedMs(newestClosed(folder) ?? "") ?? 0) + 1000);
-  renameSync(path, join(folder, freeName(folder, timeMs).replace(/(\.\d+)?\.log$/, ".0.log")));
+  renameWhenFreeSync(path, join(folder, freeName(folder, timeMs).replace(/(\.\d+)?\.log$/, ".0.log")));
 }
 
 /** A full disk takes a part of a line, which would look like a change. Throws DISK_FULL. */
-function appendWhole(file: number, text: string): void {
+function appendWhole(file: number, path: string, text: string): void {
   const { size } = fstatSync(file);
   const written = writeSync(file, text);
   if (written === Buffer.byteLength(text)) return;
-  // Unless somebody wrote behind it.
-  if (fstatSync(file).size === size + written) ftruncateSync(file, size);
+  // Unless somebody wrote behind it. Windows does not truncate through a descriptor that appends.
+  if (statSync(path).size === size + written) truncateSync(path, size);
   throw new TardigradeError("DISK_FULL", "The disk has no space for the audit entry.");
 }
 
@@ -318,7 +317,7 @@ function newer(noted: Head | undefined, found: Head | undefined): Head {
 function noteHead(folder: string, writer: AuditWriter, head: Head): void {
   const path = headPath(folder, writer);
   writeFileSync(`${path}.partial`, JSON.stringify(head), { mode: OWNER_ONLY });
-  renameSync(`${path}.partial`, path);
+  renameWhenFreeSync(`${path}.partial`, path);
 }
 
 /** Behind those that are there, also while the clock of a box without a battery says 1970. */

@@ -5,9 +5,11 @@
  * processes could hold two files of one name.
  */
 import { randomBytes } from "node:crypto";
-import { rmSync } from "node:fs";
+import { removeWhenFreeSync } from "./busy-files.ts";
 
 const BUSY = 5;
+/** The garbage collector would close a database that nobody refers to, and so release its lock. */
+const databases = new Set<unknown>();
 
 export interface KernelLock {
   release(): void;
@@ -24,7 +26,7 @@ export async function takeKernelLock(path: string): Promise<KernelLock | "held" 
   const unknown = `${path}.${randomBytes(8).toString("hex")}`;
   const other = lockFile(sqlite, unknown);
   if (typeof other === "object") other.release();
-  rmSync(unknown, { force: true });
+  removeWhenFreeSync(unknown);
   return other === "held" ? undefined : "held";
 }
 
@@ -34,7 +36,8 @@ function lockFile(sqlite: typeof import("node:sqlite"), path: string): KernelLoc
     file = new sqlite.DatabaseSync(path);
     file.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     const held = file;
-    return { release: () => (held.isOpen ? held.close() : undefined) };
+    databases.add(held);
+    return { release: () => (databases.delete(held) ? held.close() : undefined) };
   } catch (error) {
     file?.close();
     return (error as { errcode?: number }).errcode === BUSY ? "held" : undefined;

@@ -10,9 +10,10 @@
  * moment without a lock.
  */
 import { randomBytes } from "node:crypto";
-import { readFileSync, rmSync } from "node:fs";
-import { link, readFile, rename, unlink, writeFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
+import { link, readFile, unlink, writeFile } from "node:fs/promises";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { removeWhenFreeSync, renameWhenFree } from "./busy-files.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 
 /** Behind the lock's name. */
@@ -30,10 +31,10 @@ export async function takeLock(path: string): Promise<HeldLock> {
   const kernel = await takeKernelLock(`${path}${KERNEL_LOCK}`);
   if (kernel === "held") {
     const found = parseHolder(await readFile(path, "utf8").catch(() => ""));
-    throw locked(path, found !== undefined && isAlive(found) ? found.pid : undefined);
+    throw locked(path, found !== undefined && isAlive(found, false) ? found.pid : undefined);
   }
   try {
-    const held = await take(path, 0);
+    const held = await take(path, 0, kernel !== undefined);
     return {
       release: async () => {
         await held.release();
@@ -64,13 +65,18 @@ function kept(path: string, own: string): HeldLock {
  * program would take the files for locks of a living process. The kernel gives its own locks back.
  */
 export function leaveLocks(): void {
-  for (const path of held.keys()) rmSync(path, { force: true });
+  for (const path of held.keys()) removeWhenFreeSync(path);
   held.clear();
 }
 
-async function take(path: string, depth: number): Promise<HeldLock> {
+async function take(path: string, depth: number, hasKernelLock: boolean): Promise<HeldLock> {
   const started = startOf(process.pid) ?? "";
-  const own = JSON.stringify({ pid: process.pid, started, nonce: randomBytes(8).toString("hex") });
+  const own = JSON.stringify({
+    pid: process.pid,
+    started,
+    hasKernelLock,
+    nonce: randomBytes(8).toString("hex"),
+  });
   const draft = `${path}.${process.pid}.${randomBytes(4).toString("hex")}`;
   try {
     await writeFile(draft, own, { mode: 0o640 });
@@ -84,9 +90,9 @@ async function take(path: string, depth: number): Promise<HeldLock> {
       const found = await readFile(path, "utf8").catch(() => undefined);
       if (found === undefined) continue;
       const holder = parseHolder(found);
-      if ((holder !== undefined && isAlive(holder)) || depth >= TAKEOVER_DEPTH_MAX)
+      if ((holder !== undefined && isAlive(holder, hasKernelLock)) || depth >= TAKEOVER_DEPTH_MAX)
         throw locked(path, holder?.pid);
-      if (await takeOver({ path, draft, found }, depth)) return kept(path, own);
+      if (await takeOver({ path, draft, found }, depth, hasKernelLock)) return kept(path, own);
     }
     throw locked(path, undefined);
   } finally {
@@ -98,12 +104,13 @@ async function take(path: string, depth: number): Promise<HeldLock> {
 async function takeOver(
   stale: { readonly path: string; readonly draft: string; readonly found: string },
   depth: number,
+  hasKernelLock: boolean,
 ): Promise<boolean> {
-  const takeover = await take(`${stale.path}.takeover`, depth + 1);
+  const takeover = await take(`${stale.path}.takeover`, depth + 1, hasKernelLock);
   try {
     const now = await readFile(stale.path, "utf8").catch(() => undefined);
     if (now !== stale.found) return false;
-    await rename(stale.draft, stale.path);
+    await renameWhenFree(stale.draft, stale.path);
     return true;
   } finally {
     await takeover.release();
@@ -113,6 +120,7 @@ async function takeOver(
 interface Holder {
   readonly pid: number;
   readonly started: string;
+  readonly hasKernelLock: boolean;
 }
 
 async function tryLink(draft: string, path: string): Promise<boolean> {
@@ -140,14 +148,16 @@ function parseHolder(text: string): Holder | undefined {
   try {
     const value: unknown = JSON.parse(text);
     if (typeof value !== "object" || value === null) return undefined;
-    const { pid, started } = value as { pid?: unknown; started?: unknown };
-    return typeof pid === "number" && pid > 0 && typeof started === "string" ? { pid, started } : undefined;
+    const { pid, started, hasKernelLock } = value as Record<keyof Holder, unknown>;
+    return typeof pid === "number" && pid > 0 && typeof started === "string"
+      ? { pid, started, hasKernelLock: hasKernelLock === true }
+      : undefined;
   } catch {
     return undefined;
   }
 }
 
-function isAlive(holder: Holder): boolean {
+function isAlive(holder: Holder, isKernelLockOurs: boolean): boolean {
   try {
     process.kill(holder.pid, 0);
   } catch (cause) {
@@ -155,7 +165,9 @@ function isAlive(holder: Holder): boolean {
     if ((cause as NodeJS.ErrnoException).code !== "EPERM") return false;
   }
   const started = startOf(holder.pid);
-  return started === undefined || holder.started === "" || started === holder.started;
+  if (started !== undefined && holder.started !== "") return started === holder.started;
+  // Without /proc, as on Windows and macOS, only the kernel's lock shows that the number has been reused.
+  return !(holder.hasKernelLock && isKernelLockOurs);
 }
 
 /** When a process started: the machine's boot and the ticks since, from Linux's /proc (proc(5), field 22). */

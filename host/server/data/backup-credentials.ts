@@ -3,10 +3,11 @@
  * time, so without the copy a restore would bring back what has been revoked since.
  */
 import { copyFileSync, existsSync } from "node:fs";
-import { open, readFile, rename } from "node:fs/promises";
+import { open, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseAccess } from "../../gateway/access/access-file.ts";
 import { readText } from "../../io/access-store.ts";
+import { renameWhenFree } from "../../io/machine/busy-files.ts";
 import { accessPath } from "../setup/access.ts";
 
 /** The names that the schedule gives its backups. */
@@ -40,5 +41,5 @@ async function replace(path: string, text: string): Promise<void> {
     await file.writeFile(text);
     await file.sync();
   }
-  await rename(`${path}.partial`, path);
+  await renameWhenFree(`${path}.partial`, path);
 }

@@ -3,7 +3,7 @@
  * damaged file. A stopped gateway's folder is locked meanwhile; a running one's is copied first.
  */
 import { createReadStream, existsSync } from "node:fs";
-import { mkdtemp, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { mkdtemp, open, readdir, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
@@ -11,6 +11,7 @@ import { create, list } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { renameWhenFree } from "../../io/machine/busy-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
@@ -69,7 +70,7 @@ export async function backupCommand(data: string, file: string, json: boolean): 
     );
     ({ files } = await countEntries(partial));
     await sync(partial);
-    await rename(partial, file);
+    await renameWhenFree(partial, file);
   } finally {
     await lock?.release();
     await rm(work, { recursive: true, force: true });

@@ -2,9 +2,10 @@
  * Empty files that say where a data folder has been. `tardi cluster join` reads them to decide what the
  * folder may bring into a site. A backup carries them along.
  */
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
+import { removeWhenFreeSync } from "../../io/machine/busy-files.ts";
 
 /** `restored`: the folder came from a backup. `ran-alone`: its gateway last ran outside any site. */
 export type FolderMark = "restored" | "ran-alone";
@@ -19,7 +20,7 @@ export function hasMark(data: string, mark: FolderMark): boolean {
 export function setMark(data: string, mark: FolderMark, isSet = true): void {
   if (isSet === hasMark(data, mark)) return;
   if (isSet) writeFileSync(join(data, mark), "", { mode: 0o600 });
-  else rmSync(join(data, mark));
+  else removeWhenFreeSync(join(data, mark));
 }
 
 /** Throws FILE_UNREADABLE if the folder holds only a part of a backup. */

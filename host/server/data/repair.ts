@@ -2,13 +2,14 @@
  * `tardi repair`: what is damaged or set aside in a gateway's data folder, and what can be done about it. It
  * changes nothing unless it is told to, and deletes nothing then either.
  */
-import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { SavedRows } from "../../gateway/state/saved-rows.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { createLogger } from "../../observe/logger.ts";
 import { BLOCKS_PREFIX } from "../../store/history/batches.ts";
 import { mergeAll } from "../../store/history/merge.ts";
@@ -119,7 +120,8 @@ function asidePart(data: string): Part[] {
 async function startAfresh(data: string): Promise<void> {
   const to = join(data, `set-aside-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`);
   mkdirSync(to);
-  for (const name of DATA) if (existsSync(join(data, name))) renameSync(join(data, name), join(to, name));
+  for (const name of DATA)
+    if (existsSync(join(data, name))) renameWhenFreeSync(join(data, name), join(to, name));
   mkdirSync(join(data, "log"));
   print(
     `The old log and state were moved to ${to}, and the gateway will start empty. Users, keys and the audit log are kept.`,
@@ -152,7 +154,7 @@ async function salvage(data: string): Promise<void> {
     for (const name of names) {
       const line = progress(`Reading ${name}`);
       const added = await salvageFrom(join(data, name), store);
-      renameSync(join(data, name), join(data, name.replace("set-aside", "salvaged")));
+      renameWhenFreeSync(join(data, name), join(data, name.replace("set-aside", "salvaged")));
       line.done(`${added} readings and aggregates recovered`);
     }
   } finally {

@@ -6,11 +6,12 @@
  * folder inside it, and a gateway refuses to start while that folder exists.
  */
 import { existsSync } from "node:fs";
-import { cp, lchown, mkdir, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+import { cp, lchown, mkdir, readdir, rm, stat, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { renameWhenFree } from "../../io/machine/busy-files.ts";
 import { baseOfName } from "../../store/segment.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { readAccess } from "../setup/access.ts";
@@ -52,7 +53,7 @@ export async function restoreCommand(backup: string, data: string, json: boolean
       cause,
     });
   }
-  for (const name of await readdir(root)) await rename(join(root, name), join(data, name));
+  for (const name of await readdir(root)) await renameWhenFree(join(root, name), join(data, name));
   await rm(work, { recursive: true });
   line?.done();
   if (json) printJson({ data: resolve(data) });

@@ -4,12 +4,18 @@
  * gateway builds its state anew from the log.
  */
 import { fork } from "node:child_process";
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { statfs } from "node:fs/promises";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { open, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import { codeFile } from "../../io/code-file.ts";
+import {
+  isBusy,
+  removeWhenFreeSync,
+  renameWhenFreeSync,
+  retryWhileBusy,
+} from "../../io/machine/busy-files.ts";
 import type { Clock, Logger } from "../../io/seams.ts";
 import { openLmdbState, ROOM_BYTES_MIN } from "../../store/lmdb-state.ts";
 import type { StateStore } from "../../store/state-store.ts";
@@ -25,8 +31,10 @@ const CHECK_MS = 30_000;
 export const DATABASE = "data.mdb";
 /** The reading process could not look (state-check.ts). */
 const NOT_READ = 2;
+/** On Windows, this is the exit code after Ctrl-C. */
+const STATUS_CONTROL_C_EXIT = 0xc000_013a;
 /** Somebody ended it, or the kernel where memory was short: that says nothing about the database. */
-const STOPPED: readonly unknown[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL"];
+const STOPPED: readonly unknown[] = ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL", STATUS_CONTROL_C_EXIT];
 /** What the database was when it was closed. */
 const CLOSED = "closed.json";
 
@@ -62,10 +70,10 @@ export async function openState(
     throw new TardigradeError("DISK_FULL", `The disk of ${data} is full; free space, then start again.`, {
       context: { component: "state", operation: "open", path },
     });
-  // Readers of processes that are gone; one that is damaged would keep the database shut.
-  rmSync(join(path, "lock.mdb"), { force: true });
+  removeReaderTable(path);
   let setAside: string | undefined;
-  if (!isAsClosed(path) && !(await isStateWhole(path))) setAside = moveAway(path, logger);
+  if (isAsClosed(path)) await requireAccess(path);
+  else if (!(await isStateWhole(path))) setAside = moveAway(path, logger);
   const options = { path, freeBytes: () => freeBytesOf(data) };
   let below: StateStore;
   try {
@@ -75,7 +83,7 @@ export async function openState(
     setAside = moveAway(path, logger);
     below = await openLmdbState(options);
   }
-  rmSync(join(path, CLOSED), { force: true });
+  removeWhenFreeSync(join(path, CLOSED));
   const store = writeBehind({ store: below, clock, ...STATE_BEHIND });
   const close = async (): Promise<void> => {
     let isWritten = true;
@@ -97,6 +105,30 @@ export async function openState(
     }
   };
   return { store, setAside, close };
+}
+
+/** The table lists readers of processes that are gone, and a damaged one would keep the database shut. */
+function removeReaderTable(path: string): void {
+  try {
+    removeWhenFreeSync(join(path, "lock.mdb"));
+  } catch (error) {
+    // Windows keeps the file while an export or a backup uses it, which also shows that it is intact.
+    if (!isBusy(error)) throw error;
+  }
+}
+
+/**
+ * When lmdb 3.5 fails to open a database, it locks a mutex that it has freed (env.cpp, closeEnv). Its Windows
+ * build then hangs, so a database that another program holds would seem damaged.
+ */
+async function requireAccess(path: string): Promise<void> {
+  try {
+    await (await retryWhileBusy(() => open(join(path, DATABASE), "r+"))).close();
+  } catch (cause) {
+    if (!isBusy(cause)) return;
+    const message = `The state database in ${path} cannot be opened. Close the program that uses it, or check its permissions.`;
+    throw new TardigradeError("DISK_IO", message, { cause });
+  }
 }
 
 async function freeBytesOf(folder: string): Promise<number> {
@@ -125,6 +157,7 @@ function isAsClosed(path: string): boolean {
  * database keeps it shut.
  */
 export async function isStateWhole(path: string): Promise<boolean> {
+  await requireAccess(path);
   const child = fork(fileURLToPath(codeFile("state-check", import.meta.url)), [path], {
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
@@ -146,7 +179,7 @@ export async function isStateWhole(path: string): Promise<boolean> {
 
 function moveAway(path: string, logger: Logger): string {
   const to = `${path}.set-aside-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
-  renameSync(path, to);
+  renameWhenFreeSync(path, to);
   logger.error("the state database is damaged; it was moved aside and is being rebuilt from the log", {
     code: "STATE_CORRUPT",
     setAside: to,

@@ -1,6 +1,7 @@
 /**
  * SIGHUP asks a server to read its files again. A terminal that closes sends it too, and whoever was begun
- * there ends with it: then the process has lost the terminal that it had.
+ * there ends with it: then the process has lost the terminal that it had. On Windows, the signal always
+ * means that the console window is closing.
  */
 import { closeSync, openSync } from "node:fs";
 
@@ -15,7 +16,7 @@ export function listenForHangups(): Hangups {
   const hangups: Hangups = { terminalClosed: closed.promise, reload: () => undefined };
   const hadTerminal = hasTerminal();
   process.on("SIGHUP", () => {
-    if (hadTerminal && !hasTerminal()) closed.resolve("signal");
+    if (process.platform === "win32" || (hadTerminal && !hasTerminal())) closed.resolve("signal");
     else hangups.reload();
   });
   return hangups;

@@ -5,6 +5,9 @@ export const LIFELINE = "TARDIGRADE_LIFELINE";
 /** Does nothing in a process that somebody else has started. */
 export function endWithStarter(): void {
   if (process.env[LIFELINE] === undefined) return;
-  process.stdin.once("end", () => process.kill(process.pid, "SIGTERM"));
+  process.stdin.once("end", () => {
+    // On Windows, a real SIGTERM would end the process without calling its listeners.
+    if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
+  });
   process.stdin.resume().unref?.();
 }

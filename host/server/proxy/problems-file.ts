@@ -4,11 +4,12 @@
  * stopped. So a file that no longer changes is that of a proxy that has crashed or hangs.
  */
 import { randomUUID } from "node:crypto";
-import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { every } from "../../gateway/every.ts";
 import type { ProxyProblem } from "../../gateway/features/alerts/settings.ts";
 import { giveToFolder, readText } from "../../io/access-store.ts";
+import { removeWhenFreeSync, renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import type { Clock, Dispose, Logger } from "../../io/seams.ts";
 
 const NAME = /^proxy-[0-9a-f-]{36}\.json$/;
@@ -31,10 +32,10 @@ export function publishProblems(
     if ((text === written && existsSync(path)) || !existsSync(data)) return;
     try {
       // This proxy replaces those that have died. One that still runs writes its file again.
-      if (written === undefined) for (const other of filesIn(data)) rmSync(other, { force: true });
+      if (written === undefined) for (const other of filesIn(data)) removeWhenFreeSync(other);
       writeFileSync(`${path}.partial`, text);
       giveToFolder(`${path}.partial`);
-      renameSync(`${path}.partial`, path);
+      renameWhenFreeSync(`${path}.partial`, path);
       [written, isFailing] = [text, false];
     } catch (error) {
       if (!isFailing)
@@ -46,7 +47,7 @@ export function publishProblems(
   const stop = every(LOOK_MS, clock, look);
   return () => {
     stop();
-    if (written !== undefined) rmSync(path, { force: true });
+    if (written !== undefined) removeWhenFreeSync(path);
   };
 }
 

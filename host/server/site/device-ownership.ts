@@ -134,7 +134,7 @@ export function shareOf(
  */
 function keptLease(data: string): Pick<DeviceOwnershipOptions, "formerLease" | "onLease"> {
   const path = join(data, LEASE_FILE);
-  const folder = String(statSync(data).ino);
+  const folder = String(statSync(data, { bigint: true }).ino);
   const [lease, writtenIn] = readText(path)?.split(" ") ?? [];
   return {
     ...(writtenIn === folder ? { formerLease: Number(lease) } : {}),

@@ -7,11 +7,12 @@
  *   member/key.pem, cert.pem
  *   member/raft, member/state   its node of the replicated store
  */
-import { chmodSync, existsSync, mkdirSync, renameSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Member } from "../../cluster/members/member.ts";
 import { changeText, readText } from "../../io/access-store.ts";
+import { isBusy, renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { createIdentity, type Identity, identityOf } from "../../io/tls/identity.ts";
 
 export const MEMBER_PORT = 7300;
@@ -104,7 +105,13 @@ export function removedError({ gateway, site }: Membership, { uncopiedBytes }: R
 /** Moves the node's key and Raft log out of the way, and returns where they are. */
 export function setMembershipAside(data: string): string {
   const aside = `${memberFolder(data)}-left-${new Date().toISOString().replaceAll(/[:.]/g, "-")}`;
-  renameSync(memberFolder(data), aside);
+  try {
+    renameWhenFreeSync(memberFolder(data), aside);
+  } catch (cause) {
+    if (!isBusy(cause)) throw cause;
+    const message = `Windows cannot move ${memberFolder(data)} while it is in use. Stop this node's gateway, and run this command again.`;
+    throw new TardigradeError("DISK_IO", message, { cause });
+  }
   return aside;
 }
 

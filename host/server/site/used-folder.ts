@@ -13,7 +13,7 @@
  * record of what was forwarded, which would cancel what the site has recorded since.
  */
 
-import { existsSync, renameSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { decodeRecord } from "../../gateway/ingest/record.ts";
@@ -22,6 +22,7 @@ import { appliedEnd, DEVICE_END, DEVICE_PREFIX } from "../../gateway/state/check
 import { decodeRow } from "../../gateway/state/device-row.ts";
 import { SiteRuns } from "../../gateway/state/site-runs.ts";
 import { nodeDisk } from "../../io/disk.ts";
+import { renameWhenFreeSync } from "../../io/machine/busy-files.ts";
 import { openLmdbState } from "../../store/lmdb-state.ts";
 import { readLogFrom } from "../../store/read-only-log.ts";
 import { note } from "../../terminal/output.ts";
@@ -63,7 +64,7 @@ export async function setCredentialsAside(data: string): Promise<void> {
   if (!existsSync(path)) return;
   // A folder that required a log-in must not be open to everybody meanwhile.
   await noteAuthentication(data, readAuthentication(data));
-  renameSync(path, `${path}.before-join`);
+  renameWhenFreeSync(path, `${path}.before-join`);
   note(
     `This node now uses the site's users, tokens and device passwords. Its own are saved in ${path}.before-join.`,
   );

@@ -4,10 +4,28 @@ import {
   type ForwarderJournal,
   openForwarderJournal,
 } from "../../../host/gateway/features/forwarding/forwarder-journal.ts";
-import type { Instead, OutgoingPacket } from "../../../host/io/seams.ts";
+import type { Disk, DiskFile, Instead, OutgoingPacket } from "../../../host/io/seams.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { seededRandom } from "../../../host/world/random.ts";
+
+/** Refuses to replace a file that is open. */
+function asOnWindows(disk: Disk): Disk {
+  const paths = new Map<DiskFile, string>();
+  return {
+    ...disk,
+    open: async (path, options) => {
+      const file = await disk.open(path, options);
+      paths.set(file, path);
+      return { ...file, close: () => file.close().finally(() => paths.delete(file)) };
+    },
+    rename: async (from, to) => {
+      if ([...paths.values()].includes(to)) throw new Error(`${to} is open.`);
+      await disk.rename(from, to);
+      for (const [file, path] of paths) if (path === from) paths.set(file, to);
+    },
+  };
+}
 
 describe("forwarder's journal", () => {
   function made(seed = 1, compactBytes?: number) {
@@ -18,7 +36,7 @@ describe("forwarder's journal", () => {
     let removed = 0;
     const open = async (): Promise<ForwarderJournal> => {
       const opening = openForwarderJournal({
-        disk: disk.mount(),
+        disk: asOnWindows(disk.mount()),
         folder: "a/forwarder",
         clock,
         random,
@@ -190,6 +208,20 @@ describe("forwarder's journal", () => {
     journal.put(packet(3), 3, (error) => done.push(error === undefined ? "ok" : "failed"));
     expect(done).toEqual(["ok", "failed", "failed"]);
     expect(failures).toHaveLength(1);
+  });
+
+  test("without space for a compacted copy, it continues in the old file", async () => {
+    const { clock, disk, open, failures } = made(1, 1000);
+    const journal = await open();
+    disk.capacityBytes = disk.usedBytes + 3000;
+    for (const one of [packet(1, "x".repeat(2000)), packet(2)]) {
+      journal.put(one, one.messageId, () => undefined);
+      await clock.advance(20);
+    }
+    disk.capacityBytes = Number.POSITIVE_INFINITY;
+    disk.powerCut();
+    expect(failures).toEqual([]);
+    expect(outstanding(await open())).toEqual(["publish 1", "publish 2"]);
   });
 
   test("a damaged header counts as no journal", async () => {

@@ -68,6 +68,14 @@ test("where nobody knows when a process started, a living one holds", async () =
   await expect(takeLock(path)).rejects.toMatchObject({ code: "LOG_LOCKED" });
 });
 
+test("where nobody knows when a process started, a free kernel lock shows that its number was reused", async () => {
+  const path = join(folder, "lock");
+  await (await holder(path)).kill();
+  const left = JSON.parse(readFileSync(path, "utf8"));
+  writeFileSync(path, JSON.stringify({ ...left, pid: process.pid, started: "" }));
+  await (await takeLock(path)).release();
+});
+
 test.each(["", "not JSON", "null", "7", '{"pid":"x"}', '{"pid":-1,"started":""}'])(
   "a file %j is no lock",
   async (text) => {

@@ -177,21 +177,21 @@ export class ForwarderJournal extends FlowBook {
     // Flows put since are in both; a later record wins.
     const salt = this.#options.random.u32();
     const image = imageOf(this.#content(), salt);
-    let file: DiskFile;
+    const { disk, folder } = this.#options;
+    // Windows does not replace a file that is open.
+    await this.#file.close();
     try {
-      file = await writeImage(this.#options.disk, this.#options.folder, image);
+      this.#file = await writeImage(disk, folder, image);
     } catch (error) {
+      if (!isTardigradeError(error) || error.code !== "DISK_FULL") throw error;
       // Without room the old file goes on growing record by record, which fails or not by itself.
-      if (isTardigradeError(error) && error.code === "DISK_FULL") return;
-      throw error;
+      this.#file = await disk.open(`${folder}/journal`);
+      return;
     }
-    const old = this.#file;
-    this.#file = file;
     this.#salt = salt;
     this.#sizeBytes = image.length;
     this.#compactAtBytes = this.#compactAfter(image.length);
     this.#pending = this.#pending.map(({ bytes, done }) => ({ bytes: resalted(bytes, salt), done }));
-    await old.close();
   }
 
   #fail(error: unknown): void {
@@ -257,9 +257,14 @@ async function writeImage(disk: Disk, folder: string, image: Uint8Array): Promis
   const next = `${folder}/journal.next`;
   if ((await disk.list(folder)).includes("journal.next")) await disk.remove(next);
   const file = await disk.open(next, { create: true });
-  file.write(0, image);
-  await file.sync();
-  await disk.rename(next, `${folder}/journal`);
-  await disk.syncFolder(folder);
-  return file;
+  try {
+    file.write(0, image);
+    await file.sync();
+    await disk.rename(next, `${folder}/journal`);
+    await disk.syncFolder(folder);
+    return file;
+  } catch (error) {
+    await file.close();
+    throw error;
+  }
 }
