@@ -430,8 +430,14 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     },
     {
       name: "Integration tests with real brokers and processes",
-      limits: "The tests run only on Linux.",
-      tests: ["host/gateway/gateway.test.ts", "host/gateway/brokers.test.ts"],
+      limits:
+        "Windows is tested only under Wine, and 64-bit Arm Linux only under QEMU, both in `test:deep`. macOS has not been tried.",
+      tests: [
+        "environments/windows.test.ts",
+        "environments/arm.test.ts",
+        "host/gateway/gateway.test.ts",
+        "host/gateway/brokers.test.ts",
+      ],
     },
     {
       name: "Tests that run at least 80 % of each file, in TypeScript and AssemblyScript",

@@ -198,7 +198,12 @@ forward: { url: "mqtt://127.0.0.1:${UPLINK_PORT}" }
   // Only the node that owns the board takes the change.
   const patch = { desired: { level: 7 } };
   const answers = nodes.map((node) => api(node, credentials.token, "/devices/board-1/shadow", patch));
-  assert.ok((await Promise.all(answers)).some(({ ok }) => ok));
+  const responses = await Promise.all(answers);
+  const bodies = await Promise.all(responses.map((response) => response.text()));
+  assert.ok(
+    responses.some(({ ok }) => ok),
+    bodies.join("\n"),
+  );
   await untilAllStore(credentials.token, readingsOf(0, 1));
   await sleep(SETTLE_MS);
   for (const child of children) child.kill("SIGTERM");

@@ -1,0 +1,11 @@
+/** The installed package works on 64-bit Arm Linux, as far as QEMU can show that. */
+import { describe } from "vitest";
+import { installArm } from "../support/environments/arm.ts";
+import { testEnvironment } from "../support/environments/suite.ts";
+
+describe.runIf(process.env.TARDIGRADE_DEEP === "1")("64-bit Arm Linux under QEMU", () => {
+  testEnvironment(installArm, [
+    "the library runs policies, actors and tasks",
+    "a killed gateway keeps what it acknowledged, and excludes a second one",
+  ]);
+});
