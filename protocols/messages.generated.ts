@@ -96,6 +96,8 @@ export interface Hello {
   }[];
   /** Bit set of the arguments that are strings; low and high limit their length in bytes. */
   readonly textArguments?: number;
+  /** Random number that is stored with the boot counter. It changes when the flash is erased. */
+  readonly journalId?: number;
 }
 
 /** Responds to hello with what is already stored, and how many messages may be in flight. (down) */

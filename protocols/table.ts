@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 15;
+export const PROTOCOL_MINOR = 16;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -1463,6 +1463,15 @@ export const MESSAGES = [
           "textArguments",
           255,
           "Bit set of the arguments that are strings; low and high limit their length in bytes.",
+        ),
+      ),
+      later(
+        16,
+        uint(
+          22,
+          "journalId",
+          U32,
+          "Random number that is stored with the boot counter. It changes when the flash is erased.",
         ),
       ),
     ],

@@ -7,6 +7,7 @@ import { SEQUENCE_RESERVE } from "../../assembly/codec/schema.generated";
 import { hal_journal_read, hal_journal_write } from "./hal";
 import { outboxBoot, outboxClear, outboxNextSequence, outboxOpenBoot, outboxRecover } from "./outbox";
 
+/** The lower half is the boot counter, and the upper half is the journal's id. */
 const JOURNAL_BOOT: u32 = 1;
 const JOURNAL_RESERVED: u32 = 2;
 /** A loss that no gateway has confirmed yet: its boot and its bound. A reset must not forget it. */
@@ -36,13 +37,26 @@ export function bootCount(kept: bool): void {
     hal_journal_write(JOURNAL_LOST_TO, reservedBefore);
     hal_journal_write(JOURNAL_LOST_BOOT, before);
   }
-  hal_journal_write(JOURNAL_BOOT, boot);
+  hal_journal_write(JOURNAL_BOOT, hal_journal_read(JOURNAL_BOOT) + 1);
   hal_journal_write(JOURNAL_RESERVED, 0);
   outboxOpenBoot(boot);
 }
 
 export function bootNumber(): u32 {
   return boot;
+}
+
+/**
+ * Returns the journal's id, or 0 if it cannot be stored. A journal that has none yet takes `random`. An
+ * erased board numbers its messages from the start, and its new id tells the gateway that they are no
+ * duplicates.
+ */
+export function bootJournalId(random: u32): u32 {
+  if (storedJournalId() == 0) hal_journal_write(JOURNAL_BOOT, ((<u64>random) << 32) | boot);
+  return storedJournalId();
+}
+function storedJournalId(): u32 {
+  return <u32>(hal_journal_read(JOURNAL_BOOT) >> 32);
 }
 
 /** Called before a sequence number is used: the journal holds a bound of all numbers in use. */

@@ -20,7 +20,7 @@ import {
   TAKES_UPDATES_BIT,
 } from "../../assembly/codec/schema.generated";
 import { BACKOFF_EXPONENTIAL, backoffUs, JITTER_EQUAL } from "../../assembly/resilience/retry";
-import { bootLossStated, bootLost, bootLostTo, bootNumber } from "./boot";
+import { bootJournalId, bootLossStated, bootLost, bootLostTo, bootNumber } from "./boot";
 import {
   buildEnd,
   buildLeaveOut,
@@ -143,6 +143,8 @@ function greet(): void {
   // A gateway takes a number that it has just had for a repetition: two boots differ even where chance does
   // not.
   sessionId = hal_random() + bootNumber() * BOOT_STRIDE;
+  // Some chips have few random bits just after a boot, but the time that the boot took varies.
+  const journalId = bootJournalId(sessionId ^ <u32>hal_now_us());
   linkReset(sessionId);
   buildStart(KIND_HELLO);
   buildUint(1, PROTOCOL_MAJOR);
@@ -175,10 +177,10 @@ function greet(): void {
   if (chip != 0) buildU64(18, chip);
   buildMark();
   helloArguments();
-  let length = buildEnd();
+  let length = endHello(journalId);
   if (length < 0) {
     buildLeaveOut();
-    length = buildEnd();
+    length = endHello(journalId);
   }
   if (length > 0 && hasKey()) enrolmentGreeted(built(), length);
   if (length > 0) linkSendControl(built(), length);
@@ -187,6 +189,11 @@ function greet(): void {
   wakeAt =
     hal_now_us() + backoffUs(BACKOFF_EXPONENTIAL, HELLO_BASE_US, capUs, attempts, JITTER_EQUAL, jitter, 0);
   if (attempts < u32.MAX_VALUE) attempts += 1;
+}
+
+function endHello(journalId: u32): i32 {
+  if (journalId != 0) buildUint(22, journalId);
+  return buildEnd();
 }
 
 /** Takes the parsed `handshake`; the next hello waits for its end. */

@@ -21,6 +21,6 @@ export const MESSAGE_WINDOW_MAX: i32 = IS_COMPACT ? 4 : protocol.MESSAGE_WINDOW_
 /** In the compact build, a full crash log has the most tokens. */
 export const TOKENS_MAX: i32 = IS_COMPACT ? 82 : token.TOKENS_MAX;
 /** The longest message that the system sends. In the compact build, that is a hello with full tables. */
-export const SENT_BYTES_MAX: i32 = IS_COMPACT ? 912 : protocol.MESSAGE_BYTES_MAX;
+export const SENT_BYTES_MAX: i32 = IS_COMPACT ? 920 : protocol.MESSAGE_BYTES_MAX;
 /** Frames that wait for their receipt: a window of usual ones, or the longest. A hello is not held. */
 export const HELD_BYTES: u32 = IS_COMPACT ? 640 : 1536;

@@ -18,8 +18,6 @@ enum { CHANNEL_NOW, CHANNEL_WAKE, CHANNEL_WATCHDOG };
 #define REASON_MAGIC 0x52530000u
 enum { RESET_POWER_ON, RESET_SOFTWARE, RESET_WATCHDOG, RESET_TRAP };
 
-/** The system uses this key of the journal only on boards that take updates. */
-#define KEY_CHIP_ID 7u
 #define KEPT __attribute__((section(".noinit")))
 
 extern uint8_t data_load[], data_start[], data_end[], bss_start[], bss_end[];
@@ -119,14 +117,8 @@ int32_t port_usage(uint32_t which) {
   return which <= RESOURCE_STACK ? stack_resource(which) : -1;
 }
 
-/**
- * The journal is empty at each start of QEMU, and flashing can erase it too. The board then numbers its
- * messages from the start, and draws a new lower half of its id, so that they do not count as duplicates.
- */
 uint64_t port_chip_id(void) {
-  uint64_t id = (uint64_t)REGISTER(FICR_DEVICEID(1)) << 32 | REGISTER(FICR_DEVICEID(0));
-  if (journal_read(KEY_CHIP_ID) == 0) journal_write(KEY_CHIP_ID, id ^ port_random());
-  return journal_read(KEY_CHIP_ID);
+  return (uint64_t)REGISTER(FICR_DEVICEID(1)) << 32 | REGISTER(FICR_DEVICEID(0));
 }
 uint32_t port_reset_reason(void) {
   return reason;

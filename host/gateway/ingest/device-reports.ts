@@ -25,6 +25,7 @@ export function replacedReport(
     const message = `A different board now uses the name ${device}: chip ${chipIdOf(hello)} replaced chip ${chipId}. Its readings are added to the same history.`;
     return ["BOARD_REPLACED", device, message];
   }
-  const message = `The boot counter of ${device} went back from ${helloBoot} to ${hello.boot}, probably because its flash was erased. The gateway treats it as a new device.`;
+  const sign = hello.boot < helloBoot ? `went back from ${helloBoot} to ${hello.boot}` : "has started again";
+  const message = `The boot counter of ${device} ${sign}, probably because its flash was erased. The gateway treats it as a new device.`;
   return ["BOOT_STALE", device, message];
 }

@@ -46,6 +46,8 @@ export interface Session {
   readonly recentSessions: number[];
   /** The chip that said the newest hello; empty where it told none. */
   chipId: string;
+  /** The journal id in the newest hello, or 0 if it had none. */
+  journalId: number;
   /** The checksum of the last reported state that this node has logged. */
   reportCrc?: number;
   resendAskedMs: number;
@@ -82,6 +84,7 @@ export function newSession(device: string): Session {
     originMs: 0,
     recentSessions: [],
     chipId: "",
+    journalId: 0,
     resendAskedMs: Number.NEGATIVE_INFINITY,
     resendAskedSeq: -1,
     helloAskedMs: Number.NEGATIVE_INFINITY,
@@ -208,16 +211,14 @@ export interface Sharing {
 
 export function judgeHello(session: Session, hello: Hello, shared?: Sharing): HelloVerdict {
   if (hello.major !== PROTOCOL_MAJOR) return { kind: "refuse" };
+  const isOther = isOtherBoard(session, hello) || isOtherJournal(session, hello);
   // A board's dice may fall as they did before: a newer boot is no repetition, whatever its session's number.
   const isHeard =
-    session.recentSessions.includes(hello.session) &&
-    hello.boot <= session.helloBoot &&
-    !isOtherBoard(session, hello);
+    session.recentSessions.includes(hello.session) && hello.boot <= session.helloBoot && !isOther;
   if (session.open && isHeard) return { kind: "repeat" };
   const { oldestBoot, oldestSeq } = hello;
   const before = { boot: oldestBoot, seq: Math.max(oldestSeq, 1) - 1 };
-  const replaced =
-    isOtherBoard(session, hello) || isReplaced(session, hello) || isAnotherLife(session, hello, shared);
+  const replaced = isOther || isReplaced(session, hello) || isAnotherLife(session, hello, shared);
   if (!session.known || replaced) {
     const gaps: Gap[] = [];
     // Nothing of this device is here, so its first message is as lost as its last.
@@ -259,6 +260,16 @@ const NO_CHIP_ID = 2n ** 64n - 1n;
 export function isOtherBoard(session: Session, hello: Hello): boolean {
   const chipId = chipIdOf(hello);
   return session.known && session.chipId !== "" && chipId !== "" && chipId !== session.chipId;
+}
+
+/**
+ * Returns whether a board's flash was erased between two hellos. Firmware before protocol 1.16 does not say.
+ */
+export function isOtherJournal(
+  { journalId: before = 0 }: Pick<Hello, "journalId">,
+  { journalId: now = 0 }: Pick<Hello, "journalId">,
+): boolean {
+  return before !== 0 && now !== 0 && before !== now;
 }
 
 /**
@@ -341,6 +352,7 @@ export function applyHello(
       : hello.uptimeUs;
   session.helloBoot = hello.boot;
   session.chipId = chipIdOf(hello);
+  session.journalId = hello.journalId ?? 0;
   session.minor = hello.minor;
   session.originMs = originOf(hello, wallMs);
   rememberSession(session.recentSessions, hello.session);

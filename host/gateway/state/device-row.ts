@@ -66,6 +66,8 @@ export interface DeviceRow {
   isRemoved?: boolean;
   /** As chipIdOf() has it; absent in rows of older versions. */
   chipId?: string;
+  /** It is 0 or absent if the newest hello had none. */
+  journalId?: number;
   boots: BootClock[];
   recentSessions: number[];
   /** Watermark on disk. */
@@ -146,6 +148,7 @@ export function newRow(id: string): DeviceRow {
     commands: [],
     stopped: 0,
     chipId: "",
+    journalId: 0,
     boots: [],
     recentSessions: [],
     boot: 0,
@@ -196,6 +199,7 @@ export function sessionOf(row: DeviceRow): Session {
   session.originMs = row.boots.find(({ boot }) => boot === row.helloBoot)?.originMs ?? 0;
   session.recentSessions.push(...row.recentSessions);
   session.chipId = row.chipId ?? "";
+  session.journalId = row.journalId ?? 0;
   return session;
 }
 
@@ -230,6 +234,7 @@ export function applyHelloRecord(
   // A board that greets on its way into an update has no fault.
   row.stopped = hello.stopped === ERRORS.UPDATE_BUSY.number ? 0 : (hello.stopped ?? 0);
   row.chipId = chipIdOf(hello);
+  row.journalId = hello.journalId ?? 0;
   row.takesUpdates = (hello.capabilities & (1 << LIMITS.TAKES_UPDATES_BIT)) !== 0;
   row.label = hello.label ?? "";
   row.uptimeUs =

@@ -2,7 +2,9 @@
  * Adds what another gateway knows of a device to this one's row, where the records that told it are in no
  * log any more. Of each part the newer one counts, so the order of merges and records does not matter.
  */
+
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
+import { isOtherJournal } from "../ingest/session.ts";
 import { originBy } from "./boot-clocks.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
@@ -37,9 +39,10 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
 
 /** Before the first record of the device behind a hole in the run `source`. */
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
-  // Its boot counter went back in the hole: the old numbers would hide the new messages.
-  if (isNewer(row, told, "hello") && told.helloBoot < row.helloBoot && !isAdapterBoot(told.helloBoot))
-    Object.assign(row, { boots: [], numbers: [], losses: [] });
+  const wasErased =
+    isOtherJournal(row, told) || (told.helloBoot < row.helloBoot && !isAdapterBoot(told.helloBoot));
+  // The old numbers would hide the new messages.
+  if (wasErased && isNewer(row, told, "hello")) Object.assign(row, { boots: [], numbers: [], losses: [] });
   takeNewer(row, told);
   for (const { origins, ...boot } of told.boots) {
     // A gateway that was alone kept one origin.
@@ -51,7 +54,9 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
 /** Only when this log has all that the other has: what is stored there counts as stored here. */
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
   const isSameDevice =
-    isAdapterBoot(told.helloBoot) || told.helloBoot <= row.helloBoot || isNewer(row, told, "hello");
+    isAdapterBoot(told.helloBoot) ||
+    (told.helloBoot <= row.helloBoot && !isOtherJournal(row, told)) ||
+    isNewer(row, told, "hello");
   takeNewer(row, told);
   if (isSameDevice) addNumbers(row.numbers, told.numbers);
   if (row.boots.length === 0) row.boots = told.boots;
@@ -68,6 +73,8 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     if (!isNewer(row, told, kind)) continue;
     for (const field of FIELDS[kind])
       if (told[field] !== undefined) Object.assign(row, { [field]: told[field] });
+    // A node of an older version keeps no id, and the one here may be out of date.
+    if (kind === "hello") row.journalId = told.journalId ?? 0;
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }

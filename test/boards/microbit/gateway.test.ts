@@ -69,7 +69,7 @@ test("every value at the pins is stored once and in order, through resets and ga
       await running.close();
     }
   }
-  expect(chipIds.size).toBe(1 + Math.floor(ROUNDS / 5));
+  expect(chipIds.size).toBe(1);
   const [data, csv] = [join(folder, "data"), join(folder, "readings.csv")];
   expect(await loggedValues(data)).toEqual(ledger);
   await prints(`export ${csv} --data ${data} --resolution raw --threads 1`, "readings.csv");

@@ -99,6 +99,7 @@ deep("on QEMU", () => {
       ...Object.fromEntries(counters),
       uptimeUs: LARGEST,
       capabilities: 0x7fff,
+      journalId: U32,
       stopped: 999,
       textArguments: 1,
     };
