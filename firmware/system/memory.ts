@@ -11,7 +11,9 @@
  * those bytes over a warm reset (the virtual board copies them, a processor's start-up leaves them alone).
  */
 import { hal_retained_bytes } from "./hal";
-import { IS_COMPACT } from "./sizes";
+
+/** Raft's images use this file too. An import of sizes.ts would put the protocol's tables into their RAM. */
+const IS_COMPACT: bool = isDefined(COMPACT_SYSTEM);
 
 export const RETAINED_BASE: usize = IS_COMPACT ? 0x1c88 : 0x2a40;
 /** Two headers and a ring that holds a few messages of the greatest length. */
