@@ -1,10 +1,12 @@
 /** Defaults that depend on where the gateway runs. Whatever the configuration says stands over them. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { detectPlatform, type Platform } from "../io/machine/platform.ts";
 import type { Logger } from "../io/seams.ts";
 
 interface Choice {
   readonly where: string;
-  readonly holds: (platform: Platform) => boolean;
+  readonly holds: (platform: Platform, hasStateDatabase: boolean) => boolean;
   readonly settings: Readonly<Record<string, number | string>>;
   readonly why: string;
 }
@@ -30,9 +32,12 @@ export const CHOICES: readonly Choice[] = [
     why: "fewer, larger writes wear the card less; acknowledgements come up to 0.1 s later",
   },
   {
-    where: "a serverless function or WebAssembly host without a network share",
-    holds: ({ kind, storage }) =>
-      storage === "temporary storage" && (kind === "serverless function" || kind === "WebAssembly host"),
+    where:
+      "a serverless function or WebAssembly host without a network share, unless `data` already has a state database",
+    holds: ({ kind, storage }, hasStateDatabase) =>
+      !hasStateDatabase &&
+      storage === "temporary storage" &&
+      (kind === "serverless function" || kind === "WebAssembly host"),
     settings: { "store.state": "memory", "store.segmentMb": 2, "store.retentionMb": 64 },
     why: "storage there is small and short-lived, and often counts as memory",
   },
@@ -45,13 +50,16 @@ export const STORAGE_WARNINGS: Partial<Record<Platform["storage"], string>> = {
     "File locks and memory-mapped files are not safe on a network share: put `data` on a local disk.",
 };
 
-export function choicesFor(platform: Platform): Choice["settings"] {
-  return Object.assign({}, ...CHOICES.filter(({ holds }) => holds(platform)).map(({ settings }) => settings));
+export function choicesFor(platform: Platform, hasStateDatabase = false): Choice["settings"] {
+  return Object.assign(
+    {},
+    ...CHOICES.filter(({ holds }) => holds(platform, hasStateDatabase)).map(({ settings }) => settings),
+  );
 }
 
 /** Returns the defaults for a gateway on this machine whose data folder is `data`. */
-export function choicesAt(data: string): Choice["settings"] {
-  return choicesFor(detectPlatform(data));
+export function choicesAt(data: string, platform: Platform = detectPlatform(data)): Choice["settings"] {
+  return choicesFor(platform, existsSync(join(data, "state", "data.mdb")));
 }
 
 export function platformText({ kind, cores, memoryMb, storage }: Platform): string {
@@ -61,7 +69,7 @@ export function platformText({ kind, cores, memoryMb, storage }: Platform): stri
 
 export function logPlatform(data: string, logger: Logger): void {
   const platform = detectPlatform(data);
-  logger.info(`environment: ${platformText(platform)}`, { defaults: choicesFor(platform) });
+  logger.info(`environment: ${platformText(platform)}`, { defaults: choicesAt(data, platform) });
   const warning = STORAGE_WARNINGS[platform.storage];
   if (warning !== undefined) logger.warn(warning, { data });
 }

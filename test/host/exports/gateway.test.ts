@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { choicesAt } from "../../../host/config/platform-defaults.ts";
 import { startGateway } from "../../../host/exports/gateway.ts";
 import { freePort } from "../../../host/io/free-ports.ts";
 
@@ -34,7 +35,7 @@ test("a gateway in three lines, with the machine's own parts", async () => {
   }
 });
 
-test("it takes the defaults of its environment", async () => {
+test("it takes the defaults of its environment, unless they would hide or shorten stored history", async () => {
   const data = mkdtempSync(join(tmpdir(), "tardigrade-started-"));
   const { env } = process;
   // A WebAssembly host keeps the state in memory.
@@ -43,13 +44,12 @@ test("it takes the defaults of its environment", async () => {
     process.env = env;
     rmSync(data, { recursive: true, force: true });
   });
-  await using _ = await startGateway({
-    data,
-    mqtt: { port: 0 },
-    http: { port: 0 },
-    log: { level: "silent" },
-  });
+  const config = { data, mqtt: { port: 0 }, http: { port: 0 }, log: { level: "silent" } } as const;
+  await (await startGateway(config)).close();
   expect(existsSync(join(data, "state"))).toBe(false);
+  expect(choicesAt(data)).toMatchObject({ "store.retentionMb": 64 });
+  await (await startGateway({ ...config, store: { state: "lmdb" } })).close();
+  expect(Object.keys(choicesAt(data)).join()).not.toMatch(/state|retention/);
 });
 
 test("what is wrong in its configuration is said", async () => {
