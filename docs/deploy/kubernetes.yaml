@@ -51,6 +51,10 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          # The gateway has the same resources. A namespace with a quota refuses a container that states none.
+          resources: &resources
+            requests: { cpu: 100m, memory: 160Mi }
+            limits: { memory: 512Mi }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: config, mountPath: /etc/tardigrade }
@@ -61,9 +65,7 @@ spec:
           securityContext: *confined
           # The variables that keys such as passwordEnv name.
           envFrom: [{ secretRef: { name: tardigrade-env, optional: true } }]
-          resources:
-            requests: { cpu: 100m, memory: 160Mi }
-            limits: { memory: 512Mi }
+          resources: *resources
           # After a crash the whole state is read first.
           startupProbe: { httpGet: { path: /startupz, port: 8080 }, periodSeconds: 5, failureThreshold: 720 }
           livenessProbe: { httpGet: { path: /healthz, port: 8080 }, timeoutSeconds: 10, failureThreshold: 6 }
