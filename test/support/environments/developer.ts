@@ -79,9 +79,15 @@ export async function useLibrary({ other }: Trial): Promise<void> {
 }
 
 function checkReport(path: string): void {
-  const { produced, stored, lost, duplicated } = JSON.parse(readFileSync(path, "utf8")).telemetry;
-  assert.ok(produced > 0);
-  assert.deepEqual({ stored, lost, duplicated }, { stored: produced, lost: 0, duplicated: 0 });
+  const { produced, stored, droppedByDevice, lost, duplicated } = JSON.parse(
+    readFileSync(path, "utf8"),
+  ).telemetry;
+  assert.ok(stored > 0);
+  // The boards start first. If the gateway takes very long to follow, they drop readings and count them.
+  assert.deepEqual(
+    { stored, lost, duplicated },
+    { stored: produced - droppedByDevice, lost: 0, duplicated: 0 },
+  );
 }
 
 export async function runDemo({ other, cwd }: Trial): Promise<void> {
