@@ -5,7 +5,9 @@ import { testEnvironment } from "../support/environments/suite.ts";
 
 describe.runIf(process.env.TARDIGRADE_DEEP === "1")("64-bit Arm Linux under QEMU", () => {
   testEnvironment(installArm, [
+    "images equal those that are built on x64 Linux",
     "the library runs policies, actors and tasks",
     "a killed gateway keeps what it acknowledged, and excludes a second one",
+    "a data folder of version 0.2.0 opens",
   ]);
 });
