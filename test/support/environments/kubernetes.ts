@@ -67,7 +67,9 @@ export class Cluster {
   async startNode(): Promise<void> {
     const run = "systemd-run --working-directory=/etc/kubernetes";
     const common = `--kubeconfig=kubeconfig --hostname-override=${NODE}`;
-    await this.guest.shell(`systemctl start containerd
+    // kube-proxy exits if it starts before the kernel has loaded this module.
+    await this.guest.shell(`modprobe nf_conntrack
+      systemctl start containerd
       ${run} --unit=kubelet kubelet ${common} --config=kubelet.json --node-ip=${GUEST_ADDRESS}
       ${run} --unit=kube-proxy kube-proxy ${common}`);
   }
