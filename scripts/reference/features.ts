@@ -31,7 +31,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",
       limits:
-        "The tests use a small scheduler of our own on QEMU's Cortex-M3. The README says how far FreeRTOS and the vendors' SDKs were tried. The gateway [has run](guides/service.md#what-was-tested) under Kubernetes and Docker in a QEMU guest, and in AWS's and Google's function runtimes with variables that the test set. It has not run in a cloud or on an SD card. It recognises Azure Functions and a WebAssembly host from their documentation.",
+        "The tests use a small scheduler of our own on QEMU's Cortex-M3. The README says how far FreeRTOS and the vendors' SDKs were tried. The gateway [has run](guides/service.md#what-was-tested) under Kubernetes, Docker and systemd in a QEMU guest, on an emulated SD card, and in AWS's and Google's function runtimes with variables that the test set. It has not run in a cloud or on a physical card. It recognises Azure Functions and a WebAssembly host from their documentation.",
       ran: "emulated",
       tests: [
         "conform/board.test.ts",
