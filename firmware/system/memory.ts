@@ -10,6 +10,7 @@
  * The retained region lies at a fixed address above everything the start-up code initialises; a board keeps
  * those bytes over a warm reset (the virtual board copies them, a processor's start-up leaves them alone).
  */
+/// <reference path="./settings.d.ts" />
 import { hal_retained_bytes } from "./hal";
 
 /** Raft's images use this file too. An import of sizes.ts would put the protocol's tables into their RAM. */
