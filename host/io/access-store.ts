@@ -4,12 +4,14 @@
  * owner alone. The gateway looks at the file's state at most every LOOK_MS, so that a revocation counts
  * within that time and a flood of log-ins reads no file.
  */
+
 import { chownSync, closeSync, fsyncSync, openSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
-import { removeWhenFreeSync, renameWhenFree } from "./machine/busy-files.ts";
+import { removeWhenFreeSync } from "./machine/busy-files.ts";
+import { renameDurably } from "./machine/durable-files.ts";
 import { type HeldLock, KERNEL_LOCK, takeLock } from "./machine/lock-file.ts";
 import type { Clock, Logger } from "./seams.ts";
 
@@ -88,7 +90,7 @@ async function replaceText(path: string, text: string): Promise<void> {
       closeSync(file);
     }
     giveToFolder(partial);
-    await renameWhenFree(partial, path);
+    await renameDurably(partial, path);
   } catch (cause) {
     removeWhenFreeSync(partial);
     throw new TardigradeError("DISK_IO", `${path} could not be written: ${(cause as Error).message}`, {

@@ -7,7 +7,7 @@ import { open, readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { parseAccess } from "../../gateway/access/access-file.ts";
 import { readText } from "../../io/access-store.ts";
-import { renameWhenFree } from "../../io/machine/busy-files.ts";
+import { renameDurably } from "../../io/machine/durable-files.ts";
 import { accessPath } from "../setup/access.ts";
 
 /** The names that the schedule gives its backups. */
@@ -41,5 +41,5 @@ async function replace(path: string, text: string): Promise<void> {
     await file.writeFile(text);
     await file.sync();
   }
-  await renameWhenFree(`${path}.partial`, path);
+  await renameDurably(`${path}.partial`, path);
 }

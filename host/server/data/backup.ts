@@ -11,7 +11,7 @@ import { create, list } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { codeOf } from "../../gateway/ports.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { renameWhenFree } from "../../io/machine/busy-files.ts";
+import { renameDurably } from "../../io/machine/durable-files.ts";
 import { KERNEL_LOCK } from "../../io/machine/lock-file.ts";
 import { print, printJson, progress } from "../../terminal/output.ts";
 import { MEMBER_FOLDER } from "../site/membership-file.ts";
@@ -70,7 +70,7 @@ export async function backupCommand(data: string, file: string, json: boolean): 
     );
     ({ files } = await countEntries(partial));
     await sync(partial);
-    await renameWhenFree(partial, file);
+    await renameDurably(partial, file);
   } finally {
     await lock?.release();
     await rm(work, { recursive: true, force: true });

@@ -11,7 +11,7 @@ import { basename, dirname, join, resolve, sep } from "node:path";
 import { extract } from "tar";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { nodeDisk } from "../../io/disk.ts";
-import { renameWhenFree } from "../../io/machine/busy-files.ts";
+import { renameDurably, syncPath, syncTree } from "../../io/machine/durable-files.ts";
 import { baseOfName } from "../../store/segment.ts";
 import { counted, note, print, printJson, progress } from "../../terminal/output.ts";
 import { readAccess } from "../setup/access.ts";
@@ -46,6 +46,7 @@ export async function restoreCommand(backup: string, data: string, json: boolean
     setMark(root, "restored");
     hasNewerCredentials = await takeNewerCredentials(root, backup);
     await giveToOwnerOf(data, root);
+    await syncTree(root);
   } catch (cause) {
     await rm(existed ? work : data, { recursive: true, force: true });
     if (cause instanceof TardigradeError) throw cause;
@@ -53,8 +54,10 @@ export async function restoreCommand(backup: string, data: string, json: boolean
       cause,
     });
   }
-  for (const name of await readdir(root)) await renameWhenFree(join(root, name), join(data, name));
+  for (const name of await readdir(root)) await renameDurably(join(root, name), join(data, name));
   await rm(work, { recursive: true });
+  await syncPath(data);
+  await syncPath(dirname(resolve(data)));
   line?.done();
   if (json) printJson({ data: resolve(data) });
   else {
