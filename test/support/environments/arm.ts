@@ -26,7 +26,7 @@ export async function installArm(scratch: string): Promise<Environment> {
   // The kernel cannot start an Arm program by itself, so child processes need the launcher too.
   writeFileSync(preload, `process.execPath = ${JSON.stringify(launcher)};`);
   const home = join(scratch, HOME_NAME);
-  await installPackage(scratch, home, ["--os=linux", "--cpu=arm64"]);
+  await installPackage(home, ["--os=linux", "--cpu=arm64"]);
   return {
     node: [launcher],
     variables: { HOME: scratch, TMPDIR: scratch, NODE_OPTIONS: `--require "${preload}"` },

@@ -1,12 +1,14 @@
 /** Sets up the Windows build of Node.js under Wine, with Tardigrade installed on the drive C. */
+
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isolated } from "../namespaces.ts";
 import { condaForge, needDebianPackages } from "../programs.ts";
+import { outputOf } from "./cache.ts";
 import type { Environment } from "./environment.ts";
-import { copySources, HOME_NAME, installPackage, mustRun } from "./package.ts";
+import { copySources, HOME_NAME, installPackage } from "./package.ts";
 import { addRandomLibrary, disableKeepAlive, preallocateLmdb } from "./wine-gaps.ts";
 
 /** The launchers that npm would write here are for Linux. */
@@ -30,11 +32,11 @@ export async function installWindows(scratch: string): Promise<Environment> {
   mkdirSync(variables.WINEPREFIX);
   const settings = Object.entries(variables).map((entry) => entry.join("="));
   const create = "wine winecfg -v win10 && wineserver --wait";
-  await mustRun("unshare", isolated(["env", "-i", ...settings, "sh", "-c", create]));
+  await outputOf("unshare", isolated(["env", "-i", ...settings, "sh", "-c", create]));
   const node = condaForge("node-windows", ["nodejs=22.22.2"], "win-64");
   cpSync(node, join(drive, "Program Files/nodejs"), { recursive: true });
   const home = join(drive, HOME_NAME);
-  await installPackage(scratch, home, SYSTEM);
+  await installPackage(home, SYSTEM);
   await prepareClone(join(home, "clone"));
   await addRandomLibrary(drive);
   for (const project of ["installed", "clone"]) await preallocateLmdb(join(home, project));
@@ -55,7 +57,7 @@ async function prepareClone(clone: string): Promise<void> {
     const bytes = readFileSync(path);
     if (isUtf8(bytes) && !bytes.includes(0)) writeFileSync(path, bytes.toString().replaceAll("\n", "\r\n"));
   }
-  await mustRun("npm", ["ci", ...SYSTEM, "--ignore-scripts", "--prefer-offline"], clone);
+  await outputOf("npm", ["ci", ...SYSTEM, "--ignore-scripts", "--prefer-offline"], clone);
   const lockfile = readFileSync(join(clone, "package-lock.json"));
   writeFileSync(join(clone, "node_modules/.lock-hash"), hash("sha256", lockfile));
 }

@@ -2,12 +2,13 @@
  * Wine 8 lacks some things that Windows has. These functions make up for them in the test's own Wine prefix,
  * and leave Tardigrade's code as it is. What they replace is not tested.
  */
+
 import assert from "node:assert/strict";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "esbuild";
 import { open } from "lmdb";
-import { mustRun } from "./package.ts";
+import { outputOf } from "./cache.ts";
 
 const DATABASE_BYTES = 128 * 2 ** 20;
 
@@ -27,9 +28,9 @@ export async function addRandomLibrary(drive: string): Promise<void> {
     join(drive, "random.def"),
     "LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n",
   );
-  await mustRun("x86_64-w64-mingw32-as", ["-o", "empty.o", "/dev/null"], drive);
+  await outputOf("x86_64-w64-mingw32-as", ["-o", "empty.o", "/dev/null"], drive);
   const library = "windows/system32/bcryptprimitives.dll";
-  await mustRun(
+  await outputOf(
     "x86_64-w64-mingw32-ld",
     ["--shared", "--entry=0", "-o", library, "empty.o", "random.def"],
     drive,
