@@ -1,9 +1,11 @@
-/** Rules of a site whose gateways copy each other's logs, each left out: rows of table.ts. */
+/** Rules of a site whose gateways copy each other's logs, each left out. */
+import type { Mutant } from "../table.ts";
+
 const SEARCH = "test/host/gateway/copies-search.test.ts";
 const COPIES = "test/host/gateway/copies.test.ts";
 const CATCH_UP = "test/host/gateway/catch-up.test.ts";
 
-export const COPY_MUTANTS = [
+export const ROWS: readonly Mutant[] = [
   {
     name: "a device is told when one disk has its message",
     file: "host/gateway/copies/copies.ts",

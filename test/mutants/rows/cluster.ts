@@ -1,8 +1,10 @@
-/** Faults by which a cluster would lose what it acknowledged, or stand still: rows of table.ts. */
+/** Faults by which a cluster would lose what it acknowledged, or stand still. */
+import type { Mutant } from "../table.ts";
+
 const IDENTITIES = "test/host/cluster/identities.test.ts";
 const FULL_DISK = "test/host/cluster/full-disk.test.ts";
 
-export const CLUSTER_MUTANTS = [
+export const ROWS: readonly Mutant[] = [
   {
     name: "a key that is long to search hides another's violation",
     file: "host/world/linearizability/checker.ts",

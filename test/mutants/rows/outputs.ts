@@ -1,7 +1,9 @@
-/** Faults by which an output would hurt somebody: rows of the table (table.ts). */
+/** Faults by which an output would hurt somebody. */
+import type { Mutant } from "../table.ts";
+
 const OUTPUTS = "test/boards/outputs.test.ts";
 
-export const OUTPUT_MUTANTS = [
+export const ROWS: readonly Mutant[] = [
   {
     name: "pins: an isolated app's stay as they are",
     file: "firmware/system/supervisor.ts",

@@ -1,9 +1,11 @@
-/** Faults by which a gateway would lose what it stored: rows of the table (table.ts). */
+/** Faults by which a gateway would lose what it stored. */
+import type { Mutant } from "../table.ts";
+
 const CRASH = "test/host/store/log-crash.test.ts";
 const FAULTS = "test/host/store/log-faults.test.ts";
 const RECOVERY = "test/host/store/recovery.test.ts";
 
-export const STORAGE_MUTANTS = [
+export const ROWS: readonly Mutant[] = [
   {
     name: "rare writes: a grown segment is not synced before it gets its name",
     file: "host/store/spare-segment.ts",
