@@ -89,7 +89,7 @@ function suites(missing: readonly string[]): boolean {
     GOGC: "400",
     // Page faults are expensive in a virtual machine, so malloc takes large pages and keeps what was freed.
     GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
-    ...(what === "deep" ? { TARDIGRADE_DEEP: "1", TARDIGRADE_TIER: "deep" } : {}),
+    ...(what === "deep" ? { TARDIGRADE_TIER: "deep" } : {}),
     ...(what === "node" || missing.length > 0 ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join("\n") } : {}),
     TARDIGRADE_LEFT_OUT: missing.length > 0 ? leftOut(missing) : "",
   };

@@ -7,8 +7,9 @@ import { expect, test } from "vitest";
 import { nativeSuite } from "../../bench/native.ts";
 import { formatRows } from "../../bench/rows.ts";
 import { expectRows } from "../support/bench-rows.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1")(
+test.runIf(IS_DEEP)(
   "native: AssemblyScript, TypeScript and C compute the same on the emulated M0+",
   async () => {
     const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });

@@ -5,8 +5,9 @@ import mqttPacket from "mqtt-packet";
 import { describe, expect, test } from "vitest";
 import { ERRORS, LIMITS } from "../../protocols/table.ts";
 import { type ScriptedConnection, scriptedClient } from "../support/scripted-broker.ts";
+import { byTier } from "../support/tier.ts";
 
-const RUNS = { numRuns: process.env.TARDIGRADE_DEEP === undefined ? 300 : 10_000 };
+const RUNS = { numRuns: byTier({ short: 300, deep: 10_000 }) };
 const DOWN = "tardi/home/pot/down";
 const BROKERS = "tardi/home/bridge/brokers";
 const LONGEST_NAME = "n".repeat(31);

@@ -7,9 +7,9 @@ import { hostedBoards } from "../support/raft-ring/hosted.ts";
 import { LEADING, readJournal } from "../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../support/raft-ring/ring.ts";
 import { storm } from "../support/raft-ring/storm.ts";
+import { byTier, IS_DEEP } from "../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
-const STORMS = DEEP ? 3000 : 8;
+const STORMS = byTier({ short: 8, deep: 3000 });
 const JOURNAL_CORRUPT = 1;
 const boards = await hostedBoards("firmware/raft/counter.ts");
 
@@ -105,7 +105,7 @@ test("without a majority nothing is agreed; all without power keep what was", ()
 
 test("the power goes at each erase and program", () => {
   // A first start has some 30 of them; sectors are moved at about 250, 450 and on.
-  const every = DEEP ? 1 : 17;
+  const every = byTier({ short: 17, deep: 1 });
   for (const how of ["cut-before", "cut-during", "cut-after"] as const) {
     for (let at = 1; at < 520; at += every) {
       const ring = new Ring(boards, at);
@@ -124,7 +124,7 @@ test("the power goes at each erase and program", () => {
 test(`${STORMS} storms of power cuts, flash cuts and cut wires`, () => {
   const lives = { powerCuts: 0, flashCuts: 0, wireCuts: 0 };
   for (let seed = 1; seed <= STORMS; seed += 1) {
-    const ring = new Ring(boards, seed + (DEEP ? process.pid * 10_000 : 0));
+    const ring = new Ring(boards, seed + (IS_DEEP ? process.pid * 10_000 : 0));
     const did = storm(ring, 30_000);
     lives.powerCuts += did.powerCuts;
     lives.flashCuts += did.flashCuts;

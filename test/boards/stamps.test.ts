@@ -12,8 +12,8 @@ import type { Message } from "../../protocols/messages.generated.ts";
 import { ERRORS } from "../../protocols/table.ts";
 import { builtApp, systemModule } from "../support/board-rig.ts";
 import { GatewayWorld, SITE } from "../support/gateway-world.ts";
+import { byTier } from "../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 const ms = (stamp: bigint) => Number(stamp >> 16n);
 
@@ -181,7 +181,7 @@ const isDrift = (message: Message) => message.kind === "error" && message.code =
 
 test("cause is below effect, and no stamp leads the highest wall clock of all, in any run", async () => {
   const counts = { records: 0, ofDevices: 0, heard: 0, after: 0, kills: 0, refused: 0, drifts: 0 };
-  for (let seed = 1; seed <= (DEEP ? 200 : 20); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 20, deep: 200 }); seed += 1) {
     const { site, records } = await run(seed);
     const bound = (wallMsMax: number) =>
       wallMsMax + (site.kills > 0 ? AHEAD_MS : 0) + site.kills * COUNT_MS + 1;

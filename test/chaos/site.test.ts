@@ -1,6 +1,7 @@
 /** A site of real processes loses and duplicates nothing, whatever befalls its nodes. See run.ts. */
 import { randomInt } from "node:crypto";
 import { test } from "vitest";
+import { IS_DEEP } from "../support/tier.ts";
 import { expectCleanRun } from "./expect-clean-run.ts";
 import type { ScenarioName } from "./scenarios.ts";
 
@@ -8,7 +9,7 @@ const OPTIONS = { timeout: 900_000 };
 
 test("through a short random schedule of faults", OPTIONS, () => expectCleanRun("random-short"));
 
-if (process.env.TARDIGRADE_DEEP === "1") {
+if (IS_DEEP) {
   test.each<ScenarioName>([
     "partition",
     "one-way-partition",

@@ -6,6 +6,7 @@ import { picoTarget } from "../support/boards/pico-target.ts";
 import { posixTarget } from "../support/boards/posix-target.ts";
 import { serialTarget } from "../support/boards/serial-target.ts";
 import { virtualTarget } from "../support/boards/virtual-target.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";
 import { busSuite } from "./bus-suite.ts";
 import { driverSuite } from "./driver-suite.ts";
@@ -49,7 +50,7 @@ const harsh: BoardSuite = {
   open: (options) => picoTarget({ ...options, harsh: true }),
   canCutPower: true,
 };
-if (process.env.TARDIGRADE_DEEP === "1") {
+if (IS_DEEP) {
   busSuite(harsh);
   driverSuite(harsh);
 }

@@ -1,5 +1,6 @@
 /** The suites on the Cortex-M3 under QEMU. It runs in the wall's time, so the long ones are deep. */
 import { mps2Target } from "../support/boards/mps2-target.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { type BoardSuite, boardSuite } from "./board-suite.ts";
 import { laterSuite } from "./later-suite.ts";
 import { lackingSuite, serviceSuite } from "./service-suite.ts";
@@ -8,5 +9,4 @@ import { stampSuite } from "./stamp-suite.ts";
 const board: BoardSuite = { name: "mps2", open: mps2Target, canCutPower: true };
 serviceSuite(board);
 lackingSuite(board);
-if (process.env.TARDIGRADE_DEEP === "1")
-  for (const suite of [boardSuite, stampSuite, laterSuite]) suite(board);
+if (IS_DEEP) for (const suite of [boardSuite, stampSuite, laterSuite]) suite(board);

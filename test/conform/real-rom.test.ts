@@ -7,6 +7,7 @@ import { StreamRig } from "../support/boards/stream-rig.ts";
 import { RealRomBoard } from "../support/real-rom/board.ts";
 import { CHIP_ID } from "../support/real-rom/spi-flash.ts";
 import { realRomTarget } from "../support/real-rom/target.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { flipped, updateOf } from "../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../support/updates/update-world.ts";
 import { type BoardSuite, boardSuite, CONFORM_APP } from "./board-suite.ts";
@@ -14,7 +15,6 @@ import { laterSuite } from "./later-suite.ts";
 import { serviceSuite } from "./service-suite.ts";
 import { stampSuite } from "./stamp-suite.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const CPACR = 0xe000_ed88;
 const QMI_M0_TIMING = 0x400d_000c;
 
@@ -34,13 +34,16 @@ describe.for(PICO_BOARDS)("the real ROM of a %s", (board) => {
     expect(target.pico.readWord(QMI_M0_TIMING) & 0xff, "the divider of the flash's clock").toBe(3);
   });
 
-  test.for(DEEP ? [0, 1, 2, 6] : [2])("shows its drive if page %i of the loader is missing", async (page) => {
-    const flash = flashOf(PICOS[board], await firstBuild(board)).fill(0xff, 256 * page, 256 * (page + 1));
-    const pico = new RealRomBoard({ board, flash });
-    pico.powerOn();
-    pico.advance(500_000);
-    expect(pico.state).toBe("usb-boot");
-  });
+  test.for(IS_DEEP ? [0, 1, 2, 6] : [2])(
+    "shows its drive if page %i of the loader is missing",
+    async (page) => {
+      const flash = flashOf(PICOS[board], await firstBuild(board)).fill(0xff, 256 * page, 256 * (page + 1));
+      const pico = new RealRomBoard({ board, flash });
+      pico.powerOn();
+      pico.advance(500_000);
+      expect(pico.state).toBe("usb-boot");
+    },
+  );
 
   // The suites of buses and drivers need parts on wires, which this emulator cannot have.
   const suite: BoardSuite = {
@@ -48,8 +51,8 @@ describe.for(PICO_BOARDS)("the real ROM of a %s", (board) => {
     open: (options) => realRomTarget(board, options),
     canCutPower: true,
   };
-  if (DEEP || board === "pico2") boardSuite(suite);
-  if (!DEEP) return;
+  if (IS_DEEP || board === "pico2") boardSuite(suite);
+  if (!IS_DEEP) return;
   for (const run of [stampSuite, laterSuite, serviceSuite]) run(suite);
 
   test("lets the loader repair an app, take an update, and roll a bad one back", async () => {

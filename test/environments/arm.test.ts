@@ -2,8 +2,9 @@
 import { describe } from "vitest";
 import { installArm } from "../support/environments/arm.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
-describe.runIf(process.env.TARDIGRADE_DEEP === "1")("64-bit Arm Linux under QEMU", () => {
+describe.runIf(IS_DEEP)("64-bit Arm Linux under QEMU", () => {
   testEnvironment(installArm, [
     "images equal those that are built on x64 Linux",
     "the library runs policies, actors and tasks",

@@ -13,6 +13,7 @@ import { packedTarball } from "../support/environments/tarball.ts";
 import { isolated } from "../support/namespaces.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { needDebianPackages } from "../support/programs.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
 const PROJECT = JSON.stringify({
   type: "module",
@@ -35,7 +36,7 @@ const EMBEDDED_GATEWAY = `
   }
   export const google = async (request, response) => response.json(await aws());`;
 
-describe.runIf(process.env.TARDIGRADE_DEEP === "1")("in a function runtime", () => {
+describe.runIf(IS_DEEP)("in a function runtime", () => {
   let project: string;
 
   beforeAll(async () => {

@@ -10,8 +10,9 @@ import { Guest } from "../support/environments/guest.ts";
 import { DEPLOY, guestDisks } from "../support/environments/guest-disks.ts";
 import { Cluster } from "../support/environments/kubernetes.ts";
 import { EXPORT, METER_RULE, Meter, PASSWORD } from "../support/environments/meter.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
-const deep = describe.runIf(process.env.TARDIGRADE_DEEP === "1");
+const deep = describe.runIf(IS_DEEP);
 const timeout = 3_600_000;
 const ADD_ADMIN = "user add admin --role admin --password-stdin";
 

@@ -3,7 +3,8 @@ import { describe } from "vitest";
 import { SCENARIOS, type Scenario } from "../support/environments/scenarios.ts";
 import { testEnvironment } from "../support/environments/suite.ts";
 import { installWindows } from "../support/environments/windows.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
-describe.runIf(process.env.TARDIGRADE_DEEP === "1")("Windows under Wine", () => {
+describe.runIf(IS_DEEP)("Windows under Wine", () => {
   testEnvironment(installWindows, Object.keys(SCENARIOS) as Scenario[]);
 });

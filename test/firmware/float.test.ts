@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { byTier, IS_DEEP } from "../support/tier.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 
 test("floating point and division for a Cortex-M0+ agree with the machine's", () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-float-"));
@@ -26,8 +26,8 @@ test("floating point and division for a Cortex-M0+ agree with the machine's", ()
       program,
       "-lm",
     ]);
-    const rounds = DEEP ? 20_000_000 : 400_000;
-    const seed = DEEP ? process.pid : 1;
+    const rounds = byTier({ short: 400_000, deep: 20_000_000 });
+    const seed = IS_DEEP ? process.pid : 1;
     const cases = Number(execFileSync(program, [`${rounds}`, `${seed}`], { encoding: "utf8" }));
     expect(cases).toBeGreaterThan(rounds * 50);
   } finally {

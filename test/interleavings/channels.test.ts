@@ -11,8 +11,9 @@ import {
   type Place,
   SharedQueues,
 } from "../../host/library/channels/shared-queues.ts";
+import { byTier } from "../support/tier.ts";
 
-const STEPS = process.env.TARDIGRADE_DEEP === "1" ? 6 : 4;
+const STEPS = byTier({ short: 4, deep: 6 });
 const THREADS = [1, 2, 3];
 
 interface Wait {

@@ -6,10 +6,9 @@ import { EDGES_MAX, PinRecorder } from "../../host/develop/web/pin-recorder.ts";
 import { ask } from "../support/api-rig.ts";
 import { launchBrowser } from "../support/browser.ts";
 import { pressOn, typeInto } from "../support/keyboard.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { expectUsable } from "../support/usable.ts";
 import { watchedCommand } from "../support/watched-command.ts";
-
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 
 test.each(IS_DEEP ? ["--board=virtual", "--emulated"] : ["--board=virtual"])(
   "with %s, the button changes the display, and power and link can be cut",

@@ -19,6 +19,7 @@ import { pressOn } from "../support/keyboard.ts";
 import { type Nginx, startNginx } from "../support/nginx.ts";
 import { MAIN, ROOT, run, running } from "../support/processes.ts";
 import { siteBoxes } from "../support/site/some-boxes.ts";
+import { byTier } from "../support/tier.ts";
 import { SLOWDOWN } from "../support/timeout.ts";
 import { STANDARD_FIRMATA } from "../support/uno-stream.ts";
 import { until } from "../support/until.ts";
@@ -29,7 +30,7 @@ const DEVICES = 2000;
 /** And three greenhouses, a shed, a radiator and an Uno. */
 const FLEET = DEVICES + 6;
 /** A browser opens at most six connections to one host, so more tabs work only if they share a stream. */
-const TABS = process.env.TARDIGRADE_DEEP === "1" ? 20 : 8;
+const TABS = byTier({ short: 8, deep: 20 });
 const WAIT = { timeout: 30_000 * SLOWDOWN };
 
 let folder = "";

@@ -15,11 +15,11 @@ import { seededRandom } from "../../host/world/random.ts";
 import { builtApp, systemModule } from "../support/board-rig.ts";
 import { startMosquitto } from "../support/brokers.ts";
 import { linuxBoard } from "../support/component/networked.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 
 const TYPESCRIPT = "test/fixtures/apps/topics/app.ts";
 const ASSEMBLYSCRIPT = "test/fixtures/apps/topics-assemblyscript/app.ts";
-const IS_DEEP = process.env.TARDIGRADE_DEEP !== undefined;
 
 async function boardOf(context: TestContext, path: string, link: BoardLink): Promise<VirtualBoard> {
   const app = await builtApp(path);

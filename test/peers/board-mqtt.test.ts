@@ -17,6 +17,7 @@ import { builtApp, systemModule } from "../support/board-rig.ts";
 import { startMosquitto } from "../support/brokers.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { openTcpProxy } from "../support/tcp-proxy.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import {
   BROKER_KINDS,
   expectNoLossThroughRestarts,
@@ -56,7 +57,7 @@ async function firstStatus(...given: Parameters<typeof linkTo>): Promise<MqttLin
 }
 
 // In `npm test`, the same client meets mosquitto's restarts in boards/component/mqtt.test.ts.
-test.concurrent.for(process.env.TARDIGRADE_DEEP === "1" ? BROKER_KINDS : (["embedded"] as const))(
+test.concurrent.for(IS_DEEP ? BROKER_KINDS : (["embedded"] as const))(
   "the greenhouse loses no reading through ten restarts of the %s broker",
   { timeout: 180_000 },
   async (kind, context) => {

@@ -8,11 +8,12 @@ import { freePort } from "../../host/io/free-ports.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
 import { MAIN, ROOT } from "../support/processes.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { asFiles, doctor, startUplinkSite } from "../support/uplink/site.ts";
 
-const DEEP = { skip: process.env.TARDIGRADE_DEEP !== "1", timeout: 900_000 };
+const DEEP = { skip: !IS_DEEP, timeout: 900_000 };
 const PATIENT = { limitMs: 180_000 };
 const ROUNDS = 2;
 

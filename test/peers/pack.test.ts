@@ -15,6 +15,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ROOT, run } from "../support/processes.ts";
 import { oldestNode } from "../support/runtimes.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
 /** What npx runs, without npm's own second. */
 const TARDI = "./node_modules/.bin/tardi";
@@ -160,8 +161,7 @@ describe("in an empty folder", () => {
     ]);
     expect(types).toMatchObject({ code: 0, stdout: "" });
     // The test of an app beside it takes seconds to compile.
-    const isDeep = process.env.TARDIGRADE_DEEP === "1";
-    if (isDeep)
+    if (IS_DEEP)
       cpSync(join(folder, "node_modules/tardigrade/firmware/apps/light"), home, { recursive: true });
     const vitest = [
       join(ROOT, "node_modules/vitest/vitest.mjs"),
@@ -172,7 +172,7 @@ describe("in an empty folder", () => {
     ];
     const ran = await run(process.execPath, vitest, { cwd: home });
     expect(ran.code, ran.stdout + ran.stderr).toBe(0);
-    expect(ran.stdout).toMatch(isDeep ? /5 passed/ : /2 passed/);
+    expect(ran.stdout).toMatch(IS_DEEP ? /5 passed/ : /2 passed/);
   });
   test("an editor finds no false errors in firmware, and real ones", async () => {
     const home = join(folder, "edited");

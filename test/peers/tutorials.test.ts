@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { ROOT, run } from "../support/processes.ts";
+import { IS_DEEP } from "../support/tier.ts";
 import { timeoutFor } from "../support/timeout.ts";
 import { matchShown } from "../support/tutorials/shown-output.ts";
 import { readSteps } from "../support/tutorials/steps.ts";
@@ -13,7 +14,7 @@ const FOLDER = join(ROOT, "docs/tutorials");
  * steps of the third that need no ESP32 repeat what other tests cover.
  */
 const LONG = ["signed-update.md", "three-nodes.md", "esp32-c3.md"];
-const pages = readdirSync(FOLDER).filter((page) => process.env.TARDIGRADE_DEEP || !LONG.includes(page));
+const pages = readdirSync(FOLDER).filter((page) => IS_DEEP || !LONG.includes(page));
 
 test.concurrent.each(pages)("%s works as written", { timeout: timeoutFor(1, 300_000) }, async (page) => {
   const asRoot = process.getuid?.() === 0 ? [] : ["--map-root-user"];

@@ -11,12 +11,12 @@ import { freePorts } from "../../host/io/free-ports.ts";
 import { certificateAuthority } from "../support/certificates.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
 import { MAIN } from "../support/processes.ts";
+import { byTier, IS_DEEP } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { asFiles, SITE } from "../support/uplink/site.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
-const KILLS = IS_DEEP ? 20 : 2;
+const KILLS = byTier({ short: 2, deep: 20 });
 const PATIENT = { limitMs: 120_000 };
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-uplink-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

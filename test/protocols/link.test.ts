@@ -13,6 +13,7 @@ import { decodeMessage, encodeMessage } from "../../protocols/message.ts";
 import type { Hello, Message } from "../../protocols/messages.generated.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import { builtApp, systemModule } from "../support/board-rig.ts";
+import { byTier } from "../support/tier.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 const LINE_MS = 2;
@@ -209,7 +210,7 @@ describe("firmware and host on one serial line", () => {
           await holdsOnceClean(await serialLine(seed, fault));
         },
       ),
-      { numRuns: process.env.TARDIGRADE_DEEP ? 1_000 : 40 },
+      { numRuns: byTier({ short: 40, deep: 1_000 }) },
     );
   });
 });

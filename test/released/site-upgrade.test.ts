@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
+import { IS_DEEP } from "../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const OPTIONS = { timeout: 600_000 };
 const folders: string[] = [];
 afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true }))));
@@ -37,7 +37,7 @@ async function upgrade(from: string, how: readonly string[]): Promise<unknown> {
   return JSON.parse(stdout.trim().split("\n").at(-1) ?? "");
 }
 
-describe.runIf(DEEP)("a site under load", () => {
+describe.runIf(IS_DEEP)("a site under load", () => {
   const whole = { what: "in the end", lost: 0, forwardedTwice: 0 };
   test("of the first release is upgraded", OPTIONS, async () => {
     expect(await upgrade("4fdfc94", [])).toMatchObject(whole);

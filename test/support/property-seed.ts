@@ -3,5 +3,6 @@
  * run test:deep` draws new ones; fast-check prints the seed of what it finds.
  */
 import fc from "fast-check";
+import { IS_DEEP } from "./tier.ts";
 
-if (process.env.TARDIGRADE_DEEP === undefined) fc.configureGlobal({ seed: 20_260_101 });
+if (!IS_DEEP) fc.configureGlobal({ seed: 20_260_101 });

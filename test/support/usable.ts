@@ -3,8 +3,8 @@ import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { axe, cutOff } from "./browser.ts";
 import { keyboardFaults } from "./keyboard.ts";
+import { IS_DEEP } from "./tier.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const [PHONE, TABLET, DESKTOP] = [360, 800, 1440];
 
 /**

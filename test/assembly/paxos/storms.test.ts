@@ -6,10 +6,10 @@ import { isTardigradeError } from "../../../protocols/error.ts";
 import { huntPaxos, PLANTED_PAXOS } from "../../support/paxos/planted.ts";
 import { type Flight, Stage } from "../../support/paxos/stage.ts";
 import { storm } from "../../support/paxos/storm.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
-const SEEDS = IS_DEEP ? 5000 : 30;
+const SEEDS = byTier({ short: 30, deep: 5000 });
 /** A decided value that a restart left uncommitted; a change of the members that collides in a fast round. */
 const FOUND = [331, 1563, 1318];
 

@@ -4,9 +4,10 @@ import { expect, test } from "vitest";
 import { planted } from "../../host/world/planted-hunt.ts";
 import { PLANTED_PBFT } from "../../support/pbft/planted.ts";
 import { storm } from "../../support/pbft/storm.ts";
+import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 48;
+const SEEDS = byTier({ short: 48, deep: 5000 });
 
 test(`holds in ${SEEDS} storms, and goes on after each`, { timeout: timeoutFor(SEEDS, 1000) }, () => {
   let [slots, views] = [0, 0];

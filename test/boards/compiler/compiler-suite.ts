@@ -5,8 +5,9 @@ import type { LoadModule } from "../../support/compiler/loaded.ts";
 import { floatDifferences } from "../../support/compiler/random-floats.ts";
 import { compareRandomModule } from "../../support/compiler/random-modules.ts";
 import { wasmOf } from "../../support/compiler/wat.ts";
+import { byTier } from "../../support/tier.ts";
 
-const MODULES = process.env.TARDIGRADE_DEEP === "1" ? 600 : 15;
+const MODULES = byTier({ short: 15, deep: 600 });
 const ARENA_BYTES = 1000;
 
 /** A function that holds `tooManyWords` at once is a little too large for the processor. */

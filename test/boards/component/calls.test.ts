@@ -11,6 +11,7 @@ import { ERRORS, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { hostProgram } from "../../support/component/programs.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 type Compiler = readonly [string, ...string[]];
@@ -25,7 +26,7 @@ const RECKLESS = [
 ];
 const COMPILERS: readonly Compiler[] = [
   ["gcc", ...RECKLESS],
-  ...(process.env.TARDIGRADE_DEEP === "1"
+  ...(IS_DEEP
     ? ([
         ["gcc", "-O0"],
         ["gcc", "-Os", "-fshort-enums", "-std=c2x"],

@@ -15,6 +15,7 @@ import {
   QEMU_BROKER,
 } from "../../support/component/networked.ts";
 import { openTcpProxy } from "../../support/tcp-proxy.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import {
   BROKER_KINDS,
   expectNoLossThroughRestarts,
@@ -25,7 +26,6 @@ import {
 } from "../../support/tls-site.ts";
 import { until } from "../../support/until.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP !== undefined;
 /** `test:deep` runs both processors with both brokers. mixed-fleet.test.ts always connects both. */
 const MACHINES: readonly NetworkedMachine[] = IS_DEEP ? ["cortex-m3", "rv32imc"] : ["rv32imc"];
 const PATIENCE = { limitMs: 120_000 };

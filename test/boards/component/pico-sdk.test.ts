@@ -10,6 +10,7 @@ import {
   picoProgram,
   picoSdkBoard,
 } from "../../support/component/pico-sdk.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { KEY, updateOf } from "../../support/updates/releases.ts";
 import { UpdateSender } from "../../support/updates/sender.ts";
 
@@ -18,7 +19,7 @@ const I2C_TX_EMPTY = 1 << 4;
 const LINE = "a line that is longer than the UART's FIFO holds";
 
 /** Each board compiles the whole SDK again. */
-const BOARDS: PicoBoardName[] = process.env.TARDIGRADE_DEEP === "1" ? ["pico", "pico2"] : ["pico2"];
+const BOARDS: PicoBoardName[] = IS_DEEP ? ["pico", "pico2"] : ["pico2"];
 
 test.for<PicoBoardName>(BOARDS)("on a %s, an app sends readings and uses the SDK's drivers", async (name) => {
   const { files } = await buildAppComponent(DRIVERS_APP, "pico-sdk");
@@ -83,7 +84,7 @@ test.for<PicoBoardName>(BOARDS)("on a %s, an app sends readings and uses the SDK
   expect((await rig.command("setting", { to: 42 })).result).toBe(42);
 });
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1")(
+test.runIf(IS_DEEP)(
   "a pico2 takes a signed update, and runs it from its flash",
   { timeout: 900_000 },
   async () => {

@@ -12,6 +12,7 @@ import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
 import { FIXTURES, STRICT } from "../../support/component/programs.ts";
 import { condaForge } from "../../support/programs.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
 const APP = "firmware/apps/greenhouse/app.ts";
@@ -106,7 +107,7 @@ async function firstReadings(rig: StreamRig) {
   return readings().slice(0, READINGS);
 }
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1")(
+test.runIf(IS_DEEP)(
   "on Renode's nRF52840 the greenhouse sends the readings that a virtual board sends",
   { timeout: 900_000 },
   async () => {

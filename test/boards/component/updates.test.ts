@@ -20,6 +20,7 @@ import {
   UpdatedHost,
 } from "../../support/component/hosted.ts";
 import { ROOT } from "../../support/processes.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import {
   BROKEN_APP,
   flipped,
@@ -30,13 +31,14 @@ import {
   withParts,
 } from "../../support/updates/releases.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const SLOW = { timeout: 3_600_000 };
 
 mkdirSync(join(ROOT, "build"), { recursive: true });
 const folder = mkdtempSync(join(ROOT, "build/programs-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const programs = Array.from({ length: IS_DEEP ? 10 : 1 }, (_, seed) => writePrograms(folder, seed + 1));
+const programs = Array.from({ length: byTier({ short: 1, deep: 10 }) }, (_, seed) =>
+  writePrograms(folder, seed + 1),
+);
 
 /** Returns a correctly signed update whose image has another word in its header. */
 function withHeaderWord(update: PreparedUpdate, index: number, word: number): PreparedUpdate {

@@ -3,8 +3,9 @@ import { expect, test } from "vitest";
 import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";
 import { SITE_FAULTS } from "../../../host/world/site/site-faults.ts";
 import { runSiteWorld } from "../../../host/world/site/site-world.ts";
+import { byTier } from "../../support/tier.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 100 : 1;
+const SEEDS = byTier({ short: 1, deep: 100 });
 const firmware = await buildSiteFirmware("test/fixtures/apps/logger/app.ts", 0);
 
 test.each([

@@ -8,12 +8,12 @@ import { flashByStk500 } from "../../../boards/flashers/stk500.ts";
 import { FLASH_BYTES, UnoMachine } from "../../../boards/simulators/uno/machine.ts";
 import { AVR_BOOT_LOADERS } from "../../../scripts/debian.ts";
 import { MAIN, run } from "../../support/processes.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { STANDARD_FIRMATA } from "../../support/uno-stream.ts";
 
 const LOADER = `${AVR_BOOT_LOADERS}/atmega/ATmegaBOOT_168_atmega328.hex`;
 const BOOT_ADDRESS = 0x7800;
 const BLINK = STANDARD_FIRMATA.replace("StandardFirmata", "Blink");
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const SKETCH = IS_DEEP ? STANDARD_FIRMATA : BLINK;
 const flashOf = (file: string) => parseIntelHex(readFileSync(file, "utf8"), FLASH_BYTES);
 const sketchIn = (flash: Uint8Array) => Buffer.from(flash.subarray(0, BOOT_ADDRESS)).toString("hex");

@@ -15,6 +15,7 @@ import { abiEntries, baseKindOf } from "../../../boards/toolchain/native/module.
 import { baseAddresses, placeOf } from "../../../boards/toolchain/native/slot.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { builtApp } from "../../support/board-rig.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
 const watch = { step: (_chip: RP2040): void => {} };
 // A board asks whether it sleeps before it runs, and its fast path before each instruction. This one only
@@ -32,7 +33,6 @@ Object.defineProperty(Machine.prototype, "sleeps", {
 // Waits for flash are no part of the bound.
 XipCache.prototype.touch = () => 0;
 
-const IS_DEEP = Boolean(process.env.TARDIGRADE_DEEP);
 const SHIPPED = globSync(`firmware/apps/${IS_DEEP ? "*" : "{cellar-pump,energy-meter}"}/app.ts`);
 const APPS = ["test/fixtures/apps/inspected", ...SHIPPED.map(dirname)];
 const PICO = boardNamed("pico") as NativeDefinition;

@@ -10,9 +10,10 @@ import { openSegmentLog } from "../../../host/store/segment-log.ts";
 import { qemuMicrobit } from "../../support/boards/microbit-target.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { serialGateway } from "../../support/serial-gateway.ts";
+import { byTier } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-const ROUNDS = process.env.TARDIGRADE_DEEP === "1" ? 20 : 1;
+const ROUNDS = byTier({ short: 1, deep: 20 });
 const DEVICE = "microbit-01";
 const [STROBE, LED] = [8, 25];
 const folder = scratchFolder();

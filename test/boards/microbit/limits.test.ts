@@ -17,8 +17,9 @@ import { MICROBIT, qemuMicrobit } from "../../support/boards/microbit-target.ts"
 import { stackBounds } from "../../support/boards/stack-bound.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
-const deep = describe.runIf(process.env.TARDIGRADE_DEEP === "1");
+const deep = describe.runIf(IS_DEEP);
 const folder = scratchFolder();
 const SIZES = readFileSync("firmware/system/sizes.ts", "utf8");
 const sizeOf = (name: string) =>

@@ -12,8 +12,8 @@ import { type Life, STORIES } from "../../support/boards/app-stories.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const CUTS = ["cut-before", "cut-during", "cut-after"] as const;
 /** A new Pico erases a sector and writes its header first. */
 const FORMAT_WRITES = 2;
@@ -114,7 +114,7 @@ describe.each(Object.keys(STORIES) as App[])("%s", (name) => {
     }
   }
 
-  if (DEEP)
+  if (IS_DEEP)
     test("and with the power cut before, during and after each write to flash", {
       timeout: 900_000,
     }, async () => {

@@ -14,8 +14,8 @@ import { run } from "../../../boards/toolchain/native/tools.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { compileAssembly } from "../../../scripts/build-wasm.ts";
 import { evaluate, STRUCT_PRELUDE, structPrograms } from "../../support/struct-programs.ts";
+import { byTier } from "../../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const ARENA_BYTES = 200;
 const folder = mkdtempSync(join(tmpdir(), "tardigrade-bases-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -100,7 +100,7 @@ function modelled(steps: Parameters<typeof evaluate>[0], at: number, seed: numbe
 
 test("random functions over structs compute and trap as the slow model does, wherever the struct lies", async () => {
   const random = seededRandom(20);
-  const programs = structPrograms(random, DEEP ? 400 : 30);
+  const programs = structPrograms(random, byTier({ short: 30, deep: 400 }));
   const addresses = [
     ...Array.from({ length: ARENA_BYTES + 12 }, (_, at) => at),
     0x7fff_fffc,

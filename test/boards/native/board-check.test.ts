@@ -17,10 +17,10 @@ import { type BenchOptions, BenchPico } from "../../support/boards/bench-pico.ts
 import { dialogue } from "../../support/command-line.ts";
 import { PtyPair } from "../../support/pty-pair.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FIGURES = join(ROOT, "host/develop/board-check/emulated-pico.json");
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const VERSIONS = { tardigrade: "0.0.0", node: "24.0.0", system: "linux x64" };
 
 interface Form {
@@ -224,10 +224,10 @@ describe("finds", () => {
     expect(first).toMatchObject({ id: check, state: "failed" });
     expect(first?.finding?.causes[0]).toMatch(cause);
   };
-  for (const defect of DEFECTS.filter(({ always }) => always === true || DEEP))
+  for (const defect of DEFECTS.filter(({ always }) => always === true || IS_DEEP))
     test(defect.name, async () => expectFound(await checked(defect.options()), defect));
 
-  if (DEEP)
+  if (IS_DEEP)
     test("slow writes to flash", async () => {
       const begin = NorFlash.prototype.begin;
       const slow = vi.spyOn(NorFlash.prototype, "begin");
@@ -275,7 +275,7 @@ if (WITH_SLOW) {
   });
 
   // The emulator must keep up with real time, which it cannot do with counters.
-  test.runIf(DEEP)("the command passes at a pseudo-terminal, and its report names no path", async () => {
+  test.runIf(IS_DEEP)("the command passes at a pseudo-terminal, and its report names no path", async () => {
     const pair = new PtyPair();
     await pair.plug();
     const port = await systemSerial().open(pair.board, { baudRate: 115_200 });

@@ -8,8 +8,9 @@ import { RECENT_SESSIONS_MAX } from "../../../host/gateway/ingest/session.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
+import { byTier } from "../../support/tier.ts";
 
-const POWER_ONS = process.env.TARDIGRADE_DEEP === "1" ? 10_000 : 40;
+const POWER_ONS = byTier({ short: 40, deep: 10_000 });
 const CONTACTS = 3;
 /** Shorter contacts end before there is firmware: so long the crystal takes. */
 const CONTACT_US = { min: 6000, max: 50_000 } as const;

@@ -8,8 +8,8 @@ import { emulatedBoards } from "../../support/raft-ring/emulated.ts";
 import { LEADING, readJournal } from "../../support/raft-ring/layouts.ts";
 import { Ring, type Seat } from "../../support/raft-ring/ring.ts";
 import { storm } from "../../support/raft-ring/storm.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const HOWS = ["cut-before", "cut-during", "cut-after"] as const;
 const boards = await emulatedBoards("firmware/raft/counter.ts");
 
@@ -47,7 +47,7 @@ test("they elect one, agree, live with a cut wire, and replace a leader whose po
 test("the power goes in the middle of an erase, of a snapshot, of a vote and of an entry", () => {
   // Flash operations to cut: erases of the first start (1, 14), term and vote, entries; and the erase of the
   // first full sector.
-  const moments = DEEP ? Array.from({ length: 60 }, (_, index) => 1 + index * 5) : [14, 29, 33, 40];
+  const moments = IS_DEEP ? Array.from({ length: 60 }, (_, index) => 1 + index * 5) : [14, 29, 33, 40];
   const kinds = new Set<string>();
   for (const [index, at] of ["third erase" as const, ...moments].entries()) {
     const ring = new Ring(boards, 1 + index);
@@ -71,7 +71,7 @@ test("the power goes in the middle of an erase, of a snapshot, of a vote and of 
 });
 
 // ../raft-ring.test.ts always runs such storms on virtual boards.
-test.runIf(DEEP)("storms of power cuts, flash cuts and cut wires", () => {
+test.runIf(IS_DEEP)("storms of power cuts, flash cuts and cut wires", () => {
   for (let seed = 1; seed <= 60; seed += 1) {
     const ring = new Ring(boards, seed + process.pid * 100);
     const did = storm(ring, 30_000);

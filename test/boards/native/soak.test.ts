@@ -9,10 +9,10 @@ import { ERRORS } from "../../../protocols/table.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { type Sequenced, StreamRig } from "../../support/boards/stream-rig.ts";
 import { word12 } from "../../support/boards/target.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 
 const APP = "test/fixtures/apps/greenhouse-trap/app.ts";
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
-const HOURS = DEEP ? 24 : 0.25;
+const HOURS = byTier({ short: 0.25, deep: 24 });
 const SAMPLE_US = 1_000_000;
 /** The boot ROM copies the second stage there. */
 const BOOT2_COPY = 0x41f00;
@@ -25,7 +25,7 @@ interface Ended {
 }
 
 test(`${HOURS} h of link cuts, resets, power cuts and traps`, async () => {
-  const random = seededRandom(DEEP ? process.pid : 5);
+  const random = seededRandom(IS_DEEP ? process.pid : 5);
   let cutNext = false;
   const board = await picoTarget({
     app: APP,

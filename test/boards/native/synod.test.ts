@@ -4,6 +4,7 @@ import { nativeBuild, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
 import type { TargetBoard } from "../../support/boards/target.ts";
 import { virtualTarget } from "../../support/boards/virtual-target.ts";
+import { byTier } from "../../support/tier.ts";
 
 const APP = "test/fixtures/apps/synod/app.ts";
 
@@ -17,7 +18,7 @@ async function digests(board: TargetBoard, runs: readonly (readonly [number, num
   return told;
 }
 
-const THOUSANDS = process.env.TARDIGRADE_DEEP === "1" ? 5 : 1;
+const THOUSANDS = byTier({ short: 1, deep: 5 });
 
 test(`in ${THOUSANDS},000 storms one value that was proposed is chosen, and all learn it`, async () => {
   const runs = Array.from({ length: THOUSANDS }, (_, at) => [1000 * at + 1, 1000 * at + 1000] as const);

@@ -26,6 +26,7 @@ import { builtApp } from "../../support/board-rig.ts";
 import { FakeDrive } from "../../support/boards/fake-drive.ts";
 import { nativeBuild, PICO, picoTarget } from "../../support/boards/pico-target.ts";
 import { StreamRig } from "../../support/boards/stream-rig.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
 const GREENHOUSE = "firmware/apps/greenhouse/app.ts";
 const KB = 1024;
@@ -68,9 +69,7 @@ describe("images", () => {
   test("what is prebuilt is what its sources give, in whatever folder: npm run build:base", async () => {
     // Only test:deep compiles all images. Here, the digests of their sources vouch for the others.
     const compiled = ["pico-updatable-extended", "pico-loader"];
-    const files = await prebuiltFiles(
-      (image) => process.env.TARDIGRADE_DEEP !== "1" && !compiled.includes(image),
-    );
+    const files = await prebuiltFiles((image) => !IS_DEEP && !compiled.includes(image));
     expect(readdirSync(prebuiltPath("")).sort()).toEqual([...files.keys()].sort());
     const stale = [...files].filter(([file, bytes]) => !readFileSync(prebuiltPath(file)).equals(bytes));
     expect(stale.map(([file]) => file)).toEqual([]);

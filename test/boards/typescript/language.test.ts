@@ -2,12 +2,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { IS_DEEP } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
 /** The Pico runs the same WebAssembly as machine code. Only test:deep repeats every suite there. */
-const ON_PICO = process.env.TARDIGRADE_DEEP === "1" ? SUITES : ["language.ts", "numbers.ts"];
+const ON_PICO = IS_DEEP ? SUITES : ["language.ts", "numbers.ts"];
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
 test("the cases use all supported syntax and every member of the library", { timeout: 60_000 }, () => {

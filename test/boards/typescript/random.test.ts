@@ -4,12 +4,13 @@
  */
 import { expect, test } from "vitest";
 import { isTardigradeError } from "../../../protocols/error.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
 const PROGRAMS_A_MODULE = 20;
-const { TARDIGRADE_DEEP, TARDIGRADE_PROGRAMS = TARDIGRADE_DEEP === "1" ? "1-5000" : "41-60" } = process.env;
+const { TARDIGRADE_PROGRAMS = byTier({ short: "41-60", deep: "1-5000" }) } = process.env;
 const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
 const SEEDS = Array.from(
   { length: (LAST - FIRST + 1) / PROGRAMS_A_MODULE },
@@ -32,7 +33,7 @@ async function compare(firstSeed: number, count: number): Promise<void> {
 }
 
 // This checks the seeds of the long run.
-test.runIf(TARDIGRADE_DEEP === "1")(
+test.runIf(IS_DEEP)(
   "the first 2,000 programs use all supported syntax and every member of the library",
   {
     timeout: 120_000,

@@ -14,10 +14,10 @@ import { translated } from "../../../boards/toolchain/native/module.ts";
 import { armTools } from "../../../boards/toolchain/native/tools.ts";
 import { isSignedBy } from "../../../boards/toolchain/release/keys.ts";
 import { loadModule } from "../../support/compiler/cortex-m0plus.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { bytesOf, P, RFC_8032, type Signed, signedCase } from "../../support/updates/signatures.ts";
 import { toHex } from "../../support/vectors.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const FIXTURES = join(packageRoot(), "test/fixtures/crypto");
 const ARENA_BYTES = 8192;
 const { wasm } = await compile({ entry: join(FIXTURES, "verifier.ts"), root: packageRoot() });
@@ -115,7 +115,7 @@ test("sums, differences and products at the carries that chance never meets", ()
 });
 
 test("Ed25519 as WebAssembly", () => {
-  const cases = casesOf(IS_DEEP ? 2000 : 100);
+  const cases = casesOf(byTier({ short: 100, deep: 2000 }));
   expectAsNode(
     cases,
     cases.map((one) => verifier.verify(put(inputOf(one))) === 1),

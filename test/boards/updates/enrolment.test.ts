@@ -14,6 +14,7 @@ import { builtApp, systemModule } from "../../support/board-rig.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 import { accountOf, DEVICE } from "../../support/serial-world.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { APP, flipped, KEY, updateOf } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -224,19 +225,14 @@ test("a lone gateway's list moves into its site, whose other box hears of a revo
   expect(await other.list()).toHaveLength(WAITING_MAX + 1);
 });
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1")(
-  "a Pico enrols over its UART, and is updated over the sealed link",
-  async () => {
-    const flash = flashOf(PICO, enrolling(PICO, await firstBuild(), CODE));
-    const world = await UpdateWorld.withPico({ flash }, async (own) => {
-      const enrolment = await enrolmentOf(own);
-      await own.settle(enrolment.registry.addCode(DIGEST));
-      return { enrolment };
-    });
-    expect((await world.gateway.enrolment()).boards).toMatchObject([
-      { device: DEVICE, standing: "accepted" },
-    ]);
-    expect(await world.update(await updateOf("pico", 1))).toBe("confirmed");
-    expect(accountOf(await world.records(), DEVICE)).toMatchObject({ gaps: 0, twice: [] });
-  },
-);
+test.runIf(IS_DEEP)("a Pico enrols over its UART, and is updated over the sealed link", async () => {
+  const flash = flashOf(PICO, enrolling(PICO, await firstBuild(), CODE));
+  const world = await UpdateWorld.withPico({ flash }, async (own) => {
+    const enrolment = await enrolmentOf(own);
+    await own.settle(enrolment.registry.addCode(DIGEST));
+    return { enrolment };
+  });
+  expect((await world.gateway.enrolment()).boards).toMatchObject([{ device: DEVICE, standing: "accepted" }]);
+  expect(await world.update(await updateOf("pico", 1))).toBe("confirmed");
+  expect(accountOf(await world.records(), DEVICE)).toMatchObject({ gaps: 0, twice: [] });
+});

@@ -6,10 +6,9 @@ import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { EspAtModule, type EspCall } from "../../support/boards/esp-at.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { UsbHost } from "../../support/boards/usb-host.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { flipped, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
-
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 
 /** Each puts a board at the world's line, and gives what lets a millisecond pass. */
 const LINKS = {

@@ -12,10 +12,10 @@ import type { PreparedUpdate } from "../../../protocols/manifest.ts";
 import { trapDetailIn } from "../../../protocols/trap-detail.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { accountOf, DEVICE } from "../../support/serial-world.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { flipped, partsOf, releaseOf, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const [SLOT_0, SLOT_1, SPARE] = updateRegions(PICO).slots.map(({ offset }) => offset) as [
   number,
   number,

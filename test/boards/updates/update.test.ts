@@ -2,10 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { keyIdOf } from "../../../protocols/manifest.ts";
 import { accountOf, DEVICE } from "../../support/serial-world.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { flipped, KEY, OTHER_KEY, resigned, updateOf, withParts } from "../../support/updates/releases.ts";
 import { UpdateWorld } from "../../support/updates/update-world.ts";
-
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 
 describe.each(IS_DEEP ? ["virtual", "pico"] : ["virtual"])("a %s board", { timeout: 900_000 }, (board) => {
   const open = () => (board === "pico" ? UpdateWorld.withPico() : UpdateWorld.withVirtual());
@@ -247,7 +246,7 @@ describe("the sender", () => {
     expect(await closed).toBe("UPDATE_BUSY");
   });
 
-  const boards = IS_DEEP ? 200 : 10;
+  const boards = byTier({ short: 10, deep: 200 });
   test(`${boards} boards at a broker that loses and repeats: all confirm, each reading is stored once`, async () => {
     const world = new UpdateWorld(1, { dropProbability: 0.02, duplicateProbability: 0.05 });
     const gateway = await world.open();

@@ -9,6 +9,7 @@ import { SimulatedClock } from "../../../host/world/clock.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../../host/world/random.ts";
 import { openTestBroker, RawClient } from "../../support/mqtt-raw.ts";
+import { byTier } from "../../support/tier.ts";
 
 let broker: EmbeddedBroker<string>;
 let disk: SimulatedDisk;
@@ -202,7 +203,7 @@ async function exactlyOnce(random: SeededRandom, count: number): Promise<string[
   return heard;
 }
 
-test.each([...Array(process.env.TARDIGRADE_DEEP === undefined ? 6 : 300).keys()])(
+test.each([...Array(byTier({ short: 6, deep: 300 })).keys()])(
   "QoS 2 comes exactly once through crashes, seed %i",
   async (seed) => {
     await first(seed);

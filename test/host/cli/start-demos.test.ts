@@ -8,9 +8,8 @@ import { freePort } from "../../../host/io/free-ports.ts";
 import { buildFirmware } from "../../../host/testing/firmware.ts";
 import { MAIN, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { appWriter } from "../../support/written-app.ts";
-
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 
 async function start(flags: string) {
   const line = `start --port ${await freePort()} --http-port ${await freePort(3)} ${flags}`;

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { freePort } from "../../../host/io/free-ports.ts";
 import { MAIN, type Ran, ROOT, run } from "../../support/processes.ts";
 import { WITH_SLOW } from "../../support/slow.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { SLOWDOWN, timeoutFor } from "../../support/timeout.ts";
 
 let folder = "";
@@ -82,7 +83,7 @@ describe("tardi start", () => {
     },
   );
 
-  test.runIf(process.env.TARDIGRADE_DEEP === "1")("killed, it leaves no process behind", async () => {
+  test.runIf(IS_DEEP)("killed, it leaves no process behind", async () => {
     const { group, closed, get } = await watched([
       "--gateways",
       "3",

@@ -10,12 +10,13 @@ import { expect, test } from "vitest";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";
 import type { KvNode } from "../../../host/cluster/kv-node.ts";
 import { SimulatedCluster } from "../../support/cluster/simulated-cluster.ts";
+import { byTier } from "../../support/tier.ts";
 
 /**
  * A fifth of them fills what each node keeps of changes for watchers (16,384): from there on nothing may
  * grow.
  */
-const COMMANDS = process.env.TARDIGRADE_DEEP === "1" ? 10_000_000 : 120_000;
+const COMMANDS = byTier({ short: 120_000, deep: 10_000_000 });
 const KEYS = 500;
 const VALUE_BYTES = 64;
 const ENTRIES = 4096;

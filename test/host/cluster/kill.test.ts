@@ -7,11 +7,11 @@ import { streamChannels } from "../../../host/cluster/client/stream-channel.ts";
 import { nodeNetwork } from "../../../host/io/network.ts";
 import { leaderAmong, NodeProcesses } from "../../support/cluster/node-processes.ts";
 import { StoreLoad } from "../../support/cluster/store-load.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const LIMIT_MS = 20_000;
 const RUNS = [
-  { consensus: "raft", kills: IS_DEEP ? 20 : 3 },
+  { consensus: "raft", kills: byTier({ short: 3, deep: 20 }) },
   ...(IS_DEEP ? ["fast-paxos", "paxos"].map((consensus) => ({ consensus, kills: 20 })) : []),
 ];
 

@@ -18,9 +18,9 @@ import { pbftParts } from "../../../host/server/store-node-pbft.ts";
 import { startMosquitto } from "../../support/brokers.ts";
 import { type HostileNode, openHostileNode } from "../../support/pbft/hostile-node.ts";
 import { ended, MAIN, run, running } from "../../support/processes.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const folder = mkdtempSync(join(tmpdir(), "tardi-pbft-"));
 const keyOf = (name: string): string => join(folder, "keys", `${name}.key`);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

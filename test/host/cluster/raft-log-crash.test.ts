@@ -2,12 +2,12 @@
  * Random histories of the Raft log, crashed at every write and sync. raft-log-history.ts says what must hold.
  */
 import { describe, expect, test } from "vitest";
+import { byTier } from "../../support/tier.ts";
 import { type CrashPlan, type Lived, liveRaftHistory } from "./raft-log-history.ts";
 
-const deep = process.env.TARDIGRADE_DEEP === "1";
-const HISTORIES = deep ? 100_000 : 1_000;
-const EXHAUSTIVE_HISTORIES = deep ? 400 : 2;
-const TIMEOUT_MS = deep ? 3_600_000 : 120_000;
+const HISTORIES = byTier({ short: 1_000, deep: 100_000 });
+const EXHAUSTIVE_HISTORIES = byTier({ short: 2, deep: 400 });
+const TIMEOUT_MS = byTier({ short: 120_000, deep: 3_600_000 });
 
 async function live(seed: number, plan: CrashPlan = {}): Promise<Lived> {
   try {

@@ -4,10 +4,10 @@
  */
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
+import { byTier } from "../../support/tier.ts";
 import { bytesOf, hostOf, type Node, TransportWorld } from "./transport-world.ts";
 
-const deep = process.env.TARDIGRADE_DEEP === "1";
-const SEEDS = deep ? 2_000 : 60;
+const SEEDS = byTier({ short: 60, deep: 2_000 });
 const STEPS = 120;
 const IDS = [1, 2, 3] as const;
 
@@ -76,5 +76,5 @@ test(
     // Else the seeds would prove little.
     expect([arrived > sent / 10, breaks > SEEDS]).toEqual([true, true]);
   },
-  deep ? 600_000 : 60_000,
+  byTier({ short: 60_000, deep: 600_000 }),
 );

@@ -1,6 +1,6 @@
 /**
  * Histories of real threads, judged by the linearizability checker; and much traffic with nothing lost,
- * doubled or out of order. Some seconds here, minutes with TARDIGRADE_DEEP=1.
+ * doubled or out of order. Some seconds here, minutes in the deep tier.
  */
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
@@ -15,10 +15,10 @@ import { mapModel, sequenceModel } from "../../../host/world/linearizability/mod
 import { seededRandom } from "../../../host/world/random.ts";
 import { PAIR } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
+import { byTier } from "../../support/tier.ts";
 
 const LONG_MS = 600_000;
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
-const ROUNDS = DEEP ? 6000 : 30;
+const ROUNDS = byTier({ short: 30, deep: 6000 });
 /** As many as there are processors to run them at once: who waits for one overlaps with nobody. */
 const THREADS = 2;
 const OPERATIONS = 80;
@@ -117,7 +117,7 @@ describe("histories of threads are linearizable", () => {
 });
 
 describe("traffic", () => {
-  const COUNT = DEEP ? 200_000_000 : 200_000;
+  const COUNT = byTier({ short: 200_000, deep: 200_000_000 });
   test(
     `${COUNT} records through a ring, in order and whole`,
     async () => {

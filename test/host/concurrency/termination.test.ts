@@ -8,8 +8,9 @@ import { bytesRing, deque, latest, map, pool, queue, ring, stack } from "../../.
 import { seededRandom } from "../../../host/world/random.ts";
 import { PAIR, WIDE } from "../../support/lockfree/schemas.ts";
 import { thread } from "../../support/lockfree/thread.ts";
+import { byTier } from "../../support/tier.ts";
 
-const TIMES = process.env.TARDIGRADE_DEEP === "1" ? 200 : 50;
+const TIMES = byTier({ short: 50, deep: 200 });
 
 test(`${TIMES} threads ended at random: ring, bytes, queue, stack, pool, deque, map and latest value stay whole`, async () => {
   const random = seededRandom(21);

@@ -19,10 +19,10 @@ import { createTimeout } from "../../../host/core/policy/timeout.ts";
 import { ERRORS } from "../../../protocols/table.ts";
 import { openTestCore } from "../../support/core.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
+import { byTier } from "../../support/tier.ts";
 
 setFlagsFromString("--expose-gc");
 const collect = runInNewContext("gc") as () => void;
-const isDeep = process.env.TARDIGRADE_DEEP === "1";
 const core = openTestCore();
 const clock = new ManualClock();
 const seams = { core, clock, random: { u32: () => 0 } };
@@ -67,13 +67,13 @@ test("what is forgotten gives its place back", async () => {
     return core.raw.memory.buffer.byteLength;
   };
   const settled = await memoryAfter(2);
-  expect(await memoryAfter(isDeep ? 300 : 4)).toBe(settled);
+  expect(await memoryAfter(byTier({ short: 4, deep: 300 }))).toBe(settled);
 });
 
 test("a retry holds nothing in the core, even where the event loop never turns", async () => {
   const { memory } = core.raw;
   const before = memory.buffer.byteLength;
-  for (let index = 0; index < (isDeep ? 1e7 : 5000); index += 1)
+  for (let index = 0; index < byTier({ short: 5000, deep: 1e7 }); index += 1)
     await createRetry(seams, { attempts: 3 }).execute(async () => index);
   expect(memory.buffer.byteLength).toBe(before);
 });

@@ -9,8 +9,9 @@ import {
   replicatedRegister,
   replicatedSet,
 } from "../../../host/exports/replica.ts";
+import { byTier } from "../../support/tier.ts";
 
-const RUNS = { numRuns: process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 60 };
+const RUNS = { numRuns: byTier({ short: 60, deep: 5_000 }) };
 const NODES = ["a", "ab", "b"] as const;
 const KEYS = ["", "k", "kü"] as const;
 const ARGUMENT = expect.objectContaining({ code: "ARGUMENT" });

@@ -17,6 +17,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../host/io/free-ports.ts";
 import { ask } from "../../support/api-rig.ts";
 import { ended, ROOT, run } from "../../support/processes.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
 const WAIT = { timeout: 60_000 };
 
@@ -88,7 +89,7 @@ test("one folder and one line give an operation over HTTP and MQTT, a live setti
   );
 });
 
-if (process.env.TARDIGRADE_DEEP === "1")
+if (IS_DEEP)
   test("the feature compiles, and does not when a handler has no implementation", {
     timeout: 600_000,
   }, async () => {

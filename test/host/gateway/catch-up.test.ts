@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from "vitest";
 import { GOOD_LINK } from "../../../host/world/peer-network.ts";
 import { BOXES, TalkingSite } from "../../support/talking-site.ts";
+import { byTier } from "../../support/tier.ts";
 
 const MINUTE_MS = 60_000;
 const LOG_BYTES = 96 * 1024;
@@ -29,7 +30,7 @@ async function caughtUp(name: string): Promise<void> {
   await site.quiet();
 }
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 100 : 2;
+const SEEDS = byTier({ short: 2, deep: 100 });
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   "charts, settings and devices of a time that no log has, over a bad network (seed %i)",

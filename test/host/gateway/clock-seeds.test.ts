@@ -5,9 +5,10 @@
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../host/world/random.ts";
 import { GatewayWorld } from "../../support/gateway-world.ts";
+import { byTier } from "../../support/tier.ts";
 
 const HOUR_MS = 3_600_000;
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 60 : 20;
+const SEEDS = byTier({ short: 20, deep: 60 });
 const OPTIONS = { retentionMs: { raw: 1000 * HOUR_MS } };
 /** Two looks at the clock, and what the first is refused for. */
 const NOTED_MS = 30_000;

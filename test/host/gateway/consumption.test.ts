@@ -11,10 +11,11 @@ import { memoryState } from "../../../host/store/memory-state.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 import { ModelledDevices } from "../../support/modelled-devices.ts";
+import { byTier } from "../../support/tier.ts";
 
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const START = Date.parse("2026-01-10T00:00Z");
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 1200 : 24;
+const SEEDS = byTier({ short: 24, deep: 1200 });
 
 type Readings = readonly (readonly [timeMs: number, value: number])[];
 

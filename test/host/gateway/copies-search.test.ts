@@ -7,8 +7,9 @@
 import { describe, expect, test } from "vitest";
 import type { DeviceModel } from "../../support/device-model.ts";
 import { SiteRig } from "../../support/site-rig.ts";
+import { byTier } from "../../support/tier.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5_000 : 6;
+const SEEDS = byTier({ short: 6, deep: 5_000 });
 const NAMES = ["attic", "barn", "cellar"] as const;
 const DEVICES = ["one", "two"] as const;
 const STEPS = 100;

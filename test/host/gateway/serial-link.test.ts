@@ -8,6 +8,7 @@ import { checkBindings } from "../../../host/gateway/links/device-links.ts";
 import { REOPEN } from "../../../host/gateway/links/serial-link.ts";
 import { openTestCore } from "../../support/core.ts";
 import { accountOf, DEVICE, PORT, SerialWorld } from "../../support/serial-world.ts";
+import { byTier } from "../../support/tier.ts";
 
 async function connected(seed = 1): Promise<SerialWorld> {
   const world = new SerialWorld(seed, { syncMs: 2 });
@@ -164,7 +165,7 @@ describe("a device at a serial port", () => {
 });
 
 describe("any life of line, board and gateway", () => {
-  const lives = process.env.TARDIGRADE_DEEP ? 200 : 12;
+  const lives = byTier({ short: 12, deep: 200 });
   test.each(Array.from({ length: lives }, (_, index) => index + 1))(
     "seed %i loses and repeats nothing",
     async (seed) => {

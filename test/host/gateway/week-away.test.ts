@@ -7,11 +7,12 @@ import { expect, test } from "vitest";
 import { CATCH_UP_BYTES_PER_SECOND } from "../../../host/gateway/copies/budget.ts";
 import { DEFAULT_LIMITS } from "../../../host/gateway/options.ts";
 import { BOXES, TalkingSite } from "../../support/talking-site.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 
 const DAY_MS = 86_400_000;
 const EVERY_S = 300;
 
-test.runIf(process.env.TARDIGRADE_DEEP === "1")("a week away", { timeout: 3_600_000 }, async () => {
+test.runIf(IS_DEEP)("a week away", { timeout: 3_600_000 }, async () => {
   const logBytesMax = Math.round(DEFAULT_LIMITS.logBytesMax / EVERY_S);
   const budget = CATCH_UP_BYTES_PER_SECOND / 30;
   const site = new TalkingSite({ logBytesMax, everyMs: EVERY_S * 1000 });

@@ -7,9 +7,9 @@ import { beforeAll, expect, test } from "vitest";
 import type { Accepted } from "../../../host/gateway/device-model.ts";
 import { STANDARD_UNITS } from "../../../host/gateway/links/plain/families/zigbee2mqtt-exposes.ts";
 import { openedPlain } from "../../support/plain-world.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { type Definition, type Expose, zigbeeDefinitions } from "../../support/zigbee-definitions.ts";
 
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
 const PUBLISHED = 1;
 const AT_ONCE = 100;
 

@@ -5,8 +5,9 @@ import { Duplex } from "node:stream";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { HEAD_BYTES_MAX, MalformedResponse, ResponseParser } from "../../../host/proxy/response-parser.ts";
+import { byTier } from "../../support/tier.ts";
 
-const RUNS = { numRuns: process.env.TARDIGRADE_DEEP === "1" ? 30_000 : 600 };
+const RUNS = { numRuns: byTier({ short: 600, deep: 30_000 }) };
 
 interface Reading {
   interim: number[];

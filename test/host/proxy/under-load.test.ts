@@ -9,9 +9,10 @@ import { PEER_PROCESS, proxySuite } from "../../../bench/proxy/proxy.ts";
 import { expectRows } from "../../support/bench-rows.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { ask, placeWith, service } from "../../support/proxy-rig.ts";
+import { IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
 
-const long = test.runIf(process.env.TARDIGRADE_DEEP === "1");
+const long = test.runIf(IS_DEEP);
 
 async function start(args: readonly string[], cwd?: string): Promise<{ child: Child; url: string }> {
   const child = Child.node(args.join(" "), args, cwd);

@@ -3,20 +3,19 @@
  * each bug.
  */
 import { describe, expect, test } from "vitest";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { run as events } from "../../support/worlds/events.ts";
 import { run as locks } from "../../support/worlds/locks.ts";
 import { FAMILIES, type Family, hunt } from "../../support/worlds/planted.ts";
 import { run as transactions } from "../../support/worlds/transactions.ts";
 import { planted } from "../world/planted-hunt.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
-
 describe.each(Object.entries({ locks, events, transactions }))(
   "%s",
   { timeout: 1_800_000 },
   (family, run) => {
     test("its invariants hold", async () => {
-      const seeds = DEEP ? 1000 : 6;
+      const seeds = byTier({ short: 6, deep: 1000 });
       let all = 0;
       for (let seed = 1; seed <= seeds; seed += 1) {
         const { violation, done } = await run(seed);
@@ -26,9 +25,9 @@ describe.each(Object.entries({ locks, events, transactions }))(
       expect(all / seeds).toBeGreaterThan(8);
     });
 
-    test(`each planted bug ${DEEP ? "is found" : "has its place"}`, async () => {
+    test(`each planted bug ${IS_DEEP ? "is found" : "has its place"}`, async () => {
       for (const bug of FAMILIES[family as Family])
-        expect(DEEP ? await hunt(family as Family, bug, 1000) : planted(bug), bug.name).toBeDefined();
+        expect(IS_DEEP ? await hunt(family as Family, bug, 1000) : planted(bug), bug.name).toBeDefined();
     });
   },
 );

@@ -3,10 +3,11 @@
 import { describe, expect, test } from "vitest";
 import { runWorld } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
+import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 5000 : 3;
+const SEEDS = byTier({ short: 3, deep: 5000 });
 const A_TEST = Math.min(SEEDS, 500);
 
 describe.each(["paxos", "fast-paxos"] as const)("%s, ten clients and all faults for 30 s", (consensus) => {

@@ -6,11 +6,11 @@ import { expect, test } from "vitest";
 import { BYZANTINE_KINDS, type ByzantineKind } from "../../../host/world/cluster/byzantine.ts";
 import { runWorld } from "../../../host/world/world.ts";
 import { openTestCore } from "../../support/core.ts";
+import { byTier } from "../../support/tier.ts";
 import { timeoutFor } from "../../support/timeout.ts";
 
 const core = openTestCore();
-const IS_DEEP = process.env.TARDIGRADE_DEEP === "1";
-const SEEDS = IS_DEEP ? 5000 : 3;
+const SEEDS = byTier({ short: 3, deep: 5000 });
 const A_TEST = Math.min(SEEDS, 250);
 
 test.each(Array.from({ length: SEEDS / A_TEST }, (_, part) => part * A_TEST + 3))(
@@ -21,7 +21,7 @@ test.each(Array.from({ length: SEEDS / A_TEST }, (_, part) => part * A_TEST + 3)
         seed,
         consensus: "pbft",
         byzantine: BYZANTINE_KINDS[seed % 3] as ByzantineKind,
-        forMs: IS_DEEP ? 30_000 : 12_000,
+        forMs: byTier({ short: 12_000, deep: 30_000 }),
         nodes: seed % 10 === 0 ? 7 : 4,
       });
       expect({ seed, violation }).toEqual({ seed, violation: undefined });

@@ -11,9 +11,10 @@ import {
   type Model,
   type Operation,
 } from "../../../host/world/linearizability/checker.ts";
+import { byTier } from "../tier.ts";
 import { timeoutFor } from "../timeout.ts";
 
-export const KILLS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
+export const KILLS = byTier({ short: 2, deep: 200 });
 export const KILLS_MS = timeoutFor(KILLS, 3000);
 
 export const code = (name: string) => expect.objectContaining({ code: name });

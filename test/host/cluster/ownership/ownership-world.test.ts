@@ -8,6 +8,7 @@ import { DeviceOwnership } from "../../../../host/cluster/ownership/device-owner
 import type { PolicyClock } from "../../../../host/core/policy/policy.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const GATEWAYS = 4;
@@ -204,7 +205,7 @@ async function runSeeds(
 
 describe("gateways that share devices", () => {
   test("with all faults, deaths and pauses, never two at a device", async () => {
-    const { share, changes, refused } = await runSeeds(process.env.TARDIGRADE_DEEP === "1" ? 100 : 6, "all");
+    const { share, changes, refused } = await runSeeds(byTier({ short: 6, deep: 100 }), "all");
     // Devices are served part of the time, change hands, and old hands are refused now and then.
     expect(share).toBeGreaterThan(0.1);
     expect(changes).toBeGreaterThan(1);

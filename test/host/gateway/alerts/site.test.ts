@@ -13,8 +13,9 @@ import {
 } from "../../../../host/world/drill/drill-site.ts";
 import { MINUTE } from "../../../support/alert-rig.ts";
 import { ModelledDevices } from "../../../support/modelled-devices.ts";
+import { byTier } from "../../../support/tier.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP === "1" ? 200 : 2;
+const SEEDS = byTier({ short: 2, deep: 200 });
 
 async function siteOf(
   seed: number,

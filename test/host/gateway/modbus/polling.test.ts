@@ -9,8 +9,9 @@ import type { Value } from "../../../../protocols/messages.generated.ts";
 import { GatewayWorld } from "../../../support/gateway-world.ts";
 import { SimulatedBus } from "../../../support/modbus/simulated-bus.ts";
 import { SiteRig } from "../../../support/site-rig.ts";
+import { byTier } from "../../../support/tier.ts";
 
-const SEEDS = process.env.TARDIGRADE_DEEP ? 100 : 3;
+const SEEDS = byTier({ short: 3, deep: 100 });
 const at = (address: number, more: object = {}): object => ({
   name: `r${address}`,
   address,

@@ -3,6 +3,7 @@ import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts"
 import { uploadsOf } from "../../../../host/gateway/features/rollouts/uploads.ts";
 import { releaseTools } from "../../../../host/server/tasks/release-tools.ts";
 import { rolloutText } from "../../../../host/terminal/rollout-text.ts";
+import { byTier } from "../../../support/tier.ts";
 import { flipped, OTHER_KEY, releaseOf } from "../../../support/updates/releases.ts";
 import { DIAL, FILE, RolloutFleet } from "../../../support/updates/rollout-fleet.ts";
 
@@ -176,7 +177,7 @@ test("nothing is sent before the owner's hours, and waiting for them uses no pat
 });
 
 test("it comes to the same end wherever the gateway's power fails", async () => {
-  for (let seed = 1; seed <= (process.env.TARDIGRADE_DEEP === "1" ? 200 : 2); seed += 1) {
+  for (let seed = 1; seed <= byTier({ short: 2, deep: 200 }); seed += 1) {
     const fleet = await RolloutFleet.of(2, seed);
     const isFaulty = seed % 2 === 0;
     fleet.dial = (id, isNew) => (isFaulty && isNew && id === "b1" ? DIAL.traps : DIAL.well);

@@ -10,6 +10,7 @@ import {
 } from "../../../../host/library/fleet-limit/fleet-rate-limit.ts";
 import { runWorld, type WorldUser, type WorldUserContext } from "../../../../host/world/world.ts";
 import { openTestCore } from "../../../support/core.ts";
+import { byTier } from "../../../support/tier.ts";
 
 const core = openTestCore();
 const MEMBERS = 4;
@@ -93,7 +94,7 @@ async function world(seed: number, faults: "all" | "none") {
 describe("a fleet that wants twice its limit", () => {
   test("with all faults is never let through more often than it may", async () => {
     let all = 0;
-    const seeds = process.env.TARDIGRADE_DEEP === "1" ? 20 : 6;
+    const seeds = byTier({ short: 6, deep: 20 });
     for (let seed = 1; seed <= seeds; seed += 1) {
       const { admittedMs } = await world(seed, "all");
       all += admittedMs.length;

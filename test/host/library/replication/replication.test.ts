@@ -1,18 +1,18 @@
 /** Replication in simulated time. `npm run planted -- replication` shows what finds each bug. */
 import { expect, test } from "vitest";
 import { openReplicationStage } from "../../../support/replication/player.ts";
+import { byTier, IS_DEEP } from "../../../support/tier.ts";
 import { testTranscripts } from "../../../support/transcripts.ts";
 import { huntInReplication, PLANTED_REPLICATION } from "../../../support/worlds/planted-replication.ts";
 import { run } from "../../../support/worlds/replication.ts";
 import { planted } from "../../world/planted-hunt.ts";
 
-const DEEP = process.env.TARDIGRADE_DEEP === "1";
 const LONG = { timeout: 3_600_000 };
 
 testTranscripts(import.meta.dirname, 6, openReplicationStage);
 
 test("worlds with all faults hold each mode's invariants", LONG, async () => {
-  const seeds = DEEP ? 5000 : 50;
+  const seeds = byTier({ short: 50, deep: 5000 });
   let all = 0;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { violation, done } = await run(seed);
@@ -22,7 +22,7 @@ test("worlds with all faults hold each mode's invariants", LONG, async () => {
   expect(all / seeds).toBeGreaterThan(40);
 });
 
-test(`each planted bug ${DEEP ? "is found" : "has its place"}`, LONG, async () => {
+test(`each planted bug ${IS_DEEP ? "is found" : "has its place"}`, LONG, async () => {
   for (const bug of PLANTED_REPLICATION)
-    expect(DEEP ? await huntInReplication(bug, 3000) : planted(bug), bug.name).toBeDefined();
+    expect(IS_DEEP ? await huntInReplication(bug, 3000) : planted(bug), bug.name).toBeDefined();
 });
