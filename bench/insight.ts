@@ -14,7 +14,7 @@ import { loadForecastLibraries } from "../host/io/models/forecast-libraries.ts";
 import { interleave, median, type SuiteOptions, scaled, spread } from "./measure.ts";
 import { judge, labelledSeries, standardScore, type Verdict } from "./nab.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
-import { NAB_FOLDER, type SampleSeries, sampleSeries } from "./sample-series.ts";
+import { NAB, type SampleSeries, sampleSeries } from "./sample-series.ts";
 import { topologyRow } from "./topology.ts";
 
 /** A forecast from each, the newest first, while a quarter of the series lies before. */
@@ -32,7 +32,12 @@ export async function insightSuite(options: SuiteOptions): Promise<BenchRow[]> {
 }
 
 function anomalyRows(): BenchRow[] {
-  const verdicts = labelledSeries(process.env.TARDIGRADE_NAB ?? NAB_FOLDER).map((series) => {
+  const folder = process.env.TARDIGRADE_NAB;
+  if (folder === undefined && !NAB.isThere) {
+    console.error(`The anomaly rows are left out. ${NAB.advice}`);
+    return [];
+  }
+  const verdicts = labelledSeries(folder ?? NAB.path).map((series) => {
     using monitor = anomalyMonitor();
     const isAlarm = (row: number): boolean =>
       monitor.update(series.values[row] as number, series.timesMs[row] as number) !== undefined;

@@ -1,10 +1,10 @@
 /** Every numeric series over time in `@observablehq/sample-datasets`, and those of the anomaly benchmark. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import Papa from "papaparse";
-import { ROOT } from "./child.ts";
+import { type PublicData, publicData } from "../test/support/public-data.ts";
 
-export const NAB_FOLDER = join(ROOT, "../shared/data/nab");
+export const NAB: PublicData = publicData("nab");
 
 export interface SampleSeries {
   readonly name: string;
@@ -58,9 +58,9 @@ export function sampleSeries(): readonly SampleSeries[] {
       }),
     );
   });
-  const files = existsSync(NAB_FOLDER) ? readdirSync(NAB_FOLDER).filter((name) => name.endsWith(".csv")) : [];
+  const files = NAB.isThere ? readdirSync(NAB.path).filter((name) => name.endsWith(".csv")) : [];
   const sensors = files.map((name) => {
-    const hours = Map.groupBy(rowsOf(join(NAB_FOLDER, name)), (row) => row.timestamp?.slice(0, 13));
+    const hours = Map.groupBy(rowsOf(join(NAB.path, name)), (row) => row.timestamp?.slice(0, 13));
     const values = [...hours.values()].map((same) => sumOf(same, "value") / same.length);
     return { name, values, season: 24, horizon: 24 };
   });

@@ -4,14 +4,13 @@
  * trimmed, with the defaults of apps and host. An alarm outside of the labelled windows is false, also where
  * a window ended an hour ago, also during warm-up.
  */
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { judge, type LabelledSeries, labelledSeries, standardScore } from "../../bench/nab.ts";
-import { NAB_FOLDER } from "../../bench/sample-series.ts";
 import { type AnomalyMonitorOptions, anomalyMonitor } from "../../host/exports/stats.ts";
 import { dice } from "../../host/insight/numbers.ts";
-import { sharedFolder } from "../support/shared-data.ts";
+import { publicData } from "../support/public-data.ts";
 
-const data = sharedFolder("nab");
+const data = publicData("nab");
 const HOUR_MS = 3_600_000;
 
 function alarmsOf(
@@ -25,9 +24,10 @@ function alarmsOf(
   );
 }
 
-describe.skipIf(!data.isThere)(`two series of the Numenta Anomaly Benchmark${data.note}`, () => {
+describe("two series of the Numenta Anomaly Benchmark", () => {
+  beforeEach(({ skip }) => skip(!data.isThere, data.advice));
   const verdicts = (options?: AnomalyMonitorOptions, shiftMs?: number) =>
-    labelledSeries(NAB_FOLDER).map((series) => judge(series, alarmsOf(series, options, shiftMs)));
+    labelledSeries(data.path).map((series) => judge(series, alarmsOf(series, options, shiftMs)));
 
   test("with one set of parameters every window is found, and no seven days have more than one false alarm", () => {
     // 7,267 hourly rows of 47 weeks, and 22,695 rows at 5 minutes of 11 weeks.

@@ -2,12 +2,12 @@
  * Majorities, single and joint, against the transcripts of etcd's quorum package: the numbers; not the
  * drawings beside them.
  */
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { openTestCore } from "../../support/core.ts";
-import { sharedFolder } from "../../support/shared-data.ts";
+import { publicData } from "../../support/public-data.ts";
 
 const { raw } = openTestCore();
-const shared = sharedFolder("raft-quorum");
+const data = publicData("raft-quorum");
 const MEMBER_BYTES = 96;
 const MEMBER_FLAGS = 68;
 const MEMBER_VOTE = 69;
@@ -22,7 +22,7 @@ interface Case {
 /** Commands, each until its `----` and with the last line of its answer. */
 function casesIn(file: string): Case[] {
   const cases: Case[] = [];
-  for (const block of shared.read(file).split(/\n(?=(?:committed|vote)\b)/)) {
+  for (const block of data.read(file).split(/\n(?=(?:committed|vote)\b)/)) {
     const [head = "", answer] = block.split("\n----\n");
     const command = head.split("\n").find((line) => /^(committed|vote)\b/.test(line));
     const lines = answer?.split("\n").filter((line) => line !== "" && !line.startsWith("#")) ?? [];
@@ -69,9 +69,10 @@ function answerTo(command: string): string {
   return reached === 2n ** 64n - 1n ? "∞" : `${reached}`;
 }
 
-describe.runIf(shared.isThere)("etcd's quorum transcripts", () => {
+describe("etcd's quorum transcripts", () => {
+  beforeEach(({ skip }) => skip(!data.isThere, data.advice));
   for (const file of ["majority_commit", "majority_vote", "joint_commit", "joint_vote"]) {
-    const cases = shared.isThere ? casesIn(`${file}.txt`) : [];
+    const cases = data.isThere ? casesIn(`${file}.txt`) : [];
     test(`${file}: ${cases.length} cases`, () => {
       expect(cases.length).toBeGreaterThan(10);
       for (const { command, expected } of cases) {

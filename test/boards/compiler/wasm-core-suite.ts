@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { decode } from "../../../boards/toolchain/compiler/decode.ts";
 import type { Loaded, LoadModule } from "../../support/compiler/loaded.ts";
 import { commandsOf, wasmOf, wordsOfConstants } from "../../support/compiler/wat.ts";
-import { sharedFolder } from "../../support/shared-data.ts";
+import { publicData } from "../../support/public-data.ts";
 
-const DATA = sharedFolder("wasm-core");
+const DATA = publicData("wasm-core");
 const FILES =
   `br br_if br_table call call_indirect conversions f32 f32_cmp f64 f64_cmp fac float_misc globals i32
   i64 if int_exprs load local_get local_set local_tee loop memory_trap nop return select store traps`.split(
@@ -61,7 +61,8 @@ function* verdicts(loadModule: LoadModule, wast: string): Generator<string> {
 }
 
 export function wasmCoreSuite(loadModule: LoadModule): void {
-  test.runIf(DATA.isThere)(`the core tests of WebAssembly pass${DATA.note}`, () => {
+  test("the core tests of WebAssembly pass", ({ skip }) => {
+    skip(!DATA.isThere, DATA.advice);
     const all = FILES.flatMap((name) => [...verdicts(loadModule, DATA.read(`${name}.wast`))]);
     const wrong = all.filter((verdict) => verdict !== "");
     expect(wrong.filter((line) => !line.includes("memory.grow"))).toEqual([]);

@@ -17,7 +17,7 @@ import {
   registerModel,
   sequenceModel,
 } from "../../../../host/world/linearizability/models.ts";
-import { sharedFolder } from "../../../support/shared-data.ts";
+import { publicData } from "../../../support/public-data.ts";
 
 type History = Operation<RegisterInput, RegisterOutput>[];
 const write = (value: number): RegisterInput => ({ kind: "write", value });
@@ -30,7 +30,7 @@ const op = (
 ): Operation<RegisterInput, RegisterOutput> => ({ input, output, calledAt, returnedAt });
 
 describe("known verdicts", () => {
-  const data = sharedFolder("jepsen-etcd");
+  const data = publicData("jepsen-etcd");
 
   /** Lines of Jepsen's log: process, what, function, value. What timed out never returned. */
   function parse(log: string): History {
@@ -66,7 +66,8 @@ describe("known verdicts", () => {
     return history;
   }
 
-  test.skipIf(!data.isThere)(`all 50 of Jepsen's etcd register${data.note}`, () => {
+  test("all 50 of Jepsen's etcd register", ({ skip }) => {
+    skip(!data.isThere, data.advice);
     const verdicts = JSON.parse(data.read("verdicts.json")) as Record<string, boolean>;
     expect(Object.keys(verdicts)).toHaveLength(50);
     const found = Object.fromEntries(
