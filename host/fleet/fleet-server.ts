@@ -107,7 +107,7 @@ export async function openFleetServer(
 }
 
 function startChores(
-  parts: JobRunnerParts,
+  parts: JobRunnerParts & { readonly link: SiteLink },
   {
     clock,
     retention,

@@ -6,6 +6,7 @@
 import { isTardigradeError } from "../../protocols/error.ts";
 import type { BridgeClient } from "../client/bridge-client.ts";
 import { uploadRelease } from "../client/rollout-client.ts";
+import { refusalReasonOf } from "../gateway/features/rollouts/refusals.ts";
 import { isOpen, waveName } from "../gateway/features/rollouts/types.ts";
 import { type Database, storableJson } from "./database.ts";
 import type { Ingest } from "./ingest.ts";
@@ -38,8 +39,8 @@ type Progress = Partial<JobStep> & { readonly cursor?: string | undefined };
 
 export interface JobRunnerParts {
   readonly database: Database;
-  readonly link: SiteLink;
-  readonly ingest: Ingest;
+  readonly link: Pick<SiteLink, "ask" | "confirm">;
+  readonly ingest: Pick<Ingest, "write">;
   readonly onError: (error: unknown) => void;
 }
 
@@ -83,7 +84,7 @@ export class JobRunner {
       .catch((error: unknown): Progress => {
         if (!isTardigradeError(error)) throw error;
         // A site that restarts during an upload has lost its first parts.
-        if (!TEMPORARY.test(error.code) && !/again from the beginning/.test(error.message))
+        if (!TEMPORARY.test(error.code) && refusalReasonOf(error) !== "UPLOAD_INCOMPLETE")
           return { state: "failed", detail: error.message };
         return { detail: error.code === "GATEWAY_UNREACHABLE" ? "The site does not answer." : error.message };
       });
@@ -146,7 +147,7 @@ export class JobRunner {
       try {
         rollout = await client.request("rollout/start", request, PATIENT);
       } catch (error) {
-        if (isTardigradeError(error) && / runs .* already\.$/.test(error.message))
+        if (isTardigradeError(error) && refusalReasonOf(error) === "ALREADY_INSTALLED")
           return { state: "done", detail: error.message };
         throw error;
       }

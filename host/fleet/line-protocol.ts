@@ -1,4 +1,5 @@
 /** Sends raw readings to InfluxDB or VictoriaMetrics. */
+import { isTardigradeError } from "../../protocols/error.ts";
 import { postWebhook } from "../io/http/webhook.ts";
 import { tagValue } from "../observe/history-text.ts";
 import type { FleetConfig } from "./config.ts";
@@ -23,7 +24,7 @@ export function lineProtocolSink({ url, token }: NonNullable<FleetConfig["readin
     if (lines.length === 0) return;
     await postWebhook(new URL(url), lines.join(""), { headers }).catch((error: Error) => {
       // The store refuses these very points. The code is SQL's for a data exception, so they are set aside.
-      throw / answered (400|422) /.test(error.message)
+      throw isTardigradeError(error) && (error.context.status === 400 || error.context.status === 422)
         ? Object.assign(new Error(error.message), { code: "22000" })
         : error;
     });

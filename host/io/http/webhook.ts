@@ -51,7 +51,7 @@ export async function postWebhook(
     response.headers.date,
   );
   if (statusCode < 500 && !TEMPORARY.includes(statusCode) && !retryAfterMs)
-    throw new TardigradeError("REQUEST_INVALID", said);
+    throw new TardigradeError("REQUEST_INVALID", said, { context: { status: statusCode } });
   throw Object.assign(new Error(said), { retryAfterMs });
 }
 

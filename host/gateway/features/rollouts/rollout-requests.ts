@@ -9,6 +9,7 @@ import { devicesWith } from "../groups/groups.ts";
 import { planOf, runs, whyAsk, whyNot } from "./plan.ts";
 import { must, policyOf } from "./policy.ts";
 import type { Rollout } from "./records.ts";
+import { refusal } from "./refusals.ts";
 import type { RolloutStore } from "./rollout-store.ts";
 import { steered } from "./saga.ts";
 import {
@@ -120,7 +121,7 @@ export class RolloutRequests implements RolloutService {
     );
     const firmware = `${release.name} ${release.version}`;
     const devices = this.#devicesOf(target).filter((device) => !runs(device, release));
-    must(devices.length > 0, `${target} runs ${firmware} already.`);
+    if (devices.length === 0) throw refusal("ALREADY_INSTALLED", `${target} runs ${firmware} already.`);
     const unfit = devices.flatMap((device) => {
       const why = whyNot(device, release) ?? (force === true ? undefined : whyAsk(device, release, kept));
       return why === undefined ? [] : `${device.id} ${why}.`;

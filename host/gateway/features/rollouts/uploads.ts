@@ -1,6 +1,7 @@
 /** Release files that arrive over MQTT. A file is larger than a request, so it comes in parts. */
 import { RELEASE_BYTES_MAX } from "../../../../protocols/manifest.ts";
 import { must } from "./policy.ts";
+import { refusal } from "./refusals.ts";
 import type { RolloutService } from "./types.ts";
 
 /** Unfinished ones; one more takes the place of the oldest. */
@@ -20,10 +21,11 @@ class Uploads {
 
   add(upload: string, offset: number, base64: string): void {
     const before = this.#uploads.get(upload) ?? "";
-    must(
-      offset <= before.length,
-      "A part of the release file is missing; upload the file again from the beginning.",
-    );
+    if (offset > before.length)
+      throw refusal(
+        "UPLOAD_INCOMPLETE",
+        "A part of the release file is missing; upload the file again from the beginning.",
+      );
     must(
       /^[A-Za-z0-9+/]*={0,2}$/.test(base64) && base64.length % 4 === 0,
       'The field "base64" must contain the bytes of this part of the file.',
@@ -37,7 +39,11 @@ class Uploads {
 
   take(upload: string): Uint8Array {
     const bytes = this.#uploads.get(upload);
-    must(bytes !== undefined, "The gateway has no part of that file; upload it again from the beginning.");
+    if (bytes === undefined)
+      throw refusal(
+        "UPLOAD_INCOMPLETE",
+        "The gateway has no part of that file; upload it again from the beginning.",
+      );
     this.#uploads.delete(upload);
     return Uint8Array.from(bytes, (char) => char.charCodeAt(0));
   }
