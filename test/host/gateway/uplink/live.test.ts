@@ -78,6 +78,13 @@ test("a command runs only when it is confirmed, and once however often the broke
   ]);
 });
 
+test("a ticket for another kind of request does not run a command", async () => {
+  const { ask, runs } = await started("operator");
+  const { ticket } = await ask("release/add", { upload: "u", transaction: "t" });
+  expect(ticket).toBeTypeOf("string");
+  expect([(await ask("command", { ...RUN, ticket })).status, runs()]).toEqual(["error", 0]);
+});
+
 test("a command that the broker has held back does not run", async () => {
   const { ask, after, runs, audit } = await started("operator");
   const { ticket } = await ask("command", RUN);

@@ -77,6 +77,33 @@ test("queries cannot tell at which stage a reading is", async () => {
   }
 });
 
+test.for([[0], [0, 1], [0, 500, 1000], [1000, 0]])(
+  "a query of one millisecond finds the readings at the edges of a batch (%#)",
+  async (offsetsMs) => {
+    const { state, add } = rig();
+    const points = offsetsMs.map((value) => ({ timeMs: START_MS + value, value }));
+    for (const point of points) add("pot", [{ metric: "t", ...point }]);
+    const found = () =>
+      points
+        .flatMap(
+          ({ timeMs }) =>
+            history.query(state, {
+              device: "pot",
+              metric: "t",
+              resolution: "raw",
+              fromMs: timeMs,
+              toMs: timeMs + 1,
+              limit: 9,
+            }).points,
+        )
+        .map(({ timeMs, min }) => ({ timeMs, value: min }));
+    expect(found(), "in memory").toEqual(points);
+    await state.checkpoint();
+    expect(blocksOf(state)).toHaveLength(1);
+    expect(found(), "in a batch").toEqual(points);
+  },
+);
+
 test("a block keeps every number and time, and any damaged byte is noticed", () => {
   const points = [0, -0, 21.3, 1e300, 2 ** 53, Math.fround(0.1), Number.NaN, -Infinity].map((value, at) => ({
     timeMs: at === 7 ? TIME_MS_MAX : at,

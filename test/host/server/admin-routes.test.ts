@@ -1,0 +1,56 @@
+/** The routes for admins, on a real gateway and without a browser. */
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { freePort } from "../../../host/io/free-ports.ts";
+import { Credentials } from "../../../host/server/access/credentials.ts";
+import { scratchFolder } from "../../support/command-line.ts";
+import { ended, running } from "../../support/processes.ts";
+
+const [folder, port] = [scratchFolder(), await freePort()];
+const data = join(folder, "data");
+const credentials = new Credentials(data);
+await credentials.addUser("first", "admin", undefined);
+await credentials.addUser("second", "viewer", undefined);
+const admin = await credentials.addToken("setup", "admin", undefined);
+const operator = await credentials.addToken("shift", "operator", undefined);
+const config = { data, mqtt: { port: 0 }, http: { port }, log: { level: "silent" }, store: { segmentMb: 1 } };
+writeFileSync(join(folder, "tardigrade.yaml"), JSON.stringify(config));
+const gateway = await running(["gateway", "run", "--announce"], /"ready"/, folder);
+afterAll(() => {
+  gateway.kill();
+  return ended(gateway);
+});
+
+async function request(line: string, body?: object, { token } = admin) {
+  const [method = "", path] = line.split(" ");
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, {
+    method,
+    headers: { authorization: `Bearer ${token}`, ...(body && { "content-type": "application/json" }) },
+    ...(body && { body: JSON.stringify(body) }),
+  });
+  return { status: response.status, text: await response.text() };
+}
+
+const roles = () => credentials.read().users.map(({ name, role }) => `${name} ${role}`);
+
+test("the last admin keeps that role until there is another admin", async () => {
+  const refused = { status: 400, text: expect.stringContaining("is the last user with the role admin") };
+  for (const role of ["operator", "viewer"])
+    expect(await request("PATCH /api/users/first", { role })).toEqual(refused);
+  expect(await request("DELETE /api/users/first")).toEqual(refused);
+  expect(roles()).toEqual(["first admin", "second viewer"]);
+  await request("PATCH /api/users/second", { role: "admin" });
+  await request("PATCH /api/users/first", { role: "operator" });
+  expect(roles()).toEqual(["first operator", "second admin"]);
+});
+
+test.for<[string, object?]>([
+  ["POST /api/backups", {}],
+  ["GET /api/access"],
+  ["POST /api/tokens", { name: "more", role: "admin" }],
+  ["PATCH /api/users/first", { role: "admin" }],
+])("an operator may not %s", async ([line, body]) => {
+  expect((await request(line, body, operator)).status).toBe(403);
+});

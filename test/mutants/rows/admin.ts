@@ -1,0 +1,19 @@
+/** Bugs in the routes for admins. */
+import type { Mutant } from "../table.ts";
+
+export const ROWS: readonly Mutant[] = [
+  {
+    name: "the last admin can become an operator",
+    file: "host/server/admin/access-service.ts",
+    find: 'role !== undefined && role !== "admin"',
+    replace: 'role === "viewer"',
+    test: "test/host/server/admin-routes.test.ts",
+  },
+  {
+    name: "an operator can download a backup",
+    file: "host/api/admin/routes.ts",
+    find: '"/api/backups", { config, schema }',
+    replace: '"/api/backups", { config: { role: "operator" }, schema }',
+    test: "test/host/server/admin-routes.test.ts",
+  },
+];
