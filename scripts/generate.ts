@@ -39,10 +39,6 @@ const U8_MAX = 0xff;
 const U16_MAX = 0xffff;
 const U32_MAX = 0xffff_ffff;
 
-export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
-  return new Map([...codeFiles(), ...(await pages())]);
-}
-
 /** Imported late: they load the program that they describe, and so the generated code. */
 async function pages(): Promise<ReadonlyMap<string, string>> {
   const { referencePages } = await import("./reference/pages.ts");

@@ -1,132 +1,102 @@
 /**
- * `npm test` (all), `npm run test:node` (what needs Node alone) and `npm run test:deep` (the long variants).
- * If Debian packages are missing, the suites that need them are left out and listed, unless CI is true.
- * The last line is `N passed, N failed, N skipped`, whatever happened before it.
+ * Runs a tier of the tests (test/README.md). The arguments are the tier, then parts of the deep tier, and
+ * anything for Vitest. The last line is `N passed, N failed, N skipped`, whatever happened before it.
  */
-import { existsSync, globSync, mkdirSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Counts } from "../test/support/run-summary.ts";
 import { CHECKS } from "./check.ts";
 import { missingDebianPackages } from "./debian.ts";
 import { ROOT, runStep, runSteps, type Step } from "./run-steps.ts";
+import { DEEP_PARTS, deepPartOf, type Tier, testFiles, tierNamed } from "./test-files.ts";
 
 const VITEST = "node_modules/vitest/vitest.mjs";
-/** Suites that talk to programs of Debian packages. */
-const NEEDS_DEBIAN = [
-  "test/peers/**",
-  "test/boards/compiler/relocatable.test.ts",
-  "test/boards/component/**",
-  "test/boards/flashers/{stk500,uf2-drive}.test.ts",
-  "test/boards/microbit/**",
-  "test/boards/native/{bases,oracle,raft-ring,raft-size,restart,toolchain}.test.ts",
-  "test/boards/pico/{board,fake-drive,flash,strict}.test.ts",
-  "test/bench/device.test.ts",
-  "test/bench/native.test.ts",
-  "test/chaos/site.test.ts",
-  "test/conform/board.test.ts",
-  "test/conform/component.test.ts",
-  "test/conform/microbit.test.ts",
-  "test/conform/mps2.test.ts",
-  "test/conform/real-rom.test.ts",
-  "test/conform/serial.test.ts",
-  "test/firmware/**",
-  "test/host/server/certificates.test.ts",
-  "test/host/cli/released.test.ts",
-  "test/host/server/renewal.test.ts",
-  "test/host/gateway/access.test.ts",
-  "test/host/gateway/brokers.test.ts",
-  "test/host/gateway/late-messages.test.ts",
-  "test/host/gateway/shared-site-processes.test.ts",
-  "test/host/gateway/tls.test.ts",
-  "test/host/cli/site-boxes.test.ts",
-  "test/host/cluster/cut-off.test.ts",
-  "test/host/proxy/proxy.test.ts",
-  "test/page/details.test.ts",
-  "test/page/dev.test.ts",
-  "test/page/firmware.test.ts",
-  "test/page/first-run.test.ts",
-  "test/page/fleet.test.ts",
-  "test/page/groups.test.ts",
-  "test/page/insight.test.ts",
-  "test/page/night.test.ts",
-  "test/page/page.test.ts",
-  "test/page/settings.test.ts",
-  "test/page/site.test.ts",
-  "test/host/gateway/forwarder-exactly-once.test.ts",
-  "test/host/observe/promtool.test.ts",
-  "test/released/data-folders.test.ts",
-];
+const NOT_RUN: Counts = { passed: 0, failed: 1, skipped: 0 };
+const DEBIAN: Step = { name: "Debian packages", args: ["scripts/debian.ts"] };
+const CORE: Step = { name: "the core", args: ["scripts/build-wasm.ts"] };
 
-/** The counts of a run of Vitest (test/support/closing-line.ts). */
-const COUNTS = join(ROOT, "build/test-counts.jsonl");
-/**
- * Suites begin hundreds of processes of ours: with their modules compiled once, each start takes half the
- * processor time.
- */
-const COMPILED = join(ROOT, "build/compile-cache");
-
-const what = process.argv[2] ?? "all";
-const filters = process.argv.slice(3);
-/** The long variants use Debian's programs in many more files than those listed above. */
-const mayLeaveOut = process.env.CI !== "true" && what !== "deep";
-
-const DEBIAN: Step = {
-  name: "Debian packages",
-  args: ["scripts/debian.ts", ...(mayLeaveOut ? ["--optional"] : [])],
+/** These settings save CPU time in the hundreds of processes that the tests start. */
+const ECONOMY = {
+  NODE_COMPILE_CACHE: join(ROOT, "build/compile-cache"),
+  // tsc and esbuild end soon, and need not collect as often.
+  GOGC: "400",
+  // Page faults are expensive in a virtual machine, so malloc takes large pages and keeps what was freed.
+  GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
 };
-/** Side by side, since apt mostly waits. */
-const PREPARATION: readonly Step[] = [
-  DEBIAN,
-  { name: "the core", args: ["scripts/build-wasm.ts"] },
-  ...CHECKS,
-];
 
-/** Vitest, on what `what` and the filters choose. */
-function suites(missing: readonly string[]): boolean {
-  const env = {
-    TARDIGRADE_COUNTS: COUNTS,
-    NODE_COMPILE_CACHE: COMPILED,
-    // tsc and esbuild end soon, and need not collect as often.
-    GOGC: "400",
-    // Page faults are expensive in a virtual machine, so malloc takes large pages and keeps what was freed.
-    GLIBC_TUNABLES: "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216",
-    ...(what === "deep" ? { TARDIGRADE_TIER: "deep" } : {}),
-    ...(what === "node" || missing.length > 0 ? { TARDIGRADE_TESTS_WITHOUT: NEEDS_DEBIAN.join("\n") } : {}),
-    TARDIGRADE_LEFT_OUT: missing.length > 0 ? leftOut(missing) : "",
-  };
-  const name = what === "all" ? "tests" : `tests (${what})`;
-  return runStep({ name, args: [VITEST, "run", ...filters], env });
+function runVitest(tier: Tier, args: readonly string[], name: string = tier): Counts {
+  const folder = mkdtempSync(join(tmpdir(), "tardigrade-counts-"));
+  const file = join(folder, "counts.json");
+  // A reporter on the command line replaces those of the configuration.
+  const summary = args.some((arg) => arg.startsWith("--reporter"))
+    ? ["--reporter=./test/support/run-summary.ts"]
+    : [];
+  const hasPassed = runStep({
+    name: `tests (${name})`,
+    args: [VITEST, "run", ...args, ...summary],
+    env: { TARDIGRADE_TIER: tier, TARDIGRADE_COUNTS: file },
+  });
+  const counts: Counts = existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : NOT_RUN;
+  rmSync(folder, { recursive: true });
+  return hasPassed ? counts : { ...counts, failed: Math.max(1, counts.failed) };
 }
 
-/** Returns the report on the chosen files that cannot run, which is printed above the closing line. */
-function leftOut(missing: readonly string[]): string {
-  const files = globSync(NEEDS_DEBIAN, { cwd: ROOT })
-    .map((path) => path.replaceAll("\\", "/"))
-    .filter((path) => path.endsWith(".test.ts"))
-    .filter((path) => filters.length === 0 || filters.some((filter) => path.includes(filter)))
-    .sort();
-  if (files.length === 0) return "";
-  return [
-    `${files.length} test files were left out, because they need more than Node.js:`,
-    ...files.map((path) => `  ${path}`),
-    `These Debian packages are missing: ${missing.join(", ")}.`,
-    "To run everything, see test/README.md. With CI=true, a missing package fails the run.",
-  ].join("\n");
+/** If Debian packages are missing, the files that need them are left out and listed, unless CI is true. */
+async function runStandard(args: readonly string[]): Promise<Counts> {
+  const debian = process.env.CI === "true" ? DEBIAN : { ...DEBIAN, args: [...DEBIAN.args, "--optional"] };
+  if (!(await runSteps(args.length === 0 ? [debian, CORE, ...CHECKS] : [debian]))) return NOT_RUN;
+  const missing = missingDebianPackages();
+  if (missing.length === 0) return runVitest("standard", args);
+  const counts = runVitest("node", args);
+  const leftOut = testFiles("standard").filter(
+    ({ path, tags }) =>
+      tags.includes("debian") && (args.length === 0 || args.some((arg) => path.includes(arg))),
+  );
+  if (leftOut.length === 0) return counts;
+  console.log(`${leftOut.length} test files were left out, because they need more than Node.js:`);
+  for (const { path } of leftOut) console.log(`  ${path}`);
+  console.log(`These Debian packages are missing: ${missing.join(", ")}.`);
+  console.log("To run everything, see test/README.md. With CI=true, a missing package fails the run.");
+  return counts;
 }
 
-async function run(): Promise<boolean> {
-  const isWhole = filters.length === 0;
-  const isPrepared = what === "node" || (await runSteps(what === "all" && isWhole ? PREPARATION : [DEBIAN]));
-  // Chosen files may need none of the packages, and say so if they do.
-  if (!isPrepared && (isWhole || process.env.CI === "true")) {
-    console.log("0 passed, 1 failed, 0 skipped");
-    return false;
+/** Runs the parts one after the other. A part that fails does not stop the next. */
+async function runDeep(args: readonly string[]): Promise<Counts> {
+  if (!(await runSteps([DEBIAN]))) return NOT_RUN;
+  const firstOther = args.findIndex((arg) => !Object.hasOwn(DEEP_PARTS, arg));
+  if (firstOther === 0) return runVitest("deep", args);
+  const named = firstOther === -1 ? args : args.slice(0, firstOther);
+  const parts = named.length > 0 ? named : Object.keys(DEEP_PARTS);
+  const open = new Set(parts);
+  const total = { passed: 0, failed: 0, skipped: 0 };
+  for (const part of parts) {
+    const counts = runVitest("deep", [...filesOfPart(part), ...args.slice(named.length)], `deep, ${part}`);
+    for (const key of ["passed", "failed", "skipped"] as const) total[key] += counts[key];
+    if (counts.failed === 0) open.delete(part);
+    if (open.size > 0)
+      console.log(`To run the parts that have not passed: npm run test:deep -- ${[...open].join(" ")}`);
   }
-  mkdirSync(dirname(COUNTS), { recursive: true });
-  rmSync(COUNTS, { force: true });
-  const isFine = suites(what === "all" && mayLeaveOut ? missingDebianPackages() : []);
-  // A run that ended without its counts has not said its closing line either.
-  if (!existsSync(COUNTS)) console.log("0 passed, 1 failed, 0 skipped");
-  return isFine;
+  return total;
 }
 
-if (!(await run())) process.exitCode = 1;
+function filesOfPart(part: string): readonly string[] {
+  return testFiles("deep").flatMap(({ path }) => (deepPartOf(path) === part ? [path] : []));
+}
+
+const tier = tierNamed(process.argv[2] ?? "standard");
+const args = process.argv.slice(3);
+Object.assign(process.env, ECONOMY);
+if (tier === "deep" && args[0] === "--list") {
+  for (const [part, globs] of Object.entries(DEEP_PARTS))
+    console.log(`${part.padEnd(12)} ${globs.join("  ")}`);
+} else {
+  const { passed, failed, skipped } =
+    tier === "deep"
+      ? await runDeep(args)
+      : tier === "standard"
+        ? await runStandard(args)
+        : runVitest(tier, args);
+  console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
+  if (failed > 0) process.exitCode = 1;
+}

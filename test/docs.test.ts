@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Documents that cannot rot: links lead somewhere, claims have tests, examples build, commands and functions
  * exist.

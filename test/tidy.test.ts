@@ -5,8 +5,6 @@ import { dirname, join, normalize } from "node:path";
 import { describe, expect, test } from "vitest";
 import { METRICS, shortName } from "../host/observe/metric-table.ts";
 import { DASHBOARD, DEV_PAGE, FLEET_DASHBOARD, PROGRAMS } from "../scripts/entry-points.ts";
-import { generatedFiles } from "../scripts/generate.ts";
-import { LONG } from "./support/long-first.ts";
 
 const ROOT = join(import.meta.dirname, "..");
 const LINES_MAX = 500;
@@ -90,10 +88,6 @@ describe("seams", () => {
 });
 
 describe("files", () => {
-  test("generated files are what their sources say", async () => {
-    for (const [path, expected] of await generatedFiles())
-      expect(readFileSync(join(ROOT, path), "utf8"), path).toBe(expected);
-  });
   test("one subject a file: none is longer than its limit", () => {
     const long = [...text]
       .filter(([, source]) => source.split("\n").length > LINES_MAX)
@@ -129,9 +123,6 @@ test("no file imports itself by way of others, types included", () => {
 });
 
 describe("nothing is left over", () => {
-  test("the test files that begin first are there", () => {
-    expect(LONG.filter((path) => !text.has(path))).toEqual([]);
-  });
   test("files are imported by something other than tests", () => {
     const imported = new Set(
       code

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Logical clocks beside what really caused what: every event's whole history as a set. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

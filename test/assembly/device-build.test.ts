@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import { coreOf } from "../../host/core/core.ts";
 import { compileAssembly, DEVICE_FLAGS } from "../../scripts/build-wasm.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Encoder } from "cbor-x";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Every suite runs small here, so that none can rot. Nothing is asserted about how fast anything is. */
 
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The peripherals suite runs small here. Its times are emulated, so its goals hold on any machine. */
 import { expect, test } from "vitest";
 import { peripheralsSuite } from "../../bench/peripherals.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Drivers against their simulated parts, called from TypeScript on both boards. */
 import { describe, expect, test } from "vitest";
 import { nmeaSentence } from "../../boards/parts/gps.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A newer base among current gateways: it is compiled with rows of assembly/codec/newer-fields.ts that
  * say of existing fields that they came with the next two versions. No gateway gets what it does not know,

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Reads and changes of the voters on boards, by test/fixtures/raft/whole.ts. */
 import { expect, test } from "vitest";
 import { hostedBoards } from "../support/raft-ring/hosted.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Three boards in a ring run what devices link, in Node; support/raft-ring/ring.ts says what is checked at
  * every step. test/boards/native/raft-ring.test.ts has fewer lives on emulated Picos.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the build finds by running setup(): refused declarations, too much memory, and memory that varies. */
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../boards/toolchain/build.ts";

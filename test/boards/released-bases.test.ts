@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A base in the field outlives many a gateway. The folder `released` holds what each release's toolchain
  * built: `system.wasm`, and the whole flash of a Pico (loader, base, and the app test/fixtures/apps/updated,

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the toolchain says to people who know TypeScript: each mistake with what to write instead. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

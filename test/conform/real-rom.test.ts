@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The images of both Picos, booted by the chips' real ROMs on an emulator that we did not write. */
 import { describe, expect, test } from "vitest";
 import { PICO_BOARDS } from "../../boards/definitions/definition.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The shipped structures, compiled as they are shipped: small uses in every interleaving and with every value
  * that weak memory allows a load to read; each thread parked for ever before each of its accesses; and bugs

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * tardigrade-core in other people's programs: its size, its runtimes, their bundlers and compilers. One build
  * and one install serve all cases.

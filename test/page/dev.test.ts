@@ -1,3 +1,4 @@
+// @module-tag debian
 /** `tardi dev --web` with the weather station, in Chromium. */
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";

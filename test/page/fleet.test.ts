@@ -1,3 +1,4 @@
+// @module-tag debian
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
 
 import { randomInt } from "node:crypto";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The view Insight, through the HTTP API. */
 import { test } from "vitest";
 import type { InsightService } from "../../host/gateway/features/insight/types.ts";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The page's settings in Chromium, kept in a data folder as a gateway keeps them. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

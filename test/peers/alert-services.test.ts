@@ -1,3 +1,4 @@
+// @module-tag debian
 /** What each kind of receiver gets: models of the chat services over HTTPS, and aiosmtpd with STARTTLS. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

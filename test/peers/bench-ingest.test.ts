@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The suite ingest with mosquitto (Debian package), small. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

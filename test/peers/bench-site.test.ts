@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The suite site beside NATS JetStream (Debian package nats-server), small. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

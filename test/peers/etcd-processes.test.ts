@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The etcd that `tardi start` runs. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Our store's interface on real etcd: what a site's gateways ask of it. */
 
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Whole fleets in processes. They take minutes, so only the deep run has them. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

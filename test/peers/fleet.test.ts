@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The fleet server on a real PostgreSQL. */
 
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * The forwarder and the limits of a real mosquitto: whatever they are, what can arrive does, once, and
  * nothing else is counted.

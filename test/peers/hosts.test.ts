@@ -1,3 +1,4 @@
+// @module-tag debian
 /** docs/examples/hosts, against a service that fails every second request. */
 import { once } from "node:events";
 import { createServer } from "node:http";

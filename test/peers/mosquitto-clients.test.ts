@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * Real clients: mosquitto_sub sees the retained state, mosquitto_pub changes a shadow and gets a command
  * answered.

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** A site of two gateway processes, boards that run firmware, mosquitto behind it, and an OTLP receiver. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

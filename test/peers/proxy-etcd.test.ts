@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Proxies and programs find services through real etcd. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * One gateway process as a service, among what runs beside it: systemd's socket, Prometheus, a Sparkplug
  * host, backups.

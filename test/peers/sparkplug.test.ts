@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The edge node with several brokers, against mosquitto. */
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";

@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag debian
 /** The tutorials work: their commands are read from the Markdown and run, and print what the pages show. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

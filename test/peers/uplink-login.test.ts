@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * Logging in to real mosquitto and etcd, also through tinyproxy, and what `tardi doctor` says if that fails.
  */

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The data folders of version 0.2.0 open whole. data-folders.ts made them, and says what they hold. */
 import { join } from "node:path";
 import { expect, test } from "vitest";

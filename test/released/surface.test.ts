@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What is released stays: whoever wrote a script, a configuration or a program against a release changes
  * nothing. What its modules export is in test/peers/pack.test.ts, where library.mjs runs too; its data

@@ -1,67 +1,23 @@
 /**
- * The order of test files. A fresh clone knows no durations, and Vitest goes by a file's size: a short text
- * that runs for half a minute would begin last, and end alone while a core idles.
+ * Orders the test files by their tags. A fresh clone knows no durations, so Vitest would go by a file's size,
+ * and a short file that runs for a minute could end alone while a core is idle.
  */
-import { relative } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-
-/** Ten seconds or more each. Those that mostly wait stand between those that compute. */
-export const LONG: readonly string[] = [
-  "chaos/site",
-  "page/page",
-  "peers/pack",
-  "page/first-run",
-  "peers/alert-receivers",
-  "peers/tutorials",
-  "packages/core-package",
-  "packages/small-packages",
-  "peers/board-mqtt",
-  "boards/typescript/language",
-  "host/cli/membership",
-  "boards/component/pico-sdk",
-  "host/cli/site-boxes",
-  "boards/component/mqtt",
-  "boards/typescript/random",
-  "boards/native/toolchain",
-  "host/world/site-world",
-  "conform/board",
-  "boards/component/updates",
-  "boards/component/mixed-fleet",
-  "boards/compiler/relocatable",
-  "boards/native/journal",
-  "boards/native/pico2",
-  "boards/flash/pico",
-  "released/data-folders",
-  "page/site",
-  "host/cluster/cut-off",
-  "host/world/cluster-world",
-  "host/gateway/shared-site-processes",
-  "boards/native/oracle",
-  "host/cluster/kill",
-  "interleavings/structures",
-  "host/server/settings/process",
-  "boards/native/raft-ring",
-  "conform/mps2",
-  "boards/raft-ring",
-  "conform/component",
-  "boards/typescript/runtime",
-  "boards/typescript/math",
-  "boards/typescript/first-drafts",
-  "boards/component/calls",
-  "boards/component/core",
-  "bench/device",
-  "host/library/replication/replication",
-].map((name) => `test/${name}.test.ts`);
+import { tagsOf } from "../../scripts/test-files.ts";
 
 export class LongFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => {
-      const at = LONG.indexOf(relative(this.ctx.config.root, moduleId));
-      return at === -1 ? LONG.length : at;
-    };
-    // A project's files stay together: a worker is kept only while the next file is of its project.
-    return (await super.sort(files)).sort(
-      (a, b) => a.project.name.localeCompare(b.project.name) || rank(a) - rank(b),
-    );
+    return (await super.sort(files))
+      .map((file) => ({ file, rank: rankOf(file) }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ file }) => file);
   }
+}
+
+function rankOf({ moduleId }: TestSpecification): number {
+  const tags = tagsOf(moduleId);
+  // A worker is kept only while the next file shares processes too, so the others must not come between.
+  if (tags.includes("own-process")) return 0;
+  if (tags.includes("long")) return 1;
+  return tags.length > 0 ? 2 : 3;
 }

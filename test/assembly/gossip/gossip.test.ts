@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Gossip in simulated time. `npm run planted -- gossip` shows what finds each bug. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Multi-Paxos and Fast Paxos in storms; test/support/paxos/stage.ts says what must hold. */
 
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** PBFT in storms with hostile replicas; test/support/pbft/storm.ts says what must hold. */
 
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What Raft promises, under loss, doubling, reordering, partitions and crashes that forget what was not
  * durable.

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The library that `tardi build core` exports, inside C programs for this machine and for QEMU's two. */
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { breakerRows } from "../../../bench/component.ts";

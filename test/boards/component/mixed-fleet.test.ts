@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag debian
 /** One `tardi update` for a virtual board, an emulated Pico, and two hosts under QEMU that speak MQTT. */
 
 import { spawn } from "node:child_process";

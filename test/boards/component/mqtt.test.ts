@@ -1,3 +1,4 @@
+// @module-tag debian
 /** A component with MQTT, at real brokers: over lwIP and Mbed TLS under QEMU, and over sockets on Linux. */
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";

@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag debian
 /** Signed app updates inside another program's firmware, under QEMU. */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";

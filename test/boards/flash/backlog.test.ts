@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The backlog in flash, between the firmware on a virtual board and a real gateway. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";

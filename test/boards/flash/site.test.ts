@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Simulated sites under all faults, whose boards keep a backlog in flash. */
 import { expect, test } from "vitest";
 import { buildSiteFirmware } from "../../../host/testing/worlds/site-firmware.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The key-value storage against a Map, with a power cut at every flash operation. */
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Debian's boot loader image on the emulated ATmega328P, flashed by avrdude and by us. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Apps run on the emulated Pico, watched at every instruction, and stay within what `inspect` says of them.
  */

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * `tardi boards check` against an emulated Pico: one that is well passes, and what is planted in board, wires
  * or line is found, the right cause first. Five defects always, all of them in `npm run test:deep`. The

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The first start of a new Pico: its UF2 as the boot ROM takes it, whatever becomes of blocks on the way, and
  * the restart behind it.

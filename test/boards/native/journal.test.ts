@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The flash journal on the emulated Pico: values survive power cuts at every erase and program, and while a
  * sector is erased the link is told to wait, so that nothing is lost on the line.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a Pico 2 does differently from a Pico. The conformance suites cover what both do alike. */
 import { expect, test } from "vitest";
 import { PicoBoard } from "../../../boards/simulators/pico/board.ts";

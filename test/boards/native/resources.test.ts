@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What real firmware tells of its board, and what a gateway makes of it. */
 import { expect, test } from "vitest";
 import { resourcesOf } from "../../../host/gateway/state/device-resources.ts";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * What restarts the base: a watchdog when an app hangs, a fault of the processor. Both are told, and cost no
  * message.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** An emulated Pico in a simulated site, from the command line. */
 import { expect, test } from "vitest";
 import { MAIN, run } from "../../support/processes.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Stored numbers in the emulated Pico's flash: wear, pulses during an erase, power cuts while sectors change.
  */

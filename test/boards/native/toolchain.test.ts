@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag debian
 /**
  * From an app's source to images of a Pico: sizes, same input same bytes, and what a user is told when
  * something is wrong.

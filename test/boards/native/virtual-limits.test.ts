@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The virtual board has a Pico's time, stack and pins, so what passes there passes on the emulated Pico. */
 import { describe, expect, test } from "vitest";
 import { PulseMeter } from "../../../boards/parts/pulse-meter.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The Pico's base with an emulated ESP-AT module, in virtual time. */
 import { expect, test } from "vitest";
 import { encodeWifiSettings } from "../../../boards/flashers/wifi-settings.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the build of an app in TypeScript accepts, and what it says about the rest. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Three apps as a TypeScript programmer first wrote them. They change only where they misuse the SDK. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Each feature of the language and each method of the library gives on a board what it gives in Node. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

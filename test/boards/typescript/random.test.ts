@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Random programs give on a board what they give in Node. TARDIGRADE_PROGRAMS=FROM-TO chooses other seeds, so
  * that a long run can be shared among processes.

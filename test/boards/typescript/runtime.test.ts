@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What apps in TypeScript do beyond the language: timers, the heap, failures, and the SDK's callbacks. */
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The emulated Uno runs StandardFirmata as silicon does: the protocol byte by byte, in the board's own time.
  */

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * assembly/crypto against Node's own. `test:deep` judges ten thousand signatures twice: through our compiler
  * on the emulated Cortex-M0+, which takes an hour, and through the base's on QEMU's Cortex-M0.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The Pico's loader and base, as they are shipped, through an update of both base and app. */
 
 import { hash } from "node:crypto";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What other people's tools make of GET /openapi.json: a linter, and a generator whose client compiles and
  * works.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi dev --inspect`, driven through the inspector protocol as Chrome and VS Code drive it. */
 import { once } from "node:events";
 import { SourceMap } from "node:module";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi init`, `run`, `dev` and `logs`; test/peers/pack.test.ts has them as installed. */
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi start --drill`; its week is for test:deep. */
 
 import { readFileSync } from "node:fs";

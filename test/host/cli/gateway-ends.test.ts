@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A gateway that cannot go on leaves, with a code that a supervisor understands, whoever is still connected.
  */

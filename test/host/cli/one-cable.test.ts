@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi flash` and `tardi wifi` at an emulated Pico's USB port, and a real gateway beyond its Wi-Fi. */
 
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What an operator types and reads, against a real gateway with a virtual board and a third-party device. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * What authors and operators of plugins see: the commands, the example in JavaScript, the guide's example,
  * and how a wrong file ends a start.

@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * Data folders of released versions open whole. test/fixtures/released holds them, and beside each what must
  * be found in it.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What the shared log-in `mqtt.username` may do at a real gateway, and what a refused user is told. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";

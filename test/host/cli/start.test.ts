@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * The main job as a user runs it: processes, sockets and disk for real. Times here are how long it runs,
  * never what is asserted.

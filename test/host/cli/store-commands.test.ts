@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi cluster` against real nodes: a stand-alone store, and a site of one gateway with a witness. */
 
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi world run`: worlds at a time, and which violation is shown. */
 import { describe, expect, test } from "vitest";
 import { playSeeds } from "../../../host/testing/worlds/play-seeds.ts";

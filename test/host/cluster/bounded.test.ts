@@ -1,3 +1,5 @@
+// @module-tag slow
+// @module-tag own-process
 /**
  * A cluster in one process that takes commands without end: its log, its memory and its disks stay as they
  * are, and a node that is added under load catches up by a snapshot and the log. `npm run test:deep` runs ten

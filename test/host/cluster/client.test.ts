@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The client, the service and the server over real TCP on loopback, three nodes on real disks. */
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

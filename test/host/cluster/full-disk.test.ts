@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Nodes whose disks are full, or whose state stores fail: others lead. */
 import { afterEach, expect, test } from "vitest";
 import { encodeCommand } from "../../../host/cluster/kv/command.ts";

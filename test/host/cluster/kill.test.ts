@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Three real processes under load, whose leader is killed again and again: nothing that was acknowledged is
  * lost, nothing is done twice.

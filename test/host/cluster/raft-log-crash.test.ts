@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Random histories of the Raft log, crashed at every write and sync. raft-log-history.ts says what must hold.
  */

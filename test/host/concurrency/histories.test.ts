@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Histories of real threads, judged by the linearizability checker; and much traffic with nothing lost,
  * doubled or out of order. Some seconds here, minutes in the deep tier.

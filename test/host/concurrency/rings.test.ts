@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Rings between two threads: what goes in comes out, once and in order; each end learns what became of the
  * other.

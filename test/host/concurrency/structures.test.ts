@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Structures that many threads share: each beside its model in one thread, then from several. */
 import assert from "node:assert/strict";
 import fc from "fast-check";

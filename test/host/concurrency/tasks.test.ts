@@ -1,3 +1,4 @@
+// @module-tag slow
 /** tardigrade/tasks on real threads; test/interleavings/tasks.test.ts searches its scheduler. */
 import type { Worker } from "node:worker_threads";
 import { afterAll, expect, onTestFinished, test } from "vitest";

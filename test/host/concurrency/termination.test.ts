@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A thread that is ended anywhere in the middle of its work, again and again: whoever is left reads nothing
  * that is torn, gets nothing twice, goes on, and learns of it.

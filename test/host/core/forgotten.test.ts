@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Objects over the core that are made in each request and never closed. */
 import { setImmediate as turn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";

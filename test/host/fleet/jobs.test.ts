@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Rollouts across sites. The database is PostgreSQL, and the sites are real gateways in simulated time. */
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import type { BridgeClient } from "../../../host/client/bridge-client.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Follows docs/internals/add-a-feature.md in a copy of the source, and asks the gateway that results. */
 import { spawn } from "node:child_process";
 import {

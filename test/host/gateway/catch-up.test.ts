@@ -1,3 +1,4 @@
+// @module-tag long
 /** A box that was away for longer than the logs reach back, or is new, gets all that the others have. */
 import { afterEach, expect, test } from "vitest";
 import { GOOD_LINK } from "../../../host/world/peer-network.ts";

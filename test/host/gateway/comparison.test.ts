@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Nodes compare their histories by content, repair what one lacks, and report what they cannot repair. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ROUND_PAUSE_MS } from "../../../host/gateway/copies/comparison.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Consumption by hour, day and month, and roll-ups that suit a metric's kind. */
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Random lives of a site of three gateways: boxes lose power, one loses its disk, links between them are cut
  * in one direction or both, devices are handed over and reset. At the end every box has every reading once;

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Gateways that copy each other's logs: what is told durable outlives a box and its disk. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { decodeFrame } from "../../../host/gateway/copies/frames.ts";

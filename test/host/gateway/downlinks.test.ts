@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import type { Decoder } from "../../../host/gateway/links/plain/decoder.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";

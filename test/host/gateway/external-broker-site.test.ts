@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Nodes that share an external broker store a third-party device's readings once, whatever owner it has. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The forwarder and its journal on simulated seams: what is sent, what waits, what survives. */
 import { describe, expect, test } from "vitest";
 import { histogram, histogramFromBytes } from "../../../host/exports/stats.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a gateway knows of itself, in virtual time, with the models that ship. */
 import { expect, test } from "vitest";
 import { every } from "../../../host/gateway/every.ts";

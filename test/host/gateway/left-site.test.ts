@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A node's log outlives its site, as in a restore: forwarding goes on where the site's forwarder stopped. */
 import { expect, test } from "vitest";
 import { Office } from "../../../host/world/site/office.ts";

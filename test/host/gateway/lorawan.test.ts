@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The two example decoders on messages as The Things Stack and ChirpStack publish them. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { decodedOf } from "../../../host/gateway/links/plain/plugin-output.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What is past its time is gone after one round, however large the fleet is, and nobody waits for it. */
 import { expect, test } from "vitest";
 import { EXPIRE_MS, Maintenance, TICK_MS } from "../../../host/gateway/features/maintenance.ts";

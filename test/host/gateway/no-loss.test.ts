@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Random lives: devices send, lose the link, reset warm or lose power, drop what their ring cannot hold; the
  * broker loses and repeats messages; the gateway is killed or loses power in the middle of disk operations.

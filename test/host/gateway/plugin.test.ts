@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Plugins: real components in real threads, in a gateway on simulated clock, disk and broker. One that loops,
  * hoards, traps or answers garbage costs the message and stops nothing else.

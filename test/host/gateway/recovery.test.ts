@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What a gateway repairs by itself: within its limits, as the operator says, and written down. */
 import { describe, expect, test } from "vitest";
 import type { RecoveryChange } from "../../../host/gateway/features/recovery/types.ts";

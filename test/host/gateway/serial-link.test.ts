@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Real firmware on a simulated serial line, opposite a whole gateway: cuts, damage, silence, a log that takes
  * nothing.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Desired shadows that are changed on both sides of a cut. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { decodeFrame } from "../../../host/gateway/copies/frames.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A node whose clock disagrees with the site's notices that, and corrects its readings. */
 import { afterEach, expect, test } from "vitest";
 import { SkewedClock } from "../../../host/world/skewed-clock.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Stamps over kills, power cuts and wall clocks that are set, on simulated clock and disk. */
 import { describe, expect, test } from "vitest";
 import { createHybridClock } from "../../../host/core/hybrid-clock.ts";

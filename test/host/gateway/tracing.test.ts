@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Traces in simulated time, where each hop's length is known. */
 import { expect, test } from "vitest";
 import { openCore } from "../../../host/core/core.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A wall clock that is put right, or wrong: readings end up at their true time, and nothing is taken for too
  * old.

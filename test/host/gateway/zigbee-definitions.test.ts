@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * For the devices that Zigbee2MQTT supports, a payload is made from each one's description and sent to a
  * gateway. Every property must be stored, with its value, its polarity and its unit. `test:deep` tries all of

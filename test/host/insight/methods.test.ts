@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The methods of tardigrade/insight, on numbers whose truth is known. bench/insight.ts has public series. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";

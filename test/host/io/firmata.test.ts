@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * johnny-five on an emulated Uno that runs StandardFirmata: what it says of the pins is what the pins are.
  */

@@ -1,3 +1,4 @@
+// @module-tag own-process
 /**
  * A network file system whose server keeps no locks refuses each one (ENOLCK), for which SQLite says the same
  * as for one that is held.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The thread of a plugin: what is refused when it is opened, and what ends it. Time is simulated, the threads
  * are real.

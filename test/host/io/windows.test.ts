@@ -1,3 +1,4 @@
+// @module-tag own-process
 /**
  * What the code does differently on Windows, with the platform's name and its errors imitated.
  * test/environments/windows.test.ts runs the Windows build of Node.js.

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** The real /metrics of a server with traffic, read by Prometheus' own checker. */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag debian
 /** `tardi proxy` in this process, between real sockets. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { Agent, type RequestListener, request, type ServerResponse } from "node:http";

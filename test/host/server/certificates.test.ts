@@ -1,3 +1,4 @@
+// @module-tag debian
 /**
  * Certificates and keys as people have them: what a gateway begins with, and what its start and `tardi
  * doctor` say of the rest.

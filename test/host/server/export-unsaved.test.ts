@@ -1,3 +1,4 @@
+// @module-tag slow
 /** An export has the readings that a running gateway has acknowledged since its last checkpoint. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Nobody but its owner reads a data folder or a backup of it. */
 import {
   chmodSync,

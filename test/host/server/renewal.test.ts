@@ -1,3 +1,4 @@
+// @module-tag debian
 /** Certificates that are renewed while a gateway runs. */
 import { X509Certificate } from "node:crypto";
 import dns from "node:dns";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** What `tardi repair` shows, brings back and sets aside. */
 import {
   existsSync,

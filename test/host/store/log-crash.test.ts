@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Thousands of random histories of the segment log, crashed at every write and sync. crash-history.ts says
  * what must hold.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Parts from packages and files. test/peers/pack.test.ts installs a driver package. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Locks, the event log and transactions under all faults. `npm run planted -- transactions` shows what finds
  * each bug.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The simulated cluster: no violation in many seeds, the same world from the same seed, and that a broken
  * Raft is found.

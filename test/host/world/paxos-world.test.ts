@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The store on Paxos, with its driver, log and transport, in the worlds that Raft has. */
 
 import { describe, expect, test } from "vitest";

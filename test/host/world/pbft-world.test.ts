@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * The store on PBFT, with its driver, log and clients, in the worlds that Raft has and with hostile nodes.
  */

@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Simulated sites: two gateways and twenty boards with the shipped firmware, all faults. `npm run test:deep`
  * runs more.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Random programs against the slow model: retries, duplicates, crashes, failing transactions, watchers,
  * snapshots, replicas.

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Single events between gateways that share devices, in a simulated cluster without faults. */
 import { describe, expect, test } from "vitest";
 import {

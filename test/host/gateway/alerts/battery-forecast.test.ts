@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The alert for a battery that will be empty soon. */
 import { expect, test } from "vitest";
 import { dailyLoss } from "../../../../host/gateway/features/alerts/watches/battery-forecast.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** The alert that comes from the forecast of free disk space. */
 import { expect, test, vi } from "vitest";
 import { forecast, oddOnes } from "../../../../host/server/tasks/learning-tasks.ts";

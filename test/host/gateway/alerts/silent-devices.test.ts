@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Who is silent is an alert, by its own rhythm; who sleeps is none. */
 import { expect, test } from "vitest";
 import { alertRig, HOUR, MINUTE } from "../../../support/alert-rig.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** One list of alerts for a site, and each sent once, whichever box dies when. */
 import { expect, test } from "vitest";
 import { drillFirmware } from "../../../../host/demo/drill.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Alerts on states and events, and alerts that are sent again. */
 import { describe, expect, test } from "vitest";
 import type { DeviceModel } from "../../../../host/gateway/device-model.ts";

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Modbus devices in simulated time: late answers, dead units, writes, and takeover in a site. */
 
 import { describe, expect, onTestFinished, test } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from "vitest";
 import { updateCommand } from "../../../../host/cli/rollout/rollout-commands.ts";
 import { uploadsOf } from "../../../../host/gateway/features/rollouts/uploads.ts";

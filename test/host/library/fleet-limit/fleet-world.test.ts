@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Members of one fleet in simulated clusters, with clocks that run apart: never above the limit, and the
  * whole of it when nothing is wrong.

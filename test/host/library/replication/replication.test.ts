@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Replication in simulated time. `npm run planted -- replication` shows what finds each bug. */
 import { expect, test } from "vitest";
 import { openReplicationStage } from "../../../support/replication/player.ts";

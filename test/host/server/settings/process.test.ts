@@ -1,3 +1,4 @@
+// @module-tag slow
 /** `tardi config` beside a gateway that runs. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

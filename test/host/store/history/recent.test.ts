@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * Readings in memory, in batches and in chunks give the same answers as readings that went straight to
  * chunks.
