@@ -14,7 +14,7 @@ const STATES = 3;
 const DATA = RAM_START + 0x2000;
 const DATA_BYTES = 0x1000;
 /** Beside the others: where sums overflow, shifts end and addresses are not aligned. */
-const EDGES = [0, 1, 31, 32, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff, DATA + 0x801, DATA + 0x802];
+const EDGES = [0, 1, 13, 31, 32, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff, DATA + 0x801, DATA + 0x802];
 
 interface Subject {
   readonly chip: RP2040;
