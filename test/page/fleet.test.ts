@@ -1,3 +1,4 @@
+// @module-tag long
 // @module-tag debian
 /** An operator at the fleet's dashboard, with three real sites whose virtual boards take releases. */
 
@@ -15,14 +16,13 @@ import { saveCounters } from "../support/browser-coverage.ts";
 import { startFleet } from "../support/fleet/fleet.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
-import { WITH_SLOW } from "../support/slow.ts";
 import { until } from "../support/until.ts";
 import { APP, KEY, releaseOf } from "../support/updates/releases.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { startUplinkSite } from "../support/uplink/site.ts";
 import { expectUsable } from "../support/usable.ts";
 
-const SLOW = { skip: !WITH_SLOW, timeout: 900_000 };
+const SLOW = { timeout: 900_000 };
 const TOKEN = "t".repeat(32);
 const PATIENT = { timeout: 150_000, interval: 500 };
 const TRAPS = 0.4;

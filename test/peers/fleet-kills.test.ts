@@ -1,5 +1,6 @@
+// @module-tag long
 // @module-tag debian
-/** Whole fleets in processes. They take minutes, so only the deep run has them. */
+/** A fleet whose servers, broker and database are processes that are killed in turn. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,16 +10,20 @@ import { freePort } from "../../host/io/free-ports.ts";
 import { startPostgres } from "../support/fleet/postgres.ts";
 import { connectDevice } from "../support/mqtt-device.ts";
 import { MAIN, ROOT } from "../support/processes.ts";
-import { IS_DEEP } from "../support/tier.ts";
+import { byTier } from "../support/tier.ts";
 import { until } from "../support/until.ts";
 import { ServerProcess } from "../support/uplink/server-process.ts";
 import { asFiles, doctor, startUplinkSite } from "../support/uplink/site.ts";
 
-const DEEP = { skip: !IS_DEEP, timeout: 900_000 };
+const LONG = { timeout: 900_000 };
 const PATIENT = { limitMs: 180_000 };
-const ROUNDS = 2;
+const { rounds: ROUNDS, sites: SITES } = byTier({
+  short: { rounds: 1, sites: ["a", "b"] },
+  deep: { rounds: 2, sites: ["a", "b", "c", "d", "e"] },
+});
+const READINGS_A_SECOND = 20 * SITES.length;
 
-test("killing instances, the broker and the database loses and duplicates nothing", DEEP, async () => {
+test("killing instances, the broker and the database loses and duplicates nothing", LONG, async () => {
   await using stack = new AsyncDisposableStack();
   const folder = stack.adopt(mkdtempSync(join(tmpdir(), "tardigrade-fleet-")), (path) =>
     rmSync(path, { recursive: true }),
@@ -42,7 +47,7 @@ test("killing instances, the broker and the database loses and duplicates nothin
     }),
   );
   let [produced, isMeasuring] = [0, true];
-  for (const site of ["a", "b", "c", "d", "e"]) {
+  for (const site of SITES) {
     const gateway = stack.use(
       await startUplinkSite({ preset: "fleet", url, username: site, requests: "viewer" }, { site }),
     );
@@ -55,7 +60,7 @@ test("killing instances, the broker and the database loses and duplicates nothin
   const { query } = stack.adopt(await openPostgres(database), (one) => one.close());
   const count = async (what = "count(distinct value) from fleet.readings") =>
     Number((await query(`select (select ${what}) as n`))[0]?.n);
-  const caughtUp = (goal = produced + 100) =>
+  const caughtUp = (goal = produced + READINGS_A_SECOND) =>
     until(
       `the first ${goal} readings arrive`,
       async () => (await count(`count(distinct value) from fleet.readings where value <= ${goal}`)) === goal,
@@ -69,7 +74,7 @@ test("killing instances, the broker and the database loses and duplicates nothin
   for (let round = 0; round < ROUNDS; round += 1)
     for (const victim of [...instances, broker, postgres]) {
       await victim.kill();
-      const goal = produced + 200;
+      const goal = produced + 2 * READINGS_A_SECOND;
       await (victim === broker || victim === postgres
         ? until("the sites go on", () => produced >= goal)
         : caughtUp());
@@ -87,5 +92,5 @@ test("killing instances, the broker and the database loses and duplicates nothin
   process.stdout.write(
     `${produced} readings produced; different, stored, rolled up, sites: ${found.join(", ")}\n`,
   );
-  expect(found).toEqual([produced, produced, produced, 5]);
+  expect(found).toEqual([produced, produced, produced, SITES.length]);
 });

@@ -20,7 +20,6 @@ import { StreamRig } from "../../support/boards/stream-rig.ts";
 import { dialogue, scratchFolder } from "../../support/command-line.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 
-const deep = describe.runIf(IS_DEEP);
 const folder = scratchFolder();
 const SIZES = readFileSync("firmware/system/sizes.ts", "utf8");
 const sizeOf = (name: string) =>
@@ -30,7 +29,7 @@ test("the limits in the build's messages are those of the compact system", () =>
   for (const [name, limit] of Object.entries(COMPACT_LIMITS)) expect(sizeOf(name), name).toBe(limit);
 });
 
-deep("the stack", () => {
+describe("the stack", () => {
   /** The schema has lists of maps, and no lists inside those. */
   const LEVELS: Record<string, number> = {
     "assembly/codec/message/encodeMap": 2,
@@ -68,7 +67,7 @@ deep("the stack", () => {
   });
 });
 
-deep("on QEMU", () => {
+describe.runIf(IS_DEEP)("on QEMU", () => {
   const RUN = "a-name-of-the-most-bytes";
   const [U32, LARGEST] = [0xffff_ffff, Number.MAX_SAFE_INTEGER];
   const start = async (path = "test/fixtures/apps/microbit-full/app.ts") => {
@@ -174,7 +173,7 @@ deep("on QEMU", () => {
   });
 });
 
-deep("the command line refuses", () => {
+describe("the command line refuses", () => {
   const { fails, prints } = dialogue("--board microbit");
   const appWith = (body: string, more = {}) => {
     const at = mkdtempSync(join(folder, "app-"));

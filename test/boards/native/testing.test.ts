@@ -1,7 +1,6 @@
 /** `tardigrade/testing` on the emulated Pico. TARDIGRADE_TEST_BOARD=pico runs the apps' own tests there. */
 import { expect, test } from "vitest";
 import { buildFirmware, type Ws2812 } from "../../../host/exports/testing.ts";
-import { IS_DEEP } from "../../support/tier.ts";
 
 const onPico = <Parts>(folder: string) =>
   buildFirmware<Parts>(new URL(`../../../${folder}/app.ts`, import.meta.url), { board: "pico" });
@@ -17,7 +16,7 @@ test("a command goes over the serial line after a cut, and its effect outlives a
   expect([gateway.device().board, parts.strip.colors[0]]).toEqual(["pico", 0xff8000]);
 });
 
-test.runIf(IS_DEEP)("traps and hangs fail the test", async () => {
+test("traps and hangs fail the test", async () => {
   const { clock } = await (await onPico("test/fixtures/apps/trap")).start();
   await expect(clock.advance("2s")).rejects.toMatchObject({ code: "APP_TRAP" });
   const hung = await (await onPico("test/fixtures/apps/hang")).start();

@@ -7,7 +7,6 @@ import { flashOf } from "../../../boards/toolchain/native/uf2.ts";
 import { EspAtModule, type EspCall } from "../../support/boards/esp-at.ts";
 import { PICO } from "../../support/boards/pico-target.ts";
 import { UsbHost } from "../../support/boards/usb-host.ts";
-import { IS_DEEP } from "../../support/tier.ts";
 import { flipped, updateOf, withParts } from "../../support/updates/releases.ts";
 import { firstBuild, UpdateWorld } from "../../support/updates/update-world.ts";
 
@@ -60,25 +59,22 @@ const LINKS = {
   },
 };
 
-test.runIf(IS_DEEP).each(["usb", "wifi"] as const)(
-  "over %s it is confirmed within a minute",
-  async (link) => {
-    const first = await firstBuild();
-    const world = new UpdateWorld();
-    const advance = LINKS[link](world, flashOf(PICO, first));
-    const step = (): void => {
-      advance();
-      world.clock.alarm(1, step);
-    };
-    await world.open(world.serialOptions());
-    world.pico.powerOn();
-    step();
-    await world.until(() => world.firmware !== undefined);
-    const update = withParts(await updateOf("pico", 5, { settleMs: 100, trialMs: 30_000 }), {
-      base: flipped(first.base.bytes, 0),
-    });
-    const beganMs = world.clock.monotonicMs();
-    expect([await world.update(update), world.pico.boots]).toEqual(["confirmed", 2]);
-    expect(world.clock.monotonicMs() - beganMs).toBeLessThan(60_000);
-  },
-);
+test.each(["usb", "wifi"] as const)("over %s it is confirmed within a minute", async (link) => {
+  const first = await firstBuild();
+  const world = new UpdateWorld();
+  const advance = LINKS[link](world, flashOf(PICO, first));
+  const step = (): void => {
+    advance();
+    world.clock.alarm(1, step);
+  };
+  await world.open(world.serialOptions());
+  world.pico.powerOn();
+  step();
+  await world.until(() => world.firmware !== undefined);
+  const update = withParts(await updateOf("pico", 5, { settleMs: 100, trialMs: 30_000 }), {
+    base: flipped(first.base.bytes, 0),
+  });
+  const beganMs = world.clock.monotonicMs();
+  expect([await world.update(update), world.pico.boots]).toEqual(["confirmed", 2]);
+  expect(world.clock.monotonicMs() - beganMs).toBeLessThan(60_000);
+});

@@ -169,18 +169,18 @@ test("after a bad release the image before comes back from the spare slot, unles
   expect([await damaged.revert(5), runs(damaged)]).toEqual(["refused UPDATE_NO_WAY_BACK", "new"]);
 });
 
-if (IS_DEEP) {
-  test("a base that hangs at its first instruction is left after three boots", async () => {
-    const base = Buffer.from(first.base.bytes.subarray(0, 1024));
-    base.writeUInt32LE(PICO.flash.address + first.base.offset + 1, IMAGE_AT + 4);
-    base.writeUInt16LE(0xe7fe, 0);
-    const world = await UpdateWorld.withPico();
-    expect([await world.update(withParts(update, { base })), runs(world)]).toEqual([
-      "reverted UPDATE_CRASHED",
-      "old",
-    ]);
-  });
+test("a base that hangs at its first instruction is left after three boots", async () => {
+  const base = Buffer.from(first.base.bytes.subarray(0, 1024));
+  base.writeUInt32LE(PICO.flash.address + first.base.offset + 1, IMAGE_AT + 4);
+  base.writeUInt16LE(0xe7fe, 0);
+  const world = await UpdateWorld.withPico();
+  expect([await world.update(withParts(update, { base })), runs(world)]).toEqual([
+    "reverted UPDATE_CRASHED",
+    "old",
+  ]);
+});
 
+if (IS_DEEP) {
   test("the slowest flash does not trip the watchdog", { timeout: 900_000 }, async () => {
     const world = await UpdateWorld.withPico({ harsh: true });
     expect([await world.update(update), runs(world), world.pico.boots]).toEqual(["confirmed", "new", 2]);

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag long
 /** `tardi start --drill`; its week is for test:deep. */
 
 import { readFileSync } from "node:fs";
@@ -12,27 +12,23 @@ import { V8_FLAGS } from "../../support/v8-flags.ts";
 
 const folder = scratchFolder();
 
-test.runIf(WITH_SLOW)(
-  "each fault gives its one alert, and none comes without",
-  { timeout: 1_200_000 },
-  async () => {
-    const quiet = IS_DEEP ? [] : ["--for", "35m"];
-    const { code, stdout } = await run(process.execPath, [
-      ...V8_FLAGS,
-      MAIN,
-      "start",
-      "--drill",
-      "--json",
-      ...quiet,
-    ]);
-    const { faults, falseAlerts } = JSON.parse(stdout);
-    expect(faults.length).toBeGreaterThanOrEqual(20);
-    const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
-    for (const fault of faults) expect(fault).toMatchObject({ problems: [], alert: told });
-    expect([falseAlerts, code]).toEqual([[], 0]);
-    expect([shareWithin(faults, 1) >= 15 / 20, shareWithin(faults, 3) >= 19 / 20]).toEqual([true, true]);
-  },
-);
+test("each fault gives its one alert, and none comes without", { timeout: 1_200_000 }, async () => {
+  const quiet = IS_DEEP ? [] : ["--for", "35m"];
+  const { code, stdout } = await run(process.execPath, [
+    ...V8_FLAGS,
+    MAIN,
+    "start",
+    "--drill",
+    "--json",
+    ...quiet,
+  ]);
+  const { faults, falseAlerts } = JSON.parse(stdout);
+  expect(faults.length).toBeGreaterThanOrEqual(20);
+  const told = { cause: expect.any(String), advice: expect.any(String), sinceMs: expect.any(Number) };
+  for (const fault of faults) expect(fault).toMatchObject({ problems: [], alert: told });
+  expect([falseAlerts, code]).toEqual([[], 0]);
+  expect([shareWithin(faults, 1) >= 15 / 20, shareWithin(faults, 3) >= 19 / 20]).toEqual([true, true]);
+});
 
 function shareWithin(faults: readonly { causeRank: number }[], rank: number): number {
   return faults.filter(({ causeRank }) => causeRank > 0 && causeRank <= rank).length / faults.length;

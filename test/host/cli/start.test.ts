@@ -72,17 +72,14 @@ describe("tardi start", () => {
     return { group: -(child.pid as number), closed, get, said: () => said };
   }
 
-  test.runIf(WITH_SLOW)(
-    "without an end it shows what its firmware touches, and counts at Ctrl-C",
-    async () => {
-      const { group, closed, get, said } = await watched([]);
-      const [{ id }] = (await get("firmware")).releases;
-      expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
-      process.kill(group, "SIGINT");
-      expect((await closed)[0], said()).toBe(0);
-      expect(said()).toMatch(/readings produced/);
-    },
-  );
+  test("without an end it shows what its firmware touches, and counts at Ctrl-C", async () => {
+    const { group, closed, get, said } = await watched([]);
+    const [{ id }] = (await get("firmware")).releases;
+    expect((await get(`releases/${id}/inspection`)).picture).toContain(">pin 3<");
+    process.kill(group, "SIGINT");
+    expect((await closed)[0], said()).toBe(0);
+    expect(said()).toMatch(/readings produced/);
+  });
 
   test.runIf(IS_DEEP)("killed, it leaves no process behind", async () => {
     const { group, closed, get } = await watched([

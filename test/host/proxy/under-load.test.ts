@@ -1,4 +1,5 @@
-/** `tardi proxy` as a process; in test:deep under load, while its settings, a service and itself change. */
+// @module-tag slow
+/** `tardi proxy` as a process, also under load while its settings, a service and itself change. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -9,10 +10,8 @@ import { PEER_PROCESS, proxySuite } from "../../../bench/proxy/proxy.ts";
 import { expectRows } from "../../support/bench-rows.ts";
 import { MAIN, run } from "../../support/processes.ts";
 import { ask, placeWith, service } from "../../support/proxy-rig.ts";
-import { IS_DEEP } from "../../support/tier.ts";
+import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { until } from "../../support/until.ts";
-
-const long = test.runIf(IS_DEEP);
 
 async function start(args: readonly string[], cwd?: string): Promise<{ child: Child; url: string }> {
   const child = Child.node(args.join(" "), args, cwd);
@@ -38,7 +37,7 @@ test("the command serves, takes up its file at SIGHUP, and ends at SIGTERM", asy
   expect(proxy.child.obituary).toContain("ended by itself (0)");
 });
 
-long("reloads, a killed instance and an upgrade fail no request", { timeout: 120_000 }, async () => {
+test("reloads, a killed instance and an upgrade fail no request", { timeout: 120_000 }, async () => {
   const instances = [await start([PEER_PROCESS]), await start([PEER_PROCESS])];
   const settings = {
     reusePort: true,
@@ -55,7 +54,7 @@ long("reloads, a killed instance and an upgrade fail no request", { timeout: 120
     isOver = true;
   });
   const more = (from: number = asked): Promise<void> => until("more requests", () => asked > from + 300);
-  for (const limit of [8, 32]) {
+  for (const limit of byTier({ short: [32], deep: [8, 32] })) {
     const set = await run(
       process.execPath,
       [MAIN, "config", "set", "proxy.services[0].concurrency", String(limit)],
@@ -83,7 +82,7 @@ long("reloads, a killed instance and an upgrade fail no request", { timeout: 120
   expect(connections).toBe(32);
 });
 
-long("a killed proxy fails only what it held; its twin serves on", { timeout: 120_000 }, async () => {
+test("a killed proxy fails only what it held; its twin serves on", { timeout: 120_000 }, async () => {
   const settings = {
     reusePort: true,
     services: [{ name: "it", urls: [(await start([PEER_PROCESS])).url] }],
@@ -113,7 +112,7 @@ long("a killed proxy fails only what it held; its twin serves on", { timeout: 12
   expect(loads.filter(({ connections }) => connections > 1).length).toBeGreaterThan(0);
 });
 
-long("the benchmark, small", { timeout: 120_000 }, async () => {
+test.runIf(IS_DEEP)("the benchmark, small", { timeout: 120_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), "tardigrade-bench-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   expectRows(await proxySuite({ rounds: 1, scale: 0.01, folder, cli: MAIN, say: () => undefined }));
