@@ -41,6 +41,7 @@ const APP = `(module
 test.each([
   { version: "0.1.0", minor: 3 },
   { version: "0.2.0", minor: 12 },
+  { version: "0.3.0", minor: 16 },
 ])(
   "a base of $version takes the welcome of today's gateway, and stamps by it",
   async ({ version, minor }) => {

@@ -8,6 +8,10 @@
  * Two boards and six third-party MQTT meters count from 0. The first ROUND readings of each are forwarded
  * before the archive is made. The second ROUND is stored while the uplink is down, so the version that opens
  * the archive must forward these and no others. It then gets a third ROUND.
+ *
+ * Since 0.3.0, the archives hold readings in every form. The first node was shut down after the first round,
+ * which merges its history into chunks, and was killed after a checkpoint had saved the second as a batch.
+ * The second node was killed with the readings only in its log, and the third was shut down.
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, execFile, execFileSync, spawn } from "node:child_process";
@@ -54,9 +58,9 @@ const nodes = Array.from({ length: Number(count) }, (_, index) => ({
 }));
 type SiteNode = (typeof nodes)[number];
 const first = nodes[0] as SiteNode;
-const children: ChildProcess[] = [];
+const children = new Map<string, ChildProcess>();
 process.once("exit", () => {
-  for (const child of children) child.kill("SIGKILL");
+  for (const child of children.values()) child.kill("SIGKILL");
   rmSync(root, { recursive: true, force: true, maxRetries: 5 });
 });
 
@@ -70,13 +74,19 @@ async function start({ folder, httpPort }: SiteNode): Promise<void> {
     cwd: folder,
     stdio: ["ignore", "ignore", "inherit"],
   });
-  children.push(child);
+  children.set(folder, child);
   const isReady = (): Promise<boolean> =>
     fetch(`http://127.0.0.1:${httpPort}/readyz`).then(
       ({ ok }) => ok,
       () => false,
     );
   await until(`${folder} is ready`, isReady, LIMIT);
+}
+
+function stop({ folder }: SiteNode, signal: NodeJS.Signals): Promise<void> {
+  const child = children.get(folder) as ChildProcess;
+  child.kill(signal);
+  return ended(child);
 }
 
 function api({ httpPort }: SiteNode, token: string, path: string, patch?: object): Promise<Response> {
@@ -152,6 +162,7 @@ function configure({ folder, mqttPort, httpPort }: SiteNode): void {
   document.setIn(["http", "port"], httpPort);
   document.setIn(["log", "level"], "error");
   document.setIn(["store", "segmentMb"], 1);
+  document.setIn(["store", "stateSeconds"], folder === first.folder ? 2 : 300);
   for (const days of ["rawDays", "minuteDays", "hourDays"])
     document.setIn(["store", "history", days], 36_500);
   writeFileSync(path, document.toString());
@@ -194,6 +205,9 @@ forward: { url: "mqtt://127.0.0.1:${UPLINK_PORT}" }
   await until("the first round is forwarded", () => uplink.forwarded.length >= readingsOf(0).length, LIMIT);
   await sleep(SETTLE_MS);
   await uplink.close();
+  await stop(first, "SIGTERM");
+  await start(first);
+  await sleep(SETTLE_MS);
   await sendRound(1);
   // Only the node that owns the board takes the change.
   const patch = { desired: { level: 7 } };
@@ -206,8 +220,7 @@ forward: { url: "mqtt://127.0.0.1:${UPLINK_PORT}" }
   );
   await untilAllStore(credentials.token, readingsOf(0, 1));
   await sleep(SETTLE_MS);
-  for (const child of children) child.kill("SIGTERM");
-  await Promise.all(children.map(ended));
+  await Promise.all(nodes.map((node, index) => stop(node, index < 2 ? "SIGKILL" : "SIGTERM")));
   const entries = ["credentials.json", ...nodes.map(({ name }) => name)];
   await create({ file: resolve(archive), cwd: root, gzip: { level: 9 }, portable: true }, entries);
 }

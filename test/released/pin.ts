@@ -4,14 +4,19 @@
  *
  *   node --conditions=tardigrade-source test/released/pin.ts VERSION
  *
- * It writes surface-VERSION.json beside this file, and adds the names that the package exports to
- * test/fixtures/released-exports.json (values) and released-types.json (all names). It needs `npm run build`.
+ * It writes surface-VERSION.json and topics-VERSION.json beside this file, and adds the names that the
+ * package exports to test/fixtures/released-exports.json (values) and released-types.json (all names). It
+ * also records the boards' images and a fleet database. It needs `npm run build` and PostgreSQL.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import ts from "typescript";
 import { ROOT } from "../support/processes.ts";
+import { pinBoards } from "./board-images.ts";
+import { pinFleet } from "./fleet-database.ts";
 import { currentSurface } from "./surface.ts";
+import { watchTopics } from "./topics.ts";
 
 type Names = Record<string, readonly string[]>;
 type Target = string | { readonly types: string; readonly default?: string };
@@ -60,3 +65,13 @@ for (const { entry, types, code } of entries) {
 addNames("released-types.json", declared);
 addNames("released-exports.json", values);
 write(join(import.meta.dirname, `surface-${version}.json`), await currentSurface());
+{
+  await using watch = await watchTopics();
+  await sleep(5000);
+  write(
+    join(import.meta.dirname, `topics-${version}.json`),
+    Object.fromEntries(Object.entries(watch.topics).sort()),
+  );
+}
+await pinFleet(version);
+await pinBoards(version);

@@ -10,6 +10,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { IS_DEEP } from "../support/tier.ts";
+import { FIRST_REPLICATING_COMMIT, RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
 const OPTIONS = { timeout: 600_000 };
 const folders: string[] = [];
@@ -20,9 +21,11 @@ async function must(command: string, args: readonly string[], cwd: string): Prom
   expect([command, code, code === 0 ? "" : stderr]).toEqual([command, 0, ""]);
 }
 
-/** The command line program of a commit, which installs the packages that it was made with. */
+/** Builds a commit with its own dependencies, and returns its command line program. */
 async function programOf(commit: string): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), `tardi-${commit}-`));
+  const { code } = await run("git", ["cat-file", "-e", commit], { cwd: ROOT });
+  if (code !== 0) throw new Error(`This clone lacks the commit ${commit}. Run: git fetch --unshallow`);
+  const folder = await mkdtemp(join(tmpdir(), "tardi-released-"));
   folders.push(folder);
   await must("git", ["clone", "--quiet", "--shared", "--no-checkout", ROOT, "."], folder);
   await must("git", ["checkout", "--quiet", commit], folder);
@@ -41,12 +44,12 @@ async function upgrade(from: string, how: readonly string[]): Promise<unknown> {
 describe.runIf(IS_DEEP)("a site under load", () => {
   const whole = { what: "in the end", lost: 0, forwardedTwice: 0 };
   test("of the first release is upgraded", OPTIONS, async () => {
-    expect(await upgrade("4fdfc94", [])).toMatchObject(whole);
+    expect(await upgrade(RELEASED_COMMITS["0.1.0"], [])).toMatchObject(whole);
   });
   test("whose gateways copy each other's logs is upgraded, and taken back", OPTIONS, async () => {
-    expect(await upgrade("2708bba", ["copies", "back"])).toMatchObject(whole);
+    expect(await upgrade(FIRST_REPLICATING_COMMIT, ["copies", "back"])).toMatchObject(whole);
   });
-  test("of 0.2.0, with boards and third-party devices, is upgraded node by node", OPTIONS, async () => {
-    await expectCleanRun("upgrade", "--from", await programOf("788976c7"));
+  test.each(releasedSince("0.2.0"))("of %s is upgraded node by node", OPTIONS, async (version) => {
+    await expectCleanRun("upgrade", "--from", await programOf(RELEASED_COMMITS[version]));
   });
 });

@@ -11,6 +11,8 @@ import { describe, expect, test } from "vitest";
 import { freePort } from "../../host/io/free-ports.ts";
 import { MAIN, run } from "../support/processes.ts";
 import { currentSurface, type Surface } from "./surface.ts";
+import { watchTopics } from "./topics.ts";
+import { releasedSince } from "./versions.ts";
 
 const HERE = import.meta.dirname;
 const current = await currentSurface();
@@ -24,15 +26,21 @@ function gone(before: Surface[keyof Surface], now: Surface[keyof Surface]): read
   });
 }
 
-describe.each([
-  { version: "0.1.0", parts: ["commands", "configuration", "routes"] },
-  { version: "0.2.0", parts: ["commands", "configuration", "routes", "verbs", "metrics"] },
-] as const)("version $version", ({ version, parts }) => {
-  const released = JSON.parse(readFileSync(join(HERE, `surface-${version}.json`), "utf8")) as Surface;
-  test.each<keyof Surface>(parts)("keeps all its %s", (part) => {
+const pinned = (name: string) => JSON.parse(readFileSync(join(HERE, `${name}.json`), "utf8"));
+
+describe.each(releasedSince("0.1.0"))("version %s", (version) => {
+  const released: Surface = pinned(`surface-${version}`);
+  test.each(Object.keys(released) as (keyof Surface)[])("keeps all its %s", (part) => {
     expect(Object.keys(released[part]).length).toBeGreaterThan(10);
     expect(gone(released[part], current[part])).toEqual([]);
   });
+});
+
+test("a gateway and its uplink publish every released topic, with every field", async () => {
+  const released = releasedSince("0.3.0").map((version) => pinned(`topics-${version}`));
+  await using watch = await watchTopics();
+  const missing = () => released.flatMap((topics) => gone(topics, watch.topics));
+  await expect.poll(missing, { timeout: 60_000 }).toEqual([]);
 });
 
 test("a program that lives with a gateway over MQTT, HTTP and the command line", async () => {

@@ -1,12 +1,14 @@
 /**
  * What programs and people hold on to, as plain lists: commands with their options, keys of tardigrade.yaml,
- * routes of the HTTP API with what they answer, MQTT verbs and metrics.
+ * routes of the HTTP API with what they answer, MQTT requests, metrics, error codes and the calls of a base.
  */
 import type { Command } from "commander";
+import { abiEntries } from "../../boards/toolchain/native/module.ts";
 import { buildProgram } from "../../host/cli/main.ts";
 import { configSchemaJson } from "../../host/config/schema.ts";
-import { READING_VERBS, VERBS } from "../../host/gateway/operations/table.ts";
+import { OPERATIONS, READING_VERBS, VERBS } from "../../host/gateway/operations/table.ts";
 import { METRICS } from "../../host/observe/metric-table.ts";
+import { ERRORS } from "../../protocols/table.ts";
 import { describedApi } from "../../scripts/reference/http.ts";
 
 export interface Surface {
@@ -20,6 +22,12 @@ export interface Surface {
   readonly verbs: Readonly<Record<string, readonly string[]>>;
   /** Each metric with its kind and its labels. */
   readonly metrics: Readonly<Record<string, readonly string[]>>;
+  /** Each verb with the fields of its request. */
+  readonly requests: Readonly<Record<string, readonly string[]>>;
+  /** Each error code with its number. */
+  readonly errors: Readonly<Record<string, readonly string[]>>;
+  /** Each function that a base offers to apps, with its place in the jump table. */
+  readonly calls: Readonly<Record<string, readonly string[]>>;
 }
 
 export async function currentSurface(): Promise<Surface> {
@@ -29,6 +37,14 @@ export async function currentSurface(): Promise<Surface> {
     routes: routesOf((await describedApi()) as unknown as Description),
     verbs: Object.fromEntries(VERBS.map((verb) => [verb, READING_VERBS.includes(verb) ? ["reads"] : []])),
     metrics: Object.fromEntries(METRICS.map(({ name, kind, labels }) => [name, [kind, ...labels]])),
+    requests: Object.fromEntries(
+      OPERATIONS.map(({ mqtt, isForGroup, input }) => [
+        isForGroup ? `${mqtt.verb} for a tag` : mqtt.verb,
+        Object.keys(keysOf(input as Schema)),
+      ]),
+    ),
+    errors: Object.fromEntries(Object.entries(ERRORS).map(([code, { number }]) => [code, [`${number}`]])),
+    calls: Object.fromEntries(abiEntries().map(({ name }, index) => [name, [`${index}`]])),
   };
 }
 

@@ -1,0 +1,17 @@
+/** The released versions, with their commits. A clone may have no tags, so tests use these ids. */
+export const RELEASED_COMMITS = {
+  "0.1.0": "4fdfc94cb3e407bd030bf827c5b9dfe53df4603f",
+  "0.2.0": "788976c7c07d9be3d12ce87fe01a30cc70d2a07f",
+  "0.3.0": "d03df4f83b0fff325c92cfdc35983adeeb14397e",
+} as const;
+
+/** The first commit whose nodes copied each other's logs. It lies between 0.1.0 and 0.2.0. */
+export const FIRST_REPLICATING_COMMIT = "2708bbae2b512e792dd14e608ca293815b0aa4cc";
+
+export type ReleasedVersion = keyof typeof RELEASED_COMMITS;
+
+/** Lists this version and all later ones, so that a new release fails the tests until it has its fixtures. */
+export function releasedSince(first: ReleasedVersion): ReleasedVersion[] {
+  const all = Object.keys(RELEASED_COMMITS) as ReleasedVersion[];
+  return all.slice(all.indexOf(first));
+}
