@@ -19,7 +19,7 @@ import {
   type ReleaseInfo,
   type UpdateManifest,
 } from "../../../protocols/manifest.ts";
-import { type Manifest, parseManifest } from "../manifest.ts";
+import { isStrict, type Manifest, parseManifest } from "../manifest.ts";
 import type { SourceLines } from "../source-map.ts";
 import { customSection } from "../watched/edit.ts";
 import { isSignedBy, type SigningKey } from "./keys.ts";
@@ -40,6 +40,8 @@ export interface BoardParts {
 
 export interface Release extends ReleaseInfo {
   readonly app: ReleasedApp;
+  /** What isStrict() said of its app.json. It is false in releases that 0.3.0 or earlier has signed. */
+  readonly isStrict: boolean;
   readonly parts: ReadonlyMap<string, BoardParts & { readonly manifest: UpdateManifest }>;
 }
 
@@ -64,6 +66,7 @@ export function writeRelease(
   const { name, version, capabilities } = manifest;
   const facts = {
     manifest: { name, version, capabilities },
+    isStrict: isStrict(manifest),
     arenaBytes,
     names,
     lines,
@@ -155,7 +158,7 @@ function parse(file: Uint8Array<ArrayBuffer>, key: string): Release {
   }));
   if (terms === undefined || others.some((other) => JSON.stringify(other) !== JSON.stringify(terms)))
     throw invalid("its manifests do not agree");
-  return { ...app.manifest, ...terms, boards, key, app, parts };
+  return { ...app.manifest, ...terms, boards, key, app, parts, isStrict: facts.isStrict === true };
 }
 
 function invalid(problem: string, cause?: unknown): TardigradeError {

@@ -24,7 +24,7 @@ export interface ReleaseFileOptions {
 
 export interface WrittenRelease {
   readonly out: string;
-  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts">;
+  readonly release: Omit<ReturnType<typeof readRelease>, "app" | "parts" | "isStrict">;
   /** The size of the update for each type of board. */
   readonly imageBytes: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
@@ -53,7 +53,7 @@ export async function writeRelease(
     sequence: options.sequence ?? Math.floor(Date.now() / 1000),
     ...(options.board && { boards: options.board }),
   });
-  const { app: _app, parts: _parts, ...release } = readRelease(file);
+  const { app: _app, parts: _parts, isStrict: _isStrict, ...release } = readRelease(file);
   const imageBytes: Record<string, number> = {};
   for (const board of release.boards) imageBytes[board] = (await prepareUpdate(file, board)).image.length;
   const { out = `${release.name}-${release.version}.wasm` } = options;

@@ -30,6 +30,10 @@ export function read(file: Uint8Array): KeptRelease {
   };
 }
 
+export function isStrict(file: Uint8Array): boolean {
+  return readRelease(file).isStrict;
+}
+
 export async function changes(files: Readonly<Record<"before" | "after", Uint8Array>>): Promise<string[]> {
   const all = changesBetween(
     await inspectApp(readRelease(files.before).app),

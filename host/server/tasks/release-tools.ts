@@ -24,6 +24,7 @@ export function releaseTools(): ReleaseTools {
     read: async (file) => (await pool()).run("read", file, RUN),
     prepare: async (file, board) => (await pool()).run("prepare", { file, board }, RUN),
     changes: async (files) => (await pool()).run("changes", files, COMPARE),
+    isStrict: async (file) => (await pool()).run("isStrict", file, RUN),
     inspect: async (file) => (await pool()).run("inspect", file, RUN),
     trapText: async (trap) => (await pool()).run("trapText", trap, RUN),
   };

@@ -3,7 +3,14 @@ import { RECORD } from "../../../boards/definitions/boot-record.ts";
 import { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { VirtualSlots } from "../../../boards/simulators/virtual/slots.ts";
 import { makeRelease } from "../../../boards/toolchain/release/make.ts";
-import { changes, inspect, prepare, read, trapText } from "../../../host/server/tasks/release-tasks.ts";
+import {
+  changes,
+  inspect,
+  isStrict,
+  prepare,
+  read,
+  trapText,
+} from "../../../host/server/tasks/release-tasks.ts";
 import "../../../host/gateway/features/rollouts/open-rollouts.ts";
 import type {
   RolloutAction,
@@ -25,6 +32,7 @@ const releases = {
   prepare: async (file: Uint8Array, board: string) => prepare({ file, board }),
   changes,
   inspect,
+  isStrict: async (file: Uint8Array) => isStrict(file),
   trapText,
 };
 
@@ -62,10 +70,10 @@ export class RolloutFleet extends GatewayWorld {
   }
 
   /** Adds a release of that version and sequence number, and returns its id. */
-  async release(sequence: number, version: string): Promise<string> {
+  async release(sequence: number, version: string, manifest: object = {}): Promise<string> {
     const app = await builtApp(APP);
     const options = { key: KEY, sequence, boards: ["virtual"], settleMs: 600, trialMs: 60_000 };
-    const file = await makeRelease({ ...app, manifest: { ...app.manifest, version } }, options);
+    const file = await makeRelease({ ...app, manifest: { ...app.manifest, ...manifest, version } }, options);
     return (await this.settle(this.gateway.addRelease(file))).id;
   }
 

@@ -65,11 +65,13 @@ export function whyAsk(
 ): string | undefined {
   if (device.app !== release.name)
     return `runs ${device.app}, not ${release.name}: add --force to install it anyway`;
-  if (isLower(release.version, device.version))
-    return `runs ${device.version}, and ${release.version} is a lower version: add --force to install it anyway`;
   const { capabilities } = kept.find((one) => runs(device, one)) ?? release;
   const gained = release.capabilities.filter((one) => !capabilities.includes(one));
   return gained.length === 0
     ? undefined
     : `would gain the capabilities ${gained.join(", ")}: add --force to allow that`;
+}
+
+export function isDowngrade({ app, version }: DeviceSummary, release: KeptRelease): boolean {
+  return app === release.name && isLower(release.version, version);
 }

@@ -6,7 +6,7 @@ import { isGroup, tagOf } from "../../tags.ts";
 import type { DeviceSummary } from "../devices/types.ts";
 import type { GatewayHost } from "../feature.ts";
 import { devicesWith } from "../groups/groups.ts";
-import { planOf, runs, whyAsk, whyNot } from "./plan.ts";
+import { isDowngrade, planOf, runs, whyAsk, whyNot } from "./plan.ts";
 import { must, policyOf } from "./policy.ts";
 import type { Rollout } from "./records.ts";
 import { refusal } from "./refusals.ts";
@@ -136,7 +136,19 @@ export class RolloutRequests implements RolloutService {
       `${target} has no such metric. Its metrics are: ${[...metrics].join(", ")}.`,
     );
     const { devices: order, ends } = planOf(devices, policy.waves);
-    const comparison = await this.#comparison(release, kept, devices);
+    const newer = force === true ? undefined : devices.find((device) => isDowngrade(device, release));
+    if (newer !== undefined) await this.#checkDowngrade(newer, release);
+    const compared = await this.#comparison(release, kept, devices);
+    const comparison =
+      newer === undefined
+        ? compared
+        : {
+            before: compared?.before ?? `${newer.app} ${newer.version}`,
+            changes: [
+              `is a downgrade for ${newer.id}, which runs ${newer.version}`,
+              ...(compared?.changes ?? []),
+            ],
+          };
     const nowMs = this.#host.clock.wallMs();
     return this.#add(order, {
       ...{ release: id, sequence: release.sequence, firmware, target, by, policy, ends, comparison },
@@ -161,6 +173,14 @@ export class RolloutRequests implements RolloutService {
       return list.with(list.indexOf(rollout), next);
     });
     return this.#view(changed.find((one) => one.id === id) as Rollout);
+  }
+
+  /** Version 0.2.0 installed a lower version without `force`, so its projects get only a warning. */
+  async #checkDowngrade({ id, version }: DeviceSummary, release: KeptRelease): Promise<void> {
+    const isStrict = await this.#tools.isStrict?.(await this.#store.file(release.id));
+    const problem = `${id} runs ${version}, and ${release.version} is a lower version`;
+    must(isStrict !== true, `${problem}: add --force to install it anyway.`);
+    this.#host.logger.warn("a rollout to a lower version was requested", { device: id, problem });
   }
 
   async #comparison(

@@ -12,6 +12,8 @@ export interface ReleaseTools {
   prepare(file: Uint8Array, board: string): Promise<PreparedUpdate>;
   /** The first few of what `tardi inspect` finds between two releases: "now drives pin 7". */
   changes?(files: { readonly before: Uint8Array; readonly after: Uint8Array }): Promise<readonly string[]>;
+  /** Whether a lower version needs `force`. For an app of 0.2.0 or earlier it causes only a warning. */
+  isStrict?(file: Uint8Array): Promise<boolean>;
   inspect?(file: Uint8Array): Promise<ReleaseInspection>;
   /** Returns text such as "app.ts:7, division by zero, in ohm()" for the detail of an APP_TRAP. */
   readonly trapText?: (trap: {
