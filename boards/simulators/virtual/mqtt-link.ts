@@ -4,7 +4,7 @@
  */
 
 import { TardigradeError } from "../../../protocols/error.ts";
-import { checkOptions, type Kinds } from "../../../protocols/options.ts";
+import { checkOptionsOrWarn, type Kinds } from "../../../protocols/options.ts";
 import { ERRORS, type ErrorCode } from "../../../protocols/table.ts";
 import type { BoardLink } from "./board.ts";
 import { type BrokerAddress, MqttClient } from "./mqtt-client.ts";
@@ -102,7 +102,7 @@ export class MqttLink implements BoardLink {
   #status: MqttLinkStatus = "closed";
 
   constructor(options: MqttLinkOptions) {
-    checkOptions("mqtt-link", options, OPTIONS);
+    checkOptionsOrWarn("mqtt-link", options, OPTIONS);
     this.#options = options;
   }
 

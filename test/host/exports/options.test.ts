@@ -134,6 +134,22 @@ test("a harmless extra key, which version 0.2.0 accepted, is ignored with one wa
   expect(() => policy.retry({ label: "x" } as never)).toThrow("There is no option label");
 });
 
+test("options that a program shares with other code work as in 0.2.0, unless one is misspelt", async () => {
+  using warn = vi.spyOn(console, "warn").mockImplementation(() => undefined);
+  const request = { signal: new AbortController().signal, headers: {}, timeout: 5000 };
+  expect(await policy.retry().execute(() => 1, request)).toBe(1);
+  expect(await idle().ask("ping", undefined, { ...request, timeoutMs: 60_000 })).toBe(1);
+  expect(await idle().ask("ping", undefined, { timeout: undefined } as never)).toBe(1);
+  new virtual.MqttLink({ url: "mqtt://127.0.0.1:1", site: "lab", comment: "shed" } as never);
+  expect(warn.mock.calls.flat()).toEqual([
+    expect.stringContaining("policy ignores the unknown option headers, timeout;"),
+    expect.stringContaining("concurrency ignores the unknown option headers, timeout;"),
+    expect.stringContaining("mqtt-link ignores the unknown option comment;"),
+  ]);
+  await expect(idle().ask("ping", undefined, request)).rejects.toThrow("did you mean timeoutMs?");
+  await expect(policy.retry().execute(() => 1, WRONG)).rejects.toThrow("There is no option timeout");
+});
+
 test.each([
   "mailbox",
   "mailboxSize",
