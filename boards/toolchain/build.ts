@@ -4,14 +4,17 @@ import { join, relative, resolve } from "node:path";
 import { TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
+import { ALL_PINS_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
-import { checkRefusals, type RehearsalOptions, type Rehearsed, rehearse } from "./rehearsal/rehearse.ts";
+import { checkDeclarations } from "./rehearsal/older-apps.ts";
+import type { RehearsalOptions, Rehearsed } from "./rehearsal/rehearse.ts";
 import type { SourceLines } from "./source-map.ts";
 import { compileTypeScript } from "./typescript/compile.ts";
+import { customSection } from "./watched/edit.ts";
 import { checkWear } from "./wear.ts";
 
 export interface BuiltApp {
@@ -112,14 +115,13 @@ export async function buildApp(
   checkImports(module, options.path);
   const pins = options.pins ?? boardNamed(board);
   if (pins.isCompact) checkCompactImports(module, options.path, board);
-  const rehearsed = await rehearse({
+  const rehearsed = await checkDeclarations(manifest, {
     form: compiled.rehearsal,
     board: pins,
     system: (await buildSystem(pins)).wasm,
     listing,
     shown: options.path,
   });
-  checkRefusals(rehearsed);
   // What setup() allocates can depend on what it reads. A heap has room for that.
   if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
     return buildApp({ ...options, wantsHeap: true });
@@ -131,7 +133,7 @@ export async function buildApp(
     manifest,
     capabilities: capabilityBits(manifest.capabilities),
     wasm,
-    watched,
+    watched: rehearsed.needsAllPins ? withAllPins(watched) : watched,
     names,
     lines,
     arenaBytes: rehearsed.arenaBytes,
@@ -147,6 +149,10 @@ export async function buildApp(
       ...uncalledLoop(path, options.path),
     ],
   };
+}
+
+function withAllPins(watched: Uint8Array): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(Buffer.concat([watched, customSection(ALL_PINS_SECTION, new Uint8Array())]));
 }
 
 /** Warns where AssemblyScript builds something that a TypeScript programmer would not expect. */

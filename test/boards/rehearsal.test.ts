@@ -7,6 +7,8 @@ import type { TardigradeError } from "../../protocols/error.ts";
 import { appWriter } from "../support/written-app.ts";
 
 const write = appWriter();
+/** Without the key, refusals are only warnings (released-sources.test.ts). */
+const STRICT = { language: "assemblyscript" };
 const IMPORTS = [
   "import { after, Analog, Args, commandArgument, commandText, Edges, every, HIGH, I2c, Input, line, metric,",
   "onCommand, Output, Pin, Pwm, shadowNumber, shadowText, Spi, stored, Uart, wallMs } from 'tardigrade/firmware';",
@@ -21,7 +23,7 @@ const inSetup = (statements: readonly string[]) => [
   "}",
 ];
 const build = (lines: readonly string[], board = "virtual") =>
-  buildApp({ path: write(lines), board, isDraft: true });
+  buildApp({ path: write(lines, STRICT), board, isDraft: true });
 const failure = (building: Promise<unknown>) =>
   building.then(
     () => expect.unreachable("it builds"),
@@ -72,7 +74,7 @@ describe("a declaration that the board refuses", () => {
   ];
 
   test("fails the optimized build with its line, each of them", async () => {
-    const path = write(inSetup(ROWS.map(([statement]) => statement)));
+    const path = write(inSetup(ROWS.map(([statement]) => statement)), STRICT);
     const { code, message } = await failure(buildApp({ path, board: "pico" }));
     const told = [...message.matchAll(/app\.ts:(\d+): (.*)/g)].map(([, line, text]) => [Number(line), text]);
     expect(code).toBe("BUILD_DECLARATION");

@@ -15,7 +15,7 @@ import { Circuit } from "../../parts/circuit.ts";
 import { US } from "../../parts/timeline.ts";
 import { DataFlash, type FlashChange } from "./data-flash.ts";
 import type { SystemExports } from "./exports.ts";
-import type { BoardImage } from "./image.ts";
+import { type BoardImage, needsAllPins } from "./image.ts";
 import { PowerDown, VirtualPeripherals } from "./peripherals.ts";
 import { type AnalogSource, VirtualPins } from "./pins.ts";
 import { HungApp, RunningApp, type RunningAppOptions } from "./running-app.ts";
@@ -152,7 +152,6 @@ export class VirtualBoard {
     this.pins = new VirtualPins({
       circuit,
       pinCount: pinCount ?? target.pins,
-      ...(pinCount === undefined && { target }),
       analog: options.analog ?? (() => Number.NaN),
     });
     this.#peripherals = new VirtualPeripherals({
@@ -318,10 +317,11 @@ export class VirtualBoard {
   }
 
   #start(reason: ResetReason, retained: { base: number; bytes: Uint8Array } | undefined): void {
-    const { slots, image: flashed } = this.#options;
+    const { slots, image: flashed, target, pinCount } = this.#options;
     const image = slots === undefined ? flashed : slots.boot(flashed);
     if (image === undefined) return;
     this.#image = image;
+    if (pinCount === undefined) this.pins.setTarget(target ?? (needsAllPins(image) ? undefined : PICO_PINS));
     this.#reason = reason;
     this.#flashWrites = 0;
     this.#bootedNs = this.#time.now();

@@ -1,5 +1,6 @@
 /** The app of a virtual board. As an update it is a .wasm that says the rest in a custom section. */
 import { crc32 } from "../../../protocols/crc.ts";
+import { METER_SECTION } from "./meter.ts";
 
 /** What an app's image says of itself; written by the toolchain. */
 export interface BoardImage {
@@ -17,6 +18,15 @@ export interface BoardImage {
 /** JSON of all but `app`. */
 export const IMAGE_SECTION = "tardigrade.image";
 export const IMAGE_BYTES_MAX = 256 * 1024;
+
+/** An empty section, with which the build marks an older app that uses pins that a Pico refuses. */
+export const ALL_PINS_SECTION = "tardigrade.all-pins";
+
+/** Returns whether the app gets every pin and ADC channel. Apps that 0.2.0 has built have no meter. */
+export function needsAllPins({ app }: BoardImage): boolean {
+  const has = (section: string): boolean => WebAssembly.Module.customSections(app, section).length > 0;
+  return has(ALL_PINS_SECTION) || !has(METER_SECTION);
+}
 
 /** Boards of a fleet share what is compiled; beyond so many images, all are compiled anew. */
 const COMPILED_MAX = 8;

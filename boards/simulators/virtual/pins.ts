@@ -27,7 +27,7 @@ export class VirtualPins {
   /** By slice, where it is not the first. */
   #frequencies: number[] = [];
   readonly #count: number;
-  readonly #target: BoardPins | undefined;
+  #target: BoardPins | undefined;
   readonly #modes: PinMode[];
   readonly #isPulledUp: boolean[] = [];
   readonly #levels: Uint16Array;
@@ -35,8 +35,6 @@ export class VirtualPins {
 
   constructor(options: {
     readonly pinCount: number;
-    /** Without it, no pin is reserved and every ADC channel exists. */
-    readonly target?: BoardPins;
     readonly analog: AnalogSource;
     readonly circuit?: Circuit;
   }) {
@@ -47,10 +45,14 @@ export class VirtualPins {
         ? { hz: this.#frequencies[sliceOf(pin)] ?? PWM_HZ, duty: this.level(pin) / 65_535 }
         : undefined;
     this.#count = options.pinCount;
-    this.#target = options.target;
     this.#modes = new Array<PinMode>(options.pinCount).fill("off");
     this.#levels = new Uint16Array(options.pinCount);
     this.#analog = options.analog;
+  }
+
+  /** Applies the rules of a board. Without one, no pin is reserved and every ADC channel exists. */
+  setTarget(target: BoardPins | undefined): void {
+    this.#target = target;
   }
 
   get hasPicoPinout(): boolean {
