@@ -18,6 +18,7 @@ import { codeOf } from "../ports.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { OwnershipGate } from "../runtime/ownership-gate.ts";
 import type { GatewayService } from "../service.ts";
+import { withoutHarmlessFields } from "./ignored-fields.ts";
 import { checkedRequest, findOperation, forwardedBy, parse, type Request } from "./requests.ts";
 import { auditEntryOf, errorResponse, okResponse, outcomeOf, VERB_PATTERN } from "./responses.ts";
 
@@ -118,11 +119,14 @@ export class Bridge {
       } finally {
         ended = this.#audited(verb, request, delivery, forwarded);
       }
-      const { operation, input: given } = checkedRequest(verb, request);
+      const { request: known, ignored } = withoutHarmlessFields(verb, request);
+      const { operation, input: given } = checkedRequest(verb, known);
+      const warning =
+        ignored.length > 0 ? `These unknown fields were ignored: ${ignored.join(", ")}.` : undefined;
       const input = forwarded === undefined ? given : this.#beforeDeadline(operation, given, forwarded);
       const succeeded = (output: unknown): void => {
         ended(outcomeOf(operation, output));
-        this.#send(verb, okResponse(operation, transaction, output));
+        this.#send(verb, { ...okResponse(operation, transaction, output), warning });
       };
       const output = this.#run(
         operation,

@@ -2,7 +2,7 @@
  * Reads a request on `bridge/request/<verb>`, and checks it against its operation's schema.
  *
  * The nodes of a site send each other requests, also during an upgrade. Version 0.2.0 ignores unknown fields,
- * but later versions refuse them. A node may therefore send a new field only once every node knows it.
+ * but 0.3.0 refuses them. A node may therefore send a new field only once every node knows it.
  */
 import { type TObject, Type } from "typebox";
 import { Value } from "typebox/value";

@@ -107,7 +107,7 @@ test.each(titled)("%s refuses an unknown field and wrong types with one code", a
   const valid = validInput(operation);
   const inPath = http?.path.startsWith("/api/devices/:id") ? "device" : http?.path.match(/:(\w+)/)?.[1];
   const wrongs: [string, unknown][] = [
-    ["misspelt", 1],
+    ["ifOnline", 1],
     ...Object.keys(input.properties).map((name) => [name, WRONG] as [string, unknown]),
   ];
   for (const name of ["desired", "args"]) if (name in input.properties) wrongs.push([name, { level: WRONG }]);

@@ -1,4 +1,5 @@
 /** Requests over MQTT are checked before anything is done, for every verb. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { checkedRequest, findOperation, requestSchema } from "../../../host/gateway/bridge/requests.ts";
 import type { ListedOperation } from "../../../host/gateway/operations/operation.ts";
@@ -90,24 +91,24 @@ test.each(VERBS)("%s takes the fields that version 0.2.0 sends", (verb) => {
   expect(input).toEqual({ ...exampleOf(verb), ...chosen, ...(verb === "logs" && { limit: 100 }) });
 });
 
-test("every verb refuses an unknown field, and each of its fields with a wrong type", async () => {
+test("every verb refuses an unknown condition, and each of its fields with a wrong type", async () => {
   const { ask } = await started();
   for (const verb of VERBS)
     for (const field of [
-      "misspelt",
+      "ifOnline",
       ...Object.keys(requestSchema(findOperation(verb, exampleOf(verb)) as ListedOperation).properties),
     ]) {
       const right = exampleOf(verb)[field] ?? "";
-      expect(await ask(verb, { ...exampleOf(verb), [field]: typeof right === "string" ? 99 : "99" })).toEqual(
-        {
-          status: "error",
-          transaction: 7,
-          error: expect.objectContaining({
-            code: "REQUEST_INVALID",
-            message: expect.stringMatching(`^request(/${field}:|: unknown "${field}")`),
-          }),
-        },
-      );
+      expect(
+        await ask(verb, { ...exampleOf(verb), [field]: typeof right === "string" ? 99 : "99 s" }),
+      ).toEqual({
+        status: "error",
+        transaction: 7,
+        error: expect.objectContaining({
+          code: "REQUEST_INVALID",
+          message: expect.stringMatching(`^request(/${field}:|: unknown "${field}")`),
+        }),
+      });
     }
 });
 
@@ -117,10 +118,12 @@ test("a refused request reaches neither the device nor its shadow", async () => 
     'request: unknown "arguments". The fields of command are: device, tag, name, args, timeoutMs, idempotencyKey, traceparent, transaction.',
   );
   for (const [verb, request] of [
-    ["command", { name: "water", args: null }],
+    ["command", { name: "water", arg: { seconds: 1 } }],
+    ["command", { name: "water", dryRun: true }],
+    ["command", { name: "water", timeout: 5, source: "flow" }],
+    ["config/apply", { tag: "all", desired: { a: 1 } }],
     ["command", { name: "water", tag: "all" }],
     ["shadow/set", { desired: { a: 1 }, ifVersion: "99" }],
-    ["shadow/set", { desired: { a: 1 }, ifVersion: null }],
     ["shadow/set", { desired: { a: 1 }, ifversion: 99 }],
     // The device belongs into `match`. Without it, this would silence the whole site.
     ["silence/add", { match: {}, forMs: 60_000 }],
@@ -149,4 +152,34 @@ test("null stands for the default of a time, a limit or a level", async () => {
   const { ask } = await started();
   expect((await ask("logs", { fromMs: null, toMs: null, limit: null, level: null })).status).toBe("ok");
   expect((await ask("command", { device, name: "water", timeoutMs: null })).status).toBe("ok");
+});
+
+test("a client of 0.2.0 may send fields of its own, and the response names them", async () => {
+  const { model, ask } = await started();
+  const own = { source: "flow", _msgid: "a1", timestamp: 5 };
+  expect(await ask("command", { device, name: "water", args: { seconds: 2 }, ...own })).toMatchObject({
+    data: { state: "acked" },
+    warning: "These unknown fields were ignored: source, _msgid, timestamp.",
+  });
+  expect(model.received.filter(({ kind }) => kind === "command")).toMatchObject([
+    { args: [{ key: "seconds", value: 2 }] },
+  ]);
+  const surface = JSON.parse(
+    readFileSync(new URL("../../released/surface-0.2.0.json", import.meta.url), "utf8"),
+  );
+  // In 0.2.0, only rollout/start refused unknown fields.
+  const tolerant = Object.keys(surface.verbs).filter((verb) => verb !== "rollout/start");
+  for (const verb of VERBS) {
+    const { error } = await ask(verb, { ...exampleOf(verb), ...own });
+    expect(error?.message.includes('unknown "') ?? false, verb).toBe(!tolerant.includes(verb));
+  }
+});
+
+test("a client of 0.2.0 may send null for what it has not set, and a timeout as a string", async () => {
+  const { world, ask } = await started();
+  const answer = await ask("command", { device, name: "water", args: null, timeoutMs: "5000" });
+  expect(answer).toEqual({ status: "ok", transaction: 7, data: expect.objectContaining({ state: "acked" }) });
+  await ask("shadow/set", { device, desired: { a: 1 }, ifVersion: null });
+  expect(world.gateway.shadow(device).desired).toEqual({ a: 1 });
+  expect((await ask("devices", { device: null, tag: null })).status).toBe("ok");
 });
