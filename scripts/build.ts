@@ -5,6 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, globSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { SAMPLE_DATA } from "../host/demo/series-file.ts";
 import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { bundle } from "./bundle.ts";
@@ -20,7 +21,9 @@ await buildWasm();
 const pageInputs = await buildUi(join(DIST, "ui"));
 rmSync(join(DIST, "ui/.hash"), { force: true });
 const { inputs } = await bundle({ ...PROGRAMS, ...LIBRARY }, DIST);
-const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(inputs), COMPILED_IN]);
+const sampleData = `node_modules/${SAMPLE_DATA.source}`;
+copyFileSync(join(ROOT, sampleData), join(ROOT, SAMPLE_DATA.packed));
+const notices = noticesOf(ROOT, [...pageInputs, ...Object.keys(inputs), COMPILED_IN, sampleData]);
 writeFileSync(join(DIST, "THIRD-PARTY-NOTICES.txt"), notices);
 await buildCorePackage(join(DIST, CORE_PACKAGE));
 // For hosts other than JavaScript's.

@@ -9,8 +9,8 @@ import { packedTarball } from "./tarball.ts";
 
 /** A space and a letter outside ASCII break careless handling of paths. */
 export const HOME_NAME = "Büro 2";
-/** Plugins and `tardi start` ask the user to install these. */
-const EXTRAS = ["@bytecodealliance/jco-transpile", "@observablehq/sample-datasets"];
+/** Plugins ask the user to install these. */
+const EXTRAS = ["@bytecodealliance/jco-transpile"];
 
 /** Copies the working tree without what Git ignores, and returns the paths of the copies. */
 export async function copySources(into: string): Promise<readonly string[]> {
