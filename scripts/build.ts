@@ -10,7 +10,7 @@ import { buildUi } from "./build-ui.ts";
 import { buildWasm } from "./build-wasm.ts";
 import { bundle } from "./bundle.ts";
 import { buildCorePackage, CORE_PACKAGE } from "./core-package.ts";
-import { finishDeclarations } from "./declarations.ts";
+import { finishDeclarations, keepImported } from "./declarations.ts";
 import { LIBRARY, PROGRAMS } from "./entry-points.ts";
 import { COMPILED_IN, noticesOf } from "./notices.ts";
 import { ROOT } from "./run-steps.ts";
@@ -44,7 +44,6 @@ function declarations(): void {
     { cwd: ROOT, stdio: "inherit" },
   );
   if (status !== 0) process.exit(1);
-  for (const name of globSync("**/*.d.ts", { cwd: types }))
-    if (!/^(host|protocols|boards)[\\/]/.test(name)) rmSync(join(types, name));
+  keepImported(types, Object.values(LIBRARY));
   finishDeclarations(types);
 }

@@ -12,7 +12,7 @@ import { ROOT } from "./run-steps.ts";
 
 /** Of Node 20 and browsers of 2023. */
 const TARGET = "es2022";
-const LINE_CHARS = 110;
+const LINE_CHARS = 400;
 
 export interface PackageCode {
   /** By their paths within the package. */

@@ -136,6 +136,7 @@ export function declare(folder: string, files: readonly string[]): void {
       extends: "../tsconfig.json",
       compilerOptions: {
         noEmit: false,
+        noCheck: true,
         declaration: true,
         emitDeclarationOnly: true,
         rootDir: "..",
@@ -165,7 +166,7 @@ export function declare(folder: string, files: readonly string[]): void {
 /** Keeps the text of comments and strings. An editor formats the types itself when it shows them. */
 function withoutSpaces(declarations: string): string {
   const tokens =
-    /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|{=]|=>) |(?<!>) (?=[|{}=])|(?<=[;{,])\n(?!\t*\/)|(?<=\*\/)\n|(?<=\}) (?=from )|(?<=from) (?=")|(?<=export )declare )/gm;
+    /\/\*[\s\S]*?\*\/|\/\/.*|"[^"\n]*"|`[^`]*`|(^\t+|(?<=[:,|&{=]|=>) |(?<!>) (?=[|&{}=])|(?<=[;{,])\n(?!\t*\/)|(?<=\*\/)\n|(?<=\}) (?=from )|(?<=from) (?=")|(?<=export )declare )/gm;
   const tight = declarations.replace(tokens, (text, dropped) => (dropped === undefined ? text : ""));
   return tight
     .replaceAll(/\/\*\* (.+?\.) \*\//g, "/**$1*/")

@@ -1,5 +1,5 @@
 /** Changes to tsc's declarations that other people's compilers need. */
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { ROOT } from "./run-steps.ts";
 
@@ -19,6 +19,19 @@ export function finishDeclarations(folder: string): void {
     writeFileSync(path, needed + text);
   }
   writeFileSync(join(folder, NAMESPACE), namespaceAsModule());
+}
+
+/** Removes the declarations that those of `sources` do not import, directly or indirectly. */
+export function keepImported(folder: string, sources: readonly string[]): void {
+  const declarationOf = (source: string): string => source.replace(/\.ts$/, ".d.ts");
+  const kept = new Set(sources.map((source) => join(folder, declarationOf(source))));
+  for (const path of kept)
+    for (const [, source = ""] of readFileSync(path, "utf8").matchAll(
+      /(?:from|import\(?)\s*"(\.[^"]+\.ts)"/g,
+    ))
+      kept.add(join(dirname(path), declarationOf(source)));
+  for (const name of globSync("**/*.d.ts", { cwd: folder }))
+    if (!kept.has(join(folder, name))) rmSync(join(folder, name));
 }
 
 function namespaceAsModule(): string {
