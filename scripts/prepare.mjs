@@ -13,7 +13,16 @@ const given = process.env.INIT_CWD || root;
 const isPreparing = Object.keys(process.env).some((name) => name.startsWith("_PACOTE_NO_PREPARE_"));
 // On Windows, the way to another drive is an absolute path.
 const way = relative(root, given);
-if (!isPreparing && (way.startsWith("..") || isAbsolute(way)) && !existsSync(join(root, "dist/cli.js"))) {
+const isBuilt = existsSync(join(root, "dist/cli.js"));
+if (!isBuilt && process.env.npm_config_global === "true" && !existsSync(join(root, "node_modules/esbuild"))) {
+  // npm passes --global on to the install in its clone. That install fetches no build tools, and replaces
+  // the package's folder with a link to the clone, which npm then deletes.
+  console.error(
+    "tardigrade: npm cannot build a package while it installs it globally. Run `npm pack` in the clone, or " +
+      "`npm pack GIT-URL`, and then `npm install --global ./tardigrade-*.tgz`.",
+  );
+  process.exitCode = 1;
+} else if (!isPreparing && (way.startsWith("..") || isAbsolute(way)) && !isBuilt) {
   const { status } = spawnSync("node", [join(root, "scripts/build.ts")], {
     cwd: root,
     stdio: ["ignore", 2, 2],
