@@ -15,6 +15,7 @@ import { BoardsProcess } from "./boards-process.ts";
 import { GatewayProcess } from "./gateway-process.ts";
 import type { StartOptions } from "./options.ts";
 
+const READY_MS = 60_000;
 const DRAIN_MS = 120_000;
 
 /** Resolves with the exit code, which is 1 if a reading is lost or duplicated. */
@@ -64,6 +65,13 @@ export async function startCommand(given: StartOptions & { readonly sites: numbe
       closers.push(() => boards.close());
       groups.push(boards);
     }
+    // On a slow machine, a short run could otherwise end before the boards have connected.
+    const readyMs = clock.monotonicMs() + READY_MS;
+    while (
+      groups.some(({ figures }) => (figures?.connected ?? 0) < options.virtual) &&
+      clock.monotonicMs() < readyMs
+    )
+      if (await Promise.race([ended, sleep(100)])) break;
     note(
       `${options.sites} sites are running. Their dashboard is at ${fleet.httpUrl}. Press Ctrl-C to stop and count.`,
     );
