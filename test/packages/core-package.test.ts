@@ -23,6 +23,7 @@ import { rollup } from "rollup";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ERRORS } from "../../protocols/table.ts";
 import { buildCorePackage, CORE_ENTRIES, CORE_PACKAGE } from "../../scripts/core-package.ts";
+import { installPacked } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { install, oldestNode } from "../support/runtimes.ts";
 import { IS_DEEP } from "../support/tier.ts";
@@ -99,15 +100,8 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "tardigrade-core-"));
   const built = join(folder, "built");
   await buildCorePackage(built);
-  const packed = await run("npm", ["pack", "--pack-destination", folder], { cwd: built });
-  expect(packed.code, packed.stderr).toBe(0);
+  await installPacked(built, folder);
   rmSync(built, { recursive: true });
-  const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz")) ?? "";
-  write("package.json", '{ "name": "user", "private": true }');
-  const installed = await run("npm", ["install", "--offline", "--no-audit", "--no-fund", `./${tarball}`], {
-    cwd: folder,
-  });
-  expect(installed.code, installed.stderr).toBe(0);
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -8,9 +8,9 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../host/io/free-ports.ts";
 import { SMALL_PACKAGES } from "../../scripts/small-packages.ts";
+import { installPacked } from "../support/installed-package.ts";
 import { openOtlpReceiver } from "../support/otlp-receiver.ts";
 import { ended, ROOT, run } from "../support/processes.ts";
-import { install } from "../support/runtimes.ts";
 import { until } from "../support/until.ts";
 import { APP, releaseOf } from "../support/updates/releases.ts";
 
@@ -19,9 +19,7 @@ async function installed(name: keyof typeof SMALL_PACKAGES) {
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const [built, cwd] = [join(folder, "built"), join(folder, "user")];
   await SMALL_PACKAGES[name](built);
-  const packed = await run("npm", ["pack", "--silent"], { cwd: built });
-  expect(packed.code, packed.stderr).toBe(0);
-  const modules = await install(cwd, join(built, packed.stdout.trim()));
+  const modules = await installPacked(built, cwd);
   rmSync(built, { recursive: true });
   const bytes = readdirSync(modules, { recursive: true, withFileTypes: true })
     .filter((file) => file.isFile())

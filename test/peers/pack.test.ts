@@ -2,19 +2,13 @@
 // @module-tag debian
 /** The package as a user gets it: packed, installed into an empty folder, run by the system's own means. */
 import { hash } from "node:crypto";
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { freePorts } from "../../host/io/free-ports.ts";
+import { CORE_LIBRARY, LIBRARY } from "../../scripts/entry-points.ts";
+import { installPacked } from "../support/installed-package.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { oldestNode } from "../support/runtimes.ts";
 import { IS_DEEP } from "../support/tier.ts";
@@ -42,15 +36,7 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "tardigrade-pack-"));
   const built = await run(process.execPath, ["scripts/build.ts"], { cwd: ROOT });
   expect(built.code, built.stderr).toBe(0);
-  const packed = await npm(["pack", "--ignore-scripts", "--pack-destination", folder], ROOT);
-  expect(packed.code, packed.stderr).toBe(0);
-  const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz")) ?? "";
-  writeFileSync(join(folder, "package.json"), '{"name":"user","private":true,"type":"module"}');
-  const installed = await npm(
-    ["install", "--no-audit", "--no-fund", "--prefer-offline", `./${tarball}`],
-    folder,
-  );
-  expect(installed.code, installed.stderr).toBe(0);
+  await installPacked(ROOT, folder);
 }, 300_000);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -59,12 +45,33 @@ describe("in an empty folder", () => {
     const ran = await run("npx", ["tardi", "--help"], { cwd: folder });
     expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining("gateway") });
   });
+  test.each([
+    ["--no-weather", { boards: { virtual: 1, pico: 1 } }],
+    ["--sites=1", { sites: 1 }],
+  ])("tardi start %s needs nothing else installed", { timeout: 300_000 }, async (option, expected) => {
+    const [mqtt, http] = await freePorts(2);
+    const args = `start ${option} --for 3 --virtual 1 --json --port ${mqtt} --http-port ${http}`;
+    const { code, stdout, stderr } = await run(TARDI, args.split(" "), { cwd: folder });
+    expect(code, stderr).toBe(0);
+    const report = JSON.parse(stdout);
+    const counts = report.telemetry ?? report;
+    expect(report).toMatchObject(expected);
+    expect(counts).toMatchObject({ stored: counts.produced, lost: 0, duplicated: 0 });
+    expect(counts.produced).toBeGreaterThan(0);
+  });
   test("licences of what is bundled", () => {
     const notices = readFileSync(
       join(folder, "node_modules/tardigrade/dist/THIRD-PARTY-NOTICES.txt"),
       "utf8",
     );
-    for (const name of ["typebox", "preact", "uplot", "avr8js", "assemblyscript"])
+    for (const name of [
+      "typebox",
+      "preact",
+      "uplot",
+      "avr8js",
+      "assemblyscript",
+      "@observablehq/sample-datasets",
+    ])
       expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\([^)]+\\)$`, "m"));
     expect(notices.match(/Copyright/gi)?.length).toBeGreaterThan(4);
   });
@@ -124,15 +131,9 @@ describe("in an empty folder", () => {
       ].join("\n"),
     });
   });
-  test("protocol, virtual, gateway and testing imports", async () => {
-    const ran = await node(`const names = ["protocol", "virtual", "gateway", "testing"];
-      for (const name of names) console.log(Object.keys(await import("tardigrade/" + name)).length > 0);`);
-    expect(ran).toMatchObject({ code: 0, stdout: "true\n".repeat(4) });
-  });
   test("require(), and the types of every entry point without the DOM library", async () => {
-    const names = ["policy", "hash", "stats", "clock", "trace", "lockfree", "cluster", "protocol", "replica"];
-    names.push("insight", "actors", "channels", "stm", "tasks");
-    const entries = [...names, "virtual", "gateway", "sim", "testing"].map((name) => `tardigrade/${name}`);
+    const names = Object.keys({ ...CORE_LIBRARY, ...LIBRARY });
+    const entries = names.map((name) => `tardigrade/${name}`);
     const required = `console.log(${names.map((name) => `typeof require("tardigrade/${name}")`).join(", ")})`;
     const ran = await run(process.execPath, ["--input-type=commonjs", "-e", required], { cwd: folder });
     expect(ran).toMatchObject({ code: 0, stdout: `${names.map(() => "object").join(" ")}\n` });

@@ -32,7 +32,18 @@ function openShell(): Shell {
   const PATH = [scratch, dirname(process.execPath), process.env.PATH].join(":");
   const TARDIGRADE_CACHE =
     process.env.TARDIGRADE_CACHE ?? join(process.env.HOME ?? home, ".cache/tardigrade");
-  return { PATH, TARDIGRADE_CACHE, HOME: home, PWD: home, NO_COLOR: "1" };
+  // These make each of the many short commands start with less CPU time.
+  const tuning = Object.entries(process.env).filter(([name]) =>
+    /^(NODE_COMPILE_CACHE|GLIBC_TUNABLES)$/.test(name),
+  );
+  return {
+    ...(Object.fromEntries(tuning) as Shell),
+    PATH,
+    TARDIGRADE_CACHE,
+    HOME: home,
+    PWD: home,
+    NO_COLOR: "1",
+  };
 }
 
 function start(shell: Shell, line: string): Started {
