@@ -8,13 +8,17 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ended, MAIN } from "../processes.ts";
 import { until } from "../until.ts";
+import { V8_FLAGS } from "../v8-flags.ts";
 import { matchShown } from "./shown-output.ts";
 import { readSteps, type Step, type Typed } from "./steps.ts";
 
 /** A wait ends here only if something hangs. */
 const WAIT = { limitMs: 100_000 };
+/** Each attempt starts a process, so repeating a command without a pause would keep a core busy. */
+const REPEAT_PAUSE_MS = 1500;
 
 /** What a shell keeps from one command to the next. */
 type Shell = Record<string, string>;
@@ -75,8 +79,9 @@ async function run(shell: Shell, typed: Typed, kind: "run" | "repeat" | "fails")
     printed = started.printed;
     return (started.child.exitCode !== 0) === (kind === "fails") && isAsShown(typed, printed);
   };
+  const attemptAndPause = async (): Promise<boolean> => (await attempt()) || sleep(REPEAT_PAUSE_MS, false);
   try {
-    if (kind === "repeat") await until(`the shown output of ${typed.line}`, attempt, WAIT);
+    if (kind === "repeat") await until(`the shown output of ${typed.line}`, attemptAndPause, WAIT);
     else if (!(await attempt())) throw new Error(`Output or exit code is not as shown: ${typed.line}`);
   } finally {
     process.stdout.write(`$ ${typed.line}\n${printed}`);
@@ -124,7 +129,10 @@ async function follow(steps: readonly Step[]): Promise<void> {
 try {
   execFileSync("ip", ["link", "set", "lo", "up"]);
   mkdirSync(home);
-  const tardi = `#!/bin/sh\nexec "${process.execPath}" "${MAIN}" "$@"\n`;
+  const tardi = `#!/bin/sh
+case "$1" in build|release|run|test) flags="${V8_FLAGS.join(" ")}";; esac
+exec "${process.execPath}" $flags "${MAIN}" "$@"
+`;
   writeFileSync(join(scratch, "tardi"), tardi, { mode: 0o755 });
   await follow(readSteps(readFileSync(process.argv[2] ?? "", "utf8")));
 } finally {
