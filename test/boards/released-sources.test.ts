@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Apps that were written for 0.2.0, whose app.json has no `language`, build and run as they did. */
 import { expect, test } from "vitest";
 import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
