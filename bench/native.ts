@@ -3,6 +3,7 @@
  * written by hand in C and in TypeScript; and how many emulated Picos one thread carries in real time. Cycles
  * are exact and the same each time: one round is enough. The other processors are compared in QEMU.
  */
+
 import { join } from "node:path";
 import type { NativeDefinition } from "../boards/definitions/definition.ts";
 import { type BuiltApp, buildApp } from "../boards/toolchain/build.ts";
@@ -13,6 +14,7 @@ import type { NativeImage } from "../boards/toolchain/native/slot.ts";
 import { ROOT } from "./child.ts";
 import { compilerRows } from "./compiler-rows.ts";
 import { EmulatedPico, gccVersion, pico } from "./emulated-pico.ts";
+import { longRunningRows } from "./long-running-rows.ts";
 import { hex, type SuiteOptions, sameChecksum, scaled, short } from "./measure.ts";
 import { processorRows } from "./processor-rows.ts";
 import { type BenchRow, benchRow } from "./rows.ts";
@@ -103,6 +105,7 @@ export async function nativeSuite(options: SuiteOptions): Promise<BenchRow[]> {
     rows.push(...(await processorRows(processor, [app, greenhouse], counted)));
   }
   rows.push(...(await typescriptRows(board, options)));
+  rows.push(...(await longRunningRows(board, options)));
   options.say("Picos in real time");
   rows.push(await realTime(board, greenhouse, options));
   return rows;

@@ -454,6 +454,12 @@ export interface Resources {
   readonly supplyMv?: number;
   /** Received signal strength of the board's radio: 67 means -67 dBm. */
   readonly signalMinusDbm?: number;
+  /** Calls of periodic timers that were skipped since the app started, if any. */
+  readonly missedTimerCalls?: number;
+  /** The app's live data at its last garbage collection. */
+  readonly heapUsedBytes?: number;
+  /** The size of the app's heap, if it has one. */
+  readonly heapBytes?: number;
 }
 
 /** A step of an update. Each may be repeated, and is answered by updateStatus. (down) */

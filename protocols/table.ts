@@ -14,7 +14,7 @@
  */
 
 export const PROTOCOL_MAJOR = 1;
-export const PROTOCOL_MINOR = 16;
+export const PROTOCOL_MINOR = 17;
 
 /** Every bound that both sides rely on. The unit is the name's end. */
 export const LIMITS = {
@@ -473,7 +473,7 @@ export const ERRORS = {
     237,
     "warning",
     "ignore",
-    "The app has used more than three quarters of its heap. The number is its peak in bytes. Keep less data, or raise heapBytes in app.json.",
+    "The app's live data has taken more than three quarters of its heap. The number is its size in bytes. Keep less data, or raise heapBytes in app.json.",
   ),
   APP_EXCEPTION: device(
     238,
@@ -1830,6 +1830,17 @@ export const MESSAGES = [
         15,
         uint(11, "signalMinusDbm", 255, "Received signal strength of the board's radio: 67 means -67 dBm."),
       ),
+      later(
+        17,
+        uint(
+          12,
+          "missedTimerCalls",
+          U32,
+          "Calls of periodic timers that were skipped since the app started, if any.",
+        ),
+      ),
+      later(17, uint(13, "heapUsedBytes", U32, "The app's live data at its last garbage collection.")),
+      later(17, uint(14, "heapBytes", U32, "The size of the app's heap, if it has one.")),
     ],
   },
   {

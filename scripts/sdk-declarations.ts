@@ -24,7 +24,7 @@ const TYPED_ARRAYS: Readonly<Record<string, string>> = {
 /** The functions that firmware/typescript/library implements. */
 const FROM_LIBRARY = `/** Returns a promise that is fulfilled after \`ms\` milliseconds, and no sooner than after 1 ms. @library */
 export function sleep(ms: number): Promise<void>;
-/** Returns the most bytes of the heap that were in use at one time since the app started. @library */
+/** Collects garbage, and returns the most bytes that a collection has found alive so far. @library */
 export function heapPeak(): number;
 /** Returns the size of the heap in bytes. \`heapBytes\` in app.json sets it. @library */
 export function heapSize(): number;`;

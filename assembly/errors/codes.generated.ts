@@ -145,8 +145,8 @@ export const BACKLOG_DAMAGED: i32 = 234;
  */
 export const TIME_ESTIMATED: i32 = 235;
 /**
- * The app has used more than three quarters of its heap. The number is its peak in bytes. Keep less data, or
- * raise heapBytes in app.json.
+ * The app's live data has taken more than three quarters of its heap. The number is its size in bytes. Keep
+ * less data, or raise heapBytes in app.json.
  */
 export const APP_HEAP_HIGH: i32 = 237;
 /**

@@ -1,7 +1,7 @@
 /** An app's source to the image of a board, with everything a person wants to know about it. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { TardigradeError } from "../../protocols/error.ts";
+import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import type { Capability } from "../../protocols/table.ts";
 import { type BoardName, type BoardPins, boardNamed } from "../definitions/definition.ts";
 import { ALL_PINS_SECTION } from "../simulators/virtual/image.ts";
@@ -35,6 +35,8 @@ export interface BuiltApp {
    * The part of that memory that is a heap. Only an app in TypeScript that allocates after setup() has one.
    */
   readonly heapBytes?: number;
+  /** The files of an app in TypeScript. Each object in its heap names one of their lines. */
+  readonly siteFiles?: readonly (readonly [path: string, lines: number])[];
   /** Capabilities that the app's calls need, found in its imports. */
   readonly used: readonly Capability[];
   readonly warnings: readonly string[];
@@ -88,6 +90,8 @@ export async function buildApp(
     readonly board: string;
     /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
     readonly wantsHeap?: boolean;
+    /** Makes every allocation collect and move all objects, to test the collector. */
+    readonly collectsAlways?: boolean;
     /** The pins that the app's declarations are checked against, in place of the board's. */
     readonly pins?: RehearsalOptions["board"];
   },
@@ -107,7 +111,7 @@ export async function buildApp(
     );
   const manifest = readManifest(path);
   const isTypeScript = manifest.language === "typescript";
-  const compiled: Compiled & Pick<BuiltApp, "heapBytes"> = isTypeScript
+  const compiled: Compiled & Pick<BuiltApp, "heapBytes" | "siteFiles"> = isTypeScript
     ? await compileTypeScript({ ...options, ...appOptions(), path, manifest })
     : await compileApp(path, options.path, options);
   const { wasm, watched, names, lines, text: listing } = compiled;
@@ -121,7 +125,15 @@ export async function buildApp(
     system: (await buildSystem(pins)).wasm,
     listing,
     shown: options.path,
+  }).catch((error) => {
+    if (compiled.heapBytes === 0 && isTardigradeError(error) && error.code === "BUILD_SIZE") return error;
+    throw error;
   });
+  // Most of what setup() allocates may be garbage, which an app with a heap collects.
+  if (rehearsed instanceof Error)
+    return buildApp({ ...options, wantsHeap: true }).catch((error) => {
+      throw isTardigradeError(error) && error.code === "BUILD_SIZE" ? rehearsed : error;
+    });
   // What setup() allocates can depend on what it reads. A heap has room for that.
   if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
     return buildApp({ ...options, wantsHeap: true });
@@ -138,6 +150,7 @@ export async function buildApp(
     lines,
     arenaBytes: rehearsed.arenaBytes,
     ...(compiled.heapBytes && { heapBytes: compiled.heapBytes }),
+    ...(compiled.siteFiles && { siteFiles: compiled.siteFiles }),
     used,
     warnings: [
       ...undeclared.map(
@@ -145,7 +158,9 @@ export async function buildApp(
           `The app uses "${capability}" and app.json does not declare it: those calls will answer CAPABILITY_DENIED.`,
       ),
       ...rehearsed.warnings,
-      ...(isTypeScript ? [] : [...assemblyScriptWarnings(compiled, rehearsed), ...lateDeclaration(listing)]),
+      ...(isTypeScript
+        ? compiled.pitfalls
+        : [...assemblyScriptWarnings(compiled, rehearsed), ...lateDeclaration(listing)]),
       ...uncalledLoop(path, options.path),
     ],
   };

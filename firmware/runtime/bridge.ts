@@ -1,9 +1,10 @@
 /** Values on their way between an app and the SDK. */
 import { LOG_BYTES_MAX } from "../../assembly/codec/limits.generated";
+import { callAt } from "../sdk/alarm";
 import * as tardi from "../sdk/tardi";
 import { Text } from "../sdk/text-buffer";
-import { fail } from "./failure";
-import { allocate, permanentEnd } from "./memory";
+import { throwRangeError, throwTypeError } from "./exceptions";
+import { allocate, isSetupOver } from "./memory";
 import { codeUnitAt, longText, newString, setCodeUnit } from "./strings";
 import { BIGINT_ID, sizeOf } from "./values";
 
@@ -11,9 +12,10 @@ const SAFE_INTEGER_MAX: f64 = 9_007_199_254_740_991;
 const REPLACEMENT: u32 = 0xfffd;
 
 export function toLong(value: f64): i64 {
-  if (abs(value) > SAFE_INTEGER_MAX)
-    fail(changetype<u32>("RangeError: a 64-bit value above Number.MAX_SAFE_INTEGER must be a bigint"));
-  return isNaN(value) ? 0 : i64(value);
+  if (abs(value) <= SAFE_INTEGER_MAX) return i64(value);
+  if (!isNaN(value))
+    throwRangeError(changetype<u32>("A 64-bit value above Number.MAX_SAFE_INTEGER must be a bigint"));
+  return 0;
 }
 /** The SDK returns the highest u64 for a time that never comes. */
 export function fromUnsignedLong(value: u64): f64 {
@@ -35,7 +37,7 @@ export function wholeNumberText(value: f64, radix: u32): u32 {
   return longText(u64(value), radix);
 }
 export function bigintOf(value: f64): u32 {
-  return newBigint(toLong(value));
+  return newBigint(u64(value));
 }
 
 /** Gives an array of the SDK the id of the typed array that has the same layout. */
@@ -44,13 +46,21 @@ export function adoptArray(array: u32, id: u32): u32 {
   return array;
 }
 
-/** Checks a buffer or string that the SDK keeps. It must be one that the collector never moves. */
-export function keptBySdk(reference: u32): u32 {
-  if (permanentEnd != 0 && reference > permanentEnd)
-    fail(
-      changetype<u32>("The SDK keeps this argument, so it must be created at the top level or in setup()"),
+export function requireSetup(): void {
+  if (isSetupOver)
+    throwTypeError(
+      changetype<u32>(
+        "This call of the SDK works only at the top level, or in setup() before its first await",
+      ),
     );
-  return reference;
+}
+
+/** Calls `callback` at a time since boot, in place of the call that was asked for before. */
+export function setAlarm(dueUs: f64, callback: () => void): void {
+  callAt(u64(dueUs), callback);
+}
+export function clearAlarm(): void {
+  callAt(0, null);
 }
 
 /** Encodes the code point at `index` as UTF-8. The result has the bytes from the lowest upwards. */
@@ -96,11 +106,10 @@ export function writeLog(level: u32, text: u32): void {
 }
 
 /** Fills `scratch` with a string, for a parameter of the SDK that takes a Text. */
-export function textOfString(scratch: Text, text: u32): Text {
+export function textOfString(scratch: Text, text: u32): void {
   scratch.length = encode(text, 0, changetype<usize>(scratch.bytes), scratch.bytes.length);
   if (encodedEnd << 1 < sizeOf(text))
-    fail(changetype<u32>("RangeError: a string for the SDK has more than 256 bytes"));
-  return scratch;
+    throwRangeError(changetype<u32>("A string for the SDK has more than 256 bytes"));
 }
 
 /** Decodes a Text. Each byte that does not begin a valid UTF-8 sequence becomes U+FFFD. */

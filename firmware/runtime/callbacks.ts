@@ -6,7 +6,7 @@
  * for. The key is 0 for a registration that lasts for ever.
  */
 import { visitAt } from "./collector";
-import { fail } from "./failure";
+import { throwRangeError } from "./exceptions";
 
 /** boards/toolchain/typescript/sdk-callbacks.ts generates as many functions. */
 const POOL_ENTRIES: u32 = 32;
@@ -23,7 +23,7 @@ export function bindCallback(pool: u32, closure: u32, key: u32): u32 {
     store<u32>(entry, key, 4);
     return index;
   }
-  fail(changetype<u32>("More than 32 callbacks of one kind are registered with the SDK"));
+  throwRangeError(changetype<u32>("More than 32 callbacks of one kind are registered with the SDK"));
   return 0;
 }
 

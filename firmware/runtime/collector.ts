@@ -1,117 +1,213 @@
 /**
- * The garbage collector. It runs between callbacks, when no function is active and the app's top-level
- * variables are the only roots. It marks what is reachable and slides it to the start of the heap, so the
- * heap cannot become fragmented. It needs no stack: objects that wait to be scanned are chained through the
- * link in their headers.
+ * The garbage collector. It marks what the roots reach, and slides it to the start of the heap, so the heap
+ * cannot become fragmented. It needs no memory of its own: a header's link first chains the objects that wait
+ * to be scanned, and then holds the object's new address (values.ts).
  *
- * The generated code calls `visit` for each root, then `trace`, then `visit` for each root again, and then
- * `compact`.
+ * `layouts()` is a table of u32 that chains the fields which can hold a reference. It starts with one entry
+ * for each id from ARRAY_ID, which is 0 if there is no such field. The lower half of an entry is twice a
+ * field's offset from the header, plus 1 for a box. The upper half is the offset of the next entry, or 0.
  *
- * `layouts` is a table of u16. It starts with one entry for each generated id, which is the index of that
- * id's list. A list has the offset of each field that can hold a reference, plus 1 if the field is a box.
+ * The loops over all objects repeat the code of `visit`, because calls would make a pause half as long again.
  */
-import { bottom, limit, permanentEnd, roundedSize, setTop, top } from "./memory";
-import {
-  ARRAY_ID,
-  FIRST_GENERATED_ID,
-  FIRST_VIEW_ID,
-  HEADER_BYTES,
-  idOf,
-  STORAGE_ID,
-  sizeOf,
-} from "./values";
+import { bottom, end, limit, rootsStart, setTop, strideOf, top } from "./heap";
+import { rootBytesInUse } from "./roots";
+import { ARRAY_ID, HEADER_BYTES, LINK, REFERENCE_TAG, SIZE, STORAGE_ID } from "./values";
 
-const END_OF_LIST: u32 = 0xffff;
 const END_OF_CHAIN: u32 = 1;
-/** A collection is due when a sixteenth of the memory that setup() has left is in use. */
-const DUE_SHIFT: u32 = 4;
 
-let waiting: u32 = END_OF_CHAIN;
-let isMoving: bool = false;
-let collectedTop: u32 = 0;
+/** The header of the next object to scan. This is 0 while references are being updated. */
+let waiting: u32 = 0;
+/** Only an object whose header lies in this range is marked, or gets another address. */
+let rangeStart: u32 = 0;
+let rangeBytes: u32 = 0;
+
+/** Returns the size that the storage of a growing array gets, for this many bytes of elements. */
+export function roomyBytes(used: u32): u32 {
+  return (used + (used >> 1) + 16) & ~7;
+}
 
 /**
- * Even a callback that allocates nothing can have let go of something, so this looks at all that is in use.
+ * Marks everything that the roots reach, and returns its bytes. An array that has become shorter gives up its
+ * spare room here. With `isTight`, every array does.
  */
-export function isCollectionDue(): bool {
-  return top - permanentEnd > (limit() - permanentEnd) >> DUE_SHIFT;
+export function mark(isTight: bool): u32 {
+  let liveBytes: u32 = 0;
+  rangeStart = bottom();
+  rangeBytes = top - bottom();
+  waiting = END_OF_CHAIN;
+  visitAllRoots();
+  for (let next = waiting; next != END_OF_CHAIN; ) {
+    const header = next;
+    next = load<u16>(header, LINK);
+    liveBytes += ((u32(load<u16>(header, SIZE)) + 15) >> 3) << 3;
+    const kind = u32(load<u16>(header)) - ARRAY_ID;
+    if (i32(kind) <= i32(STORAGE_ID - ARRAY_ID)) {
+      if (i32(kind) < 0) continue;
+      if (kind == 0) trim(header + HEADER_BYTES, isTight);
+      else {
+        waiting = next;
+        visitStorage(header);
+        next = waiting;
+      }
+    }
+    let entry = load<u32>(layouts() + (kind << 2));
+    if (entry == 0) continue;
+    for (; ; entry = load<u32>(layouts() + (entry >> 16))) {
+      const at = header + ((entry << 16) >> 17);
+      if (entry << 31 == 0 || load<u32>(at, 4) == REFERENCE_TAG) {
+        const child = load<u32>(at) - HEADER_BYTES;
+        if (child - bottom() < rangeBytes && load<u16>(child, LINK) == 0) {
+          store<u16>(child, next, LINK);
+          next = child;
+        }
+      }
+      if (entry >> 16 == 0) break;
+    }
+  }
+  waiting = 0;
+  return liveBytes;
+}
+
+/**
+ * Moves the marked objects together, but leaves `gapBytes` free where the address `gapAt` was. That must be
+ * the start of the heap, or the end of a marked object. The caller must fill the gap.
+ */
+export function compact(gapAt: u32, gapBytes: u32): void {
+  rangeStart = top;
+  const gap = assignAddresses(bottom(), gapAt, bottom());
+  const newTop = assignAddresses(gapAt, top, gap + gapBytes);
+  if (gapBytes != 0) rangeStart = min(rangeStart, gapAt);
+  rangeBytes = top - rangeStart;
+  visitAllRoots();
+  updateObjects();
+  slide();
+  // The C library copies overlapping ranges upwards byte by byte, so these pieces do not overlap.
+  for (let from = newTop - gapBytes; gapBytes != 0 && from > gap; ) {
+    const bytes = min(gapBytes, from - gap);
+    from -= bytes;
+    memory.copy(from + gapBytes, from, bytes);
+  }
+  setTop(newTop);
 }
 
 /** Marks an object in the first phase, and returns its new address in the second. */
 export function visit(reference: u32): u32 {
-  if (reference <= permanentEnd) return reference;
-  const link = u32(load<u16>(reference - 6));
-  if (isMoving) return link;
+  const header = reference - HEADER_BYTES;
+  if (header - rangeStart >= rangeBytes) return reference;
+  const link = u32(load<u16>(header, LINK));
+  if (waiting == 0) return link;
   if (link == 0) {
-    store<u16>(reference - 6, waiting);
-    waiting = reference;
+    store<u16>(header, waiting, LINK);
+    waiting = header;
   }
   return reference;
 }
 export function visitBox(box: u64): u64 {
-  return u32(box >> 32) == 0xffff_ffff ? ((box >> 32) << 32) | visit(u32(box)) : box;
+  return u32(box >> 32) == REFERENCE_TAG ? ((box >> 32) << 32) | visit(u32(box)) : box;
 }
 export function visitAt(address: u32): void {
   store<u32>(address, visit(load<u32>(address)));
 }
 
-/** Marks everything that the roots reach, and decides where each object goes. */
-export function trace(layouts: u32): void {
-  scanAll(layouts, permanentEnd);
-  while (waiting != END_OF_CHAIN) {
-    const object = waiting;
-    waiting = load<u16>(object - 6);
-    scan(layouts, object);
+/** Visits a field in which the SDK's objects of one class keep a string or an array of the app. */
+export function visitSdkField(id: u32, offset: usize): void {
+  for (let header = limit(); header < end(); header += strideOf(load<u32>(header, SIZE)))
+    if (load<u32>(header) == id) visitAt(header + HEADER_BYTES + u32(offset));
+}
+
+function visitAllRoots(): void {
+  visitRoots();
+  for (let frame = rootsStart(); frame < rootsStart() + rootBytesInUse; frame += load<u16>(frame)) {
+    const boxes = frame + load<u16>(frame, 2);
+    for (let at = frame + 4; at < boxes; at += 4) visitAt(at);
+    visitBoxes(boxes, frame + load<u16>(frame));
   }
-  let next = permanentEnd + HEADER_BYTES;
-  for (let object = next; object <= top; object += strideOf(object)) {
-    if (load<u16>(object - 6) == 0) continue;
-    store<u16>(object - 6, next);
-    next += strideOf(object);
+}
+
+/** What an array's storage gives up becomes an object that nothing refers to. */
+function trim(array: u32, isTight: bool): void {
+  const storage = load<u32>(array);
+  const used = load<u32>(array, 4) << 3;
+  const size = u32(load<u16>(storage - HEADER_BYTES, SIZE));
+  if (size == used) return;
+  const kept = isTight ? used : roomyBytes(used);
+  if (kept >= size) return;
+  store<u16>(storage - HEADER_BYTES, kept, SIZE);
+  store<u32>(storage + kept, size - kept - HEADER_BYTES, SIZE);
+}
+
+/**
+ * Notes in each marked object of a range where it goes, and returns the address after the last. Each run of
+ * garbage becomes one object, which the later passes skip in one step.
+ */
+function assignAddresses(from: u32, to: u32, target: u32): u32 {
+  for (let header = from; header < to; ) {
+    const word = load<u32>(header, SIZE);
+    if (word >> 16 != 0) {
+      store<u16>(header, target + HEADER_BYTES, LINK);
+      const stride = (word + 15) & 0xfff8;
+      header += stride;
+      target += stride;
+      continue;
+    }
+    const first = header;
+    for (let size = word; size >> 16 == 0; size = load<u32>(header, SIZE)) {
+      header += (size + 15) & ~7;
+      if (header >= to) break;
+    }
+    store<u32>(first, header - first - HEADER_BYTES, SIZE);
+    if (first < rangeStart) rangeStart = first;
   }
-  collectedTop = next - HEADER_BYTES;
-  isMoving = true;
+  return target;
 }
 
-export function compact(layouts: u32): void {
-  scanAll(layouts, top);
-  let object = permanentEnd + HEADER_BYTES;
-  while (object <= top) {
-    const target = u32(load<u16>(object - 6));
-    const stride = strideOf(object);
-    store<u16>(object - 6, 0);
-    if (target != 0 && target != object)
-      for (let at: u32 = 0; at < stride; at += 4) store<u32>(target - 8 + at, load<u32>(object - 8 + at));
-    object += stride;
-  }
-  setTop(collectedTop);
-  isMoving = false;
-}
-
-function strideOf(object: u32): u32 {
-  return HEADER_BYTES + roundedSize(sizeOf(object));
-}
-
-/** Scans the objects up to `end` that are permanent or marked. */
-function scanAll(layouts: u32, end: u32): void {
-  for (let object = bottom() + HEADER_BYTES; object <= end; object += strideOf(object))
-    if (object <= permanentEnd || load<u16>(object - 6) != 0) scan(layouts, object);
-}
-
-function scan(layouts: u32, object: u32): void {
-  const id = idOf(object);
-  if (id == ARRAY_ID || (id >= FIRST_VIEW_ID && id < FIRST_GENERATED_ID)) visitAt(object);
-  else if (id == STORAGE_ID) for (let at: u32 = 0; at < sizeOf(object); at += 8) visitBoxAt(object + at);
-  else if (id >= FIRST_GENERATED_ID) {
-    let entry = layouts + 2 * u32(load<u16>(layouts + 2 * (id - FIRST_GENERATED_ID)));
-    for (; load<u16>(entry) != END_OF_LIST; entry += 2) {
-      const field = u32(load<u16>(entry));
-      if ((field & 1) == 0) visitAt(object + field);
-      else visitBoxAt(object + field - 1);
+function updateObjects(): void {
+  const to = top;
+  const start = rangeStart;
+  for (let next = bottom(); next < to; ) {
+    const header = next;
+    const kind = u32(load<u16>(header)) - ARRAY_ID;
+    const word = load<u32>(header, SIZE);
+    next += (word + 15) & 0xfff8;
+    if (word >> 16 == 0 || i32(kind) < 0) continue;
+    if (kind == STORAGE_ID - ARRAY_ID) visitStorage(header);
+    let entry = load<u32>(layouts() + (kind << 2));
+    if (entry == 0) continue;
+    for (; ; entry = load<u32>(layouts() + (entry >> 16))) {
+      const at = header + ((entry << 16) >> 17);
+      if (entry << 31 == 0 || load<u32>(at, 4) == REFERENCE_TAG) {
+        const child = load<u32>(at) - HEADER_BYTES;
+        if (child >= start && child < to) store<u32>(at, load<u16>(child, LINK));
+      }
+      if (entry >> 16 == 0) break;
     }
   }
 }
 
-function visitBoxAt(address: u32): void {
-  if (load<u32>(address, 4) == 0xffff_ffff) visitAt(address);
+/** Clears the links, and moves each run of marked objects down in one piece. */
+function slide(): void {
+  const to = top;
+  let target = bottom();
+  for (let header = target; header < to; ) {
+    const first = header;
+    let word: u32 = 0;
+    do {
+      word = load<u32>(header, SIZE);
+      if (word >> 16 == 0) break;
+      store<u16>(header, 0, LINK);
+      header += (word + 15) & 0xfff8;
+    } while (header < to);
+    if (target != first) memory.copy(target, first, header - first);
+    target += header - first;
+    header += (word + 15) & 0xfff8;
+  }
+}
+
+function visitStorage(header: u32): void {
+  visitBoxes(header + HEADER_BYTES, header + HEADER_BYTES + load<u16>(header, SIZE));
+}
+
+function visitBoxes(from: u32, to: u32): void {
+  for (let at = from; at < to; at += 8)
+    if (load<u32>(at, 4) == REFERENCE_TAG) store<u32>(at, visit(load<u32>(at)));
 }

@@ -1,4 +1,4 @@
-/** Exceptions that are on their way to a `catch`, and failures that stop the app. */
+/** Failures that stop the app, and the line at which they happen. */
 import { APP_EXCEPTION, APP_OUT_OF_MEMORY } from "../../assembly/errors/codes.generated";
 import * as tardi from "../sdk/tardi";
 import { textAppend, textAppendInt, textLength, textPtr, textStart } from "../sdk/text";
@@ -6,10 +6,8 @@ import { textAppend, textAppendInt, textLength, textPtr, textStart } from "../sd
 const SEVERITY_CRITICAL: u32 = 3;
 const LEVEL_ERROR: u32 = 4;
 
-/** The app's line that ran last: the line's number times FILE_COUNT, plus the index of its file. */
+/** The app's line that ran last: its number, plus the number of lines in the files before its own. */
 export let site: u32 = 0;
-/** Whether an exception is pending. Each call that may throw is followed by a test of this. */
-export let isThrown: bool = false;
 
 /** A rejected promise keeps the line of its exception through these two. */
 export function currentSite(): u32 {
@@ -23,10 +21,19 @@ export function restoreSite(saved: u32): void {
 export let failure_at: u32 = 0;
 export let failure_bytes: u32 = 0;
 
-/** Stops the app because of an exception that nothing catches, or an operation that is not supported. */
+/** Stops the app because of an exception that nothing catches. */
 export function fail(text: u32): void {
   beginFailure(APP_EXCEPTION, 0);
   textAppend(changetype<string>(text));
+  endFailure();
+}
+
+/** Stops the app with a message that ends in the name of a property. */
+export function failWithKey(text: string, key: string): void {
+  beginFailure(APP_EXCEPTION, 0);
+  textAppend(text);
+  textAppend(key);
+  if (key.length > 0) textAppend("')");
   endFailure();
 }
 
@@ -42,9 +49,9 @@ export function failOutOfMemory(neededBytes: u32, freeBytes: u32): void {
 /** Sends an error record that names the app's file and line, and begins a message with them. */
 function beginFailure(code: u32, detail: u32): void {
   textStart();
-  textAppend(fileName(site % FILE_COUNT));
+  textAppend(fileNameOf(site));
   textAppend(":");
-  textAppendInt(site / FILE_COUNT);
+  textAppendInt(lineOf(site));
   tardi.error(code, SEVERITY_CRITICAL, textPtr(), textLength(), detail);
   textAppend(": ");
 }

@@ -11,16 +11,16 @@ import {
   mantissaOf,
   nextDigit,
 } from "./digits";
-import { extend } from "./memory";
 import { toInt32 } from "./numbers";
 import { newString, referenceText, setCodeUnit, signedText } from "./strings";
-import { isNumber, sizeOf } from "./values";
+import { isNumber } from "./values";
 
 let count = 0;
 /** The number is 0.digits × 10^point. */
 let point = 0;
-/** The string that is being written. It is the last object in the heap, so it can grow. */
+/** The string that is being written, and the index of its next character. */
 let text: u32 = 0;
+let written: u32 = 0;
 
 /** Converts any value other than an object to a string. */
 export function primitiveText(box: u64): u32 {
@@ -110,23 +110,24 @@ function digitAt(index: i32): i32 {
 }
 
 function positional(value: f64, decimals: i32): u32 {
-  writeDigits(value, min(point - 1, 0), point, point + decimals);
+  writeDigits(value, min(point - 1, 0), point, point + decimals, 0);
   return text;
 }
 
 function exponential(value: f64, precision: i32): u32 {
-  writeDigits(value, 0, 1, precision);
+  const exponent = abs(point - 1);
+  writeDigits(value, 0, 1, precision, 3 + i32(exponent >= 10) + i32(exponent >= 100));
   put(0x65);
   put(point < 1 ? 0x2d : 0x2b);
-  const exponent = abs(point - 1);
   if (exponent >= 100) put(0x30 + exponent / 100);
   if (exponent >= 10) put(0x30 + ((exponent / 10) % 10));
   put(0x30 + (exponent % 10));
   return text;
 }
 
-function writeDigits(value: f64, from: i32, pointAt: i32, to: i32): void {
-  text = newString(0);
+function writeDigits(value: f64, from: i32, pointAt: i32, to: i32, suffixLength: i32): void {
+  text = newString(i32(value < 0) + to - from + i32(pointAt < to) + suffixLength);
+  written = 0;
   if (value < 0) put(0x2d);
   for (let index = from; index < to; index += 1) {
     if (index == pointAt) put(0x2e);
@@ -135,7 +136,5 @@ function writeDigits(value: f64, from: i32, pointAt: i32, to: i32): void {
 }
 
 function put(unit: u32): void {
-  const length = sizeOf(text) >> 1;
-  extend(text, (length + 1) << 1);
-  setCodeUnit(text, length, unit);
+  setCodeUnit(text, written++, unit);
 }

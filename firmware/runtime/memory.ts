@@ -1,86 +1,200 @@
 /**
- * The allocator. It hands out memory from the bottom up:
- *
- *   static data | created until setup() returned | created later | free
- *               bottom                           permanentEnd    top      bottom + HEAP_BYTES
- *
- * What exists when setup() returns is permanent and never moves, so the SDK may keep pointers to it.
- * collector.ts frees and moves the rest.
+ * The allocator. It hands out memory from the bottom up (heap.ts), and decides when to collect. Any
+ * allocation can move every object of the app, so a function of the runtime that needs a reference afterwards
+ * passes it through `reserve`.
  */
 import { announce } from "../sdk/announce";
-import { fail, failOutOfMemory } from "./failure";
-import { HEADER_BYTES, sizeOf } from "./values";
+import { compact, mark, roomyBytes, visit, visitBox } from "./collector";
+import { failOutOfMemory, site } from "./failure";
+import { bottom, limit, lowerLimit, openHeap, setTop, strideOf, top } from "./heap";
+import { allowanceBytes, noteLiveData, reportHeapSize } from "./usage";
+import { HEADER_BYTES, SIZE, STORAGE_ID, sizeOf } from "./values";
 
-/** A chip keeps the app's globals in the last of its 64 KB. Addresses must also fit into a header's link. */
-const MEMORY_END: u32 = 64_512;
 const PAGE_BYTES: u32 = 65_536;
 /** As in boards/toolchain/rehearsal/form.ts. */
 const HEAP_GROWS: u32 = 0;
 
-export let top: u32 = 0;
-/** This is 0 until setup() has returned. */
-export let permanentEnd: u32 = 0;
+export let isSetupOver: bool = false;
+/** An allocation that would end above this address collects first. */
+let dueTop: u32 = 0;
+let collectedTop: u32 = 0;
+/** These are roots for the runtime itself. */
+let held: u32 = 0;
+let heldBox: u64 = 0;
+/** With COLLECTS_ALWAYS, each collection begins the heap with another amount of padding. */
+let paddingBytes: u32 = 0;
 
-export function bottom(): u32 {
-  return (u32(__heap_base) + 7) & ~7;
-}
-export function limit(): u32 {
-  return min(bottom() + HEAP_BYTES, MEMORY_END);
-}
-export function roundedSize(bytes: u32): u32 {
-  return (bytes + 7) & ~7;
-}
-export function setTop(address: u32): void {
-  top = address;
-}
-export function endSetup(): void {
-  if (top == 0) top = bottom();
-  permanentEnd = top;
-}
-
-/** Returns an object whose contents are zero. If there is no room, it stops the app. */
+/** Returns an object whose contents are zero. If the live data leaves no room for it, the app stops. */
 export function allocate(bytes: u32, id: u32): u32 {
-  if (top == 0) top = bottom();
-  const object = top + HEADER_BYTES;
-  claim(object, bytes);
-  store<u32>(object - 8, id);
-  store<u32>(object - 4, bytes);
-  return object;
+  const stride = (bytes + 15) & ~7;
+  if (HEAP_BYTES == 0) openHeap();
+  else if (top + stride > dueTop) makeRoom(stride);
+  const header = top;
+  claim(header + stride);
+  store<u32>(header, HEAP_BYTES == 0 ? id : id | (site << 16));
+  store<u32>(header, bytes, SIZE);
+  return header + HEADER_BYTES;
 }
 
-/** Enlarges an object where it lies, if it is the last one. Returns whether that was possible. */
-export function extend(object: u32, bytes: u32): bool {
-  if (object <= permanentEnd || object + roundedSize(sizeOf(object)) != top) return false;
-  claim(object, bytes);
-  store<u32>(object - 4, bytes);
-  return true;
+/** Makes sure that the next `bytes` are allocated without a collection. Returns where `reference` is then. */
+export function reserve(bytes: u32, reference: u32): u32 {
+  if (HEAP_BYTES == 0 || top + bytes <= dueTop) return reference;
+  held = reference;
+  makeRoom(bytes);
+  return release();
 }
 
-function claim(object: u32, bytes: u32): void {
-  const end = object + roundedSize(bytes);
-  // Without a heap, only setup() allocates, and the build has run it and has reported what does not fit.
-  if (HEAP_BYTES == 0) announce(HEAP_GROWS, end);
-  else if (end > limit()) failOutOfMemory(end - top, limit() - top);
-  if (end > PAGE_BYTES) unreachable();
-  for (let at = top; at < end; at += 4) store<u32>(at, 0);
-  top = end;
+/** Keeps a value up to date during collections, and returns the one that was kept before. */
+export function exchangeHeldBox(box: u64): u64 {
+  const before = heldBox;
+  heldBox = box;
+  return before;
 }
 
-export function requireSetup(): void {
-  if (permanentEnd != 0)
-    fail(
-      changetype<u32>(
-        "This call of the SDK works only at the top level, or in setup() before its first await",
-      ),
-    );
+export function visitHeld(): void {
+  held = visit(held);
+  heldBox = visitBox(heldBox);
 }
 
-/** Takes the place of AssemblyScript's `__new`, which creates the SDK's objects. They must be permanent. */
+/**
+ * Gives an array a storage of at least `needed` bytes, and returns where the array is then. The caller must
+ * fill what lies beyond the array's length before anything else allocates.
+ */
+export function growStorage(array: u32, needed: u32): u32 {
+  const storage = load<u32>(array);
+  const used = load<u32>(array, 4) << 3;
+  const wanted = max(needed, roomyBytes(used));
+  const isLast = storage + sizeOf(storage) == top;
+  if (HEAP_BYTES != 0 && (isLast ? storage + needed : top + HEADER_BYTES + wanted) > dueTop)
+    return growInCollection(array, needed, wanted);
+  if (isLast) {
+    claim(storage + needed);
+    store<u32>(storage - HEADER_BYTES, needed, SIZE);
+  } else {
+    const larger = allocate(wanted, STORAGE_ID);
+    memory.copy(larger, storage, used);
+    store<u32>(array, larger);
+  }
+  if (HEAP_BYTES != 0) noteSite(load<u32>(array));
+  return array;
+}
+
+/** Collects unless nothing was allocated since the last collection. */
+export function collectIfAllocated(): void {
+  if (HEAP_BYTES != 0 && top != collectedTop) makeRoom(0);
+}
+
+/** Leaves nothing but live data in the heap, and returns its end. Tests call this between callbacks. */
+export function heap_collect(): u32 {
+  collect(true);
+  finishCollection(0);
+  return top;
+}
+
+export function endSetup(): void {
+  openHeap();
+  isSetupOver = true;
+  if (HEAP_BYTES == 0) return;
+  makeRoom(0);
+  reportHeapSize();
+}
+
+/**
+ * Takes the place of AssemblyScript's `__new`, which creates the SDK's objects. The SDK's arguments must not
+ * move during its call, so the generated code has collected before it.
+ */
 export function allocateForSdk(bytes: usize, id: u32): usize {
-  if (permanentEnd != 0) unreachable();
-  return allocate(u32(bytes), id);
+  if (isSetupOver) unreachable();
+  if (HEAP_BYTES == 0) return allocate(u32(bytes), id);
+  openHeap();
+  const stride = strideOf(u32(bytes));
+  requireRoom(stride);
+  lowerLimit(stride);
+  const header = limit();
+  dueTop = min(dueTop, header);
+  memory.fill(header, 0, stride);
+  store<u32>(header, id);
+  store<u32>(header, u32(bytes), SIZE);
+  return header + HEADER_BYTES;
 }
 /** Takes the place of AssemblyScript's `__alloc`. */
 export function allocateBytesForSdk(bytes: usize): usize {
   return allocateForSdk(bytes, 0);
+}
+
+/** Empties the frame of an async function that has continued, so that it keeps nothing alive. */
+export function clearFrame(frame: u32): void {
+  memory.fill(frame, 0, sizeOf(frame));
+}
+
+function claim(end: u32): void {
+  // Without a heap, only setup() allocates, and the build has run it and has reported what does not fit.
+  // Its memory is never used twice, so it is still zero.
+  if (HEAP_BYTES == 0) {
+    announce(HEAP_GROWS, end);
+    if (end > PAGE_BYTES) unreachable();
+  } else for (let at = top; at < end; at += 8) store<u64>(at, 0);
+  setTop(end);
+}
+
+function makeRoom(bytes: u32): void {
+  openHeap();
+  collect(false);
+  if (top + bytes > limit()) collect(true);
+  requireRoom(bytes);
+  finishCollection(bytes);
+}
+
+function collect(isTight: bool): void {
+  const liveBytes = mark(isTight);
+  if (COLLECTS_ALWAYS) {
+    // Every object moves, so a reference that the collector was not shown goes wrong at once.
+    paddingBytes = 256 + ((paddingBytes + 8) & 255);
+    if (isTight || bottom() + paddingBytes + liveBytes > limit()) paddingBytes = 0;
+  }
+  compact(bottom(), paddingBytes);
+  if (paddingBytes == 0) return;
+  memory.fill(bottom(), 0, paddingBytes);
+  store<u32>(bottom(), paddingBytes - HEADER_BYTES, SIZE);
+}
+
+/** The storage grows into a gap that the collector leaves behind it, so it never has to exist twice. */
+function growInCollection(array: u32, needed: u32, wanted: u32): u32 {
+  held = array;
+  for (let isTight = false; ; isTight = true) {
+    const freeBytes = limit() - bottom() - mark(isTight);
+    const storage = load<u32>(held);
+    const size = u32(load<u16>(storage - HEADER_BYTES, SIZE));
+    const missing = needed - size;
+    // Spare room in one array must not crowd out everything else.
+    const added = missing > freeBytes ? 0 : max(missing, min(wanted - size, (freeBytes >> 2) & ~7));
+    compact(storage + size, added);
+    store<u32>(load<u32>(held) - HEADER_BYTES, size + added, SIZE);
+    if (added != 0) break;
+    if (isTight) failOutOfMemory(missing, freeBytes);
+  }
+  noteSite(load<u32>(held));
+  finishCollection(0);
+  return release();
+}
+
+function finishCollection(reservedBytes: u32): void {
+  collectedTop = top;
+  noteLiveData(reservedBytes);
+  dueTop = top + reservedBytes + (COLLECTS_ALWAYS ? 0 : allowanceBytes(reservedBytes));
+}
+
+function requireRoom(bytes: u32): void {
+  if (top + bytes > limit()) failOutOfMemory(bytes, limit() - top);
+}
+
+/** A storage counts as allocated by the line that made it grow last. */
+function noteSite(storage: u32): void {
+  store<u16>(storage - HEADER_BYTES, site, 2);
+}
+
+function release(): u32 {
+  const reference = held;
+  held = 0;
+  return reference;
 }

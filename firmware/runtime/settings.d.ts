@@ -4,6 +4,16 @@
 declare const HEAP_BYTES: u32;
 /** Whether the app has the capability `log`. */
 declare const HAS_LOG: bool;
-declare const FILE_COUNT: u32;
-/** Returns the name of one of the app's files, shortened to fit into an error record. */
-declare function fileName(index: u32): string;
+/** Whether the app can catch an exception anywhere. */
+declare const CATCHES: bool;
+/** The size of the root stack. */
+declare const ROOT_BYTES: u32;
+/** Whether every allocation collects, which tests of the collector ask for. */
+declare const COLLECTS_ALWAYS: bool;
+/** Returns the name of the file that a site is in, shortened to fit into an error record. */
+declare function fileNameOf(site: u32): string;
+declare function lineOf(site: u32): u32;
+/** Shows the collector every root outside the root stack. */
+declare function visitRoots(): void;
+/** Returns the address of the table that collector.ts describes. */
+declare function layouts(): u32;

@@ -1,5 +1,6 @@
 /** Strings. They consist of UTF-16 code units, as in JavaScript and AssemblyScript. */
-import { allocate } from "./memory";
+import { strideOf } from "./heap";
+import { allocate, reserve } from "./memory";
 import { FALSE, NULL, STRING_ID, sizeOf, TRUE } from "./values";
 
 const LENGTH_TOO_LARGE: u32 = 0x100_0000;
@@ -24,6 +25,7 @@ export function copyString(target: u32, index: u32, piece: u32): u32 {
 export function substring(text: u32, from: u32, to: u32): u32 {
   if (to <= from) return changetype<u32>("");
   if ((to - from) << 1 == sizeOf(text)) return text;
+  text = reserve(strideOf((to - from) << 1), text);
   const part = newString(to - from);
   memory.copy(part, text + (from << 1), (to - from) << 1);
   return part;

@@ -7,7 +7,10 @@
  *
  * Every string and object has this header, which agrees with AssemblyScript's in the id and the size:
  *
- *   -8 id u16    -6 link u16 (0 except during a collection)    -4 size in bytes u32    0 contents
+ *   -8 id u16    -6 site u16    -4 size in bytes u16    -2 link u16    0 contents
+ *
+ * The site is the line of the app that allocated it (failure.ts). The link is 0 except during a collection,
+ * so all other code reads the size as a u32.
  *
  * The first 40 bytes of memory stay zero, so the id of each constant reads as 0.
  */
@@ -24,11 +27,13 @@ export const STRING_ID: u32 = 2;
 export const BIGINT_ID: u32 = 256;
 export const ARRAY_ID: u32 = 257;
 export const STORAGE_ID: u32 = 258;
-/** The ids of the ten typed arrays lie before this one, and those of their views start here. */
-export const FIRST_VIEW_ID: u32 = 269;
-export const FIRST_GENERATED_ID: u32 = 280;
 
 export const HEADER_BYTES: u32 = 8;
+/** Offsets from the start of a header. */
+export const SIZE: usize = 4;
+export const LINK: usize = 6;
+/** The upper half of a box that holds a reference. */
+export const REFERENCE_TAG: u32 = 0xffff_ffff;
 
 export function idOf(reference: u32): u32 {
   return load<u16>(reference - 8);
@@ -41,7 +46,7 @@ export function boxNumber(value: f64): u64 {
   return reinterpret<u64>(value);
 }
 export function boxReference(reference: u32): u64 {
-  return (u64(0xffff_ffff) << 32) | u64(reference);
+  return (u64(REFERENCE_TAG) << 32) | u64(reference);
 }
 /**
  * A NaN from memory or from the SDK can have any bits, including those of a reference. This replaces them.
@@ -50,7 +55,7 @@ export function withPlainNaN(value: f64): f64 {
   return reinterpret<u64>(value) << 1 > u64(0xffe0_0000_0000_0000) ? NaN : value;
 }
 export function isNumber(box: u64): bool {
-  return u32(box >> 32) != 0xffff_ffff;
+  return u32(box >> 32) != REFERENCE_TAG;
 }
 /** Returns the reference in a box. For a number it returns TRUE, whose id is 0 and which is not nullish. */
 export function referenceIn(box: u64): u32 {

@@ -75,6 +75,14 @@ export function cancel(id: i32): bool {
   return true;
 }
 
+/** Sets or clears the one timer that `setTimeout` and `sleep` share in an app in TypeScript. */
+export function callAt(dueUs: u64, callback: (() => void) | null): void {
+  const entry = changetype<Entry>(memory.data(offsetof<Entry>(), 8));
+  remove(entry);
+  entry.callback = callback;
+  if (callback !== null) insertAfter(entry, dueUs - min(dueUs, tardi.now_us()));
+}
+
 function insert(entry: Entry, ms: u32): void {
   // Even 0 takes time: a callback that asks for itself must not keep all later ones waiting.
   insertAfter(entry, <u64>max<u32>(ms, 1) * 1000);

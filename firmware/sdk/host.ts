@@ -22,7 +22,7 @@ const NAME_BYTES_MAX: i32 = 24;
 const NAME_ROOM: i32 = 28;
 const CALL_BYTES: i32 = 80;
 
-class Handler {
+export class Handler {
   constructor(
     readonly name: string,
     readonly callback: (a: f64, b: f64, c: f64) => f64,

@@ -141,7 +141,7 @@ class LineReader implements EdgeListener {
   }
 }
 
-class FrameReader implements EdgeListener, AlarmListener {
+export class FrameReader implements EdgeListener, AlarmListener {
   private readonly alarm: Alarm = new Alarm();
   private readonly surplus: StaticArray<u8> = new StaticArray<u8>(16);
   private count: i32 = 0;

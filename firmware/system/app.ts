@@ -21,6 +21,7 @@ import {
   SETUP_ONLY,
   SEVERITY_ERROR,
 } from "../../assembly/errors/codes.generated";
+import { appFigureAdd, appFiguresClear } from "./app-figures";
 import { clockWallMs } from "./clock";
 import { commandAdd, commandArgument, commandResult, commandsClear, commandText } from "./commands";
 import { failSafeRestart } from "./fail-safe";
@@ -76,6 +77,7 @@ export function appEnter(at: u64, operation: usize): void {
   batchClose();
   telemetryClear();
   timersClear();
+  appFiguresClear();
   shadowClear();
   commandsClear();
   storageClear();
@@ -157,8 +159,13 @@ export function event(name: usize, length: i32, severity: u32, type: u32, value:
 export function log(level: u32, ptr: usize, length: i32): i32 {
   return allowed(CAPABILITY_LOG) ? logAdd(level, ptr, length, now) : -CAPABILITY_DENIED;
 }
-/** An error record; allowed without a capability, so that a failing app can always say so. */
+/**
+ * Adds an error record. It needs no capability, so that a failing app can always say so. A call without a
+ * code and a name is refused, but adds to figure number `severity` of app-figures.ts. That is not an import
+ * of its own, so that an app which reports figures also runs on the bases that are in the field.
+ */
 export function error(code: u32, severity: u32, name: usize, length: i32, detail: i64): i32 {
+  if ((code | length) == 0) appFigureAdd(severity, <u32>detail);
   return errorAddOfApp(code, severity, name, length, detail, now);
 }
 

@@ -3,6 +3,7 @@
  * awake anyway. It is not kept in the outbox, so it never takes a reading's place.
  */
 import { KIND_RESOURCES } from "../../assembly/codec/schema.generated";
+import { APP_FIGURES, appFigure } from "./app-figures";
 import { buildEnd, buildStart, buildUint, built } from "./build";
 import { hal_usage } from "./hal";
 import { linkSend } from "./link";
@@ -11,8 +12,8 @@ import { outboxTakePeak } from "./outbox";
 const FIRST_US: u64 = 60_000_000;
 const PERIOD_US: u64 = 300_000_000;
 const OUTBOX_KEY: u8 = 4;
-/** Those of hal_usage(), whose keys follow the outbox's. */
-const FIGURES: u8 = 7;
+/** Those of hal_usage(), whose keys follow the outbox's. The app's figures follow, unless they are 0. */
+const FIGURES: u32 = 7;
 
 let dueAt: u64 = FIRST_US;
 
@@ -22,9 +23,10 @@ export function resourcesSend(now: u64): void {
   dueAt = now + PERIOD_US;
   buildStart(KIND_RESOURCES);
   buildUint(OUTBOX_KEY, outboxTakePeak());
-  for (let which: u8 = 0; which < FIGURES; which += 1) {
-    const value = hal_usage(which);
-    if (value >= 0) buildUint(OUTBOX_KEY + 1 + which, <u32>value);
+  for (let which: u32 = 0; which < FIGURES + APP_FIGURES; which += 1) {
+    const isOfApp = which >= FIGURES;
+    const value = isOfApp ? <i32>appFigure(which - FIGURES) : hal_usage(which);
+    if (isOfApp ? value != 0 : value >= 0) buildUint(<u8>(OUTBOX_KEY + 1 + which), <u32>value);
   }
   const length = buildEnd();
   if (length > 0) linkSend(built(), length);

@@ -69,7 +69,6 @@ let operation: usize = 0;
 const ERRORS_A_WINDOW: u32 = 8;
 
 const text: usize = reserve(LOG_BYTES_MAX);
-const component: usize = reserve(NAME_BYTES_MAX);
 
 export function telemetryClear(): void {
   metricCount = 0;
@@ -237,9 +236,9 @@ export function errorAddOfApp(
   now: u64,
 ): i32 {
   if (length < 1 || length > NAME_BYTES_MAX || severity > 4 || code > 65535) return -ARGUMENT;
-  const status = hal_app_read(name, component, length);
+  const status = hal_app_read(name, text, length);
   if (status != 0) return status;
-  return errorAdd(code, severity, component, length, detail, now);
+  return errorAdd(code, severity, text, length, detail, now);
 }
 
 export function errorOperation(doing: usize): void {

@@ -5,6 +5,7 @@
  */
 import { TIMERS_MAX } from "../../assembly/codec/schema.generated";
 import { POOL_FULL } from "../../assembly/errors/codes.generated";
+import { appFigureAdd, MISSED_TIMER_CALLS } from "./app-figures";
 import { reserve } from "./memory";
 
 /** Ids of the app's `on_timer`. Apps in the field count on them, so the timers' ids leave them out. */
@@ -78,6 +79,10 @@ export function timerTake(id: u32, now: u64): void {
   const at = entryOf(id);
   const period = load<u64>(at);
   const deadline = load<u64>(at, 8);
-  const next = deadline + period;
-  store<u64>(at, next + period > now ? next : now + period, 8);
+  let next = deadline + period;
+  if (next + period <= now) {
+    appFigureAdd(MISSED_TIMER_CALLS, <u32>((now - deadline) / period));
+    next = now + period;
+  }
+  store<u64>(at, next, 8);
 }

@@ -11,7 +11,7 @@ type i16 = number;
 type u16 = number;
 type i32 = number;
 type u32 = number;
-/** A whole number up to Number.MAX_SAFE_INTEGER. A larger one stops the app. */
+/** A whole number up to Number.MAX_SAFE_INTEGER. A larger one throws a RangeError. */
 type i64 = number;
 type u64 = number;
 type f32 = number;
@@ -43,8 +43,19 @@ declare const console: {
 
 /** Calls `callback` once after `ms` milliseconds, but no sooner than after 1 ms. Returns the timer's id. */
 declare function setTimeout(callback: (...none: undefined[]) => void, ms?: number): number;
+/** Passes the further arguments to `callback`. */
+declare function setTimeout<Values extends unknown[]>(
+  callback: (...values: Values) => void,
+  ms: number | undefined,
+  ...values: Values
+): number;
 /** Calls `callback` every `ms` milliseconds. Returns the timer's id. */
 declare function setInterval(callback: () => void, ms?: number): number;
+declare function setInterval<Values extends unknown[]>(
+  callback: (...values: Values) => void,
+  ms: number | undefined,
+  ...values: Values
+): number;
 declare function clearTimeout(id: number | undefined): void;
 declare function clearInterval(id: number | undefined): void;
 declare function queueMicrotask(callback: () => void): void;

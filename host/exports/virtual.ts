@@ -46,6 +46,7 @@ const BOARD: Kinds<VirtualBoardOptions> = {
   turnsMax: "number",
   onTrap: "function",
   intercept: "function",
+  onTimed: "function",
 };
 const BUILD: Kinds<Parameters<typeof build>[0]> = {
   path: "string",
@@ -54,6 +55,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   isDebug: "boolean",
   beforeRead: "function",
   wantsHeap: "boolean",
+  collectsAlways: "boolean",
   pins: "object",
 };
 

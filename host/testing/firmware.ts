@@ -90,7 +90,12 @@ export async function buildFirmware<Wired = Parts>(
     );
   const built = await buildApp({ path, board });
   for (const warning of built.warnings) console.warn(warning);
-  const targetOf = isPico(board) ? (await import("./pico-target.ts")).picoTarget : virtualTarget;
+  return firmwareOf(built, path);
+}
+
+/** Prepares an app that was built from `path` for tests on the board that it was built for. */
+export async function firmwareOf<Wired = Parts>(built: BuiltApp, path: string): Promise<Firmware<Wired>> {
+  const targetOf = isPico(built.board) ? (await import("./pico-target.ts")).picoTarget : virtualTarget;
   const open = await targetOf(built);
   return {
     start: async <Named>(given: StartOptions<Named> = {}) => {

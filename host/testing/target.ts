@@ -1,10 +1,12 @@
 /** A board as a firmware test drives it, virtual or emulated, with its way to the gateway. */
+
 import type { Circuit } from "../../boards/parts/circuit.ts";
 import type { AnalogSource } from "../../boards/simulators/virtual/pins.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
 import type { SimulatedBroker } from "../world/broker.ts";
 import type { SimulatedClock } from "../world/clock.ts";
 import type { SeededRandom } from "../world/random.ts";
+import type { HeapCensus } from "./heap-census.ts";
 
 export const SITE = "test";
 export const DEVICE = "board";
@@ -29,6 +31,8 @@ export interface Target {
   readonly gatewayOptions?: Pick<GatewayOptions, "serial">;
   /** Line and function of a trap, from a board that tells of it by a record only. */
   trapText?(record: { readonly name: string; readonly text?: string }): string | undefined;
+  /** Only a virtual board can look into its app. */
+  heap?(): HeapCensus | undefined;
   setLink(isUp: boolean): void;
   /** Brings the board to the clock's time, and lets it notice what was done to it. */
   catchUp?(): void;

@@ -1,7 +1,9 @@
 /** What a firmware test does to its board. */
+
 import { Button } from "../../boards/parts/button.ts";
 import type { Circuit, Part } from "../../boards/parts/circuit.ts";
 import { TardigradeError } from "../../protocols/error.ts";
+import type { HeapCensus } from "./heap-census.ts";
 import type { Target } from "./target.ts";
 import type { Duration, TestClock } from "./test-clock.ts";
 import type { Parts } from "./wiring.ts";
@@ -32,6 +34,11 @@ export interface TestBoard<Name extends string = string> {
   unplug(part: Name): () => void;
   /** Shorts the wire at a pin to ground. Returns a function that removes the short circuit. */
   short(pin: number): () => void;
+  /**
+   * Collects the app's garbage, and returns its `liveBytes` and the `lines` that allocated them. An app
+   * without a heap has none. This works on the virtual board only.
+   */
+  heap(): HeapCensus;
 }
 
 const PRESS_MS = 100;
@@ -97,6 +104,11 @@ export function testBoard(options: {
       await restoreLink();
     },
     restoreLink,
+    heap: () => {
+      if (target.heap === undefined)
+        refuse('heap() works on the virtual board only. Pass { board: "virtual" } to buildFirmware().');
+      return target.heap() ?? { liveBytes: 0, lines: {} };
+    },
     unplug: (name) => circuit.unplug(named(name)),
     short: (pin) => circuit.short(index("pin", pin, PIN_MAX)),
   };

@@ -1,17 +1,26 @@
 /** A virtual board at the gateway's broker. */
-import { VirtualBoard } from "../../boards/simulators/virtual/board.ts";
+
+import { VirtualBoard, type VirtualBoardOptions } from "../../boards/simulators/virtual/board.ts";
+import type { AppExports } from "../../boards/simulators/virtual/exports.ts";
 import { type BuiltApp, buildSystem } from "../../boards/toolchain/build.ts";
 import { deviceTopic } from "../../protocols/topic.ts";
+import { heapCensus } from "./heap-census.ts";
 import { DEVICE, type OpenTarget, SITE } from "./target.ts";
 
 let compiledSystem: Promise<WebAssembly.Module> | undefined;
 
-export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
+export async function virtualModules(
+  built: BuiltApp,
+): Promise<Pick<VirtualBoardOptions, "system" | "image">> {
   compiledSystem ??= buildSystem().then(({ wasm }) => WebAssembly.compile(wasm));
   const system = await compiledSystem;
   const app = await WebAssembly.compile(built.watched);
   const { manifest, capabilities, arenaBytes, names } = built;
-  const image = { ...manifest, app, capabilities, arenaBytes, functions: names };
+  return { system, image: { ...manifest, app, capabilities, arenaBytes, functions: names } };
+}
+
+export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
+  const { system, image } = await virtualModules(built);
   const up = deviceTopic(SITE, DEVICE, "up");
   return async ({ broker, random, ...options }) => {
     const client = broker.connect({ clientId: DEVICE });
@@ -19,12 +28,17 @@ export async function virtualTarget(built: BuiltApp): Promise<OpenTarget> {
       client.publish(up, bytes, { qos: 1 });
       return true;
     };
+    let running = (): AppExports | undefined => undefined;
     const board = new VirtualBoard({
       ...{ ...options, id: DEVICE, system, image, random: () => random.u32() },
       link: { kind: "message", send },
+      intercept: (imports, app) => {
+        running = app;
+        return imports;
+      },
     });
     await client.subscribe(deviceTopic(SITE, DEVICE, "down"), ({ payload }) => board.receive(payload));
     board.setLink(true);
-    return { board, setLink: (isUp) => board.setLink(isUp) };
+    return { board, setLink: (isUp) => board.setLink(isUp), heap: () => heapCensus(built, running()) };
   };
 }

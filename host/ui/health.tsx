@@ -81,6 +81,7 @@ export function BoardHealth({ device }: { readonly device: DeviceSummary }) {
 
 function Board(board: NonNullable<DeviceSummary["resources"]>) {
   const { stackUsedBytes = NaN, stackBytes, flashWrites, temperatureC, supplyV, signalDbm } = board;
+  const { heapUsedBytes = 0, heapBytes, missedTimerCalls = 0 } = board;
   return (
     <dl class="summary">
       <Gauge
@@ -88,8 +89,14 @@ function Board(board: NonNullable<DeviceSummary["resources"]>) {
         share={stackBytes && stackUsedBytes / stackBytes}
         note={`${bytesText(stackUsedBytes)} at most`}
       />
+      {heapBytes !== undefined && (
+        <Gauge label="Heap" share={heapUsedBytes / heapBytes} note={`${bytesText(heapUsedBytes)} alive`} />
+      )}
       <Gauge label="Outbox" share={board.outboxShare} note="at its fullest" />
       <Gauge label="CPU" share={board.processorShare} note="busy" />
+      {missedTimerCalls > 0 && (
+        <Figure label="Missed timer calls" value={countText(missedTimerCalls)} note="since the app started" />
+      )}
       {flashWrites !== undefined && (
         <Figure label="Flash writes" value={countText(flashWrites)} note="since boot" />
       )}

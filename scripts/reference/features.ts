@@ -20,13 +20,19 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
     {
       name: "Apps in TypeScript compute what Node.js computes",
       limits:
-        "[Some parts of JavaScript](guides/firmware-language.md) are not supported. Garbage is collected only between callbacks. The debugger shows strings and objects as addresses.",
+        "[Some parts of JavaScript](guides/firmware-language.md) are not supported. The debugger shows strings and objects as addresses.",
       ran: "emulated",
       tests: [
         "boards/typescript/language.test.ts",
         "boards/typescript/random.test.ts",
         "boards/typescript/runtime.test.ts",
       ],
+    },
+    {
+      name: "Apps in TypeScript need memory only for their live data, and a soak test finds their leaks",
+      limits: "A soak test runs on the virtual board, estimates a Pico's times, and sends no commands.",
+      ran: "emulated",
+      tests: ["boards/typescript/long-running.test.ts", "host/testing/soak.test.ts"],
     },
     {
       name: "Apps run on bare metal, in an RTOS task and as a Linux process, and the gateway detects its environment",

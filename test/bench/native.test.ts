@@ -15,7 +15,7 @@ test.runIf(IS_DEEP)(
   async () => {
     const rows = await nativeSuite({ rounds: 1, scale: 0.01, folder: tmpdir(), say: () => {} });
     expectRows(rows);
-    expect(rows).toHaveLength(45);
+    expect(rows).toHaveLength(50);
     expect(formatRows(rows)).toMatch(
       /^measurement +AssemblyScript +C -O2 +C -Os +TypeScript\n(.*\n)?CRC-32 of 1 KiB \(cycles\)( +\d+){4}$/im,
     );

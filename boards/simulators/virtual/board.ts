@@ -79,6 +79,8 @@ export interface VirtualBoardOptions {
   readonly onTrap?: (error: unknown) => void;
   /** Replaces functions that the app imports. The build uses it to watch setup(). */
   readonly intercept?: RunningAppOptions["intercept"];
+  /** With this, each callback takes the time that a Pico would need, and that time is passed here. */
+  readonly onTimed?: RunningAppOptions["onTimed"];
 }
 
 export interface BoardFigures {
@@ -148,7 +150,14 @@ export class VirtualBoard {
     this.circuit = circuit;
     this.#time = new WireClock(options.clock, circuit.time);
     const { id, turnsMax, onTrap, intercept, pinCount, target = PICO_PINS } = options;
-    this.#app = new RunningApp({ id, clock: this.#time, turnsMax, onTrap, intercept });
+    this.#app = new RunningApp({
+      id,
+      clock: this.#time,
+      turnsMax,
+      onTrap,
+      intercept,
+      onTimed: options.onTimed,
+    });
     this.pins = new VirtualPins({
       circuit,
       pinCount: pinCount ?? target.pins,

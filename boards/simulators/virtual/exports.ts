@@ -29,6 +29,10 @@ export interface AppExports {
   readonly failure_at?: { readonly value: number };
   readonly failure_bytes?: { readonly value: number };
   readonly heap_peak?: { readonly value: number };
+  /** An app that has a heap has these (firmware/runtime/heap.ts), unless version 0.3.0 built it. */
+  readonly heap_start?: { readonly value: number };
+  readonly heap_limit?: { readonly value: number };
+  heap_collect?(): number;
   start?(): void;
   setup(): void;
   on_timer(id: number): undefined;

@@ -23,10 +23,11 @@ export interface RunningAppOptions {
   readonly turnsMax: number | undefined;
   readonly onTrap: ((error: unknown) => void) | undefined;
   readonly intercept: ((imports: AppImports, app: () => AppExports) => AppImports) | undefined;
+  readonly onTimed?: ((what: string, ns: number) => void) | undefined;
 }
 
 /** A Pico runs at 125 MHz, and its watchdog waits four seconds (firmware/port/rp2/board.c). */
-const CYCLE_NS = 8;
+export const CYCLE_NS = 8;
 export const WATCHDOG_MS = 4000;
 const WATCHDOG_NS = WATCHDOG_MS * 1e6;
 export const TURN_CYCLES = 25;
@@ -89,8 +90,9 @@ export class RunningApp {
 
   /** Returns the status of `run`, or -APP_TRAP. Throws HungApp if the watchdog resets the board. */
   call(what: string, run: (app: AppExports) => number | undefined): number {
-    const { clock, onTrap } = this.#options;
+    const { clock, onTrap, onTimed } = this.#options;
     const beganNs = clock.spentNs;
+    const cyclesBefore = this.#cycles;
     this.#lookedAtCycles = undefined;
     this.#looksNs = 0;
     this.#refill();
@@ -99,6 +101,10 @@ export class RunningApp {
       this.#wireNs += clock.spentNs - beganNs - this.#looksNs;
       this.#cycles = this.#cyclesUsed();
       this.#checkWatchdog(this.#cycles, 0);
+      if (onTimed !== undefined) {
+        clock.spend(Math.max(0, (this.#cycles - cyclesBefore) * CYCLE_NS - this.#looksNs));
+        onTimed(what, clock.spentNs - beganNs);
+      }
       return status;
     } catch (thrown) {
       if (thrown instanceof HungApp || this.#cyclesUsed() > this.#cyclesMax) throw this.#hung(what, thrown);

@@ -12,14 +12,14 @@ import {
   storeParameters,
 } from "./classes.ts";
 import { consoleLevelOf, lowerConsoleCall } from "./console.ts";
-import { toNumber, toSized } from "./conversions.ts";
+import { toNumber, toSized, toText } from "./conversions.ts";
 import { asDeclared } from "./declared-types.ts";
 import { split } from "./dispatch.ts";
 import { isInside, newTypedArray } from "./elements.ts";
 import { enumLookup } from "./enums.ts";
 import { resultType } from "./exceptions.ts";
-import { readIndexed } from "./indexing.ts";
-import { isOnly, NULLISH, NUMBER, ofRange, representationOf, STRING } from "./inferred.ts";
+import { deleteProperty, readIndexed } from "./indexing.ts";
+import { ALL_KINDS, isOnly, NULLISH, ofRange, representationOf, STRING } from "./inferred.ts";
 import { lowerArguments } from "./literals.ts";
 import { mathCall } from "./math.ts";
 import { callGetter, callMember, readMember } from "./members.ts";
@@ -31,6 +31,7 @@ import { fromSdk, sdkName } from "./sdk-values.ts";
 import { keyOf, parametersOf, unwrapped } from "./syntax.ts";
 import { constantTable } from "./tables.ts";
 import {
+  booleanValue,
   codeAs,
   low32Of,
   MACHINE_TYPES,
@@ -56,6 +57,19 @@ export function lowerAccess(body: Body, node: Access | ts.Identifier): Value {
     : link(body, node, (value) => value);
 }
 
+export function lowerDelete(body: Body, node: ts.Expression): Value {
+  if (!ts.isPropertyAccessExpression(node) && !ts.isElementAccessExpression(node))
+    return body.refuse("`delete` needs a property.");
+  operand(body, node, (object) => {
+    const key = ts.isPropertyAccessExpression(node)
+      ? stringValue(keyOf(node.name) as string)
+      : toText(body, body.expression(node.argumentExpression));
+    return deleteProperty(body, object, key);
+  });
+  // In a module, a deletion that fails throws.
+  return booleanValue(true);
+}
+
 export function lowerNew(body: Body, node: ts.NewExpression): Value {
   const target = named(body, node.expression);
   if (target?.kind === "unsupported") return body.refuse(target.message);
@@ -68,7 +82,7 @@ export function lowerNew(body: Body, node: ts.NewExpression): Value {
     return split(
       body,
       argumentAt(body, given, 0),
-      { kinds: NUMBER | NULLISH },
+      { kinds: ALL_KINDS },
       (length) => create(toNumber(body, length)),
       copy,
     );
@@ -153,6 +167,7 @@ function wrapperValue(body: Body, target: Named, declaration: ts.FunctionDeclara
     const given = parametersOf(declaration).map((_, index) =>
       typedValue(inner.read(unit.parameter(index)), `$p${index}`),
     );
+    for (const { code, representation } of given) unit.output.parameters.set(code, representation);
     const result = callNamed(inner, target, given);
     const code = inner.codeFor(unit.result, result);
     const type = resultType(inner, unit.result);
@@ -274,11 +289,13 @@ function callNamed(body: Body, target: Named, given: Arguments): Value {
       if (target.declaration !== undefined) return callDeclared(body, target.declaration, { given });
       return body.refuse(`Math.${target.name} does not take spread arguments. Write each argument out.`);
     case "typed array":
-      return callMember(
-        body,
-        newTypedArray(body, target.shape, numberValue(0)),
-        target.method ?? "from",
-        () => given,
+      return body.internally(() =>
+        callMember(
+          body,
+          newTypedArray(body, target.shape, numberValue(0)),
+          target.method ?? "from",
+          () => given,
+        ),
       );
     case "class": {
       const count = "packed" in given ? "" : given.length;

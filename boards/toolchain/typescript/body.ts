@@ -3,7 +3,7 @@
  * Where no path leads, `facts` is undefined, and nothing that is emitted or written has any effect.
  */
 import type ts from "typescript";
-import type { Label, Statement } from "./code.ts";
+import type { Callee, Label, Statement } from "./code.ts";
 import {
   type Inferred,
   isNever,
@@ -74,9 +74,15 @@ export class Body {
   enclosing: readonly Enclosing[] = [];
   /** The promise that an async function returns. */
   promise: Value | undefined;
+  /** Whether an `await` has been lowered so far. */
+  hasAwaited = false;
+  /** Whether the front end itself is calling a method, which may then be one of the library's own. */
+  isInternalCall = false;
   readonly #lowering: Lowering;
   #statements: Statement[];
   #count = 0;
+  #deadEnd: string | Unit | undefined;
+  #nextCallee: Callee | undefined;
   /** The value that `$.site` is known to have. */
   #site: number | undefined;
 
@@ -93,9 +99,17 @@ export class Body {
   }
 
   expression(node: ts.Expression): Value {
-    return this.at(node, () =>
-      this.checked(this.isReachable ? this.#lowering.expression(this, node) : NO_VALUE),
-    );
+    if (!this.isReachable) return NO_VALUE;
+    this.#deadEnd = undefined;
+    const value = this.at(node, () => this.checked(this.#lowering.expression(this, node)));
+    const cause = this.#deadEnd;
+    if (cause !== undefined && !this.isReachable) this.unit.output.deadEnds.push({ node, cause });
+    this.#deadEnd = undefined;
+    return value;
+  }
+  /** Says that the current path ends in something that may not be supported. */
+  noteDeadEnd(cause: string | Unit): void {
+    if (this.isReachable) this.#deadEnd = cause;
   }
   statement(node: ts.Statement): void {
     if (this.isReachable) this.at(node, () => this.#lowering.statement(this, node));
@@ -104,7 +118,18 @@ export class Body {
     return this.isReachable ? this.#lowering.library(this, name, values) : NO_VALUE;
   }
   method(receiver: Value, name: string, ...values: readonly Value[]): Value {
-    return this.isReachable ? this.#lowering.method(this, receiver, name, values) : NO_VALUE;
+    return this.isReachable
+      ? this.internally(() => this.#lowering.method(this, receiver, name, values))
+      : NO_VALUE;
+  }
+  internally(call: () => Value): Value {
+    const outer = this.isInternalCall;
+    this.isInternalCall = true;
+    try {
+      return call();
+    } finally {
+      this.isInternalCall = outer;
+    }
   }
 
   at<Result>(node: ts.Node, lower: () => Result): Result {
@@ -145,7 +170,12 @@ export class Body {
     if (this.isReachable) this.#statements.push(statement);
   }
   emit(text: string): void {
-    this.add({ kind: "line", text, node: this.node });
+    this.add({ kind: "line", text, node: this.node, callee: this.#nextCallee });
+    this.#nextCallee = undefined;
+  }
+  /** Says what the next line calls. */
+  noteCall(callee: Callee): void {
+    this.#nextCallee = callee;
   }
   /** Emits a statement after which nothing runs. */
   end(text: string): Value {
@@ -185,11 +215,11 @@ export class Body {
 
   /** Notes the app's current line before something that can stop the app. */
   markSite(): void {
-    const { modules } = this.world.program;
     const file = this.node.getSourceFile();
-    if (!modules.includes(file) || !this.isReachable) return;
+    const linesBefore = this.world.linesBefore.get(file);
+    if (linesBefore === undefined || !this.isReachable) return;
     const { line } = file.getLineAndCharacterOfPosition(this.node.getStart());
-    const site = (line + 1) * modules.length + modules.indexOf(file);
+    const site = linesBefore + line + 1;
     if (site !== this.#site) this.emit(`$.site = ${site};`);
     this.#site = site;
     this.set(this.unit.marksSite);
@@ -204,8 +234,10 @@ export class Body {
     this.noteAllocation();
     return this.compute(type, code);
   }
+  /** Says that the next line allocates. */
   noteAllocation(): void {
     this.markSite();
+    this.noteCall("allocator");
     if (this.isReachable) this.unit.output.allocates = true;
   }
 

@@ -1,10 +1,12 @@
 /** Calls of the program's own functions, and functions as values. */
+
 import ts from "typescript";
 import type { Body } from "./body.ts";
+import type { Callee } from "./code.ts";
 import { dispatch } from "./dispatch.ts";
 import { arrayOf, readElement } from "./elements.ts";
 import { propagate, resultType, throwError } from "./exceptions.ts";
-import { representationOf } from "./inferred.ts";
+import { isNever, representationOf } from "./inferred.ts";
 import { addField, allocateObject, staticObject, storeCode } from "./objects.ts";
 import { unitNodeOf } from "./scopes.ts";
 import type { Field, Shape } from "./shapes.ts";
@@ -79,6 +81,8 @@ export function callUnit(
   unit: Unit,
   { given, receiver = UNDEFINED_VALUE, closure }: Call,
 ): Value {
+  const longer = longerVersionOf(body.world, unit.node, given);
+  if (longer !== undefined) return callDeclared(body, longer, { given });
   const values = parametersOf(unit.node).map((parameter, index) => argumentAt(body, given, index, parameter));
   if (!body.isReachable) return NO_VALUE;
   const codes = [
@@ -88,6 +92,14 @@ export function callUnit(
     ...(isAsync(unit.node) ? ["u32(0)"] : []),
   ];
   return emitCall(body, unit, codes);
+}
+
+/** The library has a second version of a function such as `setTimeout`, for calls with further arguments. */
+function longerVersionOf({ program }: World, node: ts.Node, given: Arguments): ts.Node | undefined {
+  const hasMore = "packed" in given || given.length > parametersOf(node).length;
+  return hasMore && ts.isFunctionDeclaration(node) && program.originOf(node) === "library"
+    ? program.libraryExport(`${nameOf(node)}WithMore`)
+    : undefined;
 }
 
 /** Returns the slots of a function's parameters in the generated code, without the closure and the frame. */
@@ -106,10 +118,12 @@ export function emitCall(body: Body, unit: Unit, codes: readonly string[]): Valu
   const call = `${unit.name}(${codes.join(", ")})`;
   const type = body.read(unit.result);
   let code = "";
+  body.noteCall(unit.name as Callee);
   if (resultType(body, unit.result) === "void") body.emit(`${call};`);
   else code = body.temporary(representationOf(type), call);
   if (body.isSet(unit.marksSite)) body.forgetSite();
-  if (body.isSet(unit.throws)) body.branch(body.test("$.isThrown"), () => propagate(body));
+  if (isLibrary && isNever(type)) body.noteDeadEnd(unit);
+  if (body.isSet(unit.throws)) body.branch(body.test(isNever(type) || "$.isThrown"), () => propagate(body));
   return body.checked(simplified(typedValue(type, code)));
 }
 

@@ -1,8 +1,10 @@
 /** Classes: their shapes, their members, and the construction of their objects. */
+
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type Arguments, callDeclared } from "./calls.ts";
 import { asAnnotated } from "./conversions.ts";
+import { isExtended } from "./extensions.ts";
 import { addField, allocateObject, storeField } from "./objects.ts";
 import { Refusal } from "./problems.ts";
 import { type Field, lineageOf, type Shape } from "./shapes.ts";
@@ -86,6 +88,20 @@ function assignedFieldsOf(world: World, declaration: ts.ClassDeclaration): reado
     .filter((key) => findMembers(world, declaration, key).length === 0);
 }
 
+/** Returns the enumerable properties that an error has after its construction, in their order. */
+export function errorKeysOf(world: World, shape: Shape): readonly string[] {
+  const keys = lineageOf(shape)
+    .toReversed()
+    .flatMap(({ declaration }) =>
+      declaration && world.program.originOf(declaration) === "app" ? declaration : [],
+    )
+    .flatMap((declaration) => [
+      ...fieldsOf(declaration).map(({ name }) => keyOf(name) as string),
+      ...assignedFieldsOf(world, declaration).filter((key) => key !== "message"),
+    ]);
+  return [...new Set(keys)].filter((key) => !key.startsWith("\0"));
+}
+
 /** Returns the declarations of a method or of a pair of accessors, from the nearest class that has them. */
 export function findMembers(
   world: World,
@@ -107,6 +123,8 @@ export function findMembers(
 
 export function instantiate(body: Body, declaration: ts.ClassDeclaration, given: Arguments): Value {
   const shape = classShape(body.world, declaration);
+  // Asking makes this function be lowered again when the class gets the field for its extension.
+  isExtended(body, shape);
   const object = allocateObject(body, shape);
   const { assigned } = earlyAssignments(body.world, shape);
   const hidden = [...shape.fields.keys()].find(
@@ -158,12 +176,10 @@ export function lowerInitializers(body: Body, declaration: ts.ClassDeclaration):
   const { assigned } = earlyAssignments(body.world, shape);
   for (const node of fieldsOf(declaration).filter(ts.isPropertyDeclaration)) {
     const key = keyOf(node.name) as string;
-    // A field that is declared again starts again as undefined, unless it is set before anybody can look.
-    if (
-      node.initializer === undefined &&
-      (!shape.base?.fields.has(key) || assigned.has(`${shape.id} ${key}`))
-    )
-      continue;
+    // A field starts as undefined even if the base class has set it, unless it is set again before any use.
+    const isSetEarly = assigned.has(shape.base?.fields.has(key) ? `${shape.id} ${key}` : key);
+    if (node.initializer === undefined && isSetEarly) continue;
+    if (node.initializer === undefined && body.world.program.originOf(node) === "library") continue;
     const value = node.initializer
       ? asAnnotated(body, body.expression(node.initializer), node.type)
       : UNDEFINED_VALUE;

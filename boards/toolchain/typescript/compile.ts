@@ -27,6 +27,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
   readonly manifest: Manifest;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
+  readonly collectsAlways?: boolean;
 }
 
 const DEFAULT_HEAP_BYTES = 32_768;
@@ -42,7 +43,7 @@ const FLAGS = [
 /** Throws BUILD_TYPE with the file, line and remedy of each problem. */
 export async function compileTypeScript(
   options: TypeScriptOptions,
-): Promise<Compiled & { readonly heapBytes: number }> {
+): Promise<Compiled & Pick<Translation, "heapBytes" | "siteFiles">> {
   requireCompiler();
   const translation = await translated(options);
   if (translation.diagnostics.length > 0) {
@@ -70,7 +71,8 @@ export async function compileTypeScript(
   return {
     ...compiled,
     heapBytes: translation.heapBytes,
-    pitfalls: [],
+    siteFiles: translation.siteFiles,
+    pitfalls: translation.warnings,
     names: originalNames(compiled.names, generated),
     lines: originalLines(compiled.lines, generated),
     rehearsal: {
@@ -86,6 +88,7 @@ function translated({
   root,
   manifest,
   wantsHeap = false,
+  collectsAlways = false,
   isDraft,
   beforeRead,
 }: TypeScriptOptions): Promise<Translation> {
@@ -93,6 +96,7 @@ function translated({
   const settings = {
     heapBytes: manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
     wantsHeap,
+    collectsAlways,
     hasLog: manifest.capabilities.includes("log"),
   };
   return fromCache<Translation>({

@@ -3,18 +3,15 @@ import ts from "typescript";
 import { type Body, type Condition, joinFacts, negated } from "./body.ts";
 import { classShape, findMembers, libraryClass } from "./classes.ts";
 import { looseEquality, type Relation, relation, strictEquality } from "./comparisons.ts";
-import { toText, truthOf } from "./conversions.ts";
+import { truthOf } from "./conversions.ts";
 import { dispatch, isOf, type Variant } from "./dispatch.ts";
-import { stop } from "./exceptions.ts";
-import { byName } from "./indexing.ts";
+import { hasProperty } from "./indexing.ts";
 import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
-import { hasFixedKeys } from "./literals.ts";
-import { dictionaryShape, isStandardMember, readMember } from "./members.ts";
 import { named } from "./names.ts";
 import { sdkShape } from "./sdk-values.ts";
 import { lineageOf } from "./shapes.ts";
 import { nameOf, unwrapped } from "./syntax.ts";
-import { booleanValue, stringValue, type Value } from "./values.ts";
+import { stringValue, type Value } from "./values.ts";
 
 const PRIMITIVE_TYPES: ReadonlyMap<number, string> = new Map([
   [UNDEFINED, "undefined"],
@@ -144,35 +141,4 @@ function instanceOf(body: Body, value: Value, name: ts.Expression): Condition {
     0,
     world.shapes.where(value.type.shapes, (one) => lineageOf(one).includes(shape)),
   );
-}
-
-function hasProperty(body: Body, object: Value, key: Value): Value {
-  const { world } = body;
-  return dispatch(body, object, (variant) => ({
-    key: variant,
-    run: (one) => {
-      if (variant === dictionaryShape(world)) return body.library("hasEntry", one, toText(body, key));
-      const isError = typeof variant !== "number" && lineageOf(variant).at(-1)?.name === "Error";
-      if (isError && key.text === "stack") return booleanValue(true);
-      if (isError && key.text === "cause")
-        return body.select(
-          isOf(body, readMember(body, one, "cause"), UNDEFINED),
-          () => readMember(body, one, "$hasCause"),
-          () => booleanValue(true),
-        );
-      const isOwn =
-        typeof variant !== "number" && (hasFixedKeys(body, variant) || (isError && key.text !== undefined));
-      const isName = key.text !== undefined && !/^\d/.test(key.text);
-      if (!isOwn && isName && typeof variant !== "number" && variant.kind === "builtin")
-        return booleanValue(key.text === "length" || isStandardMember(variant, key.text as string));
-      if (!isOwn) return stop(body, "`in` is not supported for this kind of value");
-      return byName(
-        body,
-        variant,
-        key,
-        () => booleanValue(true),
-        () => booleanValue(false),
-      );
-    },
-  }));
 }

@@ -1,7 +1,9 @@
 /** JavaScript's conversions to numbers, strings and booleans, and the conversions to sized numbers. */
+
 import ts from "typescript";
 import { type Body, type Condition, narrowed } from "./body.ts";
 import { isOf, split } from "./dispatch.ts";
+import { propagateIfThrown } from "./exceptions.ts";
 import {
   ALL_SHAPES,
   BOOLEAN,
@@ -200,7 +202,9 @@ export function toSized(body: Body, given: Value, sized: string): Value {
     if (isIntegerIn(value.type, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)) return value;
     body.markSite();
     const safe = ofRange(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    return body.compute(safe, `f64($.toLong(${floatOf(value)}))`);
+    const long = body.compute(safe, `f64($.toLong(${floatOf(value)}))`);
+    propagateIfThrown(body);
+    return long;
   }
   const code = low32Of(value);
   const { low, high } = truncatedRange(value.type);

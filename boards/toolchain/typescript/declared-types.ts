@@ -4,14 +4,25 @@
  * for numbers is needed.
  *
  * A declared type can be wrong, after a cast for example. The narrowing is therefore checked when the app
- * runs, and a value that contradicts its type stops the app. null and undefined are always let through.
+ * runs, and a value that contradicts its type throws a TypeError. null and undefined are always let through.
  */
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { isOf, variantsOf } from "./dispatch.ts";
-import { stop } from "./exceptions.ts";
-import { ALL_KINDS, BOOLEAN, isNever, NULLISH, NUMBER, restrict, STRING, without } from "./inferred.ts";
-import { dictionaryShape, memberOf } from "./members.ts";
+import { propagateIfThrown, throwError } from "./exceptions.ts";
+import { isExtended } from "./extensions.ts";
+import {
+  ALL_KINDS,
+  BOOLEAN,
+  isNever,
+  NULLISH,
+  NUMBER,
+  restrict,
+  STRING,
+  UNDEFINED,
+  without,
+} from "./inferred.ts";
+import { declaredMemberOf, dictionaryShape } from "./member-lookup.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import { MACHINE_TYPES, stringValue, type Value, withType } from "./values.ts";
 
@@ -27,21 +38,45 @@ export function asDeclared(body: Body, value: Value, node: ts.Node): Value {
   );
   if (parts === undefined) return value;
   const isApp = world.program.originOf(node) === "app";
-  const isJson = isApp && body.isSet(world.parsesJson);
+  const isJson = (isApp || isLoose(body)) && body.isSet(world.parsesJson);
   const declared = parts.reduce((all, part) => all | kindsOf(body, part), isJson ? ALL_KINDS : NULLISH);
   const kinds =
     isApp && declared & STRING && body.isSet(world.hasNumbersAsText) ? declared | NUMBER : declared;
   const shapes = world.shapes.where(value.type.shapes, (shape) => {
     if (isJson && (shape === world.shapes.array || shape === dictionaryShape(world))) return true;
+    if (isExtended(body, shape) && parts.some(({ flags }) => flags & ts.TypeFlags.Object)) return true;
     return parts.some((part) => world.memo(part, shape, () => admits(body, part, shape)));
   });
   return checkedAs(body, value, kinds, shapes);
 }
 
+/** Narrows the first value of a variable or a parameter. */
+export function asDeclaredVariable(body: Body, value: Value, name: ts.Identifier): Value {
+  const { program, scopes, shapes } = body.world;
+  const declaration = name.parent as ts.VariableDeclaration | ts.ParameterDeclaration;
+  if (scopes.isUnused(declaration)) return value;
+  if (!ts.isParameter(declaration) || program.originOf(name) !== "library")
+    return asDeclared(body, value, name);
+  // An app can pass anything to the library, which converts numbers and checks callbacks as Node does.
+  const parts =
+    body.world.memo(name, "declared", () => partsOf(body, declaredTypeOf(program.checker, name))) ?? [];
+  const given = parts.filter(({ flags }) => !(flags & ts.TypeFlags.Undefined));
+  if (given.every(({ flags }) => flags & (ts.TypeFlags.NumberLike | ts.TypeFlags.BooleanLike))) return value;
+  if (given.some((part) => part.getCallSignatures().length === 0)) return asDeclared(body, value, name);
+  const functions = shapes.where(value.type.shapes, ({ kind }) => kind === "closure");
+  const kinds = given.length < parts.length ? UNDEFINED : 0;
+  return checkedAs(body, value, kinds, functions, "The callback is not a function");
+}
+
+/** A function of the library that is tagged `@loose` takes values from JSON where it declares numbers. */
+function isLoose({ unit: { node } }: Body): boolean {
+  return node.getSourceFile().text.slice(node.pos, node.getStart()).includes("@loose");
+}
+
 /** The check is a function of its own, because a program has the same one in many places. */
-function checkedAs(body: Body, given: Value, kinds: number, shapes: bigint): Value {
+function checkedAs(body: Body, given: Value, kinds: number, shapes: bigint, message = MISMATCH): Value {
   const allowed = restrict(given.type, kinds, shapes);
-  if (isNever(allowed)) return stop(body, MISMATCH);
+  if (isNever(allowed)) return throwError(body, "TypeError", message);
   if (isNever(without(given.type, kinds, shapes))) return given;
   const { world } = body;
   const test = isOf(
@@ -50,12 +85,12 @@ function checkedAs(body: Body, given: Value, kinds: number, shapes: bigint): Val
     kinds,
     shapes,
   ).code;
-  const code = `(value: ${MACHINE_TYPES[given.representation]}): void { if (!${test}) $.fail(${stringValue(MISMATCH).code}); }`;
+  const code = `(value: ${MACHINE_TYPES[given.representation]}): bool { if (${test}) return false; $.throwTypeError(${stringValue(message).code}); return true; }`;
   const name = world.memo("check", code, () => world.uniqueName("check"));
   world.declarations.set(name, `function ${name}${code}`);
   const value = body.hold(given);
   body.markSite();
-  body.emit(`${name}(${value.code});`);
+  propagateIfThrown(body, body.temporary("bool", `${name}(${value.code})`));
   return withType(value, allowed);
 }
 
@@ -125,7 +160,9 @@ function admits(body: Body, type: ts.Type, shape: Shape): boolean {
   const isStandard = declaration !== undefined && originOf(declaration) === "standard";
   if (isStandard && (world.shapes.typedArrays.has(name) || ["Map", "Set", "Promise"].includes(name)))
     return shape.name === name;
-  if (shape.isAsserted) return true;
+  if (shape.isAsserted || shape === dictionaryShape(world)) return true;
+  if (declaration !== undefined && lineageOf(shape).some((one) => one.declaration === declaration))
+    return true;
   return checker.getPropertiesOfType(type).every((property) => {
     const declared = property.valueDeclaration;
     const isPlain =
@@ -133,7 +170,7 @@ function admits(body: Body, type: ts.Type, shape: Shape): boolean {
     return (
       !isPlain ||
       property.flags & ts.SymbolFlags.Optional ||
-      memberOf(body, shape, property.name).kind !== "missing"
+      declaredMemberOf(world, shape, property.name).kind !== "missing"
     );
   });
 }

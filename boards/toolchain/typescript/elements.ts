@@ -2,7 +2,7 @@
 import type { Body } from "./body.ts";
 import { ANY_NUMBER, ANY_STRING, INTEGER_RANGES, toNumber, toSized } from "./conversions.ts";
 import { dispatch, split } from "./dispatch.ts";
-import { stop, throwError } from "./exceptions.ts";
+import { propagateIfThrown, throwError, throwUnsupported } from "./exceptions.ts";
 import {
   I32_MAX,
   I32_MIN,
@@ -30,6 +30,9 @@ import {
   type Value,
 } from "./values.ts";
 
+/** An array with more elements would not fit into any heap. */
+const INDEX_MAX = LENGTH_MAX >> 3;
+
 /** A string, or the shape of an array or typed array. */
 export type Sequence = typeof STRING | Shape;
 
@@ -39,11 +42,17 @@ export function newArray(body: Body, length: string): Value {
 
 export function arrayOf(body: Body, values: readonly Value[]): Value {
   const array = newArray(body, `${values.length}`);
-  for (const [index, value] of values.entries()) storeInArray(body, array, `${index}`, value);
+  for (const [index, value] of values.entries()) initializeElement(body, array, index, value);
   return array;
 }
 
-export function storeInArray(body: Body, array: Value, index: string, value: Value): void {
+/** Sets an element of an array that was just created with room for it. */
+export function initializeElement(body: Body, array: Value, index: number, value: Value): void {
+  body.write(body.world.elements, value.type);
+  body.emit(`$.initializeElement(${codeAs(array, "reference")}, ${index}, ${codeAs(value, "box")});`);
+}
+
+function storeInArray(body: Body, array: Value, index: string, value: Value): void {
   body.write(body.world.elements, value.type);
   body.noteAllocation();
   body.emit(`$.setElementAt(${codeAs(array, "reference")}, ${index}, ${codeAs(value, "box")});`);
@@ -58,7 +67,12 @@ export function newTypedArray(body: Body, shape: Shape, given: Value): Value {
     body.branch(body.test(`(${floatOf(length)} <= -1)`), () =>
       throwError(body, "RangeError", "Invalid typed array length"),
     );
-  const count = isValid ? low32Of(length) : `$.toWhole(${floatOf(length)})`;
+  const count = body.once("i32", isValid ? low32Of(length) : `$.toWhole(${floatOf(length)})`);
+  // The build reports a constant length that is too large.
+  if (high > LENGTH_MAX && low < high)
+    body.branch(body.test(`(u32(${count}) > ${LENGTH_MAX >> (shape.element?.shift ?? 0)})`), () =>
+      throwError(body, "RangeError", "Invalid typed array length"),
+    );
   const type = {
     ...ofShapes(shape.bit),
     ...(isValid && { shortest: low, longest: Math.min(high, LENGTH_MAX) }),
@@ -134,11 +148,14 @@ export function readElement(
 }
 
 export function writeElement(body: Body, shape: Shape, array: Value, key: Value, value: Value): Value {
-  const refused = (): Value => stop(body, "An array's index must be a whole number from 0");
+  const refused = (): Value =>
+    throwUnsupported(body, `An array's index must be a whole number from 0 to ${INDEX_MAX}`);
+  const isLibrary = body.world.program.originOf(body.node) === "library";
   return withIndex(body, key, refused, (index) => {
     const at = body.once("i32", indexCode(index));
     if (shape.element === undefined) {
-      if (!isIntegerIn(index.type, 0, I32_MAX)) body.branch(body.test(`(${at} < 0)`), refused);
+      if (!isIntegerIn(index.type, 0, isLibrary ? I32_MAX : INDEX_MAX))
+        body.branch(body.test(`(u32(${at}) > ${INDEX_MAX})`), refused);
       storeInArray(body, array, at, value);
       return UNDEFINED_VALUE;
     }
@@ -181,29 +198,28 @@ function storedCode(body: Body, shape: Shape, value: Value): string {
 
 /** Returns the code of a u64 for a bigint or a number. */
 export function longCode(body: Body, value: Value): string {
-  const long = body.temporary("box");
+  const long = body.temporary("i64");
   dispatch(body, value, (variant) => ({
     key: variant === body.world.shapes.bigint,
     run: (one) => {
       const isBigint = variant === body.world.shapes.bigint;
       const number = isBigint ? undefined : toNumber(body, one);
-      if (number === undefined) body.emit(`${long} = load<u64>(${codeAs(one, "reference")});`);
+      if (number === undefined) body.emit(`${long} = load<i64>(${codeAs(one, "reference")});`);
       else if (isIntegerIn(number.type, I32_MIN, I32_MAX))
-        body.emit(`${long} = u64(i64(i32(${low32Of(number)})));`);
+        body.emit(`${long} = i64(i32(${low32Of(number)}));`);
       else {
         body.markSite();
-        body.emit(`${long} = u64($.toLong(${floatOf(number)}));`);
+        body.emit(`${long} = $.toLong(${floatOf(number)});`);
+        propagateIfThrown(body);
       }
       return UNDEFINED_VALUE;
     },
   }));
-  return long;
+  return `u64(${long})`;
 }
 
 function withIndex(body: Body, key: Value, absent: () => Value, present: (index: Value) => Value): Value {
-  const other = (value: Value): Value =>
-    split(body, value, { kinds: UNDEFINED }, absent, () => stop(body, "An index must be a number here"));
-  return split(body, key, { kinds: NUMBER }, present, other);
+  return split(body, key, { kinds: NUMBER }, present, absent);
 }
 
 /** The result is negative for a number that is no index. */

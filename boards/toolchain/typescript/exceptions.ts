@@ -2,6 +2,7 @@
  * Exceptions. The boards cannot unwind a stack, so `throw` sets a flag and returns, and each call that may
  * throw is followed by a test of that flag. A program that never catches pays nothing: `throw` stops the app.
  */
+import type ts from "typescript";
 import type { Body } from "./body.ts";
 import { isNever, representationOf } from "./inferred.ts";
 import type { Slot } from "./slot.ts";
@@ -17,7 +18,7 @@ import {
 
 export const EXCEPTION = "$exception";
 
-/** Stops the app. Use it for what the program cannot catch, because Node would not throw there. */
+/** Stops the app. This is what an exception does in a program that catches none. */
 export function stop(body: Body, message: string): Value {
   body.markSite();
   body.emit(`$.fail(${stringValue(message).code});`);
@@ -27,7 +28,31 @@ export function stop(body: Body, message: string): Value {
 /** Throws one of JavaScript's own errors. */
 export function throwError(body: Body, name: string, message: string): Value {
   if (!body.isSet(body.world.catches)) return stop(body, `${name}: ${message}`);
-  return throwValue(body, body.library(`${name}Object`, stringValue(message)));
+  return name === "TypeError" || name === "RangeError"
+    ? throwDeferred(body, `$.throw${name}(${stringValue(message).code});`)
+    : throwValue(body, body.library(`${name}Object`, stringValue(message)));
+}
+
+/** Throws a TypeError where Node would go on. The build warns if an expression can end in no other way. */
+export function throwUnsupported(body: Body, message: string): Value {
+  body.noteDeadEnd(message);
+  return body.isSet(body.world.catches) ? throwError(body, "TypeError", message) : stop(body, message);
+}
+
+/** Emits a call of the runtime that always throws. The program must be one that catches. */
+export function throwDeferred(body: Body, call: string): Value {
+  body.markSite();
+  body.set(body.world.defersErrors);
+  body.emit(call);
+  propagate(body);
+  return NO_VALUE;
+}
+
+/** Follows a call of the runtime that may throw. */
+export function propagateIfThrown(body: Body, test = "$.isThrown"): void {
+  if (!body.isSet(body.world.catches)) return;
+  body.set(body.world.defersErrors);
+  body.branch(body.test(test), () => propagate(body));
 }
 
 /** An exception that is thrown again after `finally` keeps the line where it arose. */
@@ -36,7 +61,7 @@ export function throwValue(body: Body, value: Value, { isAgain = false } = {}): 
   if (!body.isSet(body.world.catches)) return body.library("stopUncaught", value);
   body.write(body.world.exception, value.type);
   body.emit(`${EXCEPTION} = ${codeAs(value, "box")};`);
-  body.emit("$.isThrown = true;");
+  body.emit("$.beginThrow();");
   propagate(body);
   return NO_VALUE;
 }
@@ -52,9 +77,15 @@ export function propagate(body: Body): void {
   }
 }
 
-/** Clears the pending exception, and returns it. */
+/** Returns the exception that was just caught. */
 export function caught(body: Body): Value {
-  body.emit("$.isThrown = false;");
+  if (!body.isSet(body.world.defersErrors)) return thrownValue(body);
+  // Lowered as part of the library, the call keeps the line at which the exception arose.
+  return body.at(body.world.program.library[0] as ts.Node, () => body.library("takeException"));
+}
+
+/** Returns the value of the last `throw` that was not deferred. */
+export function thrownValue(body: Body): Value {
   return body.compute(body.read(body.world.exception), EXCEPTION, "box");
 }
 

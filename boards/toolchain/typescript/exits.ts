@@ -53,7 +53,7 @@ export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts
       guarded(
         body,
         () => body.statement(tryBlock),
-        (error) => lowerCatch(body, catchClause, error),
+        () => lowerCatch(body, catchClause),
       );
   };
   if (finallyBlock === undefined) {
@@ -61,7 +61,8 @@ export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts
     return;
   }
   // The block is lowered once for each way out of the statement.
-  const onThrow = (error: Value): void => {
+  const onThrow = (): void => {
+    const error = caught(body);
     body.statement(finallyBlock);
     if (body.isReachable) throwValue(body, error, { isAgain: true });
   };
@@ -73,7 +74,7 @@ export function lowerTry(body: Body, { tryBlock, catchClause, finallyBlock }: ts
 export function guarded(
   body: Body,
   attempt: () => void,
-  handle: (error: Value) => void,
+  handle: () => void,
   around: readonly Enclosing[] = [],
 ): void {
   body.enclose("block", (end) => {
@@ -81,12 +82,14 @@ export function guarded(
       within(body, [...around, { kind: "catch", target }], attempt);
       body.jump(end);
     });
-    if (body.isReachable) handle(caught(body));
+    body.emit("$.isThrown = false;");
+    if (body.isReachable) handle();
   });
 }
 
-function lowerCatch(body: Body, { variableDeclaration, block }: ts.CatchClause, error: Value): void {
-  if (variableDeclaration !== undefined) {
+function lowerCatch(body: Body, { variableDeclaration, block }: ts.CatchClause): void {
+  if (variableDeclaration !== undefined && !body.world.scopes.isUnused(variableDeclaration)) {
+    const error = caught(body);
     enterScope(body, bindingsOf(variableDeclaration.name));
     bind(body, variableDeclaration.name, error);
   }

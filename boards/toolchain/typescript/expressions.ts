@@ -1,6 +1,6 @@
 /** Lowers an expression, by the kind of its node. */
 import ts from "typescript";
-import { lowerAccess, lowerNew, readThis } from "./access.ts";
+import { lowerAccess, lowerDelete, lowerNew, readThis } from "./access.ts";
 import { arithmetic, isArithmetic, negation } from "./arithmetic.ts";
 import type { Body } from "./body.ts";
 import { createClosure } from "./calls.ts";
@@ -8,12 +8,11 @@ import { conditionValue, mayBeText } from "./comparisons.ts";
 import { isTest, lowerCondition, typeOf } from "./conditions.ts";
 import { asAnnotated, concatenate, toNumber, toText, truthOf } from "./conversions.ts";
 import { asDeclared } from "./declared-types.ts";
-import { dispatch, split } from "./dispatch.ts";
-import { FALSE, MINUS_ZERO, NAN, NULLISH, NUMBER, restrict, STRING, without } from "./inferred.ts";
+import { split } from "./dispatch.ts";
+import { ALL_KINDS, FALSE, MINUS_ZERO, NAN, NULLISH, NUMBER, restrict, STRING, without } from "./inferred.ts";
 import { arrayLiteral, bigintLiteral, objectLiteral, templateString } from "./literals.ts";
-import { dictionaryShape, refuseNewKey } from "./members.ts";
 import { lowerAwait } from "./suspension.ts";
-import { isFunctionNode, isIncrement, keyOf, unwrapped } from "./syntax.ts";
+import { isFunctionNode, isIncrement, unwrapped } from "./syntax.ts";
 import { bind, bindLiteral, isPattern, placeOf } from "./targets.ts";
 import {
   booleanValue,
@@ -143,7 +142,7 @@ function combine(body: Body, operator: string, left: Value, lowerRight: () => Va
   if (!body.isReachable || !isArithmetic(operator)) return NO_VALUE;
   if (
     (left.type.shapes | right.type.shapes) === body.world.shapes.bigint.bit &&
-    (left.type.kinds | right.type.kinds) === 0
+    ((left.type.kinds | right.type.kinds) & (operator === "+" ? ~NULLISH : ALL_KINDS)) === 0
   )
     return body.refuse(
       "Arithmetic on a bigint is not supported. Use numbers, which are exact up to 2 ** 53.",
@@ -157,7 +156,11 @@ function combine(body: Body, operator: string, left: Value, lowerRight: () => Va
 function sum(body: Body, left: Value, right: Value): Value {
   const types = [left.type, right.type];
   if (!types.some(mayBeText)) return arithmetic(body, "+", toNumber(body, left), toNumber(body, right));
-  if (types.some(({ kinds }) => (kinds & ~STRING) === 0))
+  if (
+    types.some(
+      ({ kinds, shapes }) => (kinds & ~STRING) === 0 && (shapes & body.world.shapes.bigint.bit) === 0n,
+    )
+  )
     return concatenate(body, [toText(body, left), toText(body, right)]);
   // Two elements of an array of strings can be undefined, and then their sum is NaN.
   const { flags } = body.world.program.checker.getTypeAtLocation(body.node);
@@ -168,20 +171,4 @@ function sum(body: Body, left: Value, right: Value): Value {
 
 function testValue(body: Body, node: ts.Expression): Value {
   return conditionValue(body, lowerCondition(body, node));
-}
-
-function lowerDelete(body: Body, node: ts.Expression): Value {
-  if (!ts.isPropertyAccessExpression(node) && !ts.isElementAccessExpression(node))
-    return body.refuse("`delete` needs a property.");
-  const object = body.expression(node.expression);
-  const key = ts.isPropertyAccessExpression(node)
-    ? stringValue(keyOf(node.name) as string)
-    : toText(body, body.expression(node.argumentExpression));
-  return dispatch(body, object, (variant) => ({
-    key: variant,
-    run: (one) =>
-      variant === dictionaryShape(body.world)
-        ? body.library("deleteEntry", one, key)
-        : refuseNewKey(body, variant),
-  }));
 }

@@ -2,14 +2,14 @@
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { baseClassOf, initializeFields, lowerInitializers, storeParameters } from "./classes.ts";
-import { resultType } from "./exceptions.ts";
+import { caught, resultType } from "./exceptions.ts";
 import { emitReturn, guarded, lowerReturn } from "./exits.ts";
-import { type Representation, representationOf } from "./inferred.ts";
+import { representationOf } from "./inferred.ts";
 import { allocateObject } from "./objects.ts";
 import { Refusal } from "./problems.ts";
 import type { Slot } from "./slot.ts";
 import { lowerScope } from "./statements.ts";
-import { FRAME, frameShape, makeResumable } from "./suspension.ts";
+import { FRAME, frameShape } from "./suspension.ts";
 import { bindingsOf, type FunctionNode, isAsync, parametersOf } from "./syntax.ts";
 import { bind, withFallback } from "./targets.ts";
 import { MACHINE_TYPES, simplified, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
@@ -19,7 +19,8 @@ export function lowerFunction(body: Body): void {
   const { unit, world } = body;
   const { node } = unit;
   world.scopes.prepare(node);
-  const parameters = new Map<string, Representation>(unit.captured.size > 0 ? [[CLOSURE, "reference"]] : []);
+  const { parameters } = unit.output;
+  if (unit.captured.size > 0) parameters.set(CLOSURE, "reference");
   const passed = (name: string, slot: Slot): Value => {
     const type = body.read(slot);
     parameters.set(name, representationOf(type));
@@ -32,14 +33,15 @@ export function lowerFunction(body: Body): void {
     lowerInside(body, given);
   };
   try {
-    if (isAsync(node)) lowerAsync(body, run, parameters);
+    if (isAsync(node)) lowerAsync(body, run);
     else run();
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     unit.output.problems.push(error.problem);
   }
+  if (isAsync(node)) parameters.set(FRAME, "reference");
   const list = [...parameters].map(([name, type]) => `${name}: ${MACHINE_TYPES[type]}`);
-  unit.output.signature = `(${[...list, ...(isAsync(node) ? [`${FRAME}: u32`] : [])].join(", ")}): ${resultType(body, unit.result)}`;
+  unit.output.signature = `(${list.join(", ")}): ${resultType(body, unit.result)}`;
 }
 
 function lowerInside(body: Body, given: readonly Value[]): void {
@@ -66,17 +68,17 @@ function lowerInside(body: Body, given: readonly Value[]): void {
   lowerReturn(body, UNDEFINED_VALUE);
 }
 
-function lowerAsync(body: Body, run: () => void, parameters: ReadonlyMap<string, Representation>): void {
+function lowerAsync(body: Body, run: () => void): void {
   body.set(body.world.catches);
   const promise = body.library("newPromise");
   if (!body.isReachable) return;
   body.promise = promise;
   body.write(body.unit.result, promise.type);
   body.emit(`${FRAME} = ${allocateObject(body, frameShape(body)).code};`);
-  guarded(body, run, (error) => {
+  guarded(body, run, () => {
+    const error = caught(body);
     // Lowered as part of the library, the call keeps the line at which the exception arose.
     body.at(body.world.program.library[0] as ts.Node, () => body.library("rejectPromise", promise, error));
     emitReturn(body, promise);
   });
-  makeResumable(body, parameters);
 }

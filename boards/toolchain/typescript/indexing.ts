@@ -1,108 +1,187 @@
-/** `object[key]`, where the key is computed when the app runs. */
+/** `object[key]`, `key in object` and `delete object[key]`, where the key may be computed. */
 import type { Body } from "./body.ts";
 import { strictEquality } from "./comparisons.ts";
 import { toText } from "./conversions.ts";
-import { dispatch, type Plan, type Variant } from "./dispatch.ts";
+import { dispatch, type Plan, split } from "./dispatch.ts";
 import { readElement, writeElement } from "./elements.ts";
-import { stop } from "./exceptions.ts";
-import { constantOf, NULL, UNDEFINED } from "./inferred.ts";
-import { hasFixedKeys } from "./literals.ts";
+import { throwError, throwUnsupported } from "./exceptions.ts";
+import { addProperty, extensionOf, isError, isExtensible } from "./extensions.ts";
+import { ALL_SHAPES, constantOf, NULL, NULLISH, STRING, UNDEFINED } from "./inferred.ts";
 import {
+  declaredMemberOf,
   dictionaryShape,
-  nullishPlan,
-  readMember,
-  refuseNewKey,
+  isStandardMember,
+  memberOf,
   sequenceOf,
-  writeMember,
-} from "./members.ts";
+} from "./member-lookup.ts";
+import { fixedKeysPlan, nullishPlan, readAdded, readMember, writeMember } from "./members.ts";
 import { lineageOf, type Shape } from "./shapes.ts";
 import { isFunctionNode, isStatic, keyOf } from "./syntax.ts";
-import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
+import { booleanValue, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 import type { World } from "./world.ts";
 
-/** Lowers `object[key]`. */
+/** A key of these kinds, such as "1", can stand for an index. */
+const TEXTUAL = { kinds: STRING, shapes: ALL_SHAPES };
+
 export function readIndexed(body: Body, object: Value, key: Value): Value {
-  if (key.text !== undefined && !/^\d+$/.test(key.text)) return readMember(body, object, key.text);
+  const name = nameIn(key);
+  if (name !== undefined) return readMember(body, object, name);
   return dispatch(body, object, (variant): Plan => {
     const sequence = sequenceOf(body.world, variant);
-    if (sequence !== undefined) return { key: sequence, run: (one) => readElement(body, sequence, one, key) };
+    if (sequence !== undefined)
+      return {
+        key: sequence,
+        run: (one) =>
+          split(
+            body,
+            key,
+            TEXTUAL,
+            (text) => body.library("readAtKey", one, toText(body, text)),
+            (index) => readElement(body, sequence, one, index),
+          ),
+      };
     if (variant === UNDEFINED || variant === NULL)
       return nullishPlan(body, `${constantOf(key.type) ?? "an element"}`, "read");
+    if (typeof variant === "number") return { key: "primitive", run: () => UNDEFINED_VALUE };
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
-    return {
-      key: variant,
-      run: (one) =>
-        byName(
-          body,
-          variant,
-          key,
-          (name) => readMember(body, one, name),
-          () => UNDEFINED_VALUE,
-        ),
-    };
+    return byName(body, variant, key, {
+      found: (one, known) => readMember(body, one, known),
+      missing: (one, text) => readAdded(body, extensionOf(body, variant, one), text, () => UNDEFINED_VALUE),
+    });
   });
 }
 
-export function writeIndexed(body: Body, object: Value, key: Value, value: Value): void {
-  if (key.text !== undefined && !/^\d+$/.test(key.text)) {
-    writeMember(body, object, key.text, value);
+/** `declaredKeys` are the strings that the key's type allows. If a class has them all, it is not extended. */
+export function writeIndexed(
+  body: Body,
+  object: Value,
+  key: Value,
+  value: Value,
+  declaredKeys?: readonly string[],
+): void {
+  const { world } = body;
+  const name = nameIn(key);
+  if (name !== undefined) {
+    writeMember(body, object, name, value);
     return;
   }
   dispatch(body, object, (variant): Plan => {
-    const sequence = sequenceOf(body.world, variant);
+    const sequence = sequenceOf(world, variant);
     if (typeof sequence === "object")
-      return { key: sequence, run: (one) => writeElement(body, sequence, one, key, value) };
+      return {
+        key: sequence,
+        run: (one) =>
+          split(
+            body,
+            key,
+            TEXTUAL,
+            (text) => body.library("writeAtKey", one, toText(body, text), value),
+            (index) => writeElement(body, sequence, one, index, value),
+          ),
+      };
     if (variant === UNDEFINED || variant === NULL)
       return nullishPlan(body, `${constantOf(key.type) ?? "an element"}`, "set");
-    if (variant === dictionaryShape(body.world))
+    const refusal = fixedKeysPlan(body, variant);
+    if (typeof variant === "number") return refusal;
+    if (variant === dictionaryShape(world))
       return { key: variant, run: (one) => body.library("writeEntry", one, toText(body, key), value) };
-    const write = (one: Value, name: string): Value => {
-      writeMember(body, one, name, value);
-      return UNDEFINED_VALUE;
-    };
-    return {
-      key: variant,
-      run: (one) =>
-        byName(
-          body,
-          variant,
-          key,
-          (name) => write(one, name),
-          () => refuseNewKey(body, variant),
-        ),
-    };
+    const kindOf = (known: string): string => declaredMemberOf(world, variant, known).kind;
+    const isClosed = !isExtensible(world, variant) || declaredKeys?.every((one) => kindOf(one) !== "missing");
+    return byName(body, variant, key, {
+      found: (one, known) => {
+        if (kindOf(known) === "method") return refusal.run(one);
+        writeMember(body, one, known, value);
+        return UNDEFINED_VALUE;
+      },
+      missing: (one, text) => (isClosed ? refusal.run(one) : addProperty(body, variant, one, text, value)),
+    });
   });
 }
 
-/** Compares a key with the name of each member that a variant has. */
-export function byName(
+export function hasProperty(body: Body, object: Value, key: Value): Value {
+  const { world } = body;
+  const name = nameIn(key);
+  const always = (result: boolean): Plan => ({ key: result, run: () => booleanValue(result) });
+  return dispatch(body, object, (variant): Plan => {
+    if (typeof variant === "number")
+      return { key: "primitive", run: () => throwError(body, "TypeError", "`in` needs an object") };
+    if (name !== undefined && isStandardMember(variant, name)) return always(true);
+    if (variant === dictionaryShape(world))
+      return { key: variant, run: (one) => body.library("hasEntry", one, toText(body, key)) };
+    if (name !== undefined && !isExtensible(world, variant))
+      return always(memberOf(body, variant, name).kind !== "missing");
+    if (sequenceOf(world, variant) !== undefined)
+      return { key: "sequence", run: (one) => body.library("hasAtKey", one, toText(body, key)) };
+    return byName(body, variant, key, {
+      found: (one, known) =>
+        known === "cause" && isError(world, variant) ? body.library("hasCause", one) : booleanValue(true),
+      missing: (one, text) => inExtension(body, extensionOf(body, variant, one), "hasEntry", text),
+    });
+  });
+}
+
+/** The key must be a string. */
+export function deleteProperty(body: Body, object: Value, key: Value): Value {
+  const { world } = body;
+  return dispatch(body, object, (variant): Plan => {
+    if (variant === UNDEFINED || variant === NULL)
+      return {
+        key: "nullish",
+        run: () => throwError(body, "TypeError", "Cannot convert undefined or null to object"),
+      };
+    if (sequenceOf(world, variant) !== undefined)
+      return { key: "sequence", run: (one) => body.library("deleteAtKey", one, key) };
+    if (typeof variant === "number") return { key: "primitive", run: () => booleanValue(true) };
+    if (variant === dictionaryShape(world))
+      return { key: variant, run: (one) => body.library("deleteEntry", one, key) };
+    const refusal = fixedKeysPlan(body, variant);
+    if (!isExtensible(world, variant)) return refusal;
+    const remove = (one: Value): Value =>
+      inExtension(body, extensionOf(body, variant, one), "deleteEntry", key);
+    return byName(body, variant, key, {
+      found: (one, known) => (variant.fields.has(known) ? refusal.run(one) : remove(one)),
+      missing: remove,
+    });
+  });
+}
+
+function inExtension(body: Body, extension: Value, call: "hasEntry" | "deleteEntry", key: Value): Value {
+  const without = (): Value => booleanValue(call === "deleteEntry");
+  return split(body, extension, { kinds: NULLISH }, without, (one) => body.library(call, one, key));
+}
+
+/** Returns a key that is known when the app is built, unless it is an index. */
+function nameIn({ text }: Value): string | undefined {
+  return text === undefined || /^\d+$/.test(text) ? undefined : text;
+}
+
+/** Returns the plan that compares a key with the name of each member of a shape. */
+function byName(
   body: Body,
-  variant: Variant,
+  shape: Shape,
   key: Value,
-  found: (name: string) => Value,
-  missing: () => Value,
-): Value {
-  const isOpaque =
-    typeof variant === "number" ||
-    !(hasFixedKeys(body, variant) || lineageOf(variant).at(-1)?.name === "Error");
-  if (isOpaque) return stop(body, "A computed key is not supported for this kind of value");
-  const text = body.hold(toText(body, key));
-  const names = namesOf(body.world, variant);
-  const from = (index: number): Value => {
+  ways: { found(object: Value, name: string): Value; missing(object: Value, key: Value): Value },
+): Plan {
+  if (shape.kind !== "literal" && !isExtensible(body.world, shape))
+    return {
+      key: "opaque",
+      run: () => throwUnsupported(body, "A computed key is not supported for this kind of value"),
+    };
+  const names = namesOf(body.world, shape);
+  const from = (index: number, object: Value, text: Value): Value => {
     const name = names[index];
-    if (name === undefined) return missing();
+    if (name === undefined) return ways.missing(object, text);
     return body.select(
       strictEquality(body, text, stringValue(name)),
-      () => found(name),
-      () => from(index + 1),
+      () => ways.found(object, name),
+      () => from(index + 1, object, text),
     );
   };
-  return from(0);
+  return { key: shape, run: (object) => from(0, object, body.hold(toText(body, key))) };
 }
 
 function namesOf(world: World, shape: Shape): readonly string[] {
-  if (shape.kind === "closure") return [];
   const methods = lineageOf(shape)
     .flatMap(({ declaration }) =>
       declaration && world.program.originOf(declaration) === "app" ? declaration.members : [],
@@ -110,8 +189,7 @@ function namesOf(world: World, shape: Shape): readonly string[] {
     .flatMap((member) =>
       member.name && isFunctionNode(member) && !isStatic(member) ? [keyOf(member.name) as string] : [],
     );
-  // The fields of the library's classes are its own business, except those of an error.
-  const isError = lineageOf(shape).at(-1)?.name === "Error";
-  const fields = [...shape.fields].flatMap(([name, { isHidden }]) => (isHidden && !isError ? [] : name));
-  return [...new Set([...fields, ...methods])].filter((name) => !name.startsWith("\0"));
+  const names = new Set([...shape.fields.keys(), ...methods]);
+  if (isError(world, shape)) names.add("stack").delete("$hasCause");
+  return [...names].filter((name) => !name.startsWith("\0"));
 }

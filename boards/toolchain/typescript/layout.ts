@@ -10,15 +10,15 @@ export interface Layout {
   readonly table: readonly number[];
 }
 
-const END_OF_LIST = 0xffff;
+/** The table begins with this id. Of the shapes that are built in, arrays and views have a reference at 0. */
+const ARRAY_ID = 257;
+const HEADER_BYTES = 8;
 
 /** A base class precedes its subclasses among the shapes, so inherited fields keep their offsets. */
 export function layOut(shapes: readonly Shape[]): Layout {
   const generated = shapes.filter(({ id }) => typeof id === "number" && id >= FIRST_GENERATED_ID);
   const constants = new Map<string, number>();
-  // All shapes without references share the first list, which is empty.
-  const lists = [END_OF_LIST];
-  const starts = generated.map((shape) => {
+  const lists = generated.map((shape) => {
     let size = shape.base === undefined ? 0 : (constants.get(sizeNameOf(shape.base)) as number);
     const entries: number[] = [];
     for (const field of shape.fields.values()) {
@@ -29,14 +29,27 @@ export function layOut(shapes: readonly Shape[]): Layout {
       }
       const offset = constants.get(field.offset) as number;
       if (representation === "reference" || representation === "box")
-        entries.push(offset + Number(representation === "box"));
+        entries.push(2 * (HEADER_BYTES + offset) + Number(representation === "box"));
     }
     constants.set(sizeNameOf(shape), size);
-    return (
-      generated.length + (entries.length === 0 ? 0 : lists.push(...entries, END_OF_LIST) - entries.length - 1)
-    );
+    return entries;
   });
-  return { constants, table: [...starts, ...lists] };
+  const builtIn = Array.from({ length: FIRST_GENERATED_ID - ARRAY_ID }, (_, at) =>
+    at === 0 || shapes.some(({ id, viewOf }) => id === ARRAY_ID + at && viewOf) ? [2 * HEADER_BYTES] : [],
+  );
+  return { constants, table: tableOf([...builtIn, ...lists]) };
+}
+
+/** Chains the fields of each shape. Chains that end alike share their entries. */
+function tableOf(lists: readonly (readonly number[])[]): readonly number[] {
+  const further: number[] = [];
+  const offsetOf = (entry: number): number => {
+    if (entry === 0) return 0;
+    if (!further.includes(entry)) further.push(entry);
+    return 4 * (lists.length + further.indexOf(entry));
+  };
+  const first = lists.map((fields) => fields.reduce((next, field) => offsetOf(next) * 2 ** 16 + field, 0));
+  return [...first, ...further];
 }
 
 function representationOfField({ content }: Field): Representation {

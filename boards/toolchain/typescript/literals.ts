@@ -1,9 +1,11 @@
 /** Object literals, array literals, template strings and bigints. */
+
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type Arguments, createClosure } from "./calls.ts";
 import { concatenate, toText } from "./conversions.ts";
-import { newArray, storeInArray } from "./elements.ts";
+import { initializeElement, newArray } from "./elements.ts";
+import { isExtended } from "./extensions.ts";
 import { ofShapes } from "./inferred.ts";
 import { readMember } from "./members.ts";
 import { addField, allocateObject, storeField } from "./objects.ts";
@@ -43,7 +45,13 @@ export function propertyKey(body: Body, name: ts.PropertyName): Value {
 export function spreadParts(body: Body, given: Value): readonly Part[] {
   const source = body.hold(given);
   const [shape, ...others] = body.world.shapes.in(source.type.shapes);
-  if (shape === undefined || others.length > 0 || source.type.kinds !== 0 || !hasFixedKeys(body, shape))
+  if (
+    shape === undefined ||
+    others.length > 0 ||
+    source.type.kinds !== 0 ||
+    !hasFixedKeys(body, shape) ||
+    isExtended(body, shape)
+  )
     return [{ value: body.library("copyEntries", body.library("DictionaryObject"), source) }];
   return ownKeysOf(shape).map((key) => ({ key: stringValue(key), value: readMember(body, source, key) }));
 }
@@ -74,7 +82,7 @@ export function buildObject(body: Body, node: ts.Node, parts: readonly Part[]): 
   return object;
 }
 
-/** Whether the enumerable properties of a shape's objects are exactly its visible fields. */
+/** Whether the enumerable properties of a shape's objects are its visible fields, apart from added ones. */
 export function hasFixedKeys(body: Body, shape: Shape): boolean {
   return (
     shape.kind === "literal" ||
@@ -96,7 +104,7 @@ export function arrayLiteral(body: Body, elements: readonly ts.Expression[]): Va
   if (table !== undefined) return table;
   const array = newArray(body, `${leading.length}`);
   for (const [index, element] of leading.entries())
-    if (!ts.isOmittedExpression(element)) storeInArray(body, array, `${index}`, body.expression(element));
+    if (!ts.isOmittedExpression(element)) initializeElement(body, array, index, body.expression(element));
   for (const element of elements.slice(leading.length)) {
     if (ts.isOmittedExpression(element))
       body.refuse("An array with a spread cannot have a hole. Write undefined.");

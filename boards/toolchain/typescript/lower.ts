@@ -25,6 +25,8 @@ export interface Lowered {
   /** Whether anything can allocate after setup() has returned. */
   readonly needsHeap: boolean;
   readonly problems: readonly Problem[];
+  /** Code that throws whenever it runs. Version 0.3.0 built such apps, so they are not refused. */
+  readonly warnings: readonly Problem[];
 }
 
 const LOWERING: Lowering = {
@@ -86,7 +88,21 @@ export function lowerProgram(program: Program, setupDeclaration: ts.Declaration)
       ...units.flatMap(({ output }) => output.problems),
       ...lateCalls.map((node) => problemAt(node, advice)),
     ],
+    warnings: units.filter(({ node }) => program.originOf(node) === "app").flatMap(warningsOf),
   };
+}
+
+function warningsOf({ output }: Unit): readonly Problem[] {
+  const unsupported = output.deadEnds.flatMap(({ node, cause }) => {
+    const causes = new Set([cause]);
+    for (const one of causes) {
+      if (typeof one === "string")
+        return problemAt(node, `This throws a TypeError whenever it runs: ${one}.`);
+      for (const inner of one.output.deadEnds) causes.add(inner.cause);
+    }
+    return [];
+  });
+  return [...output.warnings, ...unsupported];
 }
 
 function reachedFrom(roots: readonly Unit[], follows: (unit: Unit) => boolean = () => true): readonly Unit[] {

@@ -5,65 +5,44 @@
  *
  * An object whose keys are not known when the app is built is a *dictionary*, which the library implements.
  */
+
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type Arguments, argumentAt, callDeclared, callValue, functionValue, unitOf } from "./calls.ts";
-import { classShape, findMembers, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
-import { asAnnotated } from "./conversions.ts";
+import { asAnnotated, truthOf } from "./conversions.ts";
 import { dispatch, type Plan, split, type Variant, variantsOf } from "./dispatch.ts";
-import { lengthOf, type Sequence } from "./elements.ts";
-import { stop, throwError } from "./exceptions.ts";
-import { BOOLEAN, NULL, NULLISH, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
+import { lengthOf } from "./elements.ts";
+import { stop, throwDeferred, throwError, throwUnsupported } from "./exceptions.ts";
+import { addProperty, extensionOf, isExtensible } from "./extensions.ts";
+import { NULLISH } from "./inferred.ts";
+import {
+  declaredMemberOf,
+  dictionaryShape,
+  isStandardMember,
+  type Member,
+  memberOf,
+  sequenceOf,
+} from "./member-lookup.ts";
 import { loadField, storeField } from "./objects.ts";
 import { callSdk, readSdkProperty, writeSdkProperty } from "./sdk-calls.ts";
-import { type Field, lineageOf, type Shape } from "./shapes.ts";
+import type { Shape } from "./shapes.ts";
 import { isBufferOfDataView } from "./syntax.ts";
-import { stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
-import type { World } from "./world.ts";
-
-export type Member =
-  | { readonly kind: "nullish" | "missing" | "entry" }
-  | { readonly kind: "length"; readonly sequence: Sequence }
-  | { readonly kind: "field"; readonly field: Field }
-  | { readonly kind: "method"; readonly declaration: ts.MethodDeclaration }
-  | { readonly kind: "accessor"; readonly declarations: readonly ts.ClassElement[] };
-
-const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
-  [STRING]: "String",
-  [NUMBER]: "Number",
-  [BOOLEAN]: "Boolean",
-};
-
-export function dictionaryShape(world: World): Shape {
-  return classShape(world, libraryClass(world, "Dictionary"));
-}
-
-export function memberOf(body: Body, variant: Variant, key: string): Member {
-  const { world } = body;
-  if (variant === UNDEFINED || variant === NULL) return { kind: "nullish" };
-  const sequence = sequenceOf(world, variant);
-  if (key === "length" && sequence !== undefined) return { kind: "length", sequence };
-  const field =
-    typeof variant === "number" || variant.kind === "closure" ? undefined : variant.fields.get(key);
-  const isDictionary = variant === dictionaryShape(world);
-  if (field !== undefined && (!isDictionary || world.program.originOf(body.node) === "library"))
-    return { kind: "field", field };
-  const own = findMembers(world, classOf(world, variant), key);
-  const declarations = own.length > 0 ? own : findMembers(world, libraryClass(world, "Any"), key);
-  const [first] = declarations;
-  if (first === undefined) return { kind: isDictionary ? "entry" : "missing" };
-  return ts.isMethodDeclaration(first)
-    ? { kind: "method", declaration: first }
-    : { kind: "accessor", declarations };
-}
+import { codeAs, stringValue, UNDEFINED_VALUE, type Value } from "./values.ts";
 
 export function readMember(body: Body, object: Value, key: string): Value {
   const { world } = body;
   requireSupported(body, object, key);
   if (key === "buffer") requireDataView(body, object);
-  return dispatch(body, object, (variant): Plan => {
-    const member = memberOf(body, variant, key);
+  const planOf = (variant: Variant, member: Member): Plan => {
     switch (member.kind) {
+      case "added":
+        return {
+          key: variant,
+          run: (one) =>
+            readAdded(body, extensionOf(body, variant, one), stringValue(key), () =>
+              planOf(variant, member.otherwise).run(one),
+            ),
+        };
       case "nullish":
         return nullishPlan(body, key, "read");
       case "missing":
@@ -88,7 +67,19 @@ export function readMember(body: Body, object: Value, key: string): Value {
       case "accessor":
         return { key: member.declarations[0], run: (one) => callGetter(body, member.declarations, one) };
     }
-  });
+  };
+  return dispatch(body, object, (variant) => planOf(variant, memberOf(body, variant, key)));
+}
+
+/** Reads a property from an object's extension, or lowers `otherwise` if it is not there. */
+export function readAdded(body: Body, extension: Value, key: Value, otherwise: () => Value): Value {
+  return split(body, extension, { kinds: NULLISH }, otherwise, (dictionary) =>
+    body.select(
+      truthOf(body, body.library("hasEntry", dictionary, key)),
+      () => body.library("readEntry", dictionary, key),
+      otherwise,
+    ),
+  );
 }
 
 export function writeMember(body: Body, object: Value, key: string, value: Value): void {
@@ -112,7 +103,9 @@ export function writeMember(body: Body, object: Value, key: string, value: Value
       return plan("entry", (one) => body.library("writeEntry", one, stringValue(key), value));
     if (key === "length" && variant === body.world.shapes.array)
       return plan("length", (one) => body.library("setLength", one, value));
-    return plan(variant, () => refuseNewKey(body, variant));
+    if (isExtensible(body.world, variant) && !key.startsWith("\0"))
+      return plan(variant, (one) => addProperty(body, variant as Shape, one, stringValue(key), value));
+    return fixedKeysPlan(body, variant);
   });
 }
 
@@ -148,7 +141,8 @@ export function callMember(
     );
   }
   const values = evaluate();
-  const hasShortVersion = memberOf(body, world.shapes.array, `${key}1`).kind === "method" && key !== "push";
+  const hasShortVersion =
+    declaredMemberOf(world, world.shapes.array, `${key}1`).kind === "method" && key !== "push";
   if (
     "packed" in values &&
     hasShortVersion &&
@@ -169,7 +163,7 @@ export function callMember(
     const short =
       "packed" in values || sequenceOf(world, variant) === undefined
         ? undefined
-        : memberOf(body, variant, key + values.length);
+        : declaredMemberOf(world, variant, key + values.length);
     const member = short?.kind === "method" ? short : memberOf(body, variant, key);
     if (member.kind !== "method") {
       if (isStandardMember(variant, key)) return { key: "unsupported", run: () => unsupported(body, key) };
@@ -188,12 +182,23 @@ export function callMember(
 }
 
 /**
- * An object literal that gets or loses a key becomes a dictionary. The code that is emitted here then never
- * runs.
+ * Returns the plan for adding or deleting a key where that is not possible. An object literal becomes a
+ * dictionary instead, so that its plan never runs.
  */
-export function refuseNewKey(body: Body, variant: Variant): Value {
-  if (typeof variant !== "number" && variant.isDynamic !== undefined) body.set(variant.isDynamic);
-  return stop(body, "TypeError: a property can be added to or deleted from an object literal only");
+export function fixedKeysPlan(body: Body, variant: Variant): Plan {
+  const isDynamic = typeof variant === "number" ? undefined : variant.isDynamic;
+  if (isDynamic === undefined)
+    return {
+      key: "fixed",
+      run: () => throwUnsupported(body, "This property cannot be added to or deleted from this value"),
+    };
+  return {
+    key: isDynamic,
+    run: () => {
+      body.set(isDynamic);
+      return body.end("unreachable();");
+    },
+  };
 }
 
 export function callGetter(body: Body, declarations: readonly ts.ClassElement[], receiver: Value): Value {
@@ -215,49 +220,17 @@ export function callSetter(
   else callDeclared(body, setter, { receiver, given: [value] });
 }
 
-export function sequenceOf(world: World, variant: Variant): Sequence | undefined {
-  if (typeof variant === "number") return variant === STRING ? STRING : undefined;
-  return variant === world.shapes.array || variant.element !== undefined ? variant : undefined;
-}
-
-function classOf(world: World, variant: Variant): ts.ClassDeclaration | undefined {
-  if (typeof variant === "number") return libraryClass(world, PRIMITIVE_CLASSES[variant] as string);
-  if (variant.element !== undefined) return libraryClass(world, "TypedArray");
-  return variant.kind === "builtin" || variant.kind === "closure"
-    ? libraryClass(world, variant.name)
-    : variant.declaration;
-}
-
 export function nullishPlan(body: Body, key: string, verb: "read" | "set"): Plan {
   const run = (value: Value): Value => {
     if (!body.isSet(body.world.catches))
       return stop(body, `TypeError: Cannot ${verb} properties of null or undefined`);
-    return body.library(
-      `throwNullishOn${verb === "read" ? "Read" : "Write"}`,
-      value,
-      stringValue(key.replace(/^\0.*#/, "#")),
+    const name = stringValue(key.replace(/^\0.*#/, "#")).code;
+    return throwDeferred(
+      body,
+      `$.throwOn${verb === "read" ? "Read" : "Write"}(${codeAs(value, "reference")}, ${name});`,
     );
   };
   return { key: "nullish", run };
-}
-
-/** Whether such a value has this member in Node. If the library lacks it, it must not read as undefined. */
-export function isStandardMember(variant: Variant, key: string): boolean {
-  if (variant === UNDEFINED || variant === NULL) return false;
-  const isStandard = typeof variant !== "number" && variant.kind !== "sdk" && variant.kind !== "literal";
-  const name =
-    typeof variant === "number"
-      ? PRIMITIVE_CLASSES[variant]
-      : isStandard
-        ? lineageOf(variant).findLast(isOwnOfLibrary)?.name
-        : undefined;
-  return key in (Reflect.get(globalThis, name ?? "Object")?.prototype ?? {});
-}
-
-function isOwnOfLibrary({ name, declaration }: Shape): boolean {
-  return (
-    name in globalThis && (declaration === undefined || declaration.name?.text === `${name}${LIBRARY_SUFFIX}`)
-  );
 }
 
 function requireSupported(body: Body, object: Value, key: string): void {
@@ -284,7 +257,7 @@ function requireDataView(body: Body, object: Value): void {
 }
 
 function unsupported(body: Body, key: string): Value {
-  return stop(body, `${key} is not supported for this value`);
+  return throwUnsupported(body, `${key} is not supported for this value`);
 }
 
 const BY_HAND = "Use indexOf, startsWith, split or a loop over the characters.";

@@ -2,18 +2,22 @@
  * The functions that firmware/typescript/library/primitives.d.ts declares. Some are compiled in place. The
  * others are functions of the runtime with the same name.
  */
-import type ts from "typescript";
+
+import ts from "typescript";
 import type { Body } from "./body.ts";
-import { emitCall, parameterSlots } from "./calls.ts";
+import { callValue, emitCall, parameterSlots } from "./calls.ts";
+import { errorKeysOf } from "./classes.ts";
 import { conditionValue } from "./comparisons.ts";
 import { ANY_STRING, saturated, toNumber, toText } from "./conversions.ts";
 import { dispatch, isOf } from "./dispatch.ts";
 import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
-import { stop } from "./exceptions.ts";
+import { throwError, thrownValue, throwUnsupported } from "./exceptions.ts";
+import { extensionOf, isError, isExtended } from "./extensions.ts";
 import { LENGTH_MAX, ofRange, ofShapes, representationOf } from "./inferred.ts";
 import { hasFixedKeys, ownKeysOf } from "./literals.ts";
+import { bindCallback } from "./sdk-callbacks.ts";
 import { fromSdk, sdkTypeName, toSdk } from "./sdk-values.ts";
-import type { Shape } from "./shapes.ts";
+import { lineageOf, type Shape } from "./shapes.ts";
 import type { Slot } from "./slot.ts";
 import { nameOf } from "./syntax.ts";
 import type { Unit } from "./unit.ts";
@@ -31,7 +35,7 @@ import {
 /** firmware/runtime/numbers.ts has the same limit. */
 const WHOLE_MAX = 0x100_0000;
 
-type Primitive = (body: Body, one: Value, other: Value, third: Value) => Value;
+type Primitive = (body: Body, one: Value, other: Value, third: Value, fourth: Value) => Value;
 
 const IN_PLACE: Readonly<Record<string, Primitive>> = {
   whole: (body, value) => saturated(body, value, [-WHOLE_MAX, WHOLE_MAX]),
@@ -59,11 +63,28 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
   bytesPerElement: (body, array) =>
     byShape(body, array, ({ element }) => numberValue(2 ** (element?.shift ?? 3))),
   fixedKeys: (body, object) =>
-    byShape(body, object, (shape) =>
-      hasFixedKeys(body, shape)
-        ? arrayOf(body, ownKeysOf(shape).map(stringValue))
-        : stop(body, `The properties of this ${shape.name} cannot be listed. Read them by their names`),
-    ),
+    dispatch(body, object, (variant) => {
+      const keys = typeof variant === "number" ? [] : fixedKeysOf(body, variant);
+      const refuse = (): Value =>
+        throwUnsupported(body, "The properties of an object of the SDK cannot be listed");
+      return { key: JSON.stringify(keys), run: keys ? () => arrayOf(body, keys.map(stringValue)) : refuse };
+    }),
+  extensionOf: (body, object) =>
+    dispatch(body, object, (variant) => ({
+      key: isExtended(body, variant) && variant,
+      run: (one) => extensionOf(body, variant, one),
+    })),
+  standardNameOf: (body, error) =>
+    byShape(body, error, (shape) => {
+      const { originOf } = body.world.program;
+      const standard = lineageOf(shape).find(
+        ({ declaration }) => declaration && originOf(declaration) !== "app",
+      );
+      return stringValue(standard?.name ?? "");
+    }),
+  callOn: (body, callee, receiver, key, value) => callValue(body, callee, { receiver, given: [key, value] }),
+  thrownValue,
+  unsupported: (body, message) => throwUnsupported(body, message.text as string),
   resume: (body, frame) =>
     byShape(body, frame, (shape, one) => resume(body, body.world.functionOf.get(shape) as Unit, one)),
   stop: (body, message) => {
@@ -82,9 +103,10 @@ export function callPrimitive(
   const name = nameOf(declaration) as string;
   const [one = UNDEFINED_VALUE, other = UNDEFINED_VALUE, third = UNDEFINED_VALUE] = values;
   const inPlace = IN_PLACE[name];
-  if (inPlace !== undefined) return inPlace(body, one, other, third);
+  if (inPlace !== undefined) return inPlace(body, one, other, third, values[3] ?? UNDEFINED_VALUE);
   const codes = declaration.parameters.map(({ type }, index) => {
     const value = values[index] as Value;
+    if (type && ts.isFunctionTypeNode(type)) return bindCallback(body, value, type, "0").code;
     const typeName = sdkTypeName(type);
     // The library passes only numbers that fit, so they need no check.
     if (typeName === "i32" || typeName === "u32")
@@ -95,11 +117,19 @@ export function callPrimitive(
   });
   if (name === "restoreSite") body.forgetSite();
   if (declaration.getFullText().includes("@allocates")) body.noteAllocation();
+  if (declaration.getFullText().includes("@collects")) body.noteCall("allocator");
   const call = `$.${name}(${codes.join(", ")})`;
   const result = sdkTypeName(declaration.type);
   if (result === "string") return body.compute(ANY_STRING, call);
   if (result === "bigint") return body.compute(ofShapes(body.world.shapes.bigint.bit), call);
   return fromSdk(body, call, declaration.type);
+}
+
+/** The library's objects other than errors have no enumerable properties. */
+function fixedKeysOf(body: Body, shape: Shape): readonly string[] | undefined {
+  if (hasFixedKeys(body, shape)) return ownKeysOf(shape);
+  if (isError(body.world, shape)) return errorKeysOf(body.world, shape);
+  return shape.kind === "sdk" ? undefined : [];
 }
 
 function bufferOf({ viewOf }: Shape, array: Value): Value {
@@ -115,7 +145,7 @@ function byteOffsetOf({ viewOf }: Shape, array: Value): Value {
 function byShape(body: Body, object: Value, run: (shape: Shape, value: Value) => Value): Value {
   return dispatch(body, object, (variant) =>
     typeof variant === "number"
-      ? { key: "primitive", run: () => stop(body, "TypeError: an object is needed here") }
+      ? { key: "primitive", run: () => throwError(body, "TypeError", "an object is needed here") }
       : { key: variant, run: (value) => run(variant, value) },
   );
 }

@@ -1,13 +1,15 @@
 /**
  * The last pass: it prints the lowered program as one AssemblyScript file, and notes where each line is from.
  */
+
 import { basename } from "node:path";
 import type ts from "typescript";
 import type { Label, Statement } from "./code.ts";
 import { EXCEPTION } from "./exceptions.ts";
-import { representationOf, UNDEFINED } from "./inferred.ts";
+import { isNever, representationOf, UNDEFINED } from "./inferred.ts";
 import { layOut } from "./layout.ts";
 import type { Lowered } from "./lower.ts";
+import { ROOTS } from "./roots.ts";
 import type { Unit } from "./unit.ts";
 import { codeAs, MACHINE_TYPES, stringValue, UNDEFINED_VALUE } from "./values.ts";
 import { UNSET } from "./variables.ts";
@@ -22,6 +24,7 @@ export interface Printed {
 export interface PrintOptions {
   readonly heapBytes: number;
   readonly hasLog: boolean;
+  readonly collectsAlways: boolean;
 }
 
 type Emit = (text: string, node?: ts.Node) => void;
@@ -29,7 +32,7 @@ type Emit = (text: string, node?: ts.Node) => void;
 /** An error record has 24 bytes for a file's name, a colon and a line's number. */
 const FILE_NAME_BYTES_MAX = 18;
 
-export function printProgram(lowered: Lowered, options: PrintOptions): Printed {
+export function printProgram(lowered: Lowered, options: PrintOptions, rootBytes: number): Printed {
   const { world, units, needsHeap } = lowered;
   const lines: string[] = [];
   const origins: (ts.Node | undefined)[] = [];
@@ -43,27 +46,38 @@ export function printProgram(lowered: Lowered, options: PrintOptions): Printed {
   emit('import * as $dispatch from "tardigrade/firmware/sdk/dispatch";');
   const declarations = [...world.declarations.values()];
   for (const text of declarations.filter((one) => one.startsWith("import"))) emit(text);
-  emit(settings(world, { ...options, heapBytes: needsHeap ? options.heapBytes : 0 }));
+  emit(settings(world, { ...options, heapBytes: needsHeap ? options.heapBytes : 0 }, rootBytes));
   const { constants, table } = layOut(world.shapes.all);
   for (const [name, value] of constants) emit(`@inline const ${name}: u32 = ${value};`);
   for (const text of declarations.filter((one) => !one.startsWith("import"))) emit(text);
+  emit(`@global @inline function layouts(): u32 { return $layouts; }`);
+  emit(`@lazy const $layouts: u32 = u32(memory.data<u32>([${table.join(", ")}]));`);
   emit(globals(world));
   for (const unit of units) printUnit(unit, emit);
-  emit(entryPoints(lowered, table));
+  emit(entryPoints(lowered));
   return { text: `${lines.join("\n")}\n`, origins };
 }
 
-function settings({ program }: World, { heapBytes, hasLog }: PrintOptions): string {
-  const names = program.modules.map(({ fileName }) =>
-    basename(fileName)
-      .replace(/[^ -~]/g, "_")
-      .slice(-FILE_NAME_BYTES_MAX),
-  );
-  const choice = names.map((name, index) => `index == ${index} ? ${stringValue(name).code} : `).join("");
-  return `@global @lazy @inline const HEAP_BYTES: u32 = ${heapBytes};
-@global @lazy @inline const HAS_LOG: bool = ${hasLog};
-@global @lazy @inline const FILE_COUNT: u32 = ${names.length};
-@global function fileName(index: u32): string { return changetype<string>(${choice}u32(0)); }`;
+function settings({ linesBefore, catches }: World, options: PrintOptions, rootBytes: number): string {
+  const byFile = (codeOf: (file: ts.SourceFile, before: number) => string): string =>
+    [...linesBefore].reduce(
+      (earlier, [file, before]) =>
+        before === 0 ? codeOf(file, 0) : `site > ${before} ? ${codeOf(file, before)} : ${earlier}`,
+      "",
+    );
+  const shortName = ({ fileName }: ts.SourceFile): string =>
+    stringValue(
+      basename(fileName)
+        .replace(/[^ -~]/g, "_")
+        .slice(-FILE_NAME_BYTES_MAX),
+    ).code;
+  return `@global @lazy @inline const HEAP_BYTES: u32 = ${options.heapBytes};
+@global @lazy @inline const ROOT_BYTES: u32 = ${rootBytes};
+@global @lazy @inline const HAS_LOG: bool = ${options.hasLog};
+@global @lazy @inline const CATCHES: bool = ${!isNever(catches.type)};
+@global @lazy @inline const COLLECTS_ALWAYS: bool = ${options.collectsAlways};
+@global function fileNameOf(site: u32): string { return changetype<string>(${byFile(shortName)}); }
+@global function lineOf(site: u32): u32 { return ${byFile((_, before) => `site - ${before}`)}; }`;
 }
 
 /** Declares the globals, and the function that shows the collector those that can hold a reference. */
@@ -85,26 +99,19 @@ function globals(world: World): string {
     ...all.map(
       ({ name, representation, initial }) => `let ${name}: ${MACHINE_TYPES[representation]} = ${initial};`,
     ),
-    `function $visitRoots(): void { ${[...visits, ...world.roots].join(" ")} }`,
+    `@global function visitRoots(): void { $.visitHeld(); ${[...visits, ...world.roots].join(" ")} }`,
   ].join("\n");
 }
 
-function entryPoints({ start, setup, afterCallback, needsHeap }: Lowered, table: readonly number[]): string {
-  const collect = `$.noteUsage();
-  if (!$.isCollectionDue()) return;
-  const layouts = u32(memory.data<u16>([${table.join(", ")}]));
-  $visitRoots(); $.trace(layouts); $visitRoots(); $.compact(layouts);`;
-  return `function $finish(): void {
-  ${afterCallback.name}();
-  ${needsHeap ? collect : ""}
-}
-export { failure_at, failure_bytes${needsHeap ? ", heap_peak" : ""} } from "tardigrade/firmware/runtime";
+function entryPoints({ start, setup, afterCallback, needsHeap }: Lowered): string {
+  return `function $finish(): void { ${afterCallback.name}(); }
+export { failure_at, failure_bytes${needsHeap ? ", heap_peak, heap_collect" : ""} } from "tardigrade/firmware/runtime";
 export let heap_end: u32 = 0;
+${needsHeap ? "export let heap_start: u32 = 0, heap_limit: u32 = 0;" : ""}
 export function setup(): void {
   ${setup.name}();
   $.endSetup();
-  ${needsHeap ? "$.noteUsage();" : ""}
-  heap_end = HEAP_BYTES == 0 ? $.top : $.limit();
+  ${needsHeap ? "heap_start = $.bottom(); heap_limit = $.limit(); heap_end = $.end();" : "heap_end = $.top;"}
 }
 export function on_timer(id: u32): void { $dispatch.on_timer(id); $finish(); }
 export function on_shadow(at: usize, length: i32): void { $dispatch.on_shadow(at, length); $finish(); }
@@ -122,8 +129,18 @@ function printUnit({ name, node, output }: Unit, emit: Emit): void {
     ([local, representation]) => `${local}: ${MACHINE_TYPES[representation]} = 0`,
   );
   emit(`  let ${["$jump: i32 = 0", ...locals].join(", ")};`, node);
-  printStatements(output.statements, undefined, "  ", emit);
-  emit(output.signature.endsWith("void") ? "}" : "  return unreachable();\n}", node);
+  const frame = output.rootFrame;
+  if (frame !== undefined)
+    emit(`  const ${ROOTS} = $.pushRoots(${frame.bytes}, ${frame.boxesAt}) & $.rootsMask();`, node);
+  const pop = frame === undefined ? "" : `$.popRoots(${frame.bytes}); `;
+  // A result is computed without allocating, so the frame can go first.
+  printStatements(output.statements, undefined, "  ", (text, origin) =>
+    emit(
+      text.replace(/^ *(?=return[ ;])/, (indent) => indent + pop),
+      origin,
+    ),
+  );
+  emit(output.signature.endsWith("void") ? `${pop}}` : "  return unreachable();\n}", node);
 }
 
 /**

@@ -22,6 +22,7 @@ export class Scopes {
   readonly #program: Program;
   readonly #analysed = new Set<ts.Node>();
   readonly #reassigned = new Set<ts.Node>();
+  readonly #used = new Set<ts.Node>();
   readonly #capturedEarly = new Set<ts.Node>();
   readonly #captured = new Set<ts.Node>();
   readonly #captures = new Map<ts.Node, Set<ts.Node>>();
@@ -47,6 +48,11 @@ export class Scopes {
     if (this.#program.originOf(variable) === "library" && isGlobal(variable))
       return (ts.getCombinedNodeFlags(variable) & ts.NodeFlags.Const) !== 0;
     return !this.#reassigned.has(variable) && !ts.isPropertyDeclaration(variable);
+  }
+  /** Whether this declares one local variable, which no code mentions. */
+  isUnused(variable: ts.VariableDeclaration | ts.ParameterDeclaration | ts.BindingElement): boolean {
+    const isField = ts.isParameterPropertyDeclaration(variable, variable.parent);
+    return !isField && ts.isIdentifier(variable.name) && !isGlobal(variable) && !this.#used.has(variable);
   }
   needsCell(variable: ts.Node): boolean {
     return (
@@ -89,6 +95,7 @@ export class Scopes {
       } else if (isReference(node)) {
         const variable = this.#program.declarationOf(node);
         if (variable === undefined || !isVariable(variable)) return;
+        this.#used.add(variable);
         if (isAssigned(node)) this.#reassigned.add(variable);
         if (!isGlobal(variable)) this.#noteUse(node, variable, ownerOf(variable));
       } else if (ts.isBlock(node) && this.#program.originOf(node) === "app")

@@ -10,7 +10,7 @@ import type ts from "typescript";
 import { type Body, GENERATED } from "./body.ts";
 import { callValue, runsOnce } from "./calls.ts";
 import { split } from "./dispatch.ts";
-import { caught, stop } from "./exceptions.ts";
+import { propagateIfThrown, throwError, thrownValue } from "./exceptions.ts";
 import { UNDEFINED } from "./inferred.ts";
 import { fromSdk, machineTypeOf, toSdk } from "./sdk-values.ts";
 import { Slot } from "./slot.ts";
@@ -45,7 +45,9 @@ export function bindCallback(
   if (runsOnce(body.node, world.setup)) {
     const { slot, name, unit } = world.memo(body.node, type, () => ownGlobal(body, type));
     body.write(slot, closure.type);
-    body.branch(body.test(`(${name} != 0)`), () => stop(body, "setup() must not be called by the app"));
+    body.branch(body.test(`(${name} != 0)`), () =>
+      throwError(body, "TypeError", "setup() must not be called by the app"),
+    );
     body.emit(`${name} = ${reference};`);
     return { code: unit.name };
   }
@@ -53,6 +55,7 @@ export function bindCallback(
   body.write(slot, closure.type);
   body.markSite();
   const index = body.temporary("i32", `i32($.bindCallback(${name}, ${reference}, ${key}))`);
+  propagateIfThrown(body);
   return { code: `unchecked(${name}$functions[${index}])`, entry: { pool: name, index } };
 }
 
@@ -73,7 +76,8 @@ export function outermost(body: Body, lower: () => void): void {
       lower();
       body.jump(end);
     });
-    if (body.isReachable) body.library("stopUncaught", caught(body));
+    if (body.isSet(body.world.defersErrors)) body.emit("$.failIfDeferred();");
+    if (body.isReachable) body.library("stopUncaught", thrownValue(body));
   });
 }
 

@@ -1,23 +1,29 @@
 /** Calls of the SDK's functions, constructors and methods, and its properties. */
+
 import ts from "typescript";
 import type { Body } from "./body.ts";
 import { type Arguments, callValue, runsOnce } from "./calls.ts";
 import { relation } from "./comparisons.ts";
 import { ANY_STRING } from "./conversions.ts";
 import { split } from "./dispatch.ts";
-import { stop } from "./exceptions.ts";
+import { propagateIfThrown, throwUnsupported } from "./exceptions.ts";
 import { ofShapes, UNDEFINED } from "./inferred.ts";
+import { problemAt } from "./problems.ts";
 import { type BoundCallback, bindCallback, ONCE, poolMemory } from "./sdk-callbacks.ts";
 import { fromSdk, sdkName, sdkShape, toSdk } from "./sdk-values.ts";
 import { bitsOf } from "./shapes.ts";
-import { isAsync, nameOf } from "./syntax.ts";
+import { isAsync, nameOf, parametersOf } from "./syntax.ts";
 import { codeAs, numberValue, type Value } from "./values.ts";
 
 /** Each call of these adds a callback. Other methods replace the callback that they were given before. */
 const ADDING_METHODS = new Set(["onEdge", "onLine", "onFrame"]);
 
-/** These keep a pointer to a buffer or string that they are given. */
-const KEEPS_ARGUMENT = /^(Uart\.onFrame|Nodes\.add)$/;
+/** These keep a buffer or string that they are given, so the collector must know the field that holds it. */
+const KEPT_ARGUMENTS: Readonly<Record<string, { module: string; holder: string; field: string }>> = {
+  "Uart.onFrame": { module: "uart", holder: "FrameReader", field: "frame" },
+  "Nodes.add": { module: "placement", holder: "Nodes", field: "last" },
+  onHostCall: { module: "host", holder: "Handler", field: "name" },
+};
 const SETUP_ONLY =
   /^(every\w*|on(Command|HostCall|TopicsReady)|subscribe|command(Argument|Text)|metric|shadow\w+|stored|sendWithin|secondUart)$/;
 
@@ -70,13 +76,12 @@ export function callSdk(
   const isOnce = name === "after" || parameters.at(-1)?.name.getText() === "done";
   const codes = values.map((argument, index) => {
     const { type, questionToken } = parameters[index] as ts.ParameterDeclaration;
-    const missing = (): Value => stop(body, "Only the last argument of the SDK can be undefined");
+    const missing = (): Value => throwUnsupported(body, "Only the last argument of the SDK can be undefined");
     const value = questionToken
       ? split(body, argument, { kinds: UNDEFINED }, missing, (one) => one)
       : argument;
     if (type === undefined || !body.isReachable) return "";
-    if (!ts.isFunctionTypeNode(type))
-      return toSdk(body, value, type, KEEPS_ARGUMENT.test(`${nameOf(declaration.parent)}.${name}`));
+    if (!ts.isFunctionTypeNode(type)) return toSdk(body, value, type);
     const bound = bindCallback(
       body,
       value,
@@ -119,6 +124,9 @@ function invoke(
   const name = nameOf(declaration) ?? "";
   if (isConstructor || (receiver === undefined ? SETUP_ONLY.test(name) : ADDING_METHODS.has(name)))
     requireSetup(body);
+  else if (name === "wakeBy") makeRoomForSdk(body);
+  noteKeptArgument(body, receiver ? `${nameOf(declaration.parent)}.${name}` : name);
+  if (mayCallBack(declaration)) body.noteCall("sdk");
   if (isConstructor) {
     const owner = declaration.parent as ts.ClassDeclaration;
     return body.compute(
@@ -134,12 +142,41 @@ function invoke(
   return result;
 }
 
-/** lower.ts refuses such a call in a callback. One that follows an `await` is noticed when it runs. */
+/** lower.ts refuses such a call in a callback. One that follows an `await` gets a warning, and throws. */
 function requireSetup(body: Body): void {
   body.markSite();
   if (!body.isReachable) return;
   body.unit.output.setupOnlyCall = body.node;
-  if (!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) body.emit("$.requireSetup();");
+  if (!runsOnce(body.node, body.world.setup) || isAsync(body.unit.node)) {
+    body.emit("$.requireSetup();");
+    propagateIfThrown(body);
+  }
+  const advice = "This call of the SDK throws once setup() has waited. Move it before the first `await`.";
+  if (body.hasAwaited) body.unit.output.warnings.push(problemAt(body.node, advice));
+  makeRoomForSdk(body);
+}
+
+/** The SDK cannot collect while it creates its own objects (firmware/runtime/memory.ts). */
+function makeRoomForSdk(body: Body): void {
+  body.noteCall("allocator");
+  body.emit("$.collectIfAllocated();");
+}
+
+function noteKeptArgument({ world }: Body, name: string): void {
+  const kept = KEPT_ARGUMENTS[name];
+  if (kept === undefined) return;
+  const alias = `${kept.holder}$holder`;
+  world.declarations.set(
+    alias,
+    `import { ${kept.holder} as ${alias} } from "tardigrade/firmware/sdk/${kept.module}";`,
+  );
+  world.roots.add(`$.visitSdkField(idof<${alias}>(), offsetof<${alias}>("${kept.field}"));`);
+}
+
+/** An object that takes a callback may call it from any of its methods. The SDK's functions do not. */
+function mayCallBack({ parent }: ts.SignatureDeclaration): boolean {
+  const parameters = ts.isClassDeclaration(parent) ? parent.members.flatMap(parametersOf) : [];
+  return parameters.some(({ type }) => type !== undefined && ts.isFunctionTypeNode(type));
 }
 
 /** Without its `done` callback, a method returns a promise of the status. */

@@ -15,7 +15,7 @@ import {
 } from "./conversions.ts";
 import { split } from "./dispatch.ts";
 import { longCode } from "./elements.ts";
-import { stop } from "./exceptions.ts";
+import { propagateIfThrown, throwError } from "./exceptions.ts";
 import { BOOLEAN, NULLISH, ofKinds, ofRange, ofShapes, STRING } from "./inferred.ts";
 import type { Shape } from "./shapes.ts";
 import { codeAs, floatOf, low32Of, typedValue, UNDEFINED_VALUE, type Value } from "./values.ts";
@@ -51,10 +51,8 @@ export function machineTypeOf(type: ts.TypeNode | undefined): string {
   return name === "boolean" ? "bool" : name === "bigint" ? "u64" : name;
 }
 
-/**
- * Returns the AssemblyScript expression for an argument. `isKept` says that the SDK keeps a buffer or string.
- */
-export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = false): string {
+/** Returns the AssemblyScript expression for an argument. */
+export function toSdk(body: Body, value: Value, type: ts.TypeNode): string {
   const name = sdkTypeName(type);
   const range = INTEGER_RANGES[name];
   if (range !== undefined) return `${name}(i32(${low32Of(saturated(body, value, range))}))`;
@@ -62,7 +60,7 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
     return `${machineTypeOf(type)}(${longCode(body, value)})`;
   if (name === "f32" || name === "f64") return `${name}(f64(${floatOf(toNumber(body, value))}))`;
   if (name === "boolean") return codeAs(conditionValue(body, truthOf(body, value)), "bool");
-  if (name === "string") return `changetype<string>(${checked(body, toText(body, value), isKept)})`;
+  if (name === "string") return `changetype<string>(${codeAs(toText(body, value), "reference")})`;
   const { world } = body;
   const typed = world.shapes.typedArrays.get(name);
   const declaration = typed === undefined ? classOfType(world, type) : undefined;
@@ -70,7 +68,7 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
   const machineType = declaration ? sdkName(world, declaration) : `StaticArray<${typed?.element?.name}>`;
   const accepts = (member: string): boolean => type.getText().endsWith(`| ${member}`);
   const raw = (code: string): Value => body.compute(ofShapes(shape.bit), code);
-  const wrong = (): Value => stop(body, `TypeError: the SDK needs a ${name} here`);
+  const wrong = (): Value => throwError(body, "TypeError", `the SDK needs a ${name} here`);
   const other = (given: Value): Value => {
     if (accepts("null")) return split(body, given, { kinds: NULLISH }, () => raw("u32(0)"), wrong);
     return accepts("string")
@@ -78,12 +76,7 @@ export function toSdk(body: Body, value: Value, type: ts.TypeNode, isKept = fals
       : wrong();
   };
   const object = split(body, value, { kinds: 0, shapes: shape.bit }, (given) => given, other);
-  return `changetype<${machineType}>(${checked(body, object, isKept && typed !== undefined)})`;
-}
-
-function checked(body: Body, value: Value, isKept: boolean): string {
-  if (isKept) body.markSite();
-  return isKept ? `$.keptBySdk(${codeAs(value, "reference")})` : codeAs(value, "reference");
+  return `changetype<${machineType}>(${codeAs(object, "reference")})`;
 }
 
 /** Evaluates an AssemblyScript expression of this type. */
@@ -106,7 +99,7 @@ export function fromSdk(body: Body, code: string, type: ts.TypeNode | undefined)
     case "i64":
       return body.compute(ofRange(-(2 ** 63), 2 ** 63), `f64(${code})`);
     case "bigint":
-      return body.allocate(ofShapes(world.shapes.bigint.bit), `$.newBigint(${code})`);
+      return body.allocate(ofShapes(world.shapes.bigint.bit), `$.newBigint(${body.temporary("i64", code)})`);
     case "string":
       return body.compute(ANY_STRING, `changetype<u32>(${code})`);
   }
@@ -124,7 +117,9 @@ function textCode(body: Body, type: ts.TypeNode, text: Value, textClass: string)
   const scratch = `$text${earlier.length || ""}`;
   body.world.declarations.set(scratch, `const ${scratch} = new ${textClass}(${SCRATCH_TEXT_BYTES});`);
   body.markSite();
-  return `changetype<u32>($.textOfString(${scratch}, ${codeAs(text, "reference")}))`;
+  body.emit(`$.textOfString(${scratch}, ${codeAs(text, "reference")});`);
+  propagateIfThrown(body);
+  return `changetype<u32>(${scratch})`;
 }
 
 function classOfType(world: World, type: ts.TypeNode): ts.ClassDeclaration {

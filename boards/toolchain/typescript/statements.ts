@@ -5,7 +5,7 @@ import { createClosure } from "./calls.ts";
 import { classNamed, classShape } from "./classes.ts";
 import { strictEquality } from "./comparisons.ts";
 import { lowerCondition } from "./conditions.ts";
-import { stop, throwValue } from "./exceptions.ts";
+import { throwError, throwValue } from "./exceptions.ts";
 import { lowerJump, lowerReturn, lowerTry, within } from "./exits.ts";
 import { lowerLoop } from "./loops.ts";
 import { Refusal } from "./problems.ts";
@@ -74,19 +74,19 @@ function lowerAccepted(body: Body, node: ts.Statement): void {
     initializeVariable(body, node, body.expression(node.expression));
 }
 
-/** Where nothing catches, `throw new Error("text")` needs no error object, and so no heap. */
+/**
+ * Where nothing catches, `throw new Error("text")` needs no error object, and so no heap. The library's own
+ * errors are deferred otherwise.
+ */
 function lowerThrow(body: Body, node: ts.Expression): void {
   const { world } = body;
-  if (ts.isNewExpression(node) && node.arguments?.length === 1 && !body.isSet(world.catches)) {
+  const { originOf } = world.program;
+  const needsObject = body.isSet(world.catches) && originOf(node) === "app";
+  if (ts.isNewExpression(node) && node.arguments?.length === 1 && !needsObject) {
     const [message] = node.arguments;
     const declaration = classNamed(world, node.expression);
-    if (
-      declaration &&
-      world.program.originOf(declaration) === "library" &&
-      message &&
-      ts.isStringLiteralLike(message)
-    ) {
-      stop(body, `${node.expression.getText()}: ${message.text}`);
+    if (declaration && originOf(declaration) === "library" && message && ts.isStringLiteralLike(message)) {
+      throwError(body, node.expression.getText(), message.text);
       return;
     }
   }

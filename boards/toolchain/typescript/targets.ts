@@ -3,7 +3,7 @@ import ts from "typescript";
 import { readThis, superMembers } from "./access.ts";
 import type { Body } from "./body.ts";
 import { toText } from "./conversions.ts";
-import { asDeclared } from "./declared-types.ts";
+import { asDeclared, asDeclaredVariable } from "./declared-types.ts";
 import { isOf, split } from "./dispatch.ts";
 import { throwError } from "./exceptions.ts";
 import { readIndexed, writeIndexed } from "./indexing.ts";
@@ -67,11 +67,22 @@ export function placeOf(body: Body, expression: ts.Expression): Place {
     const key = body.hold(body.expression(node.argumentExpression));
     return {
       read: () => asDeclared(body, readIndexed(body, object, key), node),
-      write: (value) => writeIndexed(body, object, key, value),
+      write: (value) => writeIndexed(body, object, key, value, literalKeysOf(body, node.argumentExpression)),
     };
   }
   const refused = body.refuse("This cannot be assigned to. Assign to a variable, a property or an element.");
   return { read: () => refused, write: () => undefined };
+}
+
+/** Returns the strings that a key can be by its declared type, if that lists them. */
+function literalKeysOf({ world }: Body, key: ts.Expression): readonly string[] | undefined {
+  const { checker } = world.program;
+  return world.memo(key, "literal keys", () => {
+    const declared = checker.getTypeAtLocation(key);
+    const type = checker.getBaseConstraintOfType(declared) ?? declared;
+    const parts = type.isUnion() ? type.types : [type];
+    return parts.every((part) => part.isStringLiteral()) ? parts.map(({ value }) => value) : undefined;
+  });
 }
 
 export function isPattern(node: ts.Node): node is ts.ArrayLiteralExpression | ts.ObjectLiteralExpression {
@@ -88,7 +99,7 @@ export function bind(body: Body, target: ts.BindingName | ts.Expression, value: 
     initializeVariable(
       body,
       target.parent,
-      hasReliableType(target.parent) ? asDeclared(body, value, target) : value,
+      hasReliableType(target.parent) ? asDeclaredVariable(body, value, target as ts.Identifier) : value,
     );
   else placeOf(body, target).write(value);
 }

@@ -1,7 +1,8 @@
 /**
  * Translates an app in TypeScript to AssemblyScript. docs/internals/typescript-front-end.md explains the
- * passes: program.ts, unsupported.ts, scopes.ts, lower.ts and print.ts.
+ * passes: program.ts, unsupported.ts, scopes.ts, lower.ts, roots.ts, suspension.ts and print.ts.
  */
+
 import { relative } from "node:path";
 import type ts from "typescript";
 import type { Diagnostic } from "../compile.ts";
@@ -10,6 +11,8 @@ import { lowerProgram } from "./lower.ts";
 import { type PrintOptions, printProgram } from "./print.ts";
 import type { Problem } from "./problems.ts";
 import { loadProgram, type Program, type ProgramOptions } from "./program.ts";
+import { addRoots } from "./roots.ts";
+import { makeResumable } from "./suspension.ts";
 import type { Unit } from "./unit.ts";
 import { unsupportedSyntax } from "./unsupported.ts";
 
@@ -24,12 +27,16 @@ export interface Translation {
   /** This is empty if there is a diagnostic. */
   readonly text: string;
   readonly diagnostics: readonly Diagnostic[];
+  /** Each begins with its file and line. */
+  readonly warnings: readonly string[];
   /** For each line of `text`: the file, line and column that it is from, counted from 0. */
   readonly origins: readonly (readonly [string, number, number] | null)[];
   /** The functions of the source, by their names in `text`. */
   readonly functions: Readonly<Record<string, Declared>>;
   /** The size of the heap, or 0 if the app does not allocate after setup(). */
   readonly heapBytes: number;
+  /** The app's files with their numbers of lines, in the order in which sites count them (world.ts). */
+  readonly siteFiles: readonly (readonly [string, number])[];
 }
 
 export function translate(options: TranslateOptions): Translation {
@@ -44,7 +51,7 @@ export function translate(options: TranslateOptions): Translation {
     const diagnostics = [...distinct.values()].sort(
       (a, b) => a.file.localeCompare(b.file) || a.line - b.line,
     );
-    return { text: "", diagnostics, origins: [], functions: {}, heapBytes: 0 };
+    return { text: "", diagnostics, warnings: [], origins: [], functions: {}, heapBytes: 0, siteFiles: [] };
   };
   const early = [...program.problems, ...unsupportedSyntax(program)];
   if (early.length > 0) return refused(early);
@@ -60,10 +67,15 @@ export function translate(options: TranslateOptions): Translation {
   const inferred = lowerProgram(program, setup);
   const lowered = { ...inferred, needsHeap: inferred.needsHeap || options.wantsHeap };
   if (lowered.problems.length > 0) return refused(lowered.problems);
-  const { text, origins } = printProgram(lowered, options);
+  const { world, units } = lowered;
+  const rootBytes = lowered.needsHeap ? addRoots(units, options.heapBytes) : 0;
+  for (const unit of units) if (unit.frame !== undefined) makeResumable(world, unit, unit.frame);
+  const { text, origins } = printProgram(lowered, options, rootBytes);
+  const warnings = lowered.warnings.map((problem) => diagnosticOf(problem, pathOf(problem.file)));
   return {
     text,
     diagnostics: [],
+    warnings: [...new Set(warnings.map(({ file, line, message }) => `${file}:${line}: ${message}`))],
     origins: origins.map((node) => {
       if (node === undefined) return null;
       const file = node.getSourceFile();
@@ -74,6 +86,7 @@ export function translate(options: TranslateOptions): Translation {
       lowered.units.map((unit) => [unit.name, declaredOf(program, unit, pathOf)]),
     ),
     heapBytes: lowered.needsHeap ? options.heapBytes : 0,
+    siteFiles: [...world.linesBefore.keys()].map((file) => [pathOf(file), file.getLineStarts().length]),
   };
 }
 

@@ -65,10 +65,17 @@ export class Unit {
 export interface Output {
   /** The parameters and the result type, as AssemblyScript. */
   signature: string;
+  /** The parameters that hold values of the program. */
+  readonly parameters: Map<string, Representation>;
+  /** The layout of its frame on the root stack, if it has one (roots.ts). */
+  rootFrame: { readonly bytes: number; readonly boxesAt: number } | undefined;
   statements: Statement[];
   readonly locals: Map<string, Representation>;
   readonly callees: Set<Unit>;
   readonly problems: Problem[];
+  readonly warnings: Problem[];
+  /** The expressions that never give a value. A cause is a message, or a function that never returns. */
+  readonly deadEnds: { readonly node: ts.Node; readonly cause: string | Unit }[];
   allocates: boolean;
   /** A call of the SDK that works only until setup() has returned. */
   setupOnlyCall: ts.Node | undefined;
@@ -77,10 +84,14 @@ export interface Output {
 export function emptyOutput(): Output {
   return {
     signature: "(): void",
+    parameters: new Map(),
+    rootFrame: undefined,
     statements: [],
     locals: new Map(),
     callees: new Set(),
     problems: [],
+    warnings: [],
+    deadEnds: [],
     allocates: false,
     setupOnlyCall: undefined,
   };

@@ -36,7 +36,8 @@ function statementProblem({ checker, declarationOf }: Program, node: ts.Node): s
     return "A class must be declared at the top level of a file. Move it there, and pass what it needs to its constructor.";
   if (ts.isForOfStatement(node) && node.awaitModifier)
     return "`for await` is not supported. Write `await` inside the loop.";
-  if (ts.isForInStatement(node) && checker.isArrayLikeType(checker.getTypeAtLocation(node.expression)))
+  const listed = ts.isForInStatement(node) && checker.getTypeAtLocation(node.expression);
+  if (listed && !(listed.flags & ts.TypeFlags.Any) && checker.isArrayLikeType(listed))
     return "`for…in` gives an array's indexes as strings. Write `for (const [index, value] of array.entries())`.";
   if (ts.isReturnStatement(node) && node.expression && ts.isConstructorDeclaration(unitNodeOf(node)))
     return "A constructor cannot return a value. Write a static method that returns the object.";

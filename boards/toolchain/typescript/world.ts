@@ -28,6 +28,8 @@ export class World {
   readonly exception: Slot = new Slot();
   /** This becomes true if the program can catch an exception. Otherwise `throw` just stops the app. */
   readonly catches: Slot = new Slot();
+  /** This becomes true if an exception can be deferred (firmware/runtime/exceptions.ts). */
+  readonly defersErrors: Slot = new Slot();
   /** This becomes true if the program parses JSON, whose values need not be of their declared types. */
   readonly parsesJson: Slot = new Slot();
   /** This becomes true if a `+` that TypeScript takes for a string can give a number. */
@@ -40,6 +42,8 @@ export class World {
   readonly roots: Set<string> = new Set();
   /** The function of each closure's shape, and of the frame of each async function. */
   readonly functionOf: Map<Shape, Unit> = new Map();
+  /** A *site* numbers the lines of all the app's files in a row. This has the lines before each file. */
+  readonly linesBefore: Map<ts.SourceFile, number> = new Map();
   readonly #readers = new Map<Slot, Set<Unit>>();
   /** The function that the app exports as `setup`. */
   setup: ts.Node | undefined;
@@ -50,6 +54,12 @@ export class World {
   constructor(program: Program) {
     this.program = program;
     this.scopes = new Scopes(program);
+    let lines = 0;
+    // The main file comes first, because small numbers take the least code.
+    for (const file of program.modules.toReversed()) {
+      this.linesBefore.set(file, lines);
+      lines += file.getLineStarts().length;
+    }
   }
 
   uniqueName(stem: string): string {

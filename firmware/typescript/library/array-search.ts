@@ -3,7 +3,7 @@ import { isSameValueZero } from "./collections.ts";
 import { relativeIndex } from "./indexes.ts";
 import { ENTRIES, KEYS, VALUES } from "./iterator.ts";
 import { IndexIterator } from "./iterators.ts";
-import { hasElement, whole } from "./primitives";
+import { createArray, hasElement, isArray, whole } from "./primitives";
 import { joinTexts } from "./string.ts";
 
 export type Visitor<T, Result> = (value: T, index: number, array: T[]) => Result;
@@ -122,8 +122,11 @@ export class SequenceSearch<T> {
   }
 
   join(this: T[], separator: unknown = ","): string {
-    const texts = new Array<string>(this.length);
-    for (let index = 0; index < this.length; index++) texts[index] = `${this[index] ?? ""}`;
+    const texts = createArray<string>(this.length);
+    for (let index = 0; index < this.length; index++) {
+      const value = this[index];
+      texts[index] = isArray(value) ? nestedText(this, value) : `${value ?? ""}`;
+    }
     return joinTexts(texts, `${separator}`);
   }
   toString(this: T[]): string {
@@ -139,4 +142,33 @@ export class SequenceSearch<T> {
   entries(this: T[]): IndexIterator {
     return new IndexIterator(this, ENTRIES);
   }
+}
+
+/** An array that is being converted to text, inside those of `outer`. */
+class Nesting {
+  index: i32 = 0;
+
+  constructor(
+    readonly array: unknown[],
+    readonly outer: Nesting | undefined,
+  ) {}
+}
+
+/** This does not recurse, so deep input cannot overflow the stack. An array inside itself gives no text. */
+function nestedText(outermost: unknown, array: unknown[]): string {
+  const parts: string[] = [];
+  let open = array === outermost ? undefined : new Nesting(array, undefined);
+  while (open !== undefined) {
+    if (open.index >= open.array.length) {
+      open = open.outer;
+      continue;
+    }
+    if (open.index > 0) parts.push(",");
+    const value = open.array[open.index++];
+    let same: Nesting | undefined = open;
+    while (same !== undefined && same.array !== value) same = same.outer;
+    if (!isArray(value)) parts.push(`${value ?? ""}`);
+    else if (same === undefined && value !== outermost) open = new Nesting(value, open);
+  }
+  return joinTexts(parts, "");
 }

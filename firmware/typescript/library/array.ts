@@ -1,13 +1,12 @@
 /** The methods of arrays and typed arrays that change or copy them, and the static members of `Array`. */
 import { SequenceSearch, type Visitor } from "./array-search.ts";
 import { relativeIndex } from "./indexes.ts";
-import { appendAll, listOf } from "./iterators.ts";
+import { appendAll, isIterable, listOf } from "./iterators.ts";
 import {
   bufferOf,
   byteOffsetOf,
   bytesPerElement,
   copyElements,
-  createArray,
   createLike,
   createView,
   hasElement,
@@ -18,7 +17,10 @@ import {
 } from "./primitives";
 import { sortList } from "./sort.ts";
 
-type Comparer<T> = (one: T, other: T) => number;
+type Comparer<T> = (one: T, other: T) => unknown;
+
+/** An array with more elements would not fit into any heap. */
+const LENGTH_MAX = 8192;
 
 /** What arrays and typed arrays have in common. */
 class Sequence<T> extends SequenceSearch<T> {
@@ -64,7 +66,7 @@ class Sequence<T> extends SequenceSearch<T> {
     return fillFrom(this, sorted, 0);
   }
   toSorted(this: T[], compare?: Comparer<T>): T[] {
-    return copyOf(this).sort(compare);
+    return copyOf(this).sort(compare as never);
   }
   toReversed(this: T[]): T[] {
     return copyOf(this).reverse();
@@ -96,7 +98,7 @@ export class ArrayObject<T> extends Sequence<T> {
   static from(source: unknown, convert?: (value: unknown, index: number) => unknown): unknown[] {
     if (!convert) return elementsOf(source);
     const list: unknown[] = [];
-    for (const value of (isIndexed(source) ? elementsOf(source) : source) as Iterable<unknown>)
+    for (const value of (isIterable(source) ? source : elementsOf(source)) as Iterable<unknown>)
       list.push(convert(value, list.length));
     return list;
   }
@@ -165,11 +167,11 @@ export class ArrayObject<T> extends Sequence<T> {
     return this;
   }
   flat(this: T[], depth = 1): unknown[] {
-    return flatten([], this, whole(depth));
+    return flatten(this, Math.min(whole(depth), LENGTH_MAX));
   }
   /** @specialize */
   flatMap(this: T[], convert: Visitor<T, unknown>): unknown[] {
-    return flatten([], this.map(convert), 1);
+    return flatten(this.map(convert), 1);
   }
 }
 
@@ -227,28 +229,27 @@ export class TypedArrayObject<T> extends Sequence<T> {
 }
 
 /** Implements `array.length = length`. */
-export function setLength(array: unknown[], length: number): void {
-  if (length !== length >>> 0) throw new RangeError("Invalid array length");
+export function setLength(array: unknown[], given: number): void {
+  const length = +given;
+  if (length !== length >>> 0 || length > LENGTH_MAX) throw new RangeError("Invalid array length");
   resize(array, length);
-}
-
-/** Whether this is an object that has a length, but cannot be iterated. */
-function isIndexed(source: unknown): boolean {
-  return (
-    typeof source === "object" &&
-    !isArray(source) &&
-    !isTypedArray(source) &&
-    (source as ArrayLike<unknown>).length !== undefined
-  );
 }
 
 /** Returns a new array with the elements of an iterable, or of an object that has a length. */
 function elementsOf(source: unknown): unknown[] {
-  if (!isIndexed(source)) return listOf(source);
-  const like = source as ArrayLike<unknown>;
-  const list = createArray<unknown>(Math.max(whole(like.length), 0));
+  if (isIterable(source)) return listOf(source);
+  const like = source as never;
+  const list: unknown[] = [];
+  setLength(list, Math.max(whole(lengthIn(source)), 0));
   for (let index = 0; index < list.length; index++) list[index] = like[index];
   return list;
+}
+
+/** @loose */
+function lengthIn(source: unknown): unknown {
+  return typeof source === "number" || typeof source === "boolean"
+    ? 0
+    : (source as ArrayLike<unknown>).length;
 }
 
 /** @specialize */
@@ -270,13 +271,22 @@ function replaceRange(array: unknown[], at: number, removed: number, added: numb
   resize(array, length + added - removed);
 }
 
-function flatten(into: unknown[], array: unknown[], depth: number): unknown[] {
-  for (let index = 0; index < array.length; index++) {
-    const value = array[index];
-    if (depth > 0 && isArray(value)) flatten(into, value, depth - 1);
-    else if (hasElement(array, index)) into.push(value);
+/** This takes one level at a time, so that deeply nested input cannot overflow the stack. */
+function flatten(array: unknown[], depth: number): unknown[] {
+  let list = array;
+  for (let left = depth, isNested = true; isNested; left = (left - 1) | 0) {
+    const flatter: unknown[] = [];
+    isNested = false;
+    for (let index = 0; index < list.length; index++) {
+      const value = list[index];
+      if (left > 0 && isArray(value)) {
+        for (let at = 0; at < value.length; at++) if (hasElement(value, at)) flatter.push(value[at]);
+        isNested = left > 1;
+      } else if (hasElement(list, index)) flatter.push(value);
+    }
+    list = flatter;
   }
-  return into;
+  return list;
 }
 
 /** @specialize */

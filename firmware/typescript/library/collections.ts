@@ -19,6 +19,12 @@ export function isSameValueZero(one: unknown, other: unknown): boolean {
   return one === other || (Number.isNaN(one) && Number.isNaN(other));
 }
 
+/** A string has elements too, but is no pair of a key and a value. */
+export function checkedEntry<Pair>(entry: Pair): Pair {
+  if (typeof entry !== "object") throw new TypeError("An entry must be an array of a key and a value");
+  return entry;
+}
+
 export class EntryIterator extends Cursor {
   constructor(
     private entry: Entry | undefined,
@@ -96,7 +102,8 @@ export class Collection {
 export class MapObject extends Collection {
   constructor(entries?: Iterable<readonly [unknown, unknown]> | null) {
     super();
-    if (entries) for (const entry of entries) this.put(entry[0], entry[1]);
+    if (entries !== undefined && entries !== null)
+      for (const entry of entries) this.put(checkedEntry(entry)[0], entry[1]);
   }
   get(key: unknown): unknown {
     return this.before(key).next?.value;
@@ -113,7 +120,7 @@ export class MapObject extends Collection {
 export class SetObject extends Collection {
   constructor(values?: Iterable<unknown> | null) {
     super();
-    if (values) for (const value of values) this.add(value);
+    if (values !== undefined && values !== null) for (const value of values) this.add(value);
   }
   add(value: unknown): this {
     this.put(value, value === 0 ? 0 : value);

@@ -1,6 +1,6 @@
 /** `console`, and the figures of the heap. For a direct call, the front end joins the arguments itself. */
 import { ErrorObject } from "./errors.ts";
-import { heapPeakBytes, heapSizeBytes, stop, writeLog } from "./primitives";
+import { collectIfAllocated, heapPeakBytes, heapSizeBytes, unsupported, writeLog } from "./primitives";
 import { joinTexts } from "./string.ts";
 
 export class consoleObject {
@@ -41,7 +41,7 @@ export function refusePlaceholders(first: unknown): void {
   if (typeof first !== "string") return;
   for (let at = 1; at < first.length; at++)
     if (first.charCodeAt(at - 1) === 0x25 && "sdifjoOc%".includes(first[at]))
-      stop("The placeholders of console.log, such as %d, are not supported. Pass one template string");
+      unsupported("The placeholders of console.log, such as %d, are not supported. Pass one template string");
 }
 
 export function consoleText(value: unknown): string {
@@ -49,11 +49,12 @@ export function consoleText(value: unknown): string {
   if (typeof value === "bigint") return `${value}n`;
   if (value instanceof ErrorObject) return value.toString();
   if (typeof value === "function" || (typeof value === "object" && value !== null))
-    return stop("console.log cannot print an object or an array. Pass JSON.stringify(value)");
+    return unsupported("console.log cannot print an object or an array. Pass JSON.stringify(value)");
   return `${value}`;
 }
 
 export function heapPeak(): number {
+  collectIfAllocated();
   return heapPeakBytes();
 }
 export function heapSize(): number {

@@ -1,5 +1,5 @@
 /** `DataView`, over the bytes of a typed array. */
-import { bitsOfFloat, byteAt, byteCount, floatFromBits, setByteAt, whole } from "./primitives";
+import { bitsOfFloat, byteAt, byteCount, floatFromBits, isTypedArray, setByteAt, whole } from "./primitives";
 
 export class DataViewObject {
   readonly byteOffset: number;
@@ -10,6 +10,7 @@ export class DataViewObject {
     offset?: number,
     length?: number,
   ) {
+    if (!isTypedArray(buffer)) throw new TypeError("A DataView needs the buffer of a typed array");
     const from = whole(offset);
     const count = length === undefined ? byteCount(buffer) - from : whole(length);
     if (from < 0 || count < 0 || from + count > byteCount(buffer))

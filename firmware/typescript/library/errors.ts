@@ -1,29 +1,38 @@
 /** `Error` and its standard subclasses. */
-import { stop } from "./primitives";
+import {
+  deferredKey,
+  deferredMessage,
+  isDeferred,
+  isDeferredRangeError,
+  stop,
+  thrownValue,
+  unsupported,
+} from "./primitives";
 
 export class ErrorObject {
-  name = "Error";
-  readonly message: string;
+  name: unknown = "Error";
+  readonly message: unknown;
   readonly cause: unknown;
-  /** The front end reads this for `"cause" in error`, because a cause can be undefined. */
+  /** Whether the constructor was given a cause, which can be undefined. */
   readonly $hasCause: boolean;
 
-  constructor(message?: string, options?: { cause?: unknown }) {
+  constructor(message?: unknown, options?: unknown) {
     this.message = message === undefined ? "" : `${message}`;
-    this.cause = options?.cause;
-    this.$hasCause = options !== undefined && options !== null && "cause" in options;
+    this.cause =
+      options === undefined || options === null ? undefined : (options as never)["cause" as string];
+    this.$hasCause = typeof options === "object" && options !== null && "cause" in options;
   }
   /** A board keeps no stack, so this is only the first line of Node's. */
   get stack(): string {
     return this.toString();
   }
   set stack(_: string) {
-    stop("The stack of an error cannot be set");
+    unsupported("The stack of an error cannot be set");
   }
   toString(): string {
-    return this.name === "" || this.message === ""
-      ? this.name + this.message
-      : `${this.name}: ${this.message}`;
+    const name = this.name === undefined ? "Error" : `${this.name}`;
+    const message = this.message === undefined ? "" : `${this.message}`;
+    return name === "" || message === "" ? name + message : `${name}: ${message}`;
   }
 }
 
@@ -43,14 +52,25 @@ export class AggregateErrorObject extends ErrorObject {
   override name = "AggregateError";
   readonly errors: unknown[];
 
-  constructor(errors: Iterable<unknown>, message?: string, options?: { cause?: unknown }) {
+  constructor(errors: Iterable<unknown>, message?: unknown, options?: unknown) {
     super(message, options);
     this.errors = [...errors];
   }
 }
 
-/** It allocates nothing for an error or a string, so that it works in an app that has no heap. */
+export function hasCause(error: ErrorObject): boolean {
+  return error.$hasCause || error.cause !== undefined;
+}
+
+/** Returns the caught exception, and creates it if it was deferred (firmware/runtime/exceptions.ts). */
+export function takeException(): unknown {
+  if (!isDeferred()) return thrownValue();
+  const message = deferredKey().length === 0 ? deferredMessage() : `${deferredMessage()}${deferredKey()}')`;
+  return isDeferredRangeError() ? new RangeErrorObject(message) : new TypeErrorObject(message);
+}
+
+/** This neither throws nor allocates, so that it also works in an app that has no heap. */
 export function stopUncaught(thrown: unknown): never {
-  if (thrown instanceof ErrorObject) return stop(thrown.message === "" ? thrown.name : thrown.message);
-  return stop(typeof thrown === "string" ? thrown : "an exception that nothing catches");
+  const text = thrown instanceof ErrorObject ? thrown.message || thrown.name : thrown;
+  return stop(typeof text === "string" ? text : "an exception that nothing catches");
 }

@@ -6,6 +6,10 @@
  * function of that name. A class such as `StringObject` is never instantiated: it holds the methods of
  * strings, and the static members of `String`. Its static `call` stands for `String(x)`, and `construct` for
  * `new`. A method with a digit at its end, such as `push1`, is used for calls with that number of arguments.
+ * A function such as `setTimeoutWithMore` is used for calls with more arguments than `setTimeout` declares.
+ *
+ * An app can pass anything for any parameter. One that is declared as a number or a boolean arrives
+ * unchecked, so convert it before you compare or keep it. One that is declared as a function is checked.
  */
 export * from "./array.ts";
 export * from "./collections.ts";
@@ -19,5 +23,6 @@ export * from "./number.ts";
 export * from "./object.ts";
 export * from "./operators.ts";
 export * from "./promise.ts";
+export * from "./sequence-keys.ts";
 export * from "./string.ts";
 export * from "./timers.ts";

@@ -1,8 +1,8 @@
 /** Iteration, for `for…of`, `for…in`, spread and destructuring. */
-import { MapObject, SetObject } from "./collections.ts";
+import { Collection, MapObject, SetObject } from "./collections.ts";
 import { Cursor, KEYS, VALUES } from "./iterator.ts";
 import { DictionaryObject, hasEntry, keysOf } from "./object.ts";
-import { isArray, isTypedArray, stop, substring } from "./primitives";
+import { isArray, isTypedArray, substring } from "./primitives";
 import { codePointOf } from "./string.ts";
 
 export class IndexIterator extends Cursor {
@@ -69,8 +69,13 @@ export function iterate(source: unknown): Cursor | TextIterator {
   if (source instanceof MapObject) return source.entries();
   if (source instanceof SetObject) return source.values();
   if (source instanceof Cursor) return source;
-  if (source === undefined || source === null) throw new TypeError("the value is not iterable");
-  return stop("Only arrays, strings, maps, sets and their iterators can be iterated");
+  throw new TypeError("the value is not iterable");
+}
+
+/** @specialize */
+export function isIterable(source: unknown): boolean {
+  if (typeof source === "string" || isArray(source) || isTypedArray(source)) return true;
+  return source instanceof Collection || source instanceof Cursor;
 }
 
 export function appendAll<T>(target: T[], source: unknown): T[] {

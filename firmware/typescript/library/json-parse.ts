@@ -1,7 +1,17 @@
 /** Reading JSON text (RFC 8259). It does not recurse, so deeply nested input cannot overflow the stack. */
+import { Level } from "./json-walk.ts";
 import { afterDigits, digitOf, readDecimal } from "./number.ts";
-import { DictionaryObject, writeEntry } from "./object.ts";
-import { codeUnitAt, isArray, isStringAt, newString, setCodeUnit, substring, useJson } from "./primitives";
+import { DictionaryObject, keysOf, readEntry, withEntry, writeEntry } from "./object.ts";
+import {
+  callOn,
+  codeUnitAt,
+  isArray,
+  isStringAt,
+  newString,
+  setCodeUnit,
+  substring,
+  useJson,
+} from "./primitives";
 import { joinTexts, unitAt } from "./string.ts";
 
 const QUOTE = 0x22;
@@ -144,5 +154,28 @@ class Reader {
   }
   private require(isValid: boolean): void {
     if (!isValid) throw new SyntaxError(`The text is not valid JSON at position ${this.at}`);
+  }
+}
+
+/** Passes each value that was parsed to the reviver of `JSON.parse`, the innermost first. */
+export function revive(parsed: unknown, reviver: unknown): unknown {
+  const root = withEntry(undefined, "", parsed);
+  let level = new Level(root, [""], undefined);
+  while (true) {
+    if (level.advance()) {
+      const value = level.take();
+      if (isArray(value) || value instanceof DictionaryObject) {
+        level = new Level(value, isArray(value) ? undefined : keysOf(value), level);
+        continue;
+      }
+    } else if (level.outer === undefined) return readEntry(root, "");
+    else level = level.outer;
+    const { holder } = level;
+    const key = `${level.key}`;
+    const revived = callOn(reviver, holder, key, level.take());
+    if (isArray(holder) || holder instanceof DictionaryObject) {
+      if (revived === undefined) delete (holder as never)[key];
+      else (holder as never)[key] = revived as never;
+    }
   }
 }

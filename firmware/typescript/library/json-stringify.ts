@@ -1,7 +1,9 @@
 /** `JSON`, and the writing of JSON text. */
-import { parseJson } from "./json-parse.ts";
-import { entryOf, keysOf } from "./object.ts";
-import { codeUnitAt, isArray, isTypedArray, stop, substring, whole } from "./primitives";
+
+import { parseJson, revive } from "./json-parse.ts";
+import { Level } from "./json-walk.ts";
+import { keysOf, withEntry } from "./object.ts";
+import { callOn, codeUnitAt, isArray, substring, whole } from "./primitives";
 import { codePointOf, joinTexts } from "./string.ts";
 
 const ESCAPED = '"\\\b\f\n\r\t';
@@ -9,79 +11,75 @@ const ESCAPES = '"\\bfnrt';
 const HEX_DIGITS = "0123456789abcdef";
 
 export class JSONObject {
-  static parse(text: string, reviver?: unknown): unknown {
-    if (reviver !== undefined) stop("JSON.parse does not support a reviver. Convert the values afterwards");
-    return parseJson(`${text}`);
+  static parse(text: unknown, reviver?: unknown): unknown {
+    const value = parseJson(`${text}`);
+    return typeof reviver === "function" ? revive(value, reviver) : value;
   }
-  static stringify(value: unknown, replacer?: unknown, space?: number | string): string | undefined {
-    if (replacer !== undefined && replacer !== null)
-      stop("JSON.stringify does not support a replacer. Convert the values first");
-    const gap =
-      typeof space === "number"
-        ? " ".repeat(Math.min(Math.max(whole(space), 0), 10))
-        : (space?.slice(0, 10) ?? "");
-    const writer = new Writer(gap);
-    const json = jsonValueOf(value, "");
-    if (json === undefined) return undefined;
-    writer.write(json);
-    return joinTexts(writer.parts, "");
+  static stringify(value: unknown, replacer?: unknown, space?: unknown): string | undefined {
+    const gap = typeof space === "number" ? " ".repeat(Math.min(Math.max(whole(space), 0), 10)) : space;
+    const writer = new Writer(typeof gap === "string" ? gap.slice(0, 10) : "", replacer);
+    const holder = typeof replacer === "function" ? withEntry(undefined, "", value) : undefined;
+    const json = jsonValueOf(holder, "", value, replacer);
+    return json === undefined ? undefined : writer.textOf(json);
   }
 }
 
 class Writer {
-  readonly parts: string[] = [];
-  /** The objects that are being written, outermost first. */
-  private readonly open: unknown[] = [];
+  private readonly parts: string[] = [];
+  /** The innermost array or object that is being written. */
+  private open: Level | undefined = undefined;
 
-  constructor(private readonly gap: string) {}
+  constructor(
+    private readonly gap: string,
+    private readonly replacer: unknown,
+  ) {}
 
-  write(value: unknown): void {
+  textOf(json: unknown): string {
+    this.write(json);
+    for (let level = this.open; level !== undefined; level = this.open) {
+      if (level.advance()) this.writeItem(level);
+      else {
+        this.open = level.outer;
+        if (level.hasItem) this.indent();
+        this.parts.push(level.keys === undefined ? "]" : "}");
+      }
+    }
+    return joinTexts(this.parts, "");
+  }
+
+  /** Of an array or an object, this writes only the opening bracket. */
+  private write(value: unknown): void {
     if (typeof value === "string") this.writeString(value);
     else if (typeof value === "number") this.parts.push(Number.isFinite(value) ? `${value}` : "null");
     else if (typeof value === "boolean") this.parts.push(`${value}`);
     else if (typeof value === "bigint") throw new TypeError("Do not know how to serialize a BigInt");
     else if (typeof value !== "object" || value === null) this.parts.push("null");
     else {
-      if (this.open.includes(value)) throw new TypeError("Converting circular structure to JSON");
-      this.open.push(value);
-      if (isArray(value)) this.writeArray(value);
-      else this.writeObject(value);
+      for (let level = this.open; level !== undefined; level = level.outer)
+        if (level.holder === value) throw new TypeError("Converting circular structure to JSON");
+      const { replacer } = this;
+      const keys = isArray(value) ? undefined : isArray(replacer) ? listedKeys(replacer) : keysOf(value);
+      this.open = new Level(value, keys, this.open);
+      this.parts.push(keys === undefined ? "[" : "{");
     }
   }
-
-  private writeArray(array: unknown[]): void {
-    this.parts.push("[");
-    for (let index = 0; index < array.length; index++) {
-      this.beginItem(index > 0);
-      this.write(jsonValueOf(array[index], index));
-    }
-    this.close("]", array.length > 0);
-  }
-  private writeObject(object: object): void {
-    if (isTypedArray(object)) stop("JSON.stringify does not support typed arrays. Pass Array.from(array)");
-    let hasItem = false;
-    this.parts.push("{");
-    for (const key of keysOf(object)) {
-      const value = jsonValueOf(entryOf(object, key), key);
-      if (value === undefined) continue;
-      this.beginItem(hasItem);
-      hasItem = true;
+  private writeItem(level: Level): void {
+    const { key } = level;
+    const value = jsonValueOf(level.holder, key, level.take(), this.replacer);
+    if (value === undefined && typeof key === "string") return;
+    if (level.hasItem) this.parts.push(",");
+    level.hasItem = true;
+    this.indent();
+    if (typeof key === "string") {
       this.writeString(key);
       this.parts.push(this.gap === "" ? ":" : ": ");
-      this.write(value);
     }
-    this.close("}", hasItem);
+    this.write(value);
   }
-  private beginItem(isLater: boolean): void {
-    if (isLater) this.parts.push(",");
+  private indent(): void {
     if (this.gap === "") return;
     this.parts.push("\n");
-    for (let depth = 0; depth < this.open.length; depth++) this.parts.push(this.gap);
-  }
-  private close(bracket: string, hasItem: boolean): void {
-    this.open.pop();
-    if (hasItem) this.beginItem(false);
-    this.parts.push(bracket);
+    for (let level = this.open; level !== undefined; level = level.outer) this.parts.push(this.gap);
   }
 
   private writeString(text: string): void {
@@ -101,12 +99,23 @@ class Writer {
   }
 }
 
-/** Applies `toJSON`, and turns what JSON leaves out into undefined. */
-function jsonValueOf(value: unknown, key: string | number): unknown {
-  if (typeof value !== "object" || value === null) return typeof value === "function" ? undefined : value;
-  const convertible = value as { toJSON?: (key: string) => unknown };
-  const converted = typeof convertible.toJSON === "function" ? convertible.toJSON(`${key}`) : value;
-  return typeof converted === "function" ? undefined : converted;
+/** Applies `toJSON` and a replacer, and turns what JSON leaves out into undefined. */
+function jsonValueOf(holder: unknown, key: string | number, given: unknown, replacer: unknown): unknown {
+  let value = given;
+  if (typeof given === "object" && given !== null) {
+    const { toJSON } = given as { toJSON?: unknown };
+    if (typeof toJSON === "function") value = callOn(toJSON, given, `${key}`, undefined);
+  }
+  if (typeof replacer === "function") value = callOn(replacer, holder, `${key}`, value);
+  return typeof value === "function" ? undefined : value;
+}
+
+/** Returns the keys that an array as a replacer allows. */
+function listedKeys(replacer: unknown[]): string[] {
+  const keys: string[] = [];
+  for (const key of replacer)
+    if ((typeof key === "string" || typeof key === "number") && !keys.includes(`${key}`)) keys.push(`${key}`);
+  return keys;
 }
 
 function escapeOf(unit: number): string {

@@ -9,7 +9,7 @@ import {
   fixedText,
   isStringAt,
   precisionText,
-  stop,
+  unsupported,
   whole,
   wholeNumberText,
 } from "./primitives";
@@ -51,10 +51,10 @@ export class NumberObject {
       typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER && Math.trunc(value) === value
     );
   }
-  static parseFloat(text: string): number {
+  static parseFloat(text: unknown): number {
     return parseFloat(text);
   }
-  static parseInt(text: string, radix?: number): number {
+  static parseInt(text: unknown, radix?: number): number {
     return parseInt(text, radix);
   }
 
@@ -62,7 +62,8 @@ export class NumberObject {
     if (radix === undefined || whole(radix) === 10) return `${this}`;
     const base = checkedRadix(radix);
     if (!Number.isFinite(this)) return this < 0 ? "-Infinity" : this > 0 ? "Infinity" : "NaN";
-    if (!Number.isSafeInteger(this)) stop("toString with a radix other than 10 supports only safe integers");
+    if (!Number.isSafeInteger(this))
+      unsupported("toString with a radix other than 10 supports only safe integers");
     const digits = wholeNumberText(Math.abs(this), base);
     return this < 0 ? `-${digits}` : digits;
   }
@@ -87,9 +88,10 @@ export class NumberObject {
 
 /** A bigint holds 64 bits without a sign. It carries addresses and hashes between calls of the SDK. */
 export class BigIntObject {
-  static call(value: number): bigint {
+  static call(value: unknown): bigint {
+    if (typeof value === "bigint") return value;
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return bigintOf(value);
-    return stop("BigInt() supports only safe integers from 0");
+    return unsupported("BigInt() supports only safe integers from 0");
   }
   toString(this: bigint, radix = 10): string {
     return bigintText(this, checkedRadix(radix));
@@ -100,17 +102,19 @@ export class MathObject {
   static random(): number {
     return ((random() >>> 5) * 2 ** 26 + (random() >>> 6)) / 2 ** 53;
   }
+  /** @loose */
   static max(...values: number[]): number {
     let result = -Infinity;
     for (const value of values) result = Math.max(result, value);
     return result;
   }
+  /** @loose */
   static min(...values: number[]): number {
     let result = Infinity;
     for (const value of values) result = Math.min(result, value);
     return result;
   }
-  /** The values are scaled so that their squares cannot overflow, and added with Kahan's compensation. */
+  /** The values are scaled so that no square overflows, and added with Kahan's compensation. @loose */
   static hypot(...values: number[]): number {
     let largest = 0;
     for (const value of values) if (Math.abs(value) > largest) largest = Math.abs(value);
@@ -146,7 +150,7 @@ export function parseInt(given: unknown, radix?: number): number {
   const text = `${given}`;
   const start = skipSpace(text, 0);
   let at = afterSign(text, start);
-  let base = (radix as number) | 0;
+  let base = (radix as never) | 0;
   if ((base === 0 || base === 16) && prefixRadix(text, at) === 16) {
     base = 16;
     at += 2;
@@ -218,7 +222,7 @@ function readInteger(text: string, from: number, radix: number): number {
   if (at === from) return Number.NaN;
   if (scale === 1) return value;
   if (radix === 10) return decimalValue(text, from, at, 0);
-  if ((radix & (radix - 1)) !== 0) stop("parseInt supports only safe integers in this radix");
+  if ((radix & (radix - 1)) !== 0) unsupported("parseInt supports only safe integers in this radix");
   return value * scale + rest;
 }
 

@@ -1,6 +1,9 @@
 /** `Object`, the methods that all objects have, and dictionaries. */
-import { Collection } from "./collections.ts";
-import { fixedKeys, isArray, isTypedArray, stop } from "./primitives";
+
+import { checkedEntry } from "./collections.ts";
+import { ErrorObject, hasCause } from "./errors.ts";
+import { extensionOf, fixedKeys, isArray, isTypedArray, standardNameOf, unsupported } from "./primitives";
+import { hasAtKey, indexKeysOf, rankOf } from "./sequence-keys.ts";
 
 type Entries = Record<string, unknown>;
 
@@ -33,6 +36,17 @@ export function writeEntry(dictionary: DictionaryObject, key: string, value: unk
   values[at] = value;
 }
 
+/** Sets a property in the extension of an object of a class, and creates that with the first. */
+export function withEntry(
+  extension: DictionaryObject | undefined,
+  key: string,
+  value: unknown,
+): DictionaryObject {
+  const dictionary = extension ?? new DictionaryObject();
+  writeEntry(dictionary, key, value);
+  return dictionary;
+}
+
 export function deleteEntry(dictionary: DictionaryObject, key: string): boolean {
   const at = indexOfKey(dictionary, key);
   if (at >= 0) {
@@ -52,10 +66,20 @@ export function keysOf(source: unknown): string[] {
   if (source instanceof DictionaryObject) return source.$keys.slice();
   if (source === undefined || source === null)
     throw new TypeError("Cannot convert undefined or null to object");
-  if (source === "") return [];
   if (typeof source === "string" || isArray(source) || isTypedArray(source))
-    return stop("The keys of an array or a string cannot be listed. Use its method keys() or entries()");
-  return typeof source !== "object" || source instanceof Collection ? [] : fixedKeys(source);
+    return indexKeysOf(source as never);
+  const keys = fixedKeys(source);
+  if (source instanceof ErrorObject) {
+    // These two become enumerable when they are assigned.
+    if (source.name !== standardNameOf(source) && !keys.includes("name")) keys.push("name");
+    if (hasCause(source) && !source.$hasCause && !keys.includes("cause")) keys.push("cause");
+  }
+  const extension = extensionOf(source);
+  if (!(extension instanceof DictionaryObject)) return keys;
+  const ordered = new DictionaryObject();
+  for (const key of keys) writeEntry(ordered, key, undefined);
+  for (const key of extension.$keys) writeEntry(ordered, key, undefined);
+  return ordered.$keys;
 }
 
 /** Reads a property that `keysOf` has listed. */
@@ -79,15 +103,25 @@ export class ObjectObject {
   }
   static fromEntries(entries: Iterable<readonly [unknown, unknown]>): unknown {
     const dictionary = new DictionaryObject();
-    for (const entry of entries) writeEntry(dictionary, `${entry[0]}`, entry[1]);
+    for (const entry of entries) writeEntry(dictionary, `${checkedEntry(entry)[0]}`, entry[1]);
     return dictionary;
   }
+  /** @loose */
   static assign(target: Entries, ...sources: object[]): Entries {
+    if ((typeof target !== "object" && typeof target !== "function") || target === null)
+      unsupported("Object.assign needs an object as its target");
     for (const source of sources) copyEntries(target, source);
     return target;
   }
   static hasOwn(source: unknown, key: unknown): boolean {
-    return keysOf(source).includes(`${key}`);
+    const name = `${key}`;
+    if (typeof source === "string" || isArray(source) || isTypedArray(source))
+      return hasAtKey(source as never, name) && !(name === "length" && isTypedArray(source));
+    if (source instanceof ErrorObject) {
+      if (name === "cause") return hasCause(source);
+      if (name === "stack" || (name === "message" && source.message !== "")) return true;
+    }
+    return keysOf(source).includes(name);
   }
   static is(one: unknown, other: unknown): boolean {
     if (typeof one !== "number" || typeof other !== "number") return one === other;
@@ -99,7 +133,7 @@ export class ObjectObject {
 export class AnyObject {
   toString(): string {
     if (this instanceof DictionaryObject && hasEntry(this, "toString"))
-      stop("toString is not supported in an object whose keys change. Use a class");
+      unsupported("toString is not supported in an object whose keys change. Use a class");
     return "[object Object]";
   }
   hasOwnProperty(key: unknown): boolean {
@@ -109,7 +143,7 @@ export class AnyObject {
 
 export class FunctionObject {
   toString(): string {
-    return stop("A function cannot be converted to a string. Was it meant to be called?");
+    return unsupported("A function cannot be converted to a string. Was it meant to be called?");
   }
 }
 
@@ -126,16 +160,4 @@ function indexOfKey(dictionary: DictionaryObject, key: string): number {
   const keys = dictionary.$keys;
   for (let index = 0; index < keys.length; index++) if (keys[index] === key) return index;
   return -1;
-}
-
-/** Returns the array index that a key stands for, or Infinity. */
-function rankOf(key: string): number {
-  if (key.length === 0 || (key.length > 1 && key.charCodeAt(0) === 0x30)) return Infinity;
-  let rank = 0;
-  for (let index = 0; index < key.length; index++) {
-    const digit = key.charCodeAt(index) - 0x30;
-    if (digit < 0 || digit > 9) return Infinity;
-    rank = rank * 10 + digit;
-  }
-  return rank < 0xffff_ffff ? rank : Infinity;
 }

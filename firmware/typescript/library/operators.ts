@@ -2,7 +2,7 @@
  * Operators and conversions for values that can be of several kinds. The front end compiles the simple cases.
  */
 import { textToNumber } from "./number.ts";
-import { stop } from "./primitives";
+import { unsupported } from "./primitives";
 
 export function valueToText(value: unknown): string {
   if (
@@ -11,7 +11,7 @@ export function valueToText(value: unknown): string {
   )
     return `${value}`;
   const text: unknown = value.toString();
-  return typeof text === "string" ? text : stop("toString() must return a string");
+  return typeof text === "string" ? text : unsupported("toString() must return a string");
 }
 
 export function valueToNumber(value: unknown): number {
@@ -20,8 +20,8 @@ export function valueToNumber(value: unknown): number {
 }
 
 export function addValues(one: unknown, other: unknown): unknown {
-  const left = primitiveOf(one);
-  const right = primitiveOf(other);
+  const left = typeof one === "bigint" && typeof other === "string" ? `${one}` : primitiveOf(one);
+  const right = typeof other === "bigint" && typeof one === "string" ? `${other}` : primitiveOf(other);
   return typeof left === "string" || typeof right === "string"
     ? `${left}${right}`
     : +(left as never) + +(right as never);
@@ -48,16 +48,9 @@ export function areLooselyEqual(one: unknown, other: unknown): boolean {
   return isObject || typeof one === typeof other ? one === other : compareValues(one, other) === 0;
 }
 
-export function throwNullishOnRead(value: unknown, key: string): never {
-  throw new TypeError(`Cannot read properties of ${value} (reading '${key}')`);
-}
-export function throwNullishOnWrite(value: unknown, key: string): never {
-  throw new TypeError(`Cannot set properties of ${value} (setting '${key}')`);
-}
-
 /** @specialize */
 function primitiveOf(value: unknown): unknown {
-  if (typeof value === "bigint") return stop("Arithmetic on a bigint is not supported");
+  if (typeof value === "bigint") return unsupported("Arithmetic on a bigint is not supported");
   return value !== null && (typeof value === "object" || typeof value === "function")
     ? valueToText(value)
     : value;

@@ -20,6 +20,16 @@ export declare function byteOffsetOf(array: unknown): number;
 export declare function bytesPerElement(array: unknown): number;
 /** Returns the keys of an object that is not a dictionary. */
 export declare function fixedKeys(object: unknown): string[];
+/** Returns the dictionary of the properties that were added to an object of a class, or undefined. */
+export declare function extensionOf(object: unknown): unknown;
+/** Returns the name of the standard class that an error's class extends, or is. */
+export declare function standardNameOf(error: unknown): string;
+/** Calls a function with `receiver` as its `this`. */
+export declare function callOn(callee: unknown, receiver: unknown, key: string, value: unknown): unknown;
+/** Returns the value of the last `throw` that was not deferred. */
+export declare function thrownValue(): unknown;
+/** Throws a TypeError where Node would go on. The message must be a literal. */
+export declare function unsupported(message: string): never;
 /** Continues the async function that has this frame. */
 export declare function resume(frame: object): void;
 /** Stops the app. No `catch` sees it. */
@@ -70,9 +80,17 @@ export declare function byteCount(buffer: object): u16;
 export declare function byteAt(buffer: object, index: u32): u8;
 export declare function setByteAt(buffer: object, index: u32, value: u32): void;
 
+export declare function isDeferred(): boolean;
+export declare function isDeferredRangeError(): boolean;
+export declare function deferredMessage(): string;
+export declare function deferredKey(): string;
 export declare function currentSite(): u32;
 export declare function restoreSite(saved: u32): void;
 export declare function writeLog(level: u32, text: string): void;
-export declare function heapFreeBytes(): u16;
+export declare function setAlarm(dueUs: f64, callback: () => void): void;
+export declare function clearAlarm(): void;
+export declare function reportMissedCalls(count: u32): void;
+/** @collects */
+export declare function collectIfAllocated(): void;
 export declare function heapPeakBytes(): u16;
 export declare function heapSizeBytes(): u16;

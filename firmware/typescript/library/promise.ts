@@ -1,13 +1,14 @@
 /** Promises and their jobs. Jobs run in the order that ECMAScript prescribes, after each callback. */
 import { AggregateErrorObject, stopUncaught } from "./errors.ts";
-import { listOf } from "./iterators.ts";
+import { isIterable, listOf } from "./iterators.ts";
 import { currentSite, restoreSite, resume, useJobs } from "./primitives";
 
 const PENDING = 0;
 const FULFILLED = 1;
 const REJECTED = 2;
 
-type Handler = ((value: unknown) => unknown) | null | undefined;
+/** Anything other than a function is ignored. */
+type Handler = unknown;
 type Settler = (value?: unknown) => void;
 
 /** Something to do later. It waits in the list of a promise, and then in the queue. */
@@ -47,7 +48,7 @@ class ThenJob extends Job {
     const { state, value } = this.source;
     if (state === REJECTED) restoreSite(this.source.site);
     const handler = state === FULFILLED ? this.onFulfilled : this.onRejected;
-    if (!handler) settle(this.target, state, value);
+    if (typeof handler !== "function") settle(this.target, state, value);
     else
       try {
         resolvePromise(this.target, handler(value));
@@ -116,8 +117,8 @@ export class PromiseObject {
     const promise = newPromise();
     for (const value of listFor(promise, values))
       promiseOf(value).then(
-        (result) => settle(promise, FULFILLED, result),
-        (error) => settle(promise, REJECTED, error),
+        (result: unknown) => settle(promise, FULFILLED, result),
+        (error: unknown) => settle(promise, REJECTED, error),
       );
     return promise;
   }
@@ -150,11 +151,12 @@ export class PromiseObject {
   catch(onRejected?: Handler): PromiseObject {
     return this.then(undefined, onRejected);
   }
-  finally(callback?: (() => unknown) | null): PromiseObject {
-    if (!callback) return this.then();
+  finally(given?: Handler): PromiseObject {
+    if (typeof given !== "function") return this.then();
+    const callback = given;
     return this.then(
-      (value) => promiseOf(callback()).then(() => value),
-      (error) =>
+      (value: unknown) => promiseOf(callback()).then(() => value),
+      (error: unknown) =>
         promiseOf(callback()).then(() => {
           throw error;
         }),
@@ -256,9 +258,9 @@ function enqueue(job: Job): void {
   lastJob = job;
 }
 
-/** Returns the values that a combinator waits for. If they are missing, it rejects its promise. */
+/** Returns the values that a combinator waits for. If they cannot be iterated, it rejects its promise. */
 function listFor(promise: PromiseObject, values: unknown): unknown[] {
-  if (values !== undefined && values !== null) return listOf(values);
+  if (isIterable(values)) return listOf(values);
   settle(promise, REJECTED, new TypeError("the value is not iterable"));
   return [];
 }
@@ -291,8 +293,8 @@ function gather(
   for (let index = 0; index < results.length; index++) {
     const at = index;
     promiseOf(results[at]).then(
-      (result) => note(at, FULFILLED, result),
-      (error) => note(at, REJECTED, error),
+      (result: unknown) => note(at, FULFILLED, result),
+      (error: unknown) => note(at, REJECTED, error),
     );
   }
   finish();

@@ -5,7 +5,7 @@ import { createArray } from "./primitives";
  * Returns the sorted elements, in `list` or in a new array. Like Node, it asks whether the later element
  * belongs first. A comparison that never returns 0 then orders equal elements as it does there.
  */
-export function sortList<T>(list: T[], compare: (one: T, other: T) => number): T[] {
+export function sortList<T>(list: T[], compare: (one: T, other: T) => unknown): T[] {
   const length = list.length;
   let from = list;
   let to = createArray<T>(length);
@@ -16,7 +16,8 @@ export function sortList<T>(list: T[], compare: (one: T, other: T) => number): T
       let left = start;
       let right = middle;
       for (let at = start; at < end; at++) {
-        if (right < end && (left >= middle || compare(from[right], from[left]) < 0)) to[at] = from[right++];
+        if (right < end && (left >= middle || +(compare(from[right], from[left]) as never) < 0))
+          to[at] = from[right++];
         else if (left < middle) to[at] = from[left++];
       }
     }

@@ -1,9 +1,9 @@
 /**
  * Upper and lower case. Unicode's full tables would take 5 KB of an app's memory, so this knows the letters
- * of Latin-1, Latin Extended-A, modern Greek and basic Cyrillic. Another letter that has a case stops the
- * app.
+ * of Latin-1, Latin Extended-A, modern Greek and basic Cyrillic. Another letter that has a case throws a
+ * TypeError.
  */
-import { codeUnitAt, newString, setCodeUnit, stop } from "./primitives";
+import { codeUnitAt, newString, setCodeUnit, unsupported } from "./primitives";
 
 const SHARP_S = 0xdf;
 
@@ -17,7 +17,7 @@ export function changeCase(text: string, isUpper: boolean): string {
     const unit = codeUnitAt(text, index);
     const next = index + 1 < text.length ? codeUnitAt(text, index + 1) : 0;
     if (!isKnown(unit, next, isUpper))
-      stop("toUpperCase and toLowerCase do not support one of these letters");
+      unsupported("toUpperCase and toLowerCase do not support one of these letters");
     if (isUpper && unit === SHARP_S) setCodeUnit(changed, at++, 0x53);
     setCodeUnit(changed, at++, isUpper ? upper(unit) : lower(unit));
   }

@@ -3,7 +3,8 @@ import { clampedIndex, relativeIndex } from "./indexes.ts";
 import { codeUnitAt, copyString, isStringAt, newString, setCodeUnit, substring, whole } from "./primitives";
 import { changeCase } from "./string-case.ts";
 
-type Replacement = string | number | ((match: string, index: number, text: string) => string);
+/** A longer string would not fit into any heap. */
+const LENGTH_MAX = 32_767;
 
 export class StringObject {
   static call(...values: unknown[]): string {
@@ -13,14 +14,17 @@ export class StringObject {
   static call1(value: unknown): string {
     return `${value}`;
   }
+  /** @loose */
   static fromCharCode(...codes: number[]): string {
     const text = newString(codes.length);
     for (let index = 0; index < codes.length; index++) setCodeUnit(text, index, codes[index] & 0xffff);
     return text;
   }
+  /** @loose */
   static fromCodePoint(...points: number[]): string {
     const units: number[] = [];
-    for (const point of points) {
+    for (const given of points) {
+      const point = +given;
       if (point !== point >>> 0 || point > 0x10ffff) throw new RangeError(`Invalid code point ${point}`);
       if (point > 0xffff) units.push(0xd7c0 + (point >> 10));
       units.push(point > 0xffff ? 0xdc00 | (point & 0x3ff) : point);
@@ -57,7 +61,7 @@ export class StringObject {
   lastIndexOf(this: string, wanted: unknown, from?: number): number {
     const piece = `${wanted}`;
     for (
-      let index = Number.isNaN(from) ? this.length : clampedIndex(from, this.length, this.length);
+      let index = Number.isNaN(+(from as never)) ? this.length : clampedIndex(from, this.length, this.length);
       index >= 0;
       index--
     )
@@ -127,7 +131,7 @@ export class StringObject {
     );
   }
   repeat(this: string, count: number): string {
-    if (count <= -1 || count === Infinity) throw new RangeError(`Invalid count value: ${count}`);
+    if (count <= -1 || count >= Infinity) throw new RangeError(`Invalid count value: ${count}`);
     return cycle(this, Math.min(this.length * whole(count), 0x100_0000));
   }
   padStart(this: string, length: number, padding: unknown = " "): string {
@@ -142,15 +146,15 @@ export class StringObject {
   toLowerCase(this: string): string {
     return changeCase(this, false);
   }
-  replace(this: string, wanted: unknown, replacement: Replacement): string {
+  replace(this: string, wanted: unknown, replacement: unknown): string {
     return replaced(this, `${wanted}`, replacement, false);
   }
-  replaceAll(this: string, wanted: unknown, replacement: Replacement): string {
+  replaceAll(this: string, wanted: unknown, replacement: unknown): string {
     return replaced(this, `${wanted}`, replacement, true);
   }
 }
 
-/** Joins strings with one allocation. Joining them one by one would fill the heap with the steps between. */
+/** Joins strings with one allocation. Joining them one by one would copy the first ones again and again. */
 export function joinTexts(texts: readonly string[], separator: string): string {
   let length = 0;
   for (let index = 0; index < texts.length; index++)
@@ -204,12 +208,13 @@ function isSpace(unit: number): boolean {
 function cycle(piece: string, length: number): string {
   const count = piece.length;
   if (length <= 0 || count < 1) return "";
+  if (length > LENGTH_MAX) throw new RangeError("Invalid string length");
   const text = newString(length);
   for (let index = 0; index < length; index++) setCodeUnit(text, index, codeUnitAt(piece, index % count));
   return text;
 }
 
-function replaced(text: string, wanted: string, replacement: Replacement, isAll: boolean): string {
+function replaced(text: string, wanted: string, replacement: unknown, isAll: boolean): string {
   const parts: string[] = [];
   let from = 0;
   for (let at = text.indexOf(wanted); at >= 0; ) {

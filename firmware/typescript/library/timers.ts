@@ -1,18 +1,21 @@
 /**
  * `setTimeout`, `setInterval` and `sleep`. All their timers wait in one list and share one timer of the SDK.
  */
-import { after, cancel, exactNow, now } from "tardigrade/firmware";
-import { heapFreeBytes, stop } from "./primitives";
+
+import { exactNow, now } from "tardigrade/firmware";
+import { clearAlarm, reportMissedCalls, setAlarm } from "./primitives";
 import { newPromise, type PromiseObject, resolvePromise, runJobs } from "./promise.ts";
 
 /** Node treats a longer delay as 1 ms. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
+/** This is 139 years, whose microseconds are still exact in a double. */
+const SLEEP_MS_MAX = 2 ** 42;
+
+type Callback = (...values: unknown[]) => void;
 
 class Timer {
   next: Timer | undefined = undefined;
   dueUs = 0;
-  /** For `sleep`, the actual time before which it must not end. */
-  readyUs = 0;
 
   constructor(
     readonly id: number,
@@ -24,25 +27,36 @@ class Timer {
 
 let first: Timer | undefined;
 let lastId = 0;
-let alarm = 0;
+/** The part of a period that intervals have lost, and that does not yet add up to a missed call. */
+let lostPeriods = 0;
 
-export function setTimeout(callback: () => void, ms?: number): number {
-  return start(callback, delayOf(ms), 0).id;
+export function setTimeout(callback: Callback, ms?: unknown): number {
+  return start(callback, now() + delayOf(ms) * 1000, 0);
 }
-export function setInterval(callback: () => void, ms?: number): number {
-  return start(callback, delayOf(ms), delayOf(ms)).id;
+export function setInterval(callback: Callback, ms?: unknown): number {
+  const periodMs = delayOf(ms);
+  return start(callback, now() + periodMs * 1000, periodMs);
 }
+export function setTimeoutWithMore(callback: Callback, ms?: unknown, ...values: unknown[]): number {
+  return setTimeout(bound(callback, values), ms);
+}
+export function setIntervalWithMore(callback: Callback, ms?: unknown, ...values: unknown[]): number {
+  return setInterval(bound(callback, values), ms);
+}
+
+/**
+ * Other timers count from the time at which the running callback was due. This one counts from the actual
+ * time, because a driver relies on the whole pause after its last transfer.
+ */
 export function sleep(ms: number): PromiseObject {
+  const wholeMs = Math.min(Math.ceil(ms), SLEEP_MS_MAX);
   const promise = newPromise();
-  if (ms > DELAY_MS_MAX) stop("sleep() can wait for at most 2,147,483,647 ms");
-  // A driver counts on the whole time after its last transfer, but timers count from the start of the
-  // callback.
-  const wholeMs = delayOf(Math.ceil(ms));
-  start(promise, wholeMs, 0).readyUs = exactNow() + wholeMs * 1000;
+  start(promise, exactNow() + (wholeMs >= 1 ? wholeMs : 1) * 1000, 0);
   return promise;
 }
 
-export function clearTimeout(id: number | undefined): void {
+export function clearTimeout(given: unknown): void {
+  const id = typeof given === "string" ? +given : given;
   let before: Timer | undefined;
   for (let timer = first; timer !== undefined; timer = timer.next) {
     if (timer.id !== id) before = timer;
@@ -50,24 +64,28 @@ export function clearTimeout(id: number | undefined): void {
     else before.next = timer.next;
   }
 }
-export function clearInterval(id: number | undefined): void {
+export function clearInterval(id: unknown): void {
   clearTimeout(id);
 }
 
-function delayOf(ms: number | undefined): number {
-  return ms !== undefined && ms >= 1 && ms <= DELAY_MS_MAX ? ms | 0 : 1;
+function delayOf(given: unknown): number {
+  const ms = +(given as never);
+  return ms >= 1 && ms <= DELAY_MS_MAX ? ms | 0 : 1;
 }
 
-function start(callback: Timer["callback"], ms: number, periodMs: number): Timer {
+function bound(callback: Callback, values: unknown[]): () => void {
+  return () => callback(...values);
+}
+
+function start(callback: Timer["callback"], dueUs: number, periodMs: number): number {
   lastId = (lastId % DELAY_MS_MAX) + 1;
-  const timer = new Timer(lastId, callback, periodMs);
-  insert(timer, ms);
+  insert(new Timer(lastId, callback, periodMs), dueUs);
   arm();
-  return timer;
+  return lastId;
 }
 
-function insert(timer: Timer, ms: number): void {
-  timer.dueUs = now() + ms * 1000;
+function insert(timer: Timer, dueUs: number): void {
+  timer.dueUs = dueUs;
   let before: Timer | undefined;
   for (let other = first; other !== undefined && other.dueUs <= timer.dueUs; other = other.next)
     before = other;
@@ -77,23 +95,30 @@ function insert(timer: Timer, ms: number): void {
 }
 
 function arm(): void {
-  cancel(alarm);
-  if (first !== undefined) alarm = after(Math.ceil((first.dueUs - now()) / 1000), ring);
-  if (alarm < 0) stop("setTimeout needs one of the 16 timers of after(), and all are in use");
+  if (first === undefined) clearAlarm();
+  else setAlarm(first.dueUs, ring);
 }
 
 function ring(): void {
-  const freeBytes = heapFreeBytes();
-  for (let timer = first; timer !== undefined && timer.dueUs <= now(); timer = first) {
+  const nowUs = now();
+  for (let timer = first; timer !== undefined && timer.dueUs <= nowUs; timer = first) {
     first = timer.next;
-    if (timer.periodMs > 0) insert(timer, timer.periodMs);
-    const { callback, readyUs } = timer;
-    while (readyUs > 0 && exactNow() < readyUs);
+    const { callback, periodMs } = timer;
+    if (periodMs > 0) {
+      if (timer.dueUs < nowUs) noteLateness((nowUs - timer.dueUs) / (periodMs * 1000));
+      insert(timer, nowUs + periodMs * 1000);
+    }
     if (typeof callback === "function") callback();
     else resolvePromise(callback, undefined);
     runJobs();
-    // The other timers wait a millisecond, so that the collector can run before them.
-    if (heapFreeBytes() < freeBytes - (freeBytes >> 3)) break;
   }
   arm();
+}
+
+/** The system moves `now()` forward when the board is far behind, and an interval then loses calls. */
+function noteLateness(periods: number): void {
+  lostPeriods += periods;
+  const count = lostPeriods | 0;
+  lostPeriods -= count;
+  reportMissedCalls(count);
 }

@@ -1,15 +1,21 @@
-/** `tardi test`: scenario files against their apps, for a desk and for CI. */
+/** `tardi test`: runs scenario files against their apps, or a soak test of each app. */
+import { join } from "node:path";
 import { TardigradeError } from "../../../protocols/error.ts";
 import { dim, green, print, printJson, red } from "../../terminal/output.ts";
 import type { ScenarioResult } from "../../testing/junit.ts";
 import { runScenarioFiles, type ScenarioOptions, writeJunit } from "../../testing/scenario-files.ts";
+import { soakFile } from "../../testing/soak-result.ts";
+import { parseDuration } from "../../testing/test-clock.ts";
 
 export interface TestOptions extends ScenarioOptions {
+  readonly soak?: string;
   readonly junit?: string;
   readonly json?: boolean;
 }
 
 const LINES_SHOWN = 10;
+/** A board reports its missed timer calls every five minutes. */
+const SOAK_MS = { min: 600_000, max: 365 * 86_400_000 };
 
 /** Resolves with the exit code. */
 export async function testCommand(paths: readonly string[], options: TestOptions): Promise<number> {
@@ -17,7 +23,10 @@ export async function testCommand(paths: readonly string[], options: TestOptions
   // `--junit a.test.yaml`, by somebody who takes the option for a switch.
   if (junit !== undefined && /\.ya?ml$/i.test(junit))
     throw new TardigradeError("ARGUMENT", `--junit would overwrite ${junit}; name a file such as junit.xml.`);
-  const results = await runScenarioFiles(paths, options, json ? undefined : show);
+  const results =
+    options.soak === undefined
+      ? await runScenarioFiles(paths, options, json ? undefined : show)
+      : await soakApps(paths, options);
   if (junit !== undefined) writeJunit(junit, results);
   const failed = results.filter(({ failure, error }) => (failure ?? error) !== undefined).length;
   if (json) printJson(results);
@@ -25,9 +34,34 @@ export async function testCommand(paths: readonly string[], options: TestOptions
   return failed === 0 ? 0 : 1;
 }
 
-function show({ name, failure, error, output }: ScenarioResult): void {
+async function soakApps(paths: readonly string[], options: TestOptions): Promise<readonly ScenarioResult[]> {
+  const { soak = "", board = "virtual", app, json } = options;
+  const durationMs = parseDuration(soak);
+  if (!(durationMs >= SOAK_MS.min && durationMs <= SOAK_MS.max))
+    throw new TardigradeError(
+      "ARGUMENT",
+      `--soak takes a time from 10m to 365d, such as 30d, not "${soak}".`,
+    );
+  if (board !== "virtual")
+    throw new TardigradeError(
+      "ARGUMENT",
+      "--soak runs on the virtual board, because an emulator is too slow. Leave out --board.",
+    );
+  const named = app === undefined ? paths : [app, ...paths];
+  if (named.some((path) => /\.ya?ml$/i.test(path)))
+    throw new TardigradeError("ARGUMENT", "--soak runs no scenarios. Name an app.ts or its folder.");
+  const results: ScenarioResult[] = [];
+  for (const path of named.length === 0 ? ["."] : named) {
+    const result = await soakFile(path.endsWith(".ts") ? path : join(path, "app.ts"), durationMs);
+    results.push(result);
+    if (!json) show(result, { showsOutput: true });
+  }
+  return results;
+}
+
+function show({ name, failure, error, output }: ScenarioResult, { showsOutput = false } = {}): void {
   const problem = failure ?? error;
-  if (problem === undefined) return print(`${green("✓")} ${name}`);
-  print(`${red("✗")} ${name}\n  ${problem}`);
+  print(problem === undefined ? `${green("✓")} ${name}` : `${red("✗")} ${name}\n  ${problem}`);
+  if (problem === undefined && !showsOutput) return;
   for (const line of output.split("\n").filter(Boolean).slice(-LINES_SHOWN)) print(dim(`  | ${line}`));
 }

@@ -23,6 +23,10 @@ export function addTest(program: Command): void {
       duration,
       30,
     )
+    .option(
+      "--soak <time>",
+      "instead of scenarios, run the app for this much simulated time, from 10m to 365d, and fail if it leaks memory or stops",
+    )
     .option("--junit <file>", "write the results as JUnit XML")
     .option("--json", "print the result as JSON")
     .action(async (paths, options) => {

@@ -60,6 +60,7 @@ test("parts of the library that are not supported are refused with their line an
     ["console.log({ a: 1 });", /JSON\.stringify/],
     ['console.log("%d", 1);', /template string/],
     ["1n + 2n;", /Use numbers/],
+    ["100n + [7n][0];", /Use numbers/],
     ["setup.bind(null);", /arrow function/],
     ["[1].map(Math.abs);", /arrow function/],
     ["new Uint16Array(new Uint8Array(4).buffer);", /DataView/],
@@ -109,6 +110,32 @@ test("a refused declaration names its line when it leaves out optional arguments
     { capabilities: ["pins", "uart"] },
   );
   expect(message).toMatch(/app\.ts:2: .* uses pin 4 itself.*\n.*app\.ts:3: .* has no pin 41/);
+});
+
+test("code that can only throw gets a warning with its line, and other code gets none", SLOW, async () => {
+  const path = write([
+    'import { every, now } from "tardigrade/firmware";',
+    "const table: Map<number, number> & { label?: string } = new Map();",
+    "export function setup() {",
+    '  every(10, () => { table.label = "rooms"; });',
+    '  every(10, () => { console.log("at " + setup); });',
+    '  every(10, () => { try { throw new Error("own"); } catch (error) { (error as Error).stack = ""; } });',
+    "  every(10, () => { [1, 2][now() / 3] = 0; });",
+    "}",
+  ]);
+  const { warnings } = await buildApp({ path, board: "virtual", isDraft: true });
+  expect(warnings.toSorted()).toEqual([
+    expect.stringMatching(
+      /app\.ts:4: This throws a TypeError whenever it runs: This property cannot be added/,
+    ),
+    expect.stringMatching(/app\.ts:5: .*A function cannot be converted to a string/),
+    expect.stringMatching(/app\.ts:6: .*The stack of an error cannot be set/),
+  ]);
+});
+
+test("an app whose setup() makes more garbage than memory holds gets a heap", SLOW, async () => {
+  const path = write(['export function setup() { let text = ""; while (text.length < 999) text += "ab"; }']);
+  expect((await buildApp({ path, board: "virtual", isDraft: true })).heapBytes).toBe(32_768);
 });
 
 test("the manifest's keys are checked", async () => {

@@ -8,7 +8,7 @@ import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
 
 const SUITES = readdirSync(FIXTURES).filter((name) => name !== "show.ts");
-/** The Pico runs the same WebAssembly as machine code. Only test:deep repeats every suite there. */
+/** The optimizer and the Pico take most of the time, so only test:deep repeats every suite with them. */
 const ON_PICO = IS_DEEP ? SUITES : ["language.ts", "numbers.ts"];
 const sourceOf = (name: string): string => readFileSync(join(FIXTURES, name), "utf8");
 
@@ -33,10 +33,24 @@ test("a member counts as used only if it is used on its own kind of value", { ti
   expect(unused).not.toContain("Array.prototype.indexOf");
 });
 
-test.each(SUITES)("%s: a board shows what Node shows", { timeout: 240_000 }, async (name) => {
-  using comparison = new Comparison(sourceOf(name));
-  const expected = await comparison.inNode();
-  expect(Object.values(expected).flat().length).toBeGreaterThan(10);
-  expect(await comparison.onBoard("virtual")).toEqual(expected);
-  if (ON_PICO.includes(name)) expect(await comparison.onBoard("pico")).toEqual(expected);
-});
+test.each(SUITES)(
+  "%s: a board that always collects shows what Node shows",
+  { timeout: 240_000 },
+  async (name) => {
+    using comparison = new Comparison(sourceOf(name), { isDraft: true, collectsAlways: true });
+    const expected = await comparison.inNode();
+    expect(Object.values(expected).flat().length).toBeGreaterThan(10);
+    expect(await comparison.onBoard("virtual")).toEqual(expected);
+  },
+);
+
+test.each(ON_PICO)(
+  "%s: both boards show the same when it is optimized",
+  { timeout: 240_000 },
+  async (name) => {
+    using comparison = new Comparison(sourceOf(name));
+    const expected = await comparison.inNode();
+    expect(await comparison.onBoard("virtual")).toEqual(expected);
+    expect(await comparison.onBoard("pico")).toEqual(expected);
+  },
+);

@@ -1,13 +1,16 @@
 // @module-tag long
 /**
- * Random programs give on a board what they give in Node. TARDIGRADE_PROGRAMS=FROM-TO chooses other seeds, so
- * that a long run can be shared among processes.
+ * Random programs give on a board what they give in Node, although every allocation collects and moves all
+ * objects. TARDIGRADE_PROGRAMS=FROM-TO chooses other seeds, so that a long run can be shared among processes.
  */
+
 import { expect, test } from "vitest";
 import { isTardigradeError } from "../../../protocols/error.ts";
 import { byTier, IS_DEEP } from "../../support/tier.ts";
 import { Comparison } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
+import { illTypedModule, OPERATIONS } from "../../support/typescript/ill-typed.ts";
+import { longRunningModule } from "../../support/typescript/random-long-running.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
 const PROGRAMS_A_MODULE = 20;
@@ -19,8 +22,12 @@ const SEEDS = Array.from(
 );
 
 /** A module that is too large for the Pico's flash is run as two. */
-async function compare(firstSeed: number, count: number): Promise<void> {
-  using comparison = new Comparison(randomModule(firstSeed, count));
+async function compare(
+  moduleOf: (first: number, count: number) => string,
+  firstSeed: number,
+  count: number,
+): Promise<void> {
+  using comparison = new Comparison(moduleOf(firstSeed, count), { collectsAlways: true });
   const expected = await comparison.inNode();
   expect(Object.values(expected).filter((lines) => lines.length > 0)).toHaveLength(count);
   expect(await comparison.onBoard("virtual")).toEqual(expected);
@@ -28,8 +35,8 @@ async function compare(firstSeed: number, count: number): Promise<void> {
     expect(await comparison.onBoard("pico")).toEqual(expected);
   } catch (error) {
     if (!isTardigradeError(error) || error.code !== "BUILD_SIZE" || count < 2) throw error;
-    await compare(firstSeed, count >> 1);
-    await compare(firstSeed + (count >> 1), count - (count >> 1));
+    await compare(moduleOf, firstSeed, count >> 1);
+    await compare(moduleOf, firstSeed + (count >> 1), count - (count >> 1));
   }
 }
 
@@ -50,5 +57,46 @@ test.runIf(IS_DEEP)(
 test.each(SEEDS)(
   "20 programs from seed %i show the same in Node and on both boards",
   { timeout: 300_000 },
-  (seed) => compare(seed, PROGRAMS_A_MODULE),
+  (seed) => compare(randomModule, seed, PROGRAMS_A_MODULE),
 );
+
+const LONG = { timeout: 900_000 };
+const multiples = (step: number, count: number): number[] =>
+  Array.from({ length: count }, (_, at) => at * step);
+
+test.each(multiples(4, byTier({ short: 1, deep: 10 })))(
+  "4 long-running programs from seed %i show the same in Node and on both boards",
+  LONG,
+  (seed) =>
+    compare((first, count) => longRunningModule(first, count, byTier({ short: 4, deep: 60 })), seed, 4),
+);
+
+test.each(multiples(12, byTier({ short: 1, deep: 20 })))(
+  "12 long-running programs from seed %i show the same after many turns",
+  LONG,
+  (seed) => compareDraft(longRunningModule(100 + seed, 12, byTier({ short: 100, deep: 3000 }))),
+);
+
+test.each(multiples(1, byTier({ short: 1, deep: 50 })))(
+  "every operation treats ill-typed input from seed %i as Node does",
+  LONG,
+  (seed) => compareDraft(illTypedModule(seed, 0, OPERATIONS.length, 25)),
+);
+
+test.runIf(IS_DEEP).each(multiples(20, Math.ceil(OPERATIONS.length / 20)))(
+  "the operations from number %i treat ill-typed input as Node does on both boards",
+  LONG,
+  (first) =>
+    compare(
+      (from, count) => illTypedModule(from, from, count, 3),
+      first,
+      Math.min(20, OPERATIONS.length - first),
+    ),
+);
+
+async function compareDraft(source: string): Promise<void> {
+  using comparison = new Comparison(source, { collectsAlways: true, isDraft: true });
+  const expected = await comparison.inNode();
+  expect(Object.values(expected).filter((lines) => lines.length === 0)).toEqual([]);
+  expect(await comparison.onBoard("virtual")).toEqual(expected);
+}

@@ -1,8 +1,10 @@
 // @module-tag slow
 /** What apps in TypeScript do beyond the language: timers, the heap, failures, and the SDK's callbacks. */
+
 import { describe, expect, test } from "vitest";
 import { buildApp } from "../../../boards/toolchain/build.ts";
 import { Button, buildFirmware, SerialDevice } from "../../../host/exports/testing.ts";
+import { collectingDraft } from "../../support/typescript/drafts.ts";
 import { appWriter } from "../../support/written-app.ts";
 
 const writeApp = appWriter();
@@ -10,7 +12,7 @@ const write = (lines: readonly string[], more = {}) => writeApp(lines, { languag
 const SLOW = { timeout: 120_000 };
 
 const TIMERS = write([
-  'import { after, cancel, now, sleep } from "tardigrade/firmware";',
+  'import { after, cancel, exactNow, now, sleep } from "tardigrade/firmware";',
   'import { Button } from "tardigrade/firmware/drivers/button";',
   "const start = now();",
   'const say = (text: string) => console.log(text, "at", Math.round((now() - start) / 1000));',
@@ -24,13 +26,15 @@ const TIMERS = write([
   "    if (++turns === 3) clearInterval(interval);",
   '    say("turn " + turns);',
   "  }, 40);",
+  "  const asleep = exactNow();",
   "  await sleep(200);",
+  "  const woken = now();",
   // More callbacks than the pool has entries, so each must be released again.
   "  for (let n = 0; n < 50; n++) {",
   '    cancel(after(5, () => say("cancelled " + n)));',
   "    await new Promise<void>((resolve) => after(2, () => resolve()));",
   "  }",
-  '  say("done");',
+  '  console.log("done after", (now() - woken) / 1000, Math.floor((woken - asleep) / 1000));',
   "}",
 ]);
 
@@ -73,7 +77,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
     await device.press("b");
     await device.press("a");
     expect(gateway.logs()).toEqual([
-      ...["job at 10", "second at 10", "turn 1 at 40", "turn 2 at 80", "turn 3 at 120", "done at 300"],
+      ...["job at 10", "second at 10", "turn 1 at 40", "turn 2 at 80", "turn 3 at 120", "done after 100 200"],
       ...["click 15", "click 14"],
     ]);
   });
@@ -119,7 +123,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
         "const counts = Uint8Array.of(5, 0);",
         "export function setup() {",
         '  onCommand("count", (args) => args.answer(counts[0]++));',
-        '  onCommand("list", () => void Object.keys(new Error("a")));',
+        '  onCommand("list", () => void (0.5).toString(counts[0]));',
         "}",
       ],
       { capabilities: ["commands", "log"] },
@@ -128,7 +132,7 @@ describe.each(["virtual", "pico"] as const)("on the board %s", (board) => {
     expect([await gateway.command("count"), await gateway.command("count")]).toEqual([5, 6]);
     await expect(gateway.command("list")).rejects.toThrow();
     await clock.advance("61s");
-    expect(gateway.logs()[0]).toMatch(/^app\.ts:5: The properties of this Error cannot be listed/);
+    expect(gateway.logs()[0]).toMatch(/^app\.ts:5: toString with a radix other than 10/);
     expect(await gateway.command("count")).toBe(5);
   });
 
@@ -171,23 +175,29 @@ test("a rejection that nothing handles stops the app", SLOW, async () => {
     "  });",
     "}",
   ]);
-  const { clock } = await (await buildFirmware(path)).start();
+  const { clock } = await (await collectingDraft(path)).start();
   await expect(clock.advance("2s")).rejects.toThrow(/app\.ts:5, no sensor/);
 });
 
-test("a declaration after the first await stops the app, instead of doing nothing", SLOW, async () => {
-  const path = write([
-    'import { every, sleep } from "tardigrade/firmware";',
-    "export async function setup() {",
-    "  every(1000, () => {});",
-    "  await sleep(2000);",
-    "  every(1000, () => {});",
-    "}",
-  ]);
-  expect((await buildApp({ path, board: "virtual" })).warnings).toEqual([]);
-  const { clock } = await (await buildFirmware(path)).start();
-  await expect(clock.advance("3s")).rejects.toThrow(/app\.ts:5, .*before its first await/);
-});
+test(
+  "a declaration after the first await gets a warning and throws, instead of doing nothing",
+  SLOW,
+  async () => {
+    const path = write([
+      'import { every, sleep } from "tardigrade/firmware";',
+      "export async function setup() {",
+      "  every(1000, () => {});",
+      "  await sleep(2000);",
+      "  every(1000, () => {});",
+      "}",
+    ]);
+    expect((await buildApp({ path, board: "virtual", isDraft: true })).warnings).toEqual([
+      expect.stringMatching(/app\.ts:5: .*Move it before the first `await`/),
+    ]);
+    const { clock } = await (await collectingDraft(path)).start();
+    await expect(clock.advance("3s")).rejects.toThrow(/app\.ts:5, .*before its first await/);
+  },
+);
 
 test("the SDK reads and writes a part of a typed array", SLOW, async () => {
   const path = write([
@@ -201,7 +211,7 @@ test("the SDK reads and writes a part of a typed array", SLOW, async () => {
     "  });",
     "}",
   ]);
-  const { clock, parts } = await (await buildFirmware(path)).start({
+  const { clock, parts } = await (await collectingDraft(path)).start({
     parts: { peer: new SerialDevice({ tx: 8, rx: 9, baud: 9600 }) },
   });
   parts.peer.send([40, 50]);
@@ -222,7 +232,7 @@ test(
       "  for (let n = 0; n < 4; n++) setTimeout(() => debug(n, new Uint8Array(10_000).length), 10);",
       "}",
     ]);
-    const { gateway, board } = await (await buildFirmware(path)).start();
+    const { gateway, board } = await (await collectingDraft(path)).start();
     expect([board.pin(15), ...gateway.logs()]).toEqual([
       1,
       "fake true",
@@ -234,15 +244,25 @@ test(
   },
 );
 
-test("a string that the SDK keeps must be one that the collector leaves alone", SLOW, async () => {
+test("a string or a buffer that the SDK keeps follows the collector's moves", SLOW, async () => {
   const path = write([
-    'import { every, Nodes } from "tardigrade/firmware";',
+    'import { every, Nodes, Uart } from "tardigrade/firmware";',
     "const nodes = new Nodes(4);",
-    "let count = 0;",
-    'export function setup() { every(1000, () => nodes.add("node" + ++count)); }',
+    "const numbers = [5, 3, 7, 6];",
+    "export function setup() {",
+    "  const frame = new Uint8Array(4);",
+    "  new Uart(8, 9, 9600).onFrame(frame, (count) => console.log(frame.subarray(0, count).join()));",
+    // Nodes refuses a name that does not follow the one before it.
+    '  every(1000, () => console.log(nodes.add("node" + numbers.shift()) >= 0));',
+    "}",
   ]);
-  const { clock } = await (await buildFirmware(path)).start();
-  await expect(clock.advance("1s")).rejects.toThrow(/app\.ts:4, The SDK keeps this argument/);
+  const { clock, gateway, parts } = await (await collectingDraft(path)).start({
+    parts: { peer: new SerialDevice({ tx: 8, rx: 9, baud: 9600 }) },
+  });
+  await clock.advance("4s");
+  parts.peer.send([40, 50]);
+  await clock.advance(200);
+  expect(gateway.logs()).toEqual(["true", "false", "true", "false", "40,50"]);
 });
 
 test("a constructor of the SDK takes two closures, one of which gets bytes", SLOW, async () => {
@@ -250,12 +270,12 @@ test("a constructor of the SDK takes two closures, one of which gets bytes", SLO
     'import { Synod } from "tardigrade/firmware";',
     "export function setup() {",
     "  let [sent, kept] = [0, 0];",
-    "  const synod = new Synod(1, 3, (message) => (sent += message.length), () => ++kept > 0);",
+    "  const synod = new Synod(1, 3, (message) => (sent += [...message].length), () => ++kept > 0);",
     "  synod.propose(7);",
     "  console.log(synod.status, sent > 0, kept > 0);",
     "}",
   ]);
-  expect((await (await buildFirmware(path)).start()).gateway.logs()).toEqual(["0 true true"]);
+  expect((await (await collectingDraft(path)).start()).gateway.logs()).toEqual(["0 true true"]);
 });
 
 test("sized numbers wrap where they are declared, and the SDK's arguments saturate", SLOW, async () => {
@@ -275,7 +295,7 @@ test("sized numbers wrap where they are declared, and the SDK's arguments satura
     '  console.log(new Text(20).text("é😀").append("°C").toString(), "ä".repeat(100));',
     "}",
   ]);
-  const { gateway, board } = await (await buildFirmware(path)).start();
+  const { gateway, board } = await (await collectingDraft(path)).start();
   const [numbers, ...parts] = gateway.logs();
   expect(numbers).toBe("4 4294967295 3 -56 44 0.10000000149011612 1099511627776");
   // A line of more than 160 bytes continues in the next record.

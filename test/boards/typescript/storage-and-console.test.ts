@@ -53,7 +53,7 @@ test.each([
   ["print", 0, "The placeholders of console.log"],
   ["print", 1, "console.log cannot print an object or an array"],
   ["join", 2, "An iterator cannot be converted to a string"],
-])("what Node would show differently stops the app: %s value %i", async (name, index, message) => {
+])("what Node would show differently throws: %s value %i", async (name, index, message) => {
   const { gateway } = await firmware.start();
   await expect(gateway.command(name, { index })).rejects.toThrow(message);
 });

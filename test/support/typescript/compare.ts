@@ -6,7 +6,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { buildFirmware } from "../../../host/exports/testing.ts";
+import { type BuiltApp, buildApp } from "../../../boards/toolchain/build.ts";
+import { firmwareOf } from "../../../host/testing/firmware.ts";
 import { NodeContext } from "./node-context.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -15,6 +16,13 @@ export const FIXTURES = join(ROOT, "test/fixtures/typescript");
 const END = "¶";
 
 export type Shown = Record<string, string[]>;
+
+export interface ComparisonOptions {
+  /** Makes every allocation collect and move all objects. */
+  readonly collectsAlways?: boolean;
+  /** Leaves out the optimizer, which takes most of a build's time. */
+  readonly isDraft?: boolean;
+}
 
 interface NodeRun {
   readonly shown: Shown;
@@ -64,8 +72,11 @@ export class Comparison implements Disposable {
   readonly folder: string;
   readonly names: readonly string[];
   #inNode: Promise<NodeRun> | undefined;
+  #built: Promise<BuiltApp> | undefined;
+  readonly #options: ComparisonOptions;
 
-  constructor(source: string) {
+  constructor(source: string, options: ComparisonOptions = {}) {
+    this.#options = options;
     mkdirSync(join(ROOT, "build"), { recursive: true });
     this.folder = mkdtempSync(join(ROOT, "build/typescript-"));
     this.names = [...source.matchAll(/^export (?:async )?function (\w+)\(\)/gm)].map(
@@ -119,7 +130,10 @@ export { lines } from "./show.ts"; export ${ATTEMPT}`;
 
   async onBoard(board: "virtual" | "pico"): Promise<Shown> {
     const { durationsMs } = await this.#nodeRun();
-    const firmware = await buildFirmware(join(this.folder, "app.ts"), { board });
+    const path = join(this.folder, "app.ts");
+    // Both boards have the same pins, and run the same WebAssembly.
+    this.#built ??= buildApp({ ...this.#options, path, board });
+    const firmware = await firmwareOf({ ...(await this.#built), board }, path);
     const { gateway, clock } = await firmware.start({ allowTraps: true });
     const shown: Shown = {};
     for (const [index, name] of this.names.entries()) {

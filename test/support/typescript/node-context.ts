@@ -10,7 +10,10 @@ const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** These are defined inside the context, so that they use its `Promise`. */
 const DEFINITIONS = `"use strict";
-const queueMicrotask = (job) => void Promise.resolve().then(job);
+const queueMicrotask = (job) => {
+  if (typeof job !== "function") throw new TypeError("The callback must be a function");
+  Promise.resolve().then(() => job());
+};
 const require = () => ({ sleep: (ms) => new Promise((resolve) => setTimeout(resolve, Math.ceil(ms))) });
 const [i8, u8, i16, u16, i32, u32, f32, f64] = [
   Int8Array, Uint8Array, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, Float64Array,
@@ -36,12 +39,16 @@ export class NodeContext {
   evaluate(code: string): ReturnType<typeof runInContext> {
     const print = (...values: unknown[]): void => void this.printed.push(format(...values));
     const clear = (id: number): void => void this.#timers.delete(id);
-    const start = (isRepeated: boolean) => (callback: () => void, ms?: number) => {
-      const delayMs = ms !== undefined && ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1;
-      this.#lastId += 1;
-      this.#schedule(this.#lastId, { callback, delayMs, isRepeated });
-      return this.#lastId;
-    };
+    const start =
+      (isRepeated: boolean) =>
+      (call: (...values: unknown[]) => void, ms?: number, ...values: unknown[]) => {
+        if (typeof call !== "function") throw new TypeError("The callback must be a function");
+        const callback = (): void => call(...values);
+        const delayMs = ms !== undefined && ms >= 1 && ms <= DELAY_MS_MAX ? Math.trunc(ms) : 1;
+        this.#lastId += 1;
+        this.#schedule(this.#lastId, { callback, delayMs, isRepeated });
+        return this.#lastId;
+      };
     const context = createContext({
       console: { debug: print, log: print, info: print, warn: print, error: print },
       setTimeout: start(false),

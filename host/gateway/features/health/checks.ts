@@ -38,12 +38,21 @@ function resourceChecks({ resources, state }: Device): HealthCheck[] {
   if (resources === undefined) return [];
   const { stackUsedBytes = 0, stackBytes, outboxShare, processorShare, temperatureC, signalDbm } = resources;
   const stack = stackBytes ? stackUsedBytes / stackBytes : undefined;
-  const checks = Object.entries({ stack, outbox: outboxShare, processor: processorShare }).flatMap(
+  const { heapUsedBytes = 0, heapBytes, missedTimerCalls } = resources;
+  const heap = heapBytes ? heapUsedBytes / heapBytes : undefined;
+  const checks = Object.entries({ stack, heap, outbox: outboxShare, processor: processorShare }).flatMap(
     ([name, share]) =>
       share === undefined
         ? []
         : { name, ok: share <= SHARE_MAX, detail: `${Math.round(share * 100)} % used` },
   );
+  // The count never falls, so one busy moment would otherwise leave the device degraded for ever.
+  if (missedTimerCalls)
+    checks.push({
+      name: "timers",
+      ok: true,
+      detail: `${missedTimerCalls} calls missed since the app started`,
+    });
   if (temperatureC !== undefined)
     checks.push({ name: "temperature", ok: temperatureC <= TEMPERATURE_C_MAX, detail: `${temperatureC} °C` });
   if (signalDbm !== undefined && state === "online")

@@ -42,6 +42,11 @@ export const DeviceResources = Type.Object({
   temperatureC: figure("Temperature of the chip"),
   supplyV: figure("Voltage at the board's supply input"),
   signalDbm: figure("Signal strength that the board's radio receives; absent without a radio"),
+  missedTimerCalls: figure(
+    "Calls of periodic timers that were skipped since the app started; absent if none",
+  ),
+  heapUsedBytes: figure("Live data of the app at its last garbage collection; absent without a heap"),
+  heapBytes: Type.Optional(Count),
 });
 
 export const Health = Type.Object(

@@ -74,6 +74,11 @@ export interface DeviceResources {
   readonly supplyV?: number;
   /** The signal strength that the board's radio receives. A board without a radio has none. */
   readonly signalDbm?: number;
+  /** The calls of periodic timers that were skipped since the app started. It is absent if none was. */
+  readonly missedTimerCalls?: number;
+  /** The app's live data at its last garbage collection. An app without a heap has none. */
+  readonly heapUsedBytes?: number;
+  readonly heapBytes?: number;
 }
 
 export interface HealthService {

@@ -1,0 +1,102 @@
+/** Finds out what a key means for one kind of value: a field, a method, an accessor or nothing. */
+import ts from "typescript";
+import type { Body } from "./body.ts";
+import { classShape, findMembers, LIBRARY_SUFFIX, libraryClass } from "./classes.ts";
+import type { Variant } from "./dispatch.ts";
+import type { Sequence } from "./elements.ts";
+import { isError, mayBeAdded } from "./extensions.ts";
+import { BOOLEAN, NULL, NUMBER, STRING, UNDEFINED } from "./inferred.ts";
+import { type Field, lineageOf, type Shape } from "./shapes.ts";
+import type { World } from "./world.ts";
+
+export type Member =
+  | { readonly kind: "nullish" | "missing" | "entry" }
+  | { readonly kind: "length"; readonly sequence: Sequence }
+  /** The object may have this property in its extension (extensions.ts). */
+  | { readonly kind: "added"; readonly otherwise: Member }
+  | { readonly kind: "field"; readonly field: Field }
+  | { readonly kind: "method"; readonly declaration: ts.MethodDeclaration }
+  | { readonly kind: "accessor"; readonly declarations: readonly ts.ClassElement[] };
+
+const PRIMITIVE_CLASSES: Readonly<Record<number, string>> = {
+  [STRING]: "String",
+  [NUMBER]: "Number",
+  [BOOLEAN]: "Boolean",
+};
+
+export function dictionaryShape(world: World): Shape {
+  return classShape(world, libraryClass(world, "Dictionary"));
+}
+
+/** Returns the member that the code which is being lowered sees. */
+export function memberOf(body: Body, variant: Variant, key: string): Member {
+  const { world } = body;
+  const declared = declaredMemberOf(world, variant, key);
+  const isApp = world.program.originOf(body.node) === "app" && !body.isInternalCall;
+  const member: Member = isApp && isInternal(world, variant, key, declared) ? { kind: "missing" } : declared;
+  if (member.kind === "missing" && variant === dictionaryShape(world)) return { kind: "entry" };
+  const isMethod = member.kind === "method";
+  const isOpen = isMethod || member.kind === "missing";
+  return isOpen && mayBeAdded(body, variant, key, isMethod) ? { kind: "added", otherwise: member } : member;
+}
+
+/** Returns what the value's class declares, including the members that the library has for its own use. */
+export function declaredMemberOf(world: World, variant: Variant, key: string): Member {
+  if (variant === UNDEFINED || variant === NULL) return { kind: "nullish" };
+  const sequence = sequenceOf(world, variant);
+  if (key === "length" && sequence !== undefined) return { kind: "length", sequence };
+  const field =
+    typeof variant === "number" || variant.kind === "closure" ? undefined : variant.fields.get(key);
+  if (field !== undefined) return { kind: "field", field };
+  const own = findMembers(world, classOf(world, variant), key);
+  const declarations = own.length > 0 ? own : findMembers(world, libraryClass(world, "Any"), key);
+  const [first] = declarations;
+  if (first === undefined) return { kind: "missing" };
+  return ts.isMethodDeclaration(first)
+    ? { kind: "method", declaration: first }
+    : { kind: "accessor", declarations };
+}
+
+/** Whether the library has a member that Node's objects lack, such as the `count` of a Set. */
+function isInternal(world: World, variant: Variant, key: string, member: Member): boolean {
+  if (isError(world, variant)) return key === "$hasCause";
+  const isOfLibrary =
+    member.kind === "field"
+      ? member.field.isHidden === true && !key.startsWith("\0")
+      : member.kind === "method" &&
+        key !== "next" &&
+        world.program.originOf(member.declaration) === "library";
+  return isOfLibrary && !isStandardMember(variant, key);
+}
+
+export function sequenceOf(world: World, variant: Variant): Sequence | undefined {
+  if (typeof variant === "number") return variant === STRING ? STRING : undefined;
+  return variant === world.shapes.array || variant.element !== undefined ? variant : undefined;
+}
+
+function classOf(world: World, variant: Variant): ts.ClassDeclaration | undefined {
+  if (typeof variant === "number") return libraryClass(world, PRIMITIVE_CLASSES[variant] as string);
+  if (variant.element !== undefined) return libraryClass(world, "TypedArray");
+  return variant.kind === "builtin" || variant.kind === "closure"
+    ? libraryClass(world, variant.name)
+    : variant.declaration;
+}
+
+/** Whether such a value has this member in Node. If the library lacks it, it must not read as undefined. */
+export function isStandardMember(variant: Variant, key: string): boolean {
+  if (variant === UNDEFINED || variant === NULL) return false;
+  const isStandard = typeof variant !== "number" && variant.kind !== "sdk" && variant.kind !== "literal";
+  const name =
+    typeof variant === "number"
+      ? PRIMITIVE_CLASSES[variant]
+      : isStandard
+        ? lineageOf(variant).findLast(isOwnOfLibrary)?.name
+        : undefined;
+  return key in (Reflect.get(globalThis, name ?? "Object")?.prototype ?? {});
+}
+
+function isOwnOfLibrary({ name, declaration }: Shape): boolean {
+  return (
+    name in globalThis && (declaration === undefined || declaration.name?.text === `${name}${LIBRARY_SUFFIX}`)
+  );
+}

@@ -1,0 +1,155 @@
+/**
+ * The pass that shows the collector the references in local variables. A *safepoint* is a call that can lead
+ * to a collection. A reference that is needed after one gets a slot in its function's frame on the root stack
+ * (firmware/runtime/roots.ts). It is stored there when it is assigned, and loaded again before its next use,
+ * because its object may have moved. A slot whose value is no longer needed is emptied before the next
+ * safepoint, so that it keeps nothing alive. A function without such references stays as it is.
+ */
+import type ts from "typescript";
+import { flattened, type Statement } from "./code.ts";
+import { backwards, forwards, type Local, Locals, type Sets } from "./liveness.ts";
+import type { Unit } from "./unit.ts";
+import { MACHINE_TYPES } from "./values.ts";
+
+/** The local that holds the address of the frame. */
+export const ROOTS = "$roots";
+const FRAME_HEADER_BYTES = 4;
+/** Recursion runs out of a Pico's stack before its frames take this much. */
+const RECURSION_BYTES_MAX = 1536;
+
+/** Locals share a slot if their values are never in it at the same time. */
+interface RootSlot {
+  readonly isBox: boolean;
+  locals: bigint;
+  offset: number;
+}
+
+type IsSafepoint = (statement: Statement) => boolean;
+type CallGraph = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** Rewrites the functions, and returns the size of the root stack that they need. */
+export function addRoots(units: readonly Unit[], heapBytes: number): number {
+  const graph = callGraphOf(units);
+  const collecting = new Set(["allocator"]);
+  for (const callee of collecting)
+    for (const [caller, callees] of graph) if (callees.has(callee)) collecting.add(caller);
+  for (const unit of units)
+    if (collecting.has(unit.name))
+      addFrame(unit, (statement) => statement.kind === "line" && collecting.has(statement.callee ?? ""));
+  const frameBytes = new Map(units.map(({ name, output }) => [name, output.rootFrame?.bytes ?? 0]));
+  const depths = new Map<string, number | undefined>();
+  let isRecursive = false;
+  const depthOf = (name: string): number => {
+    if (!collecting.has(name)) return 0;
+    if (!depths.has(name)) {
+      depths.set(name, undefined);
+      depths.set(
+        name,
+        (frameBytes.get(name) ?? 0) + Math.max(0, ...[...(graph.get(name) ?? [])].map(depthOf)),
+      );
+    }
+    isRecursive ||= depths.get(name) === undefined;
+    return depths.get(name) ?? 0;
+  };
+  const deepest = Math.max(...[...collecting].map(depthOf));
+  return 8 * Math.ceil((deepest + (isRecursive ? Math.min(RECURSION_BYTES_MAX, heapBytes / 4) : 0)) / 8);
+}
+
+function callGraphOf(units: readonly Unit[]): CallGraph {
+  const calleesOf = ({ output }: Unit): Set<string> =>
+    new Set(flattened(output.statements).flatMap((one) => (one.kind === "line" && one.callee) || []));
+  const callbacks = units.filter(({ isCallback }) => isCallback).map(({ name }) => name);
+  return new Map(units.map((unit) => [unit.name, calleesOf(unit)])).set("sdk", new Set(callbacks));
+}
+
+function addFrame({ output, node }: Unit, isSafepoint: IsSafepoint): void {
+  const { statements, parameters } = output;
+  const locals = new Locals(
+    [...parameters, ...output.locals].filter(([, type]) => type === "reference" || type === "box"),
+  );
+  // An async function gets all its locals back from the heap when it continues.
+  const writesOf = (one: Statement): bigint => (one.kind === "suspend" ? -1n : locals.effectOf(one).writes);
+  const loads = findLoads(statements, locals, isSafepoint);
+  const inSlot = backwards(statements, (one, set) => (set & ~writesOf(one)) | (loads.get(one) ?? 0n));
+  const slots = assignSlots(locals, [inSlot.atStart, ...inSlot.after.values()]);
+  if (slots.length === 0) return;
+  const slotsOf = (set: bigint): readonly RootSlot[] => slots.filter((slot) => (slot.locals & set) !== 0n);
+  const storesOf = (one: Statement): bigint => (inSlot.after.get(one) ?? 0n) & writesOf(one);
+  const neededDuring = (one: Statement): bigint =>
+    slotsOf((inSlot.after.get(one) ?? 0n) & ~writesOf(one)).reduce((all, slot) => all | slot.locals, 0n);
+  const storedAtStart = inSlot.atStart & locals.setOf(parameters.keys());
+  const filled = forwards(
+    statements,
+    storedAtStart,
+    (one, set) =>
+      (isSafepoint(one) || one.kind === "suspend" ? set & neededDuring(one) : set) | storesOf(one),
+  );
+  const offsetOf = ({ bit }: Local): number | undefined => slotsOf(bit)[0]?.offset;
+  const load = (local: Local): string =>
+    `${local.name} = load<${MACHINE_TYPES[local.representation]}>(${ROOTS}, ${offsetOf(local)});`;
+  const store = (local: Local): string =>
+    `store<${MACHINE_TYPES[local.representation]}>(${ROOTS}, ${local.name}, ${offsetOf(local)});`;
+  const empty = ({ offset }: RootSlot): string => `store<u32>(${ROOTS}, 0, ${offset});`;
+  const rewrite = (one: Statement): Statement[] => {
+    const dead = isSafepoint(one) ? slotsOf((filled.get(one) ?? 0n) & ~neededDuring(one)) : [];
+    return [
+      ...linesOf([...locals.in(loads.get(one) ?? 0n).map(load), ...dead.map(empty)], one.node),
+      withChildren(one, rewrite),
+      ...linesOf(locals.in(storesOf(one)).map(store), one.node),
+    ];
+  };
+  output.statements = [...linesOf(locals.in(storedAtStart).map(store), node), ...statements.flatMap(rewrite)];
+  const boxCount = slots.filter(({ isBox }) => isBox).length;
+  const boxesAt = FRAME_HEADER_BYTES + 4 * (slots.length - boxCount);
+  output.rootFrame = { bytes: boxesAt + 8 * boxCount, boxesAt };
+}
+
+/** Returns for each statement the locals that it needs, and that a safepoint may have made stale. */
+function findLoads(statements: readonly Statement[], locals: Locals, isSafepoint: IsSafepoint): Sets {
+  const live = locals.liveAfter(statements);
+  const needsOf = (one: Statement): bigint => {
+    const [{ reads }, liveAfter] = [locals.effectOf(one), live.get(one) ?? 0n];
+    if (one.kind === "suspend") return reads | liveAfter;
+    // A loop without a safepoint gets its references once, before its first turn.
+    const inner = one.kind === "loop" ? flattened(one.body) : [];
+    if (inner.some(isSafepoint)) return reads;
+    return inner.reduce((all, each) => all | (locals.effectOf(each).reads & liveAfter), reads);
+  };
+  const needs = new Map(flattened(statements).map((one) => [one, needsOf(one)]));
+  const stale = forwards(
+    statements,
+    0n,
+    (one, set) => (isSafepoint(one) ? -1n : set & ~(needs.get(one) ?? 0n)) & ~locals.effectOf(one).writes,
+  );
+  return new Map([...needs].map(([one, set]) => [one, set & (stale.get(one) ?? 0n)]));
+}
+
+/** Each of `sets` has locals that are in their slots at the same time. The boxes come last in the result. */
+function assignSlots(locals: Locals, sets: readonly bigint[]): readonly RootSlot[] {
+  const distinct = [...new Set(sets)];
+  const slots: RootSlot[] = [];
+  for (const { bit, representation } of locals.in(distinct.reduce((all, set) => all | set, 0n))) {
+    const isBox = representation === "box";
+    const rivals = distinct.reduce((all, set) => (set & bit ? all | set : all), 0n);
+    const free = slots.find((slot) => slot.isBox === isBox && (slot.locals & rivals) === 0n);
+    if (free === undefined) slots.push({ isBox, locals: bit, offset: 0 });
+    else free.locals |= bit;
+  }
+  const ordered = [...slots.filter(({ isBox }) => !isBox), ...slots.filter(({ isBox }) => isBox)];
+  let offset = FRAME_HEADER_BYTES;
+  for (const slot of ordered) {
+    slot.offset = offset;
+    offset += slot.isBox ? 8 : 4;
+  }
+  return ordered;
+}
+
+function withChildren(statement: Statement, rewrite: (statement: Statement) => Statement[]): Statement {
+  if (statement.kind === "if")
+    return { ...statement, yes: statement.yes.flatMap(rewrite), no: statement.no.flatMap(rewrite) };
+  return "body" in statement ? { ...statement, body: statement.body.flatMap(rewrite) } : statement;
+}
+
+function linesOf(texts: readonly string[], node: ts.Node): Statement[] {
+  return texts.map((text) => ({ kind: "line", text, node }));
+}

@@ -1,0 +1,48 @@
+/**
+ * Where things lie in the memory of an app that has a heap:
+ *
+ *   static data | root stack | the app's objects | free | the SDK's objects |
+ *               rootsStart() bottom()            top    limit()             end()
+ *
+ * The collector frees and moves the app's objects. The SDK's objects stay where they are for ever, because
+ * the SDK and the system keep pointers to them. In an app without a heap, all objects lie from `bottom()`.
+ */
+import { HEADER_BYTES } from "./values";
+
+/** A chip keeps the app's globals in the last of its 64 KB. Addresses must also fit into a header's link. */
+const MEMORY_END: u32 = 64_512;
+
+/** This is 0 until the first allocation. */
+export let top: u32 = 0;
+let sdkBytes: u32 = 0;
+
+export function rootsStart(): u32 {
+  return (u32(__heap_base) + 7) & ~7;
+}
+export function bottom(): u32 {
+  return rootsStart() + ROOT_BYTES;
+}
+export function limit(): u32 {
+  return end() - sdkBytes;
+}
+export function end(): u32 {
+  return min(bottom() + HEAP_BYTES, MEMORY_END);
+}
+
+export function setTop(address: u32): void {
+  top = address;
+}
+export function openHeap(): void {
+  if (top == 0) top = bottom();
+}
+export function lowerLimit(bytes: u32): void {
+  sdkBytes += bytes;
+}
+export function usedBytes(): u32 {
+  return top - bottom() + sdkBytes;
+}
+
+/** Returns the bytes that an object of this size takes with its header and its padding. */
+export function strideOf(bytes: u32): u32 {
+  return (bytes + (HEADER_BYTES + 7)) & ~7;
+}

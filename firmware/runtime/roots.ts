@@ -1,0 +1,29 @@
+/**
+ * The root stack. WebAssembly cannot look at its own stack, so a function that needs references after a call
+ * that may collect keeps them in a frame here (boards/toolchain/typescript/roots.ts).
+ *
+ *   +0 the frame's size u16   +2 the offset of its first box u16   +4 references, and then boxes
+ */
+import { fail } from "./failure";
+import { bottom, rootsStart } from "./heap";
+
+export let rootBytesInUse: u32 = 0;
+
+/** Returns the address of a new frame whose slots are empty. */
+export function pushRoots(bytes: u32, boxesAt: u32): u32 {
+  const frame = rootsStart() + rootBytesInUse;
+  rootBytesInUse += bytes;
+  if (rootBytesInUse > ROOT_BYTES) fail(changetype<u32>("stack overflow"));
+  store<u32>(frame, bytes | (boxesAt << 16));
+  for (let at = frame + bytes - 4; at != frame; at -= 4) store<u32>(at, 0);
+  return frame;
+}
+
+/** This mask keeps a frame's address, and proves to the compiler that it needs no bounds check. */
+export function rootsMask(): u32 {
+  return u32.MAX_VALUE >> clz(bottom());
+}
+
+export function popRoots(bytes: u32): void {
+  rootBytesInUse -= bytes;
+}

@@ -1,0 +1,51 @@
+/** Strings as keys of arrays, typed arrays and strings, such as the "1" that a message has for an index. */
+import { copyElements, createArray, hasElement, isArray, unsupported } from "./primitives";
+
+/** An array, a typed array or a string. The front end does not check a value against `never`. */
+type Indexed = never;
+
+/** @specialize */
+export function readAtKey(sequence: Indexed, key: string): unknown {
+  return key === "length" ? lengthOf(sequence) : sequence[rankOf(key)];
+}
+
+/** @specialize */
+export function writeAtKey(array: unknown[], key: string, value: unknown): void {
+  if (key === "length") array.length = value as never;
+  else if (rankOf(key) < Infinity) array[rankOf(key)] = value;
+  else unsupported("An array cannot get a property that is not an index");
+}
+
+export function hasAtKey(sequence: Indexed, key: string): boolean {
+  const index = rankOf(key);
+  return key === "length" || (index < lengthOf(sequence) && hasElement(sequence, index));
+}
+
+export function deleteAtKey(sequence: unknown, key: string): void {
+  if (!hasAtKey(sequence as Indexed, key)) return;
+  if (key === "length" || !isArray(sequence)) throw new TypeError("Cannot delete this property");
+  copyElements(sequence, rankOf(key), createArray(1), 0, 1);
+}
+
+export function indexKeysOf(sequence: Indexed): string[] {
+  const keys: string[] = [];
+  for (let index = 0; index < lengthOf(sequence); index++)
+    if (hasElement(sequence, index)) keys.push(`${index}`);
+  return keys;
+}
+
+/** Returns the array index that a key stands for, or Infinity. */
+export function rankOf(key: string): number {
+  if (key.length === 0 || (key.length > 1 && key.charCodeAt(0) === 0x30)) return Infinity;
+  let rank = 0;
+  for (let index = 0; index < key.length; index++) {
+    const digit = key.charCodeAt(index) - 0x30;
+    if (digit < 0 || digit > 9) return Infinity;
+    rank = rank * 10 + digit;
+  }
+  return rank < 0xffff_ffff ? rank : Infinity;
+}
+
+function lengthOf(sequence: ArrayLike<unknown>): number {
+  return sequence.length;
+}
