@@ -65,9 +65,9 @@ function tickRow(start: () => EmulatedPico, ms: number): BenchRow {
     better: "less",
     ours: withRecords,
     peer: { name: "no records", version: "-", value: without },
-    goal: 1,
+    goal: 0.99,
     checksum: hex(ms),
-    note: "cycles for each call, which allocates nothing",
+    note: "cycles for each call, which allocates nothing; a call at the edge of the window makes up to 1 %",
   });
 }
 

@@ -20,6 +20,7 @@ let waiting: u32 = 0;
 /** Only an object whose header lies in this range is marked, or gets another address. */
 let rangeStart: u32 = 0;
 let rangeBytes: u32 = 0;
+let trimsAll: bool = false;
 
 /** Returns the size that the storage of a growing array gets, for this many bytes of elements. */
 export function roomyBytes(used: u32): u32 {
@@ -32,6 +33,7 @@ export function roomyBytes(used: u32): u32 {
  */
 export function mark(isTight: bool): u32 {
   let liveBytes: u32 = 0;
+  trimsAll = isTight;
   rangeStart = bottom();
   rangeBytes = top - bottom();
   waiting = END_OF_CHAIN;
@@ -43,12 +45,10 @@ export function mark(isTight: bool): u32 {
     const kind = u32(load<u16>(header)) - ARRAY_ID;
     if (i32(kind) <= i32(STORAGE_ID - ARRAY_ID)) {
       if (i32(kind) < 0) continue;
-      if (kind == 0) trim(header + HEADER_BYTES, isTight);
-      else {
-        waiting = next;
-        visitStorage(header);
-        next = waiting;
-      }
+      waiting = next;
+      visitArrayOrStorage(header);
+      next = waiting;
+      continue;
     }
     let entry = load<u32>(layouts() + (kind << 2));
     if (entry == 0) continue;
@@ -125,12 +125,12 @@ function visitAllRoots(): void {
 }
 
 /** What an array's storage gives up becomes an object that nothing refers to. */
-function trim(array: u32, isTight: bool): void {
+function trim(array: u32): void {
   const storage = load<u32>(array);
   const used = load<u32>(array, 4) << 3;
   const size = u32(load<u16>(storage - HEADER_BYTES, SIZE));
   if (size == used) return;
-  const kept = isTight ? used : roomyBytes(used);
+  const kept = trimsAll ? used : roomyBytes(used);
   if (kept >= size) return;
   store<u16>(storage - HEADER_BYTES, kept, SIZE);
   store<u32>(storage + kept, size - kept - HEADER_BYTES, SIZE);
@@ -169,8 +169,11 @@ function updateObjects(): void {
     const kind = u32(load<u16>(header)) - ARRAY_ID;
     const word = load<u32>(header, SIZE);
     next += (word + 15) & 0xfff8;
-    if (word >> 16 == 0 || i32(kind) < 0) continue;
-    if (kind == STORAGE_ID - ARRAY_ID) visitStorage(header);
+    if (word >> 16 == 0) continue;
+    if (i32(kind) <= i32(STORAGE_ID - ARRAY_ID)) {
+      if (i32(kind) >= 0) visitArrayOrStorage(header);
+      continue;
+    }
     let entry = load<u32>(layouts() + (kind << 2));
     if (entry == 0) continue;
     for (; ; entry = load<u32>(layouts() + (entry >> 16))) {
@@ -203,8 +206,11 @@ function slide(): void {
   }
 }
 
-function visitStorage(header: u32): void {
-  visitBoxes(header + HEADER_BYTES, header + HEADER_BYTES + load<u16>(header, SIZE));
+function visitArrayOrStorage(header: u32): void {
+  const object = header + HEADER_BYTES;
+  if (load<u16>(header) == STORAGE_ID) return visitBoxes(object, object + load<u16>(header, SIZE));
+  if (waiting != 0) trim(object);
+  visitAt(object);
 }
 
 function visitBoxes(from: u32, to: u32): void {

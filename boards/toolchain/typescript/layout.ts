@@ -10,7 +10,7 @@ export interface Layout {
   readonly table: readonly number[];
 }
 
-/** The table begins with this id. Of the shapes that are built in, arrays and views have a reference at 0. */
+/** The table begins with this id. The collector knows arrays itself, so only views are listed. */
 const ARRAY_ID = 257;
 const HEADER_BYTES = 8;
 
@@ -35,7 +35,7 @@ export function layOut(shapes: readonly Shape[]): Layout {
     return entries;
   });
   const builtIn = Array.from({ length: FIRST_GENERATED_ID - ARRAY_ID }, (_, at) =>
-    at === 0 || shapes.some(({ id, viewOf }) => id === ARRAY_ID + at && viewOf) ? [2 * HEADER_BYTES] : [],
+    shapes.some(({ id, viewOf }) => id === ARRAY_ID + at && viewOf) ? [2 * HEADER_BYTES] : [],
   );
   return { constants, table: tableOf([...builtIn, ...lists]) };
 }

@@ -83,7 +83,7 @@ test.each(multiples(1, byTier({ short: 1, deep: 50 })))(
   (seed) => compareDraft(illTypedModule(seed, 0, OPERATIONS.length, 25)),
 );
 
-test.runIf(IS_DEEP).each(multiples(20, Math.ceil(OPERATIONS.length / 20)))(
+test.each(byTier({ short: [100], deep: multiples(20, Math.ceil(OPERATIONS.length / 20)) }))(
   "the operations from number %i treat ill-typed input as Node does on both boards",
   LONG,
   (first) =>
