@@ -13,7 +13,8 @@ import { illTypedModule, OPERATIONS } from "../../support/typescript/ill-typed.t
 import { longRunningModule } from "../../support/typescript/random-long-running.ts";
 import { randomModule } from "../../support/typescript/random-programs.ts";
 
-const PROGRAMS_A_MODULE = 20;
+/** Twenty programs may not fit into a Pico's flash, and are then compiled again as two modules. */
+const PROGRAMS_A_MODULE = byTier({ short: 10, deep: 20 });
 const { TARDIGRADE_PROGRAMS = byTier({ short: "41-60", deep: "1-5000" }) } = process.env;
 const [FIRST = 1, LAST = 0] = TARDIGRADE_PROGRAMS.split("-").map(Number);
 const SEEDS = Array.from(
@@ -55,7 +56,7 @@ test.runIf(IS_DEEP)(
 );
 
 test.each(SEEDS)(
-  "20 programs from seed %i show the same in Node and on both boards",
+  "the programs from seed %i show the same in Node and on both boards",
   { timeout: 300_000 },
   (seed) => compare(randomModule, seed, PROGRAMS_A_MODULE),
 );

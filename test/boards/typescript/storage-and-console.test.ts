@@ -1,7 +1,8 @@
 /** Storage and `console` as an app in TypeScript uses them. They share one app, to save a build. */
+
 import { expect, test } from "vitest";
-import { buildFirmware } from "../../../host/exports/testing.ts";
 import { ERRORS } from "../../../protocols/table.ts";
+import { collectingDraft } from "../../support/typescript/drafts.ts";
 import { appWriter } from "../../support/written-app.ts";
 
 const APP = `import { onCommand, Storage, Text } from "tardigrade/firmware";
@@ -26,7 +27,7 @@ export function setup() {
   onCommand("print", (args) => console.log(values[args.number("index", 0)], 3));
   onCommand("join", (args) => console.log("it is " + values[args.number("index", 0)]));
 }`;
-const firmware = await buildFirmware(appWriter()([APP], { language: "typescript" }), { board: "virtual" });
+const firmware = await collectingDraft(appWriter()([APP], { language: "typescript" }));
 
 test("entries outlast a power cut, and are listed in the order of their keys' bytes", async () => {
   const { gateway, board, clock } = await firmware.start();
