@@ -48,6 +48,8 @@ export interface Session {
   chipId: string;
   /** The journal id in the newest hello, or 0 if it had none. */
   journalId: number;
+  /** The life of the board that sent the newest hello (life.ts). */
+  life: number;
   /** The checksum of the last reported state that this node has logged. */
   reportCrc?: number;
   resendAskedMs: number;
@@ -85,6 +87,7 @@ export function newSession(device: string): Session {
     recentSessions: [],
     chipId: "",
     journalId: 0,
+    life: 0,
     resendAskedMs: Number.NEGATIVE_INFINITY,
     resendAskedSeq: -1,
     helloAskedMs: Number.NEGATIVE_INFINITY,

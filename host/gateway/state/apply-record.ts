@@ -1,4 +1,7 @@
 /** What one record of the log does to its device's row. */
+
+import { lifeAfter } from "../ingest/life.ts";
+import type { RecordBody } from "../ingest/record.ts";
 import { interned } from "../interned.ts";
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
 import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
@@ -14,8 +17,10 @@ import {
   isNewest,
   mapBoot,
   type Stamped,
+  sessionOf,
   stampText,
 } from "./device-row.ts";
+import { enterLife } from "./lives.ts";
 import { noteLoss } from "./stated-losses.ts";
 
 /** Of what a site's gateways tell in another order than it was said, the newest counts. */
@@ -29,10 +34,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       if (body.message.seq > 0) applySequence(row, body.message);
       return;
     case "hello":
-      for (const gap of body.gaps) applyGap(row, gap);
-      if (isNews("hello")) applyHelloRecord(row, body, record);
-      else mapBoot(row, body, record, { isSuperseded: true });
-      if (source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);
+      applyHello(row, body, record, isNews("hello"));
       effects.applied.push({ type: "hello", offset, row });
       return;
     case "model": {
@@ -62,4 +64,17 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       return applyCommand(row, body.command);
     default:
   }
+}
+
+function applyHello(
+  row: DeviceRow,
+  body: Extract<RecordBody, { type: "hello" }>,
+  record: Positioned,
+  isLatest: boolean,
+): void {
+  if (isLatest) enterLife(row, lifeAfter(sessionOf(row), body.hello, body.replaced), record.wallMs);
+  for (const gap of body.gaps) applyGap(row, gap);
+  if (isLatest) applyHelloRecord(row, body, record);
+  else mapBoot(row, body, record, { isSuperseded: true });
+  if (record.source !== undefined) for (const gap of body.gaps) noteLoss(row, gap);
 }

@@ -5,6 +5,7 @@
  *
  * A record at or below the applied offset is skipped: applying is idempotent by offset, not by content.
  */
+
 import type { Clock } from "../../io/seams.ts";
 import { CheckpointedState } from "../../store/checkpointed-state.ts";
 import type { History } from "../../store/history/history.ts";
@@ -24,6 +25,7 @@ import { Histograms } from "./histograms.ts";
 import { Holes } from "./holes.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
+import { dropInheritedNumbers } from "./lives.ts";
 import { indexLogs } from "./log-index.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { SavedRows } from "./saved-rows.ts";
@@ -100,6 +102,7 @@ export class DerivedState {
       this.clocks.load(state);
       this.alerts = (decodeJson(state.get(ALERTS_KEY)) ?? []) as AlertView[];
       for (const row of this.#savedRows.load(state).values()) {
+        dropInheritedNumbers(row);
         this.rows.set(row.id, row);
         this.#duplicatesBefore.set(row.id, row.counts.duplicates);
       }

@@ -16,8 +16,9 @@ import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/s
 import { interned } from "../interned.ts";
 import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
+import { type LifeNumbers, lifeOf, type OtherLife } from "./lives.ts";
 import type { StatedLoss } from "./stated-losses.ts";
-import { expectNumbers, isStored, type StoredNumbers, storeNumbers } from "./stored-numbers.ts";
+import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 
 /** A device's clock may be ahead of the gateway's by so much. */
 export const AHEAD_MS_MAX = 60_000;
@@ -36,7 +37,7 @@ export interface Reported {
   readonly entries: Readonly<Record<string, Value>>;
 }
 
-export interface DeviceRow {
+export interface DeviceRow extends LifeNumbers {
   readonly id: string;
   board: string;
   app: string;
@@ -68,16 +69,16 @@ export interface DeviceRow {
   chipId?: string;
   /** It is 0 or absent if the newest hello had none. */
   journalId?: number;
+  /** The present life. Read it with lifeOf(). */
+  life?: number;
+  otherLives?: readonly OtherLife[];
   boots: BootClock[];
   recentSessions: number[];
   /** Watermark on disk. */
   boot: number;
   seq: number;
-  numbers: StoredNumbers;
   /** What a site's gateways have stated of its last power cuts. */
   losses?: readonly StatedLoss[];
-  /** Those that a site's forwarder has begun to send. */
-  forwarded?: StoredNumbers;
   lastSeenMs: number;
   /** The site's other gateway that heard it last; absent where it was this one. */
   heardBy?: string;
@@ -200,6 +201,7 @@ export function sessionOf(row: DeviceRow): Session {
   session.recentSessions.push(...row.recentSessions);
   session.chipId = row.chipId ?? "";
   session.journalId = row.journalId ?? 0;
+  session.life = lifeOf(row);
   return session;
 }
 
@@ -245,11 +247,6 @@ export function applyHelloRecord(
   row.helloBoot = hello.boot;
   row.boot = record.boot;
   row.seq = record.seq;
-  if (record.replaced) {
-    row.boots = [];
-    row.numbers = [];
-    delete row.losses;
-  }
   mapBoot(row, record, { wallMs, source });
 }
 

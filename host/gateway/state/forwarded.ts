@@ -13,9 +13,11 @@
  * A term may itself turn out void, and its cut with it. So the newest records are kept as they are, of
  * whichever term, and the newest term's cuts say which of them count.
  */
+
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
 import type { Positioned } from "./apply-message.ts";
 import type { DeviceRow } from "./device-row.ts";
+import { ensureLife, lifeAt } from "./lives.ts";
 import { storeNumbers } from "./stored-numbers.ts";
 
 /** A packet of an open flow. Its content comes from the log, where it is not here. */
@@ -33,9 +35,10 @@ export interface SharedFlow {
 }
 
 /** `seq` is 0 for a record without a number. */
-export type Member = readonly [run: number, place: number, device: string, boot: number, seq: number];
+export type Member = readonly [run: number, place: number, ...message: Begun];
 
-type Begun = readonly [device: string, boot: number, seq: number];
+/** Identifies a message. Version 0.3.0 wrote no life, and ignores it. */
+export type Begun = readonly [device: string, boot: number, seq: number, life?: number];
 
 /** Where the last record of a term stands that counts. */
 export type Cut = readonly [term: number, run: number, place: number];
@@ -124,9 +127,13 @@ export class Forwarded {
       for (const [run, place] of recent.seen ?? []) seen.set(run, Math.max(seen.get(run) ?? -1, place));
     return seen;
   }
-  /** Messages that were begun besides those of the devices' rows. */
-  get recent(): readonly Begun[] {
-    return this.#counting().flatMap(({ begun = [] }) => begun);
+  /** Returns the messages that were begun and that the devices' rows do not have yet. */
+  recent(row: (device: string) => DeviceRow | undefined): readonly Required<Begun>[] {
+    return this.#counting().flatMap(({ begun = [], wallMs }) =>
+      begun.map(
+        ([device, boot, seq, life]) => [device, boot, seq, life ?? lifeAt(row(device), wallMs)] as const,
+      ),
+    );
   }
   get cuts(): readonly TermCut[] {
     return this.#head.cuts;
@@ -212,14 +219,12 @@ export class Forwarded {
     return next.before[0] > term || (next.before[1] === run && place <= next.before[2]);
   }
 
-  #settle(
-    { begun = [], seen = [] }: Pick<Recent, "begun" | "seen">,
-    rowOf: (device: string) => DeviceRow,
-  ): void {
-    for (const [device, boot, seq] of begun) {
+  #settle({ begun = [], seen = [], wallMs }: Recent, rowOf: (device: string) => DeviceRow): void {
+    for (const [device, boot, seq, life] of begun) {
       const row = rowOf(device);
-      row.forwarded ??= [];
-      storeNumbers(row.forwarded, boot, [seq, seq]);
+      const numbers = ensureLife(row, life ?? lifeAt(row, wallMs));
+      numbers.forwarded ??= [];
+      storeNumbers(numbers.forwarded, boot, [seq, seq]);
     }
     for (const [run, place] of seen) this.#head.seen[run] = Math.max(this.#head.seen[run] ?? -1, place);
   }

@@ -8,6 +8,7 @@ import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
 import { encodeRecord } from "../ingest/record.ts";
 import { takeReplica } from "./desired-replica.ts";
 import { type DeviceRow, parseRow } from "./device-row.ts";
+import { enterLife, lifeOf } from "./lives.ts";
 import { missingOf } from "./stored-numbers.ts";
 
 /** Boots whose clock and names come along: the newest, and the one whose last messages may still come. */
@@ -46,9 +47,10 @@ export class Introductions {
 /** To a device of which nothing is known: the log before it is gone. `isCopy`: another gateway says it. */
 export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
   const { values, lastSeenMs, counts, replica, desired, stamps } = row;
-  const told = parseRow(json);
+  const { otherLives, ...told } = parseRow(json);
+  enterLife(row, lifeOf(told), lastSeenMs);
   // What the other gateway had stored may still come here, and counts then.
-  const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : {};
+  const stored = isCopy ? { numbers: told.numbers.map(missingOf), counts } : otherLives && { otherLives };
   Object.assign(row, told, { values, lastSeenMs }, stored);
   // Changes of the shadow may have come before any hello, in another gateway's run.
   takeReplica(row, replica);

@@ -4,10 +4,10 @@
  */
 
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
-import { isOtherJournal } from "../ingest/session.ts";
 import { originBy } from "./boot-clocks.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
+import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
 import { addNumbers } from "./stored-numbers.ts";
 
 const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
@@ -39,11 +39,8 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
 
 /** Before the first record of the device behind a hole in the run `source`. */
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
-  const wasErased =
-    isOtherJournal(row, told) || (told.helloBoot < row.helloBoot && !isAdapterBoot(told.helloBoot));
-  // The old numbers would hide the new messages.
-  if (wasErased && isNewer(row, told, "hello")) Object.assign(row, { boots: [], numbers: [], losses: [] });
   takeNewer(row, told);
+  if (lifeOf(told) !== lifeOf(row)) return;
   for (const { origins, ...boot } of told.boots) {
     // A gateway that was alone kept one origin.
     const originMs = origins === undefined ? boot.originMs : origins[source];
@@ -53,12 +50,9 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
 
 /** Only when this log has all that the other has: what is stored there counts as stored here. */
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
-  const isSameDevice =
-    isAdapterBoot(told.helloBoot) ||
-    (told.helloBoot <= row.helloBoot && !isOtherJournal(row, told)) ||
-    isNewer(row, told, "hello");
+  const isOutdated = isErasedSince(told, row) && !isNewer(row, told, "hello");
   takeNewer(row, told);
-  if (isSameDevice) addNumbers(row.numbers, told.numbers);
+  if (!isOutdated) addNumbers(ensureLife(row, lifeOf(told)).numbers, told.numbers);
   if (row.boots.length === 0) row.boots = told.boots;
   if (told.lastSeenMs > row.lastSeenMs)
     Object.assign(row, { lastSeenMs: told.lastSeenMs, heardBy: told.heardBy });
@@ -68,7 +62,21 @@ export function mergeRow(row: DeviceRow, told: DeviceRow): void {
     row.counts[name] = Math.max(row.counts[name], told.counts[name]);
 }
 
+/** Only the boot counter shows that a node of version 0.3.0 has seen a board without a journal id erased. */
+function isErasedSince(earlier: DeviceRow, later: DeviceRow): boolean {
+  return (
+    lifeOf(earlier) === lifeOf(later) &&
+    later.helloBoot < earlier.helloBoot &&
+    !isAdapterBoot(later.helloBoot)
+  );
+}
+
 function takeNewer(row: DeviceRow, told: DeviceRow): void {
+  if (isNewer(row, told, "hello")) {
+    // The old numbers would hide the new messages.
+    if (isErasedSince(row, told)) Object.assign(row, { boots: [], numbers: [], losses: [], forwarded: [] });
+    enterLife(row, lifeOf(told), told.otherLives?.at(-1)?.endedMs ?? row.lastSeenMs);
+  }
   for (const kind of Object.keys(FIELDS) as Stamped[]) {
     if (!isNewer(row, told, kind)) continue;
     for (const field of FIELDS[kind])
@@ -80,9 +88,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
   }
   takeReplica(row, told.replica);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
-  if (told.forwarded === undefined) return;
-  row.forwarded ??= [];
-  addNumbers(row.forwarded, told.forwarded);
+  addForwarded(ensureLife(row, lifeOf(told)), told.forwarded);
 }
 
 function isNewer(row: DeviceRow, told: DeviceRow, kind: Stamped): boolean {

@@ -50,7 +50,7 @@ test("what was never sent stays void at a box that hears of the third term befor
   apply(late, [1, 20], begun(2));
   apply(level, [2, 10], begin(2, level).written[0]);
   apply(late, [3, 10], begin(3, level).written[0]);
-  expect([row.forwarded, late.recent]).toEqual([undefined, [["one", 1, 1]]]);
+  expect([row.forwarded, late.recent(() => row)]).toEqual([undefined, [["one", 1, 1, 0]]]);
 });
 
 test("what only a void term took over is void, too: after a leap of the clock and a restart", async () => {
@@ -66,7 +66,11 @@ test("what only a void term took over is void, too: after a leap of the clock an
   await state.transaction((transaction) => attic.save(transaction));
   restarted.load(state);
   apply(restarted, [3, 10], begin(3, barn).written[0]);
-  expect([row.forwarded, restarted.recent, restarted.seen.get(1)]).toEqual([undefined, [["one", 1, 1]], 1]);
+  expect([row.forwarded, restarted.recent(() => row), restarted.seen.get(1)]).toEqual([
+    undefined,
+    [["one", 1, 1, 0]],
+    1,
+  ]);
 });
 
 test("what was void stays so when its term's cut is forgotten", () => {
@@ -77,5 +81,5 @@ test("what was void stays so when its term's cut is forgotten", () => {
   apply(2, 10, begin(2, box).written[0]);
   apply(1, 20, JSON.stringify({ term: 1, begun: [["one", 1, 2]] }));
   for (let term = 3; term < 50; term += 1) apply(term, 10, begin(term, box).written[0]);
-  expect([row.forwarded, box.recent]).toEqual([[{ boot: 1, to: 1 }], []]);
+  expect([row.forwarded, box.recent(() => row)]).toEqual([[{ boot: 1, to: 1 }], []]);
 });

@@ -5,9 +5,11 @@
  * A flow may be known before the record that it was made of, which is in another run. It waits until that
  * record is here, or the same message in another; then a new term takes it up.
  */
+
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import { decodeRecord, deviceOf } from "../../ingest/record.ts";
 import type { Forwarded, SharedFlow } from "../../state/forwarded.ts";
+import { findLife, lifeAt } from "../../state/lives.ts";
 import type { SiteRuns } from "../../state/site-runs.ts";
 import { isStored } from "../../state/stored-numbers.ts";
 import { Forwarder, type ForwarderOptions, flowEvents, formatOf, messageOf } from "./forwarder.ts";
@@ -93,7 +95,7 @@ function hasRecord({ runs }: SharedForwarderOptions, { run, place }: Source): bo
 }
 
 function hasMessage({ row }: SharedForwarderOptions, source: Source): boolean {
-  return source.seq > 0 && isStored(row(source.device)?.numbers ?? [], source);
+  return source.seq > 0 && isStored(findLife(row(source.device), source.life)?.numbers ?? [], source);
 }
 
 /** What was on its way, with the contents made again. What the log has no more goes nowhere. */
@@ -127,11 +129,13 @@ async function recordsOf(
   options: SharedForwarderOptions,
   sources: readonly Source[],
 ): Promise<ReadonlyMap<Source, StoredRecord>> {
-  const { log, runs } = options;
+  const { log, runs, row, clock } = options;
   const byNumber = new Set(sources.filter((source) => !hasRecord(options, source)));
   const devices = new Set([...byNumber].map(({ device }) => device));
   const wanted = Map.groupBy(sources, (one) =>
-    byNumber.has(one) ? `${[one.device, one.boot, one.seq]}` : `${one.run} ${one.place}`,
+    byNumber.has(one)
+      ? `${[one.device, one.boot, one.seq, one.life ?? lifeAt(row(one.device), clock.wallMs())]}`
+      : `${one.run} ${one.place}`,
   );
   const found = new Map<Source, StoredRecord>();
   let next = byNumber.size > 0 ? log.start : firstOffset(options, sources);
@@ -144,7 +148,8 @@ async function recordsOf(
       if (!wanted.has(place) && !devices.has(deviceOf(payload))) continue;
       const record = decodeRecord(payload);
       const stored = { offset, record, bytes: payload, source: runs.sourceAt(offset, record.origin) };
-      const key = wanted.has(place) ? place : `${[record.device, ...numberOf(record)]}`;
+      const life = lifeAt(row(record.device), record.wallMs);
+      const key = wanted.has(place) ? place : `${[record.device, ...numberOf(record), life]}`;
       for (const source of wanted.get(key) ?? []) found.set(source, stored);
       wanted.delete(key);
     }

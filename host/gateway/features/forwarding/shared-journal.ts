@@ -3,13 +3,15 @@
  * log (state/forwarded.ts), durable when two disks have them. Packets are told by the record that they were
  * made of, not by their content, which the next forwarder makes again.
  */
+
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Clock, Dispose, OutgoingPacket } from "../../../io/seams.ts";
 import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import type { LogRecord, Origin } from "../../ingest/record.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
-import type { Forwarded, ForwardRecord, Member, SharedFlow } from "../../state/forwarded.ts";
+import type { Begun, Forwarded, ForwardRecord, Member, SharedFlow } from "../../state/forwarded.ts";
+import { findLife, lifeAt } from "../../state/lives.ts";
 import { isPast, type SiteRuns } from "../../state/site-runs.ts";
 import { isStored, type StoredNumbers, storeNumbers } from "../../state/stored-numbers.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents } from "./flow-book.ts";
@@ -24,6 +26,8 @@ export interface Source extends Origin {
   readonly boot: number;
   /** 0 for what has no number. */
   readonly seq: number;
+  /** It is absent in a flow that version 0.3.0 has begun. */
+  readonly life?: number | undefined;
 }
 
 export interface RestoredFlow extends Flow {
@@ -88,8 +92,11 @@ export class SharedJournal extends FlowBook {
     this.#looked = new Map(forwarded.seen);
     // Said again: another gateway may lack the record that began them, or take it as void.
     const begun = numbered([...flows.flatMap(({ sources }) => sources), ...waiting.flatMap(sourcesOf)]);
-    for (const [device, boot, seq] of [...forwarded.recent, ...begun])
-      storeNumbers(this.#numbersOf(device), boot, [seq, seq]);
+    for (const [device, boot, seq, life = lifeAt(parts.row(device), parts.clock.wallMs())] of [
+      ...forwarded.recent(parts.row),
+      ...begun,
+    ])
+      storeNumbers(this.#numbersOf(device, life), boot, [seq, seq]);
     this.#session = forwarded.session;
     this.unique = forwarded.unique ?? parts.unique;
     for (const { offset, sources, messageId, isWhole, isBatch } of flows) {
@@ -128,12 +135,13 @@ export class SharedJournal extends FlowBook {
     this.#looked.set(run, place);
     const { device } = record;
     const [boot, seq] = numberOf(record);
+    const life = lifeAt(this.#parts.row(device), record.wallMs);
     if (seq > 0) {
-      const numbers = this.#numbersOf(device);
+      const numbers = this.#numbersOf(device, life);
       if (isStored(numbers, { boot, seq })) return true;
       storeNumbers(numbers, boot, [seq, seq]);
     }
-    const sources = [{ ...origin, device, boot, seq }];
+    const sources = [{ ...origin, device, boot, seq, life }];
     this.#sources.set(offset, sources);
     if (record.body.type === "message" && record.body.message.kind === "shadow") this.#states.add(sources);
     return false;
@@ -186,7 +194,7 @@ export class SharedJournal extends FlowBook {
     this.#pending = [];
     const changed = new Map<number, SharedFlow>();
     const removed = new Set<number>();
-    const begun: [string, number, number][] = [];
+    const begun: Begun[] = [];
     for (const { type, flow } of pending.flatMap(({ changes }) => changes)) {
       if (type === "removed") {
         changed.delete(flow.messageId);
@@ -257,11 +265,12 @@ export class SharedJournal extends FlowBook {
     };
   }
 
-  #numbersOf(device: string): StoredNumbers {
-    let numbers = this.#numbers.get(device);
+  #numbersOf(device: string, life: number): StoredNumbers {
+    const key = `${device} ${life}`;
+    let numbers = this.#numbers.get(key);
     if (numbers === undefined) {
-      numbers = structuredClone(this.#parts.row(device)?.forwarded ?? []);
-      this.#numbers.set(device, numbers);
+      numbers = structuredClone(findLife(this.#parts.row(device), life)?.forwarded ?? []);
+      this.#numbers.set(key, numbers);
     }
     return numbers;
   }
@@ -269,19 +278,28 @@ export class SharedJournal extends FlowBook {
 
 /** Returns the fields with which a flow names its records. */
 export function namesOf(sources: readonly Source[], isBatch: boolean): Omit<SharedFlow, "id" | "state"> {
-  const { run = 0, place = 0, device = "", boot = 0, seq = 0 } = sources.at(-1) ?? {};
-  const batch = sources.map((one): Member => [one.run, one.place, one.device, one.boot, one.seq]);
-  return { run, place, ...(seq > 0 && { message: [device, boot, seq] }), ...(isBatch && { batch }) };
+  const last = sources.at(-1) ?? { run: 0, place: 0, device: "", boot: 0, seq: 0 };
+  const batch = sources.map((one): Member => [one.run, one.place, ...identityOf(one)]);
+  return {
+    run: last.run,
+    place: last.place,
+    ...(last.seq > 0 && { message: identityOf(last) }),
+    ...(isBatch && { batch }),
+  };
 }
 
 /** Returns the records that a flow names. */
 export function sourcesOf(flow: SharedFlow): readonly Source[] {
   const members: readonly Member[] = flow.batch ?? [[flow.run, flow.place, ...(flow.message ?? ["", 0, 0])]];
-  return members.map(([run, place, device, boot, seq]) => ({ run, place, device, boot, seq }));
+  return members.map(([run, place, device, boot, seq, life]) => ({ run, place, device, boot, seq, life }));
 }
 
-function numbered(sources: readonly Source[]): [device: string, boot: number, seq: number][] {
-  return sources.filter(({ seq }) => seq > 0).map(({ device, boot, seq }) => [device, boot, seq]);
+function numbered(sources: readonly Source[]): Begun[] {
+  return sources.filter(({ seq }) => seq > 0).map(identityOf);
+}
+
+function identityOf({ device, boot, seq, life }: Source): Begun {
+  return life === undefined ? [device, boot, seq] : [device, boot, seq, life];
 }
 
 /** Offset in this log from which on there may be something to begin. */

@@ -1,0 +1,85 @@
+/**
+ * Keeps the message numbers of a device's lives apart (ingest/life.ts). The row itself has those of the present
+ * life. Messages of another life can still arrive from a node that was cut off, or wait for the uplink.
+ */
+import { lifeOfIds } from "../ingest/life.ts";
+import type { DeviceRow } from "./device-row.ts";
+import { addNumbers, type StoredNumbers } from "./stored-numbers.ts";
+
+/** The oldest life beyond these is forgotten. A repetition of one of its messages then counts as new. */
+const OTHER_LIVES_MAX = 4;
+
+export interface LifeNumbers {
+  numbers: StoredNumbers;
+  /** The messages that a site's forwarder has begun to send. */
+  forwarded?: StoredNumbers;
+}
+
+export interface OtherLife extends LifeNumbers {
+  readonly life: number;
+  /** When the next life began. It is absent if this node has not seen that happen. */
+  readonly endedMs?: number;
+}
+
+/** Returns the present life. Rows that version 0.3.0 has saved have only the board's ids. */
+export function lifeOf(row: DeviceRow): number {
+  return row.life ?? lifeOfIds(row.chipId ?? "", row.journalId ?? 0);
+}
+
+/** Returns the life for a record that names none, by the time at which the record was written. */
+export function lifeAt(row: DeviceRow | undefined, wallMs: number): number {
+  if (row === undefined) return 0;
+  return row.otherLives?.find(({ endedMs = 0 }) => wallMs < endedMs)?.life ?? lifeOf(row);
+}
+
+/** Returns the numbers of a life, which is the present one by default. */
+export function findLife(row: DeviceRow | undefined, life: number | undefined): LifeNumbers | undefined {
+  if (row === undefined || life === undefined || life === lifeOf(row)) return row;
+  return row.otherLives?.find((one) => one.life === life);
+}
+
+/** Like findLife(), but adds a life that the row does not know. */
+export function ensureLife(row: DeviceRow, life: number | undefined): LifeNumbers {
+  return findLife(row, life) ?? addLife(row, { life: life ?? 0, numbers: [] });
+}
+
+/** Makes a life the present one. A board that comes back finds its numbers again. */
+export function enterLife(row: DeviceRow, life: number, wallMs: number): void {
+  const [former, entered] = [lifeOf(row), findLife(row, life)];
+  row.life = life;
+  if (life === former) return;
+  if (row.otherLives !== undefined) row.otherLives = row.otherLives.filter((one) => one !== entered);
+  if (row.helloBoot > 0) {
+    addLife(row, { life: former, endedMs: wallMs, numbers: row.numbers, forwarded: row.forwarded ?? [] });
+    row.boots = [];
+    row.numbers = [];
+    delete row.forwarded;
+    delete row.losses;
+  }
+  addNumbers(row.numbers, entered?.numbers ?? []);
+  addForwarded(row, entered?.forwarded);
+}
+
+export function addForwarded(life: LifeNumbers, forwarded: StoredNumbers | undefined): void {
+  if (forwarded === undefined) return;
+  life.forwarded ??= [];
+  addNumbers(life.forwarded, forwarded);
+}
+
+/**
+ * Version 0.3.0 kept the forwarded numbers of a replaced board, and they would go on hiding the messages of its
+ * successor. This removes the numbers that the present board has not reached.
+ */
+export function dropInheritedNumbers(row: DeviceRow): void {
+  if (row.life !== undefined || row.forwarded === undefined) return;
+  row.life = lifeOf(row);
+  row.forwarded = row.forwarded.flatMap((one) => {
+    const stored = row.numbers.find(({ boot }) => boot === one.boot);
+    return stored === undefined ? [] : { ...one, to: Math.min(one.to, stored.to) };
+  });
+}
+
+function addLife(row: DeviceRow, added: OtherLife): OtherLife {
+  row.otherLives = [...(row.otherLives ?? []), added].slice(-OTHER_LIVES_MAX);
+  return added;
+}
