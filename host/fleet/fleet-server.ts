@@ -1,4 +1,5 @@
 /** Puts one instance of the fleet server together. All of its state is in the database. */
+
 import { isTardigradeError, TardigradeError } from "../../protocols/error.ts";
 import { isLoopback } from "../api/access.ts";
 import { listenError } from "../api/server.ts";
@@ -7,6 +8,7 @@ import { every } from "../gateway/every.ts";
 import type { Clock, Dispose, Logger } from "../io/seams.ts";
 import { FleetAccess } from "./access.ts";
 import { fleetApi } from "./api.ts";
+import { applyCorrections } from "./clocks.ts";
 import type { FleetConfig } from "./config.ts";
 import { type Database, openEmbedded, openPostgres } from "./database.ts";
 import { Ingest } from "./ingest.ts";
@@ -137,6 +139,7 @@ function startChores(
   };
   return [
     repeat(1000, () => jobs.look()),
+    repeat(2000, () => applyCorrections(database)),
     repeat(5000, () => probeSites(database, link)),
     repeat(10_000, () => judgeSites(database, hasListened())),
     repeat(600_000, tidy),

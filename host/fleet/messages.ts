@@ -15,12 +15,20 @@ const timeMs = Type.Number({ minimum: -1e13, maximum: 1e14 });
 /** JSON writes NaN as null. */
 const value = Type.Union([Type.Number(), Type.Null()]);
 const Count = Type.Number({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+const Clock = Type.Object({
+  id: Type.Integer({ minimum: 0, maximum: 2 ** 32 }),
+  revision: Type.Integer({ minimum: 0, maximum: 2 ** 30 }),
+  correctionMs: Type.Number({ minimum: -9e13, maximum: 9e13 }),
+});
+const clock = Type.Optional(Clock);
 const object = <P extends TProperties>(properties: P) => Type.Object({ type: Name, ...properties });
 
 const SCHEMAS = {
   telemetry: object({
     id: Name,
     device,
+    clock,
+    isTimeEstimated: Type.Optional(Type.Boolean()),
     readings: Type.Array(Type.Object({ metric: Name, unit: Name, timeMs, value })),
   }),
   status: object({
@@ -55,8 +63,9 @@ const SCHEMAS = {
     requests: Name,
     problems: Texts,
   }),
+  clock: object({ clocks: Type.Array(Clock, { maxItems: 256 }) }),
   /** Every other type, also one of a later version. */
-  event: object({ id: Name, device, timeMs: Type.Optional(timeMs) }),
+  event: object({ id: Name, device, clock, timeMs: Type.Optional(timeMs) }),
 };
 type Kind = keyof typeof SCHEMAS;
 const CHECKS = new Map(Object.entries(SCHEMAS).map(([kind, schema]) => [kind, Compile(schema)]));
@@ -89,7 +98,16 @@ export function rejectedWhole(from: string, payload: Buffer, reason: string): So
 }
 
 export function sortMessages(from: string, messages: readonly unknown[]): Sorted {
-  const sorted: Sorted = { from, telemetry: [], status: [], alert: [], site: [], event: [], rejected: [] };
+  const sorted: Sorted = {
+    from,
+    telemetry: [],
+    status: [],
+    alert: [],
+    site: [],
+    clock: [],
+    event: [],
+    rejected: [],
+  };
   for (const message of messages) {
     const { type } = Object(message);
     const kind: Kind = CHECKS.has(type) ? type : "event";

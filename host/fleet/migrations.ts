@@ -59,6 +59,12 @@ export const MIGRATIONS: readonly string[] = [
      job int references fleet.jobs on delete cascade, site text, state text not null default 'waiting',
      detail text not null default '', cursor text, due timestamptz not null default now(), primary key (job, site));
    create index on fleet.job_sites (due) where state in ('waiting', 'running');`,
+  `alter table fleet.readings add column clock bigint, add column is_time_estimated boolean;
+   create table fleet.clocks (
+     key bigint primary key, site text not null, id bigint not null, revision int not null,
+     correction_ms float8 not null, from_ms float8, to_ms float8,
+     written timestamptz not null default clock_timestamp()) with (fillfactor = 50);
+   create index on fleet.clocks (site, id, revision);`,
 ];
 
 /** Several instances may call it at once. Throws FORMAT_VERSION. */

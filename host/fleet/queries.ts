@@ -66,7 +66,8 @@ export async function listAlerts(query: Query, sites: Sites, withEnded: boolean)
 }
 
 const POINTS = {
-  raw: "select time, value from fleet.readings where series = $1 and time between $2 and $3 and value is not null",
+  raw: `select time, value, is_time_estimated as "isTimeEstimated" from fleet.readings
+    where series = $1 and time between $2 and $3 and value is not null`,
   minute: `select date_trunc('minute', time) as time, sum(value) / count(*) as value, count(*), min(value), max(value)
     from fleet.readings where series = $1 and time >= date_trunc('minute', $2::timestamptz)
       and time < date_trunc('minute', $3::timestamptz) + interval '1 minute' and abs(value) < 1e290 group by 1`,
@@ -88,7 +89,7 @@ export async function readHistory(
   );
   // The readings of one instant stay on one page.
   const rows = await query<{ point: HistoryPoint }>(
-    `select to_jsonb(p) - 'time' || jsonb_build_object('timeMs', ${msOf("time")}) as point
+    `select jsonb_strip_nulls(to_jsonb(p)) - 'time' || jsonb_build_object('timeMs', ${msOf("time")}) as point
      from (${POINTS[resolution]} order by 1 desc fetch first ($4::int) rows with ties) p order by time`,
     [seriesOf(site, device, metric), ...times, limit],
   );

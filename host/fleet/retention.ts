@@ -6,6 +6,8 @@ const DAY_MS = 86_400_000;
 /** Readings outside the partitions, such as those of a wrong clock, go to fleet.readings_other. */
 const DAYS_AHEAD = [-1, 0, 1, 2, 3];
 const DELETED_MAX = 100_000;
+/** A reading of a clock that was never set looks expired, but its site may still send the true time. */
+const MAY_BE_CORRECTED = "time < '1980-01-01' and exists (select from fleet.clocks where key = clock)";
 
 export interface Retention {
   readonly rawDays: number;
@@ -45,8 +47,9 @@ export async function deleteExpired(
   { rawDays, hourDays }: Retention,
   nowMs: number,
 ): Promise<void> {
-  for (const [table, column, days] of [
-    ["readings_other", "time", rawDays],
+  for (const [table, column, days, unless = "false"] of [
+    ["clocks", "written", rawDays + 2],
+    ["readings_other", "time", rawDays, MAY_BE_CORRECTED],
     ["events", "time", rawDays],
     // An id outlives its readings, so that sending them again cannot count them twice.
     ["message_ids", "received", rawDays + 2],
@@ -54,7 +57,8 @@ export async function deleteExpired(
     ["alerts", "cleared", hourDays],
   ] as const) {
     const sql = `with gone as (delete from fleet.${table} where ctid = any(array(
-        select ctid from fleet.${table} where ${column} < to_timestamp($1) limit ${DELETED_MAX})) returning 1)
+        select ctid from fleet.${table} where ${column} < to_timestamp($1) and not (${unless})
+        limit ${DELETED_MAX})) returning 1)
       select count(*)::int as count from gone`;
     for (let count: unknown = DELETED_MAX; count === DELETED_MAX; )
       count = (await query(sql, [(nowMs - days * DAY_MS) / 1000]))[0]?.count;

@@ -2,7 +2,9 @@
  * Writes sites' messages within one transaction. Every statement locks its rows in the order of their keys,
  * so that two instances do not deadlock.
  */
+
 import { hash } from "node:crypto";
+import { ClockUses } from "./clocks.ts";
 import { type Query, storableJson } from "./database.ts";
 import { type Sorted, seriesOf, wordsOf } from "./messages.ts";
 
@@ -29,6 +31,9 @@ export interface Reading {
   readonly value: number | null;
   /** A number that is the same whenever this reading comes, and differs for the others of its message. */
   readonly nonce: number;
+  /** The key of the clock that gave the time, if the site may correct it (clocks.ts). */
+  readonly clock?: string | undefined;
+  readonly isTimeEstimated?: boolean;
 }
 
 /** Takes the raw readings in place of the table. It must tolerate repetitions. */
@@ -61,14 +66,19 @@ export async function writeMessages(
     return series;
   };
   const [readings, events]: [Reading[], object[]] = [[], []];
+  const clocks = new ClockUses();
   for (const { id, site, message, values } of fresh) {
     const first = Number.parseInt(id.slice(0, 8), 16);
+    const timesMs = values === undefined ? [message.timeMs] : values.map(({ timeMs }) => timeMs);
+    const clock = message.clock && clocks.add(site, message.clock, timesMs);
     for (const [at, one] of (values ?? []).entries())
       readings.push({
         of: note(site, message.device, one),
         timeMs: one.timeMs,
         value: one.value,
         nonce: first + at,
+        clock,
+        isTimeEstimated: "isTimeEstimated" in message && message.isTimeEstimated,
       });
     if (values === undefined || "histogram" in message) events.push({ site, message });
   }
@@ -78,6 +88,9 @@ export async function writeMessages(
   if (readings.length > 0) await writeReadings(query, readings, sink);
   await writeRows(query, LATEST, [...known.values()]);
   await writeRows(query, EVENTS, events);
+  for (const { from, clock: moves } of all)
+    for (const one of moves.flatMap((move) => move.clocks)) clocks.add(from, one, []);
+  await clocks.write(query);
   await writePresent(query, all);
   return writeSites(query, all);
 }
@@ -106,12 +119,13 @@ async function writeReadings(
   sink: RawSink | undefined,
 ): Promise<void> {
   const raw =
-    ", raw as (insert into fleet.readings select series, to_timestamp(ms / 1000), value from given)";
+    ", raw as (insert into fleet.readings select series, to_timestamp(ms / 1000), value, clock, guess from given)";
   await sink?.(readings);
   // A sum of huge values would overflow, and fail the whole publish.
   await query(
     `with given as (
-       select unnest($1::text::bigint[]) as series, unnest($2::text::float8[]) as ms, unnest($3::text::float8[]) as value)
+       select unnest($1::text::bigint[]) as series, unnest($2::text::float8[]) as ms, unnest($3::text::float8[]) as value,
+         unnest($4::text::bigint[]) as clock, unnest($5::text::boolean[]) as guess)
      ${sink === undefined ? raw : ""}
      insert into fleet.hourly as h
      select series, to_timestamp(floor(ms / ${HOUR_MS}) * 3600), count(*), sum(value), min(value), max(value)
@@ -122,6 +136,8 @@ async function writeReadings(
       arrayOf(readings, ({ of }) => of.series),
       arrayOf(readings, ({ timeMs }) => timeMs),
       arrayOf(readings, ({ value }) => value ?? "null"),
+      arrayOf(readings, ({ clock }) => clock ?? "null"),
+      arrayOf(readings, ({ isTimeEstimated }) => (isTimeEstimated ? 1 : "null")),
     ],
   );
 }

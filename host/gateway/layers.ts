@@ -11,11 +11,12 @@ import { History, RETENTION_MS } from "../store/history/history.ts";
 import { RecentReadings } from "../store/history/recent.ts";
 import { Copies } from "./copies/copies.ts";
 import type { SiteClock } from "./copies/site-clock.ts";
-import { DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
+import { COMPACT_RECORDS_VERSION, DIGESTS_VERSION, FIRST_VERSION } from "./copies/versions.ts";
 import { SealedLinks } from "./enrolment/sealed-links.ts";
 import { Ingest } from "./ingest/ingest.ts";
 import type { CopiedDevice } from "./ingest/ingest-options.ts";
 import { LogAppender } from "./ingest/log-appender.ts";
+import { LogFormat } from "./ingest/log-format.ts";
 import type { Session } from "./ingest/session.ts";
 import type { DeviceLinks } from "./links/device-links.ts";
 import { Proxies } from "./links/proxies.ts";
@@ -139,11 +140,15 @@ export function layersOf(
   const appender: LogAppender = new LogAppender({
     ...{ log, stamps, clock },
     introductions: new Introductions({ row, wallMs: () => clock.wallMs() }),
+    format: new LogFormat(
+      stamps,
+      () => copies === undefined || copies.siteVersion >= COMPACT_RECORDS_VERSION,
+    ),
     syncDelayMs: limits.syncDelayMs,
     floors: new StampFloors(row, options.random),
     onStep: (stepMs) => {
       logger.warn(
-        "the system clock was changed; the timestamps of readings since this start are adjusted to match",
+        "the system clock was changed; unless drift explains that, the readings that it has timed are adjusted to match",
         { stepMs },
       );
       ingest.clockSet(stepMs);
@@ -185,7 +190,7 @@ export function layersOf(
     },
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,
-    stored: (device) => storedDevice(row(device)),
+    stored: (device, life) => storedDevice(row(device), life),
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });
   const projection: Projection = new Projection({
@@ -238,6 +243,7 @@ export function layersOf(
     log,
     row,
     runs: projection.runs,
+    interpreter: projection.interpreter,
     onError: (error) => failed("events", error),
   });
   const links: DeviceLinks = serialLinks(options.serial, {

@@ -2,6 +2,7 @@
  * The questions that HTTP, the bridge topics and the terminal ask: of devices and their history here, all
  * others answered by features.
  */
+
 import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
@@ -23,6 +24,7 @@ import type { Layers } from "./layers.ts";
 import type { MachineResources } from "./machine.ts";
 import type { SitePresence } from "./runtime/site-presence.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "./service.ts";
+import { isTimeEstimated } from "./state/estimated-times.ts";
 import { searchLogs } from "./state/log-index.ts";
 import { summaryOf } from "./state/summary.ts";
 import { changedTags } from "./tags.ts";
@@ -223,7 +225,10 @@ export class Queries {
     const reader = new SummaryReader(history, state, { ...query, nowMs: clock.wallMs() });
     const shown = points.map((point): HistoryPoint => {
       const { timeMs, count, min, max, sum, last } = point;
-      if (resolution === "raw") return { timeMs, value: sum };
+      if (resolution === "raw")
+        return isTimeEstimated(row.estimated, timeMs)
+          ? { timeMs, value: sum, isTimeEstimated: true }
+          : { timeMs, value: sum };
       if (kind !== "angle")
         return { timeMs, value: sum / count, ...(kind === "measurement" ? {} : { last }), count, min, max };
       const angles = { ...point, resolution, fromMs: timeMs, toMs: timeMs + STREAM_OF[resolution].unitMs };

@@ -1,34 +1,39 @@
 /** The history of a series as CSV (RFC 4180) or in InfluxDB's line protocol. */
+
 import papaparse from "papaparse";
+import { type EstimatedSpan, isTimeEstimated } from "../gateway/state/estimated-times.ts";
 import type { Resolution, RollupPoint } from "../store/history/history.ts";
 import type { Series } from "../store/history/series.ts";
 
 export interface NamedSeries extends Series {
   readonly site?: string | undefined;
   readonly unit?: string | undefined;
+  /** If it is given, each raw reading says whether its time lies in one of these spans. */
+  readonly estimated?: readonly EstimatedSpan[] | undefined;
 }
 
 export interface TextFormat {
-  header(resolution: Resolution): string;
+  header(resolution: Resolution, marksEstimates?: boolean): string;
   lines(series: NamedSeries, resolution: Resolution, points: readonly RollupPoint[]): string[];
 }
 
 const csv: TextFormat = {
   // A byte-order mark tells spreadsheets that it is UTF-8.
-  header: (resolution) =>
-    `\uFEFFtime,device,metric,${resolution === "raw" ? "value" : "mean,min,max,count"}\r\n`,
-  lines({ device, metric }, resolution, points) {
+  header: (resolution, marksEstimates) =>
+    `\uFEFFtime,device,metric,${resolution === "raw" ? "value" : "mean,min,max,count"}${marksEstimates ? ",time_estimated" : ""}\r\n`,
+  lines({ device, metric, estimated }, resolution, points) {
     const names = papaparse.unparse([[device, metric]], { escapeFormulae: /^[=+\-@\t\r]/ });
     return points.map(({ timeMs, sum, count, min, max }) => {
       const values = resolution === "raw" ? sum : `${sum / count},${min},${max},${count}`;
-      return `${new Date(timeMs).toISOString()},${names},${values}\r\n`;
+      const mark = estimated === undefined ? "" : `,${isTimeEstimated(estimated, timeMs)}`;
+      return `${new Date(timeMs).toISOString()},${names},${values}${mark}\r\n`;
     });
   },
 };
 
 const influx: TextFormat = {
   header: () => "",
-  lines({ device, metric, site, unit }, resolution, points) {
+  lines({ device, metric, site, unit, estimated }, resolution, points) {
     const name = resolution === "raw" ? "reading" : `reading_${resolution}`;
     const series = `${name},device=${tagValue(device)},metric=${tagValue(metric)}${site ? `,site=${tagValue(site)}` : ""}`;
     // It is a field, so that it is no part of the series' identity.
@@ -42,7 +47,8 @@ const influx: TextFormat = {
       // InfluxDB keeps one point for each time, so the readings of one millisecond are a nanosecond apart.
       ordinal = Math.round(timeMs) === lastMs ? ordinal + 1 : 0;
       lastMs = Math.round(timeMs);
-      return `${series} ${fields}${unitField} ${lastMs}${String(ordinal).padStart(6, "0")}\n`;
+      const mark = isTimeEstimated(estimated, timeMs) ? ",time_estimated=true" : "";
+      return `${series} ${fields}${unitField}${mark} ${lastMs}${String(ordinal).padStart(6, "0")}\n`;
     });
   },
 };

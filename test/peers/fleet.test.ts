@@ -10,11 +10,10 @@ import { text } from "node:stream/consumers";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { loadFleetConfig } from "../../host/fleet/config.ts";
 import { openPostgres } from "../../host/fleet/database.ts";
-import { PAYLOAD_BYTES_MAX, readPublish, sortMessages } from "../../host/fleet/messages.ts";
+import { PAYLOAD_BYTES_MAX, readPublish } from "../../host/fleet/messages.ts";
 import { MIGRATIONS, migrate } from "../../host/fleet/migrations.ts";
 import { deleteExpired, keepPartitions } from "../../host/fleet/retention.ts";
 import { judgeSites, probeSites } from "../../host/fleet/site-watch.ts";
-import { writeMessages } from "../../host/fleet/write-messages.ts";
 import { freePort } from "../../host/io/free-ports.ts";
 import { TardigradeError } from "../../protocols/error.ts";
 import { scratchFolder } from "../support/command-line.ts";
@@ -155,7 +154,9 @@ test("migrations keep the data, and the retention ends it", async () => {
     );
   };
   await migrate(database, MIGRATIONS.slice(0, 1));
-  await writeMessages(database.query, [sortMessages("north", [telemetry("a", 1, now)])]);
+  await database.query("insert into fleet.readings values (1, now(), 1)");
+  await database.query("insert into fleet.hourly values (1, date_trunc('hour', now()), 1, 1, 1, 1)");
+  await database.query("insert into fleet.message_ids values (gen_random_uuid())");
   await Promise.all([migrate(database), migrate(database)]);
   await expect(migrate(database, MIGRATIONS.slice(0, 1))).rejects.toThrow(/Upgrade it/);
   expect([await left(0), await left(3), await left(21)]).toEqual([

@@ -2,13 +2,16 @@
  * What tests of the forwarder need: a log to forward, a forwarder with its real link, and who counts at the
  * other broker.
  */
+
 import { connect, type MqttClient } from "mqtt";
 import { type Forwarder, openForwarder } from "../../host/gateway/features/forwarding/forwarder.ts";
 import { encodeRecord } from "../../host/gateway/ingest/record.ts";
 import { ErrorMonitor } from "../../host/gateway/runtime/error-monitor.ts";
 import { applyHelloRecord, type DeviceRow, newRow } from "../../host/gateway/state/device-row.ts";
+import { Interpreter } from "../../host/gateway/state/interpreter.ts";
 import { systemClock } from "../../host/io/clock.ts";
 import { type ForwardLinkOptions, forwardLink } from "../../host/io/mqtt/forward-connection.ts";
+import { memoryState } from "../../host/store/memory-state.ts";
 import { openSegmentLog, type SegmentLog } from "../../host/store/segment-log.ts";
 import { SimulatedDisk } from "../../host/world/disk.ts";
 import { type SeededRandom, seededRandom } from "../../host/world/random.ts";
@@ -117,6 +120,7 @@ export async function startForwarding(
     random,
     log,
     applied: () => log.syncedEnd - 1,
+    interpreter: new Interpreter(memoryState()),
     row: (device) => {
       const row = rows.get(device) ?? rowOf(device);
       rows.set(device, row);

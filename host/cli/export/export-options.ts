@@ -19,6 +19,7 @@ export function addExport(program: Command): void {
     )
     .addOption(new Option("--format <name>", "file format").choices(["csv", "influx"]).default("csv"))
     .option("--site <name>", "add the tag site and the field unit to the line protocol")
+    .option("--mark-estimates", "add time_estimated to raw readings")
     .option(
       "--threads <n>",
       "number of worker threads (default: one per CPU core)",

@@ -7,8 +7,7 @@
  * other.
  */
 import type { Clock } from "../../io/seams.ts";
-import { passedMs, STEP_MS_MIN, WallSteps } from "../ingest/wall-steps.ts";
-import { UNSET_MS_MAX } from "../state/run-clocks.ts";
+import { passedMs, STEP_MS_MIN, UNSET_MS_MAX, WallSteps } from "../ingest/wall-steps.ts";
 
 /** Clocks that are closer than this agree. */
 export const CLOCK_TOLERANCE_MS = 5_000;

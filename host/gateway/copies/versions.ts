@@ -1,15 +1,17 @@
 /**
  * Versions of the protocol between a site's gateways. Each says the newest that it speaks, and speaks all
- * before it; the oldest gateway decides what is written. So boxes are upgraded and taken back one at a time.
+ * before it; the oldest gateway decides what is written. So nodes are upgraded one at a time.
  *
  *   1  copies of logs
  *   2  records of unknown types are copied as bytes; history older than the log; shadows merge by key
  *   3  nodes store without a lease, and compare their histories and their clocks
+ *   4  records have the compact format; once a site writes it, no node can go back (ingest/log-format.ts)
  */
 import type { StateStore } from "../../store/state-store.ts";
 
 export const FIRST_VERSION = 1;
-export const NEWEST_VERSION = 3;
+export const NEWEST_VERSION = 4;
+export const COMPACT_RECORDS_VERSION = 4;
 /** The first version whose nodes send heartbeats through the broker and compare digests. */
 export const DIGESTS_VERSION = 3;
 

@@ -6,14 +6,17 @@
  * Each is logged as an ordinary message, together with its boot's time and metric names. A backlog can span
  * more boots than a device's row remembers, and the forwarder may read the log much later.
  */
+
 import { decodeLater, decodeMessage } from "../../../protocols/message.ts";
 import type { Backlog } from "../../../protocols/messages.generated.ts";
 import { type ErrorCode, LIMITS } from "../../../protocols/table.ts";
 import { codeOf } from "../ports.ts";
 import { SAME_ORIGIN_MS } from "./boot-origins.ts";
+import type { DeviceBoots } from "./device-boots.ts";
 import type { IngestOptions, StoredDevice } from "./ingest-options.ts";
 import { isTaken } from "./message-kinds.ts";
-import { isAfter, type Numbered, type Session } from "./session.ts";
+import { type MetricNames, namesInBacklog, type RecordContext } from "./record-context.ts";
+import { isAfter, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 
 /** How often to look whether the state has caught up with a hello. */
 const STATE_LOOK_MS = 20;
@@ -27,6 +30,7 @@ interface Transfer {
   pending: number;
   originMs: number;
   metricNames: Uint8Array | undefined;
+  metrics: MetricNames | undefined;
   /** Messages that wait for the state. Beyond a window they are ignored, and the board repeats them. */
   readonly early: Backlog[];
 }
@@ -39,11 +43,13 @@ export interface BacklogOutcomes {
 
 export class Backlogs {
   readonly #options: IngestOptions;
+  readonly #boots: DeviceBoots;
   readonly #outcomes: BacklogOutcomes;
   readonly #transfers = new WeakMap<Session, Transfer>();
   #isClosed = false;
 
-  constructor(options: IngestOptions, outcomes: BacklogOutcomes) {
+  constructor(options: IngestOptions, boots: DeviceBoots, outcomes: BacklogOutcomes) {
+    this.#boots = boots;
     this.#options = options;
     this.#outcomes = outcomes;
   }
@@ -56,6 +62,7 @@ export class Backlogs {
       pending: 0,
       originMs: 0,
       metricNames: undefined,
+      metrics: undefined,
       early: [],
     });
   }
@@ -78,7 +85,7 @@ export class Backlogs {
   #drain(session: Session, transfer: Transfer): void {
     if (!this.#isCurrent(session, transfer)) return;
     const { clock, stored: storedOf } = this.#options;
-    const stored = storedOf(session.device);
+    const stored = storedOf(session.device, session.life);
     if (stored?.hasHello(transfer.number))
       for (const part of transfer.early.splice(0)) this.#take(session, transfer, part, stored);
     else clock.alarm(STATE_LOOK_MS, () => this.#drain(session, transfer), { background: true });
@@ -95,9 +102,13 @@ export class Backlogs {
     }
     transfer.originMs = part.originMs ?? transfer.originMs;
     transfer.metricNames = part.metricNames ? Uint8Array.from(part.metricNames) : transfer.metricNames;
+    if (part.metricNames)
+      transfer.metrics = part.metricNames.length > 0 ? namesInBacklog(part.metricNames) : undefined;
     try {
       if (stored.has(message)) this.#outcomes.duplicate(device);
-      else this.#append(session, transfer, described(message, transfer, stored), raw);
+      else if (message.kind === "later" || this.#options.appender.format.isCompact())
+        this.#append(session, transfer, message, raw);
+      else this.#append(session, transfer, described(message, transfer, stored));
     } catch (error) {
       return this.#outcomes.refused(codeOf(error), device, (error as Error).message);
     }
@@ -105,13 +116,18 @@ export class Backlogs {
     this.#acknowledge(session, transfer);
   }
 
-  #append(session: Session, transfer: Transfer, message: Numbered, raw: Uint8Array): void {
+  #append(session: Session, transfer: Transfer, message: Numbered, raw?: Uint8Array): void {
     const { appender, meter } = this.#options;
     const { device } = session;
+    const context = (clock: number): RecordContext =>
+      this.#boots.backlogContextOf(session, message, clock, transfer);
     const offset =
       message.kind === "later"
-        ? appender.append({ type: "later", message }, { device, raw })
-        : appender.append({ type: "message", message }, { device });
+        ? appender.append({ type: "later", message }, { device, raw, context })
+        : appender.append(
+            { type: "message", message },
+            { device, raw, context, isFullyDecoded: speaksKnownProtocol(session) },
+          );
     transfer.pending += 1;
     this.#outcomes.accepted();
     const onDisk = (): void => {
@@ -142,14 +158,14 @@ function numberedIn(raw: Uint8Array): Numbered | undefined {
   return from > 0 && from <= message.seq ? message : undefined;
 }
 
-/** Where board and gateway agree about a boot's time, the gateway's counts, as for its other messages. */
+/** Puts the boot's time and names into the message itself, where nodes of version 0.3.0 expect them. */
 function described(
   message: Numbered,
   { originMs: statedMs, metricNames }: Transfer,
   stored: StoredDevice,
 ): Numbered {
   if (message.kind === "later" || message.kind === "drop") return message;
-  const knownMs = stored.originMs(message.boot) ?? statedMs;
+  const knownMs = stored.boot(message.boot)?.originMs ?? statedMs;
   const originMs = statedMs === 0 || Math.abs(knownMs - statedMs) <= SAME_ORIGIN_MS ? knownMs : statedMs;
   const names = message.kind === "telemetry" && metricNames?.length ? { metricNames } : {};
   return { ...message, ...(originMs !== 0 && { originMs }), ...names };

@@ -1,6 +1,6 @@
 /**
  * What a record of a hello says beside the message: the watermark, what is missing, when boots began. Its
- * bytes are drawn in record.ts.
+ * bytes are drawn in record-body.ts.
  */
 export const GAP_BYTES = 17;
 const HELLO_BYTES = 10;

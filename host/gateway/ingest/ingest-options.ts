@@ -1,8 +1,10 @@
 /** What ingest needs of the gateway around it. */
+
 import type { Hello, Message, Welcome } from "../../../protocols/messages.generated.ts";
 import type { Clock } from "../../io/seams.ts";
 import type { LogAppender } from "./log-appender.ts";
 import type { BootOrigin } from "./record.ts";
+import type { MetricNames } from "./record-context.ts";
 import type { Session, Watermark } from "./session.ts";
 import type { UnsequencedParts } from "./unsequenced.ts";
 
@@ -18,11 +20,15 @@ export interface CopiedDevice {
   readonly origins: readonly BootOrigin[];
 }
 
-/** What the state, which lags behind the log, has of a device. */
+/** What the state, which lags behind the log, has of one life of a device. */
 export interface StoredDevice {
   hasHello(session: number): boolean;
   has(message: Watermark): boolean;
-  originMs(boot: number): number | undefined;
+  boot(
+    boot: number,
+  ): { readonly originMs: number; readonly metrics: MetricNames; readonly isEstimated?: boolean } | undefined;
+  /** The boot of the newest hello, and the highest uptime that is known of it. */
+  readonly newest: { readonly boot: number; readonly uptimeUs: number };
 }
 
 export interface IngestOptions extends UnsequencedParts {
@@ -39,7 +45,7 @@ export interface IngestOptions extends UnsequencedParts {
   readonly heard: (device: string) => void;
   /** We speak for it: then what comes is no word of its own. */
   readonly isProxied: (device: string) => boolean;
-  readonly stored: (device: string) => StoredDevice | undefined;
+  readonly stored: (device: string, life: number) => StoredDevice | undefined;
   /** Undefined where nothing is copied, or of this device. */
   readonly copied: (device: string) => CopiedDevice | undefined;
   /**

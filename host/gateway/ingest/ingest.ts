@@ -2,8 +2,8 @@
  * From a device's payload to an acknowledgement that means "on disk".
  *
  * receive() decodes, lets the session judge, appends to the log and returns; when a sync covers the records,
- * every device in it gets one cumulative acknowledgement. Nothing is awaited and no closure is made for a
- * message. Whatever is wrong with a payload becomes a code in the error monitor; nothing is thrown at the
+ * every device in it gets one cumulative acknowledgement. Nothing is awaited for a message.
+ * Whatever is wrong with a payload becomes a code in the error monitor; nothing is thrown at the
  * broker.
  */
 
@@ -15,32 +15,31 @@ import { codeOf } from "../ports.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import { Backlogs } from "./backlog.ts";
 import { BootOrigins } from "./boot-origins.ts";
-import { driftReport, gapText, replacedReport } from "./device-reports.ts";
-import { DeviceRequests, welcomeTo } from "./device-requests.ts";
+import { DeviceBoots } from "./device-boots.ts";
+import { driftReport } from "./device-reports.ts";
+import { DeviceRequests } from "./device-requests.ts";
+import { Hellos } from "./hellos.ts";
 import type { IngestOptions, IngestTotals } from "./ingest-options.ts";
-import type { Entry } from "./log-appender.ts";
+import type { AppendOptions, Entry } from "./log-appender.ts";
 import { isTaken, type MessageOf, type NewestKind } from "./message-kinds.ts";
-import {
-  advance,
-  applyHello,
-  isAfter,
-  judge,
-  judgeHello,
-  mayAskResend,
-  type Numbered,
-  newSession,
-  originOf,
-  type Session,
-  syncedHello,
-  type Watermark,
-} from "./session.ts";
+import type { RecordContext } from "./record-context.ts";
+import { advance, judge, mayAskResend, type Numbered, type Session, speaksKnownProtocol } from "./session.ts";
 import { mayWaitForSync } from "./sync-urgency.ts";
+import { UnheardBoots } from "./unheard-boots.ts";
 import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
 
 /**
  * Accepted and not yet on disk, of one device: twice its window. Beyond it the device is asked to send again.
  */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
+
+/** What the adapter of a third-party device knows about a message. */
+export interface AdapterNotes {
+  /** The sender does not wait for the message to be stored. */
+  readonly isPatient: boolean;
+  /** The time that the device itself gave to the message. */
+  readonly statedMs: number | undefined;
+}
 
 export class Ingest {
   readonly #options: IngestOptions;
@@ -51,6 +50,9 @@ export class Ingest {
   readonly #requests: DeviceRequests;
   readonly #acknowledger: Acknowledger;
   readonly #backlogs: Backlogs;
+  readonly #boots: DeviceBoots;
+  readonly #unheard: UnheardBoots;
+  readonly #hellos: Hellos;
   #sleptMs: number;
 
   constructor(options: IngestOptions) {
@@ -63,19 +65,39 @@ export class Ingest {
       this.#askWanted(session);
     });
     this.#requests = new DeviceRequests(options);
+    // The session of a device that was replaced meanwhile is not current.
+    const isCurrent = (session: Session): boolean =>
+      session.open && this.sessions.get(session.device) === session;
+    this.#boots = new DeviceBoots(options);
+    this.#unheard = new UnheardBoots({
+      clock: options.clock,
+      boots: this.#boots,
+      isCurrent,
+      receive: (device, payload) => this.receive(device, payload),
+    });
     this.#acknowledger = new Acknowledger({
       clock: options.clock,
       send: options.send,
-      // Not for the session of a device that was replaced meanwhile.
-      isCurrent: (session) => session.open && this.sessions.get(session.device) === session,
+      isCurrent,
       onSent: (session) => {
         if (session.helloWanted) this.#askWanted(session);
       },
     });
-    this.#backlogs = new Backlogs(options, {
+    this.#backlogs = new Backlogs(options, this.#boots, {
       accepted: () => void this.totals.accepted++,
       duplicate: (device) => this.#countDuplicate(device),
       refused: (code, device, message) => this.#refuse(code, device, message),
+    });
+    this.#hellos = new Hellos(options, {
+      sessions: this.sessions,
+      origins: this.#origins,
+      boots: this.#boots,
+      requests: this.#requests,
+      backlogs: this.#backlogs,
+      heard: (device) => this.#heard(device),
+      append: (body, how) => this.#append(body, how),
+      refuse: (code, device, message) => this.#refuse(code, device, message),
+      report: (code, device, message) => this.#report(code, device, message),
     });
     options.appender.onSafe((entries) => this.#acknowledge(entries));
   }
@@ -103,13 +125,14 @@ export class Ingest {
     const message = decoded.message;
     if (isTaken(message, "numbered")) return this.#sequenced(device, message, payload);
     if (isTaken(message, "newest")) return this.#unsequenced(device, message, payload);
-    if (isTaken(message, "greeting")) return this.#hello(device, message, payload);
+    if (isTaken(message, "greeting")) return this.#hellos.ofBoard(device, message, payload);
     if (isTaken(message, "backlog")) return this.#backlog(device, message);
     this.#refuse("MESSAGE_KIND", device, `${device} sent a ${message.kind}, which only a gateway may send.`);
   }
 
   /** The wall clock was set: devices are told at their next acknowledgement. */
   clockSet(stepMs: number): void {
+    this.#boots.clockSet(stepMs);
     for (const session of this.sessions.values()) {
       if (!session.open) continue;
       session.originMs += stepMs;
@@ -148,18 +171,10 @@ export class Ingest {
     this.#options.send(device, { kind: "helloRequest", code: ERRORS.DEVICE_ELSEWHERE.number });
   }
 
-  /** Devices that count against the limit: where others may have taken some over, those that are served. */
-  #held(): number {
-    if (!this.#options.isShared() || this.sessions.size < this.#options.devicesMax) return this.sessions.size;
-    let open = 0;
-    for (const { device, open: isOpen } of this.sessions.values())
-      if (isOpen && this.#options.serves(device)) open += 1;
-    return open;
-  }
-
   close(): void {
     this.#acknowledger.close();
     this.#backlogs.close();
+    this.#unheard.close();
   }
 
   #backlog(device: string, part: Backlog): void {
@@ -169,13 +184,14 @@ export class Ingest {
     this.#backlogs.receive(session, part);
   }
 
-  #sequenced(device: string, message: Numbered, payload: Uint8Array, isPatient?: boolean): void {
+  #sequenced(device: string, message: Numbered, payload: Uint8Array, notes?: AdapterNotes): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
     this.#heard(device);
+    if (this.#unheard.holds(session, message, payload)) return;
     switch (judge(session, message)) {
       case "accept":
-        return this.#accept(session, message, payload, isPatient);
+        return this.#accept(session, message, payload, notes);
       case "duplicate":
         return this.#duplicate(session, message);
       case "stale":
@@ -200,7 +216,7 @@ export class Ingest {
     }
   }
 
-  #accept(session: Session, message: Numbered, payload: Uint8Array, isPatient?: boolean): void {
+  #accept(session: Session, message: Numbered, payload: Uint8Array, notes?: AdapterNotes): void {
     if (!this.#options.appender.accepts) this.#requests.hold(session);
     if (session.pendingCount >= DEVICE_PENDING_MAX) {
       this.#refuse(
@@ -212,8 +228,12 @@ export class Ingest {
     }
     if (message.kind === "later") return this.#later(session, message, payload);
     const heard = message.hlc === undefined || this.#options.appender.receiveStamp(message.hlc);
-    const mayWait = mayWaitForSync(session, message, this.#options.clock.monotonicMs(), isPatient);
-    if (!this.#append(session, { type: "message", message }, payload, mayWait)) return;
+    const mayWait = mayWaitForSync(session, message, this.#options.clock.monotonicMs(), notes?.isPatient);
+    const context = (clock: number): RecordContext =>
+      this.#boots.contextOf(session, message, clock, notes?.statedMs);
+    const isFullyDecoded = speaksKnownProtocol(session);
+    const how = { device: session.device, session, raw: payload, isFullyDecoded, mayWait, context };
+    if (!this.#append({ type: "message", message }, how)) return;
     advance(session, message);
     this.#hearUptime(session, message);
     this.#origins.accepted(session.device, message);
@@ -233,7 +253,8 @@ export class Ingest {
     const isNumbered = message.seq > 0;
     try {
       const { device } = session;
-      const whose = isNumbered ? { device, session, raw: payload } : { device, raw: payload };
+      const context = (clock: number): RecordContext => this.#boots.contextOf(session, message, clock);
+      const whose = isNumbered ? { device, session, raw: payload, context } : { device, raw: payload };
       this.#options.appender.append({ type: "later", message }, whose);
     } catch (error) {
       return this.#refuseFor(error, session.device);
@@ -266,16 +287,15 @@ export class Ingest {
       `${device} reported that it dropped messages ${drop.from} to ${drop.seq} of boot ${drop.boot}, but the gateway has already stored the messages up to ${from - 1}. The report is refused, so that those are not counted as lost.`,
     );
     const gap = { boot: drop.boot, from, toBoot: drop.boot, to: drop.seq, reason: "drop-overlap" } as const;
-    if (this.#append(session, { type: "gap", gap })) advance(session, drop);
+    if (this.#append({ type: "gap", gap }, { device, session })) advance(session, drop);
   }
 
-  #append(session: Session, body: Entry["body"], raw?: Uint8Array, mayWait = false): boolean {
-    const { device } = session;
+  #append(body: Entry["body"], options: AppendOptions): boolean {
     try {
-      this.#options.appender.append(body, { device, session, raw, mayWait });
+      this.#options.appender.append(body, options);
       return true;
     } catch (error) {
-      this.#refuseFor(error, device);
+      this.#refuseFor(error, options.device);
       return false;
     }
   }
@@ -326,95 +346,14 @@ export class Ingest {
     this.#requests.helloOfStranger(device);
   }
 
-  #hello(device: string, hello: Hello, payload: Uint8Array): void {
-    this.#options.appender.noticeStep();
-    let session = this.sessions.get(device);
-    const known = this.#options.copied(device);
-    // While another node served the device or stood in for this one, the device went on there.
-    const isCurrent = session?.open === true && (known === undefined || !isAfter(known.session, session));
-    const copied = isCurrent ? undefined : known;
-    session = copied?.session ?? session;
-    if (session === undefined && this.#held() >= this.#options.devicesMax) {
-      const message = `${device} was refused, because the gateway already has its maximum of ${this.#options.devicesMax} devices. Remove devices that you no longer use.`;
-      this.#refuse("DEVICE_LIMIT", device, message);
-      return this.#welcome(newSession(device), hello, "DEVICE_LIMIT");
-    }
-    session ??= newSession(device);
-    const wallMs = this.#options.clock.wallMs();
-    // The session's origin may be by another node's clock, so only the board's silence shows that it was
-    // erased.
-    const shared = { wallMs, ...(known && { silentMs: known.silentMs }), ...copied };
-    const verdict = judgeHello(session, hello, this.#options.isShared() ? shared : undefined);
-    if (verdict.kind === "refuse") {
-      const message = `${device} uses protocol version ${hello.major}.${hello.minor}, which this gateway does not support. Update the device or the gateway, whichever is older.`;
-      this.#refuse("PROTOCOL_VERSION", device, message);
-      return this.#welcome(session, hello, "PROTOCOL_VERSION");
-    }
-    this.#heard(device);
-    if (verdict.kind === "repeat") {
-      if (session.greeting === undefined) this.#welcome(session, hello, undefined);
-      return;
-    }
-    const mapped = known?.session.helloBoot === hello.boot ? known.session : session;
-    const helloCase = { known: mapped, isReplaced: verdict.replaced, isTakeover: !isCurrent };
-    const originMs = known === undefined ? originOf(hello, wallMs) : this.#origins.decide(hello, helloCase);
-    if (originMs === undefined) return;
-    // A replaced device starts with a session of its own: what the old one still has unsynced moves the old
-    // watermark only.
-    const target = verdict.replaced ? newSession(device) : session;
-    const { boot, seq, replaced, gaps } = verdict;
-    const older = known?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
-    const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
-    const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
-    if (!this.#append(target, body, payload)) return;
-    if (replaced) this.#report(...replacedReport(session, hello));
-    for (const gap of gaps)
-      if (gap.reason !== "elsewhere") this.#report("POSSIBLE_GAP", device, gapText(device, gap));
-    applyHello(target, hello, verdict, wallMs);
-    target.uptime.begin(hello.uptimeUs, this.#options.clock.monotonicMs());
-    this.sessions.set(device, target);
-    if (known !== undefined) target.originMs = originMs;
-    this.#requests.met(device);
-    this.#backlogs.begin(target, hello.session);
-    this.#greet(target, hello, verdict);
-  }
-
-  /**
-   * The hello of a third-party device's adapter in this process. Its boot is this node's alone, so nothing
-   * that other nodes know of the device bears on it.
-   */
+  /** Takes the hello of a third-party device's adapter in this process. */
   adapterHello(device: string, hello: Hello, model: DeviceModel): void {
-    const { clock, devicesMax, isShared, appender } = this.#options;
-    appender.noticeStep();
-    const before = this.sessions.get(device);
-    if (before === undefined && !isShared() && this.sessions.size >= devicesMax) {
-      this.#refuse(
-        "DEVICE_LIMIT",
-        device,
-        `${device} was refused, because the gateway already has its maximum of ${devicesMax} devices. Remove devices that you no longer use.`,
-      );
-      return this.#welcome(newSession(device), hello, "DEVICE_LIMIT");
-    }
-    const session = before?.open === true && before.boot === hello.boot ? before : newSession(device);
-    if (session.recentSessions.includes(hello.session)) {
-      if (session.greeting === undefined) this.#welcome(session, hello, undefined);
-      return;
-    }
-    const seq = Math.max(session.seq, hello.oldestSeq - 1);
-    const verdict = { kind: "accept", boot: hello.boot, seq, replaced: false, gaps: [] } as const;
-    const { kind: _, ...told } = verdict;
-    if (!this.#append(session, { type: "hello", hello, ...told })) return;
-    if (!this.#append(session, { type: "model", boot: hello.boot, model })) return;
-    applyHello(session, hello, verdict, clock.wallMs());
-    session.uptime.begin(hello.uptimeUs, clock.monotonicMs());
-    this.sessions.set(device, session);
-    this.#greet(session, hello, verdict);
+    this.#hellos.ofAdapter(device, hello, model);
   }
 
-  /** A message of such an adapter. `isPatient` says that its sender does not wait for it to be stored. */
-  adapterMessage(device: string, message: Numbered, payload: Uint8Array, isPatient: boolean): void {
+  adapterMessage(device: string, message: Numbered, payload: Uint8Array, notes: AdapterNotes): void {
     this.#lookAtSleep();
-    this.#sequenced(device, message, payload, isPatient);
+    this.#sequenced(device, message, payload, notes);
   }
 
   /** The states of a third-party device, which may be more than a message of the protocol can hold. */
@@ -422,30 +361,8 @@ export class Ingest {
     this.#unsequenced(device, shadow);
   }
 
-  /** The device forgets what the welcome says is durable. */
-  #greet(session: Session, hello: Hello, watermark: Watermark): void {
-    const { device } = session;
-    session.greeting = hello.session;
-    this.#options.whenMirrored((isMirrored) => {
-      const isCurrent = session.open && this.sessions.get(device) === session;
-      if (!isCurrent || session.greeting !== hello.session) return;
-      session.greeting = undefined;
-      if (isMirrored) syncedHello(session, watermark);
-      this.#welcome(session, hello, undefined);
-      this.#options.opened(device, hello);
-    });
-  }
-
   #heard(device: string): void {
     if (!this.#options.isProxied(device)) this.#options.heard(device);
-  }
-
-  #welcome(session: Session, hello: Hello, refused: ErrorCode | undefined): void {
-    const { clock, appender, send, sampling } = this.#options;
-    session.wallToldMs = clock.monotonicMs();
-    session.acknowledgedMs = session.wallToldMs;
-    const welcome = welcomeTo(session, hello, { refused, wallMs: clock.wallMs(), hlc: appender.lastStamp });
-    send(session.device, { ...welcome, ...sampling(session.device) });
   }
 
   #unsequenced(device: string, message: MessageOf<NewestKind>, raw?: Uint8Array): void {
@@ -462,7 +379,14 @@ export class Ingest {
     const isChange = reportCrc !== undefined && reportCrc !== (session.reportCrc ?? reportCrc);
     if (!takeUnsequenced(this.#options, device, message) && !isChange) return;
     try {
-      appender.append({ type: "message", message }, { device, raw, mayWait: message.kind === "resources" });
+      const context =
+        message.kind === "shadow"
+          ? (clock: number): RecordContext => ({ life: session.life, clock })
+          : undefined;
+      appender.append(
+        { type: "message", message },
+        { device, raw, context, mayWait: message.kind === "resources" },
+      );
       if (reportCrc !== undefined) session.reportCrc = reportCrc;
     } catch (error) {
       this.#refuseFor(error, device);

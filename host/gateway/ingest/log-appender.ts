@@ -6,15 +6,18 @@
  * behind the log is too far back, append() refuses with QUEUE_FULL and the device keeps its message.
  */
 
+import { crc32 } from "../../../protocols/crc.ts";
 import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import type { Stamps } from "../ports.ts";
+import type { LogFormat } from "./log-format.ts";
 import { decodeRecord, encodeRecord, type LogRecord, type RecordBody, restamp } from "./record.ts";
+import type { RecordContext } from "./record-context.ts";
 import type { Session } from "./session.ts";
 import { SharedSyncs } from "./shared-syncs.ts";
 import { AHEAD_MS, COUNT_MS, DEVICE_AHEAD_MS } from "./stamps.ts";
-import { WallSteps } from "./wall-steps.ts";
+import { isDrift, WallSteps } from "./wall-steps.ts";
 
 /** Records written and not yet on disk. */
 export const ENTRIES_MAX = 50_000;
@@ -29,6 +32,10 @@ export interface AppendOptions {
   readonly device: string;
   /** The body's message as it came. */
   readonly raw?: Uint8Array | undefined;
+  /** `raw` has no field that the body lacks, so the message may be stored in a shorter form. */
+  readonly isFullyDecoded?: boolean;
+  /** Returns the record's context, given the id of the gateway's clock. Any step has been reported by then. */
+  readonly context?: ((clock: number) => RecordContext) | undefined;
   readonly session?: Session;
   /** Nobody is held up if the record waits for a shared sync (shared-syncs.ts). */
   readonly mayWait?: boolean;
@@ -70,7 +77,11 @@ export class LogAppender {
   #refused = false;
 
   readonly syncs: SharedSyncs;
+  readonly format: LogFormat;
   readonly #steps: WallSteps;
+  /** The id of the wall clock since it was last set, and when that was. */
+  #clockId: number | undefined;
+  #setMs: number;
   readonly #onStep: (stepMs: number) => void;
   /** How far the clock was set, and the log does not know. */
   #stepMs = 0;
@@ -92,6 +103,7 @@ export class LogAppender {
     readonly stamps: Stamps;
     readonly clock: Clock;
     readonly introductions: Introducer;
+    readonly format: LogFormat;
     readonly floors?: Floors;
     readonly syncDelayMs?: number;
     /** The wall clock was set by so much. */
@@ -102,6 +114,8 @@ export class LogAppender {
       this.#cover?.committed();
     });
     this.#steps = new WallSteps(options.clock);
+    this.#setMs = options.clock.monotonicMs();
+    this.format = options.format;
     this.#onStep = options.onStep;
     this.#introductions = options.introductions;
     this.#floors = options.floors;
@@ -165,23 +179,39 @@ export class LogAppender {
     }
   }
 
-  /** In the log before whatever was said after it. */
+  /** Writes a step of the wall clock to the log, before any record that has a time from after the step. */
   #lookAtClock(): void {
     const stepMs = this.#steps.look();
     this.#stepMs += stepMs;
     if (stepMs !== 0) this.#onStep(stepMs);
     if (this.#stepMs === 0) return;
-    this.#stepOffset = this.#append({ type: "clock", stepMs: this.#stepMs }, { device: "" });
+    const nowMs = this.#clock.monotonicMs();
+    // A step that drift explains shows that the earlier times were right. It is logged like a start, which
+    // moves no reading.
+    const wasRight = isDrift(this.#stepMs, nowMs - this.#setMs) && this.format.isCompact();
+    this.#stepOffset = this.#append(
+      { type: "clock", ...(!wasRight && { stepMs: this.#stepMs }) },
+      { device: "" },
+    );
     this.#stepMs = 0;
+    this.#setMs = nowMs;
+    this.#clockId = undefined;
+  }
+
+  #currentClock(): number {
+    this.#clockId ??=
+      crc32(new TextEncoder().encode(`${this.log.id} ${this.log.end} ${this.lastStamp}`)) || 1;
+    return this.#clockId;
   }
 
   /** Takes a record that another gateway has written, as copyOf() has it. Throws QUEUE_FULL, LOG_CORRUPT. */
   appendCopy(bytes: Uint8Array): number {
     this.#mustHaveRoom();
-    const { device, stamp, wallMs, body, origin } = decodeRecord(bytes);
+    const { device, stamp, wallMs, body, origin, context } = decodeRecord(bytes);
+    if (context !== undefined) this.format.beginCompact();
     if (!this.#stamps.receive(stamp)) this.#noteRestartLead(stamp);
     const offset = this.#write(bytes, device, true);
-    this.#tail.push({ device, stamp, wallMs, body, origin, offset, session: undefined });
+    this.#tail.push({ device, stamp, wallMs, body, origin, context, offset, session: undefined });
     this.log.commit();
     return offset;
   }
@@ -204,13 +234,16 @@ export class LogAppender {
     this.#mustHaveRoom();
     const stamp = this.#stamps.next();
     const raised = this.#floors?.raise(options.device, body, stamp);
+    const context =
+      options.context && this.format.isCompact() ? options.context(this.#currentClock()) : undefined;
     const record: LogRecord = {
       device: options.device,
       stamp: raised ?? stamp,
       wallMs: this.#clock.wallMs(),
       body,
+      context,
     };
-    const bytes = encodeRecord(record, options.raw);
+    const bytes = encodeRecord(record, context && options.isFullyDecoded ? undefined : options.raw);
     const offset = this.#write(bytes, record.device, raised !== undefined);
     this.#cover?.appended(offset, bytes, body);
     this.#tail.push({
@@ -220,6 +253,7 @@ export class LogAppender {
       wallMs: record.wallMs,
       body,
       origin: undefined,
+      context,
       offset,
       session: options.session,
     });

@@ -1,119 +1,41 @@
 /**
- * What the gateway writes to its segment log: one fixed head, then a body that depends on the type. A
- * device's message is kept as the bytes that came, so nothing is lost in a translation and writing it costs a
- * copy.
+ * The records of the gateway's segment log. Each has a head, and a body that depends on its type
+ * (record-body.ts). A record with a context (record-context.ts) has the compact format, which version 0.3.0
+ * cannot read. All numbers are little-endian.
  *
  * ```
- *   byte 0    1     2        3     4..11    12..19    20..        then
- *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
- *       | 1  |type |id bytes|flags| stamp  | wallMs  | device id | body         |   little-endian
- *       +----+-----+--------+-----+--------+---------+-----------+------ ... ---+
- *   version 2 is a copy of what another gateway wrote: before the body stand run f64 and place f64
- *   message, desired, command, commandEnd   body = CBOR message of protocols/
- *   hello   body = boot u32, seq u32 (the watermark after it), flags u8, gaps u8, gaps x gap, CBOR
- *           flags: 1 replaced; 2 before the CBOR stand origins: count u8, then boot u32 and f64 of each
- *   gap     body = boot, from, toBoot, to u32, reason u8
- *   alert   body = JSON
- *   clock   body = f64: milliseconds by which the wall clock was set, or nothing at a start
- *   device  body = JSON: what was known of the device when a segment of the log began (introductions.ts)
- *   edit    body = JSON: what people changed of the device: label, tags, place, or that it is none of theirs
- *   commandKey   body = JSON: a command asked under an idempotency key (kept-commands.ts)
- *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
- *   line    body = JSON: a line of the gateway's own log (features/own-log.ts)
- *   model   body = JSON: what a third-party device's values mean; it follows each hello of its adapter
- *   reported  body = JSON: a shadow message of a third-party device that is too large for the protocol
- *   joined  this log has had all that the site's other gateways had
- *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
- *           flags: 1 records of the run are missing before this one (copies/log-pass.ts)
+ *   byte     0        1     2         3      4..11  12..
+ *   plain    1 or 2   type  id bytes  flags  stamp  wallMs f64, device id, [origin], body
+ *   compact  3 or 4   type  id bytes  flags  stamp  device id, [origin], context, body
  * ```
+ * Versions 2 and 4 are copies of what another node wrote. Their origin is that node's run f64 and place f64.
  */
+
 import { TardigradeError } from "../../../protocols/error.ts";
-import { decodeLater, decodeMessage, encodeMessage, type LaterMessage } from "../../../protocols/message.ts";
-import type {
-  Command,
-  CommandResult,
-  Hello,
-  Message,
-  Shadow,
-} from "../../../protocols/messages.generated.ts";
-import { LIMITS } from "../../../protocols/table.ts";
-import type { DeviceModel } from "../device-model.ts";
-import type { GatewayLine } from "../log-search.ts";
-import type { AlertView } from "../service.ts";
+import { encodeMessage } from "../../../protocols/message.ts";
+import { CompactReader, CompactWriter } from "./compact-bytes.ts";
+import { writeGap, writeHello } from "./hello-bytes.ts";
 import {
-  type BootOrigin,
-  GAP_BYTES,
-  type Gap,
-  helloBytes,
-  readGap,
-  readHello,
-  writeGap,
-  writeHello,
-} from "./hello-bytes.ts";
+  AFTER_HOLE,
+  DEVICE_TYPE,
+  fixedBytes,
+  type RecordBody,
+  readBody,
+  tailOf,
+  typeNumber,
+} from "./record-body.ts";
+import { isPackable, type RecordContext, readContext, writeContext } from "./record-context.ts";
 import { recordMemory } from "./record-memory.ts";
 
 export { type BootOrigin, GAP_REASONS, type Gap, type GapReason } from "./hello-bytes.ts";
 
+export type { DeviceEdit, RecordBody } from "./record-body.ts";
+
 export const RECORD_VERSION = 1;
 const COPY_VERSION = 2;
+const COMPACT_VERSION = 3;
+const COMPACT_COPY_VERSION = 4;
 const ORIGIN_BYTES = 16;
-
-/** What is absent stays as it is. */
-export interface DeviceEdit {
-  /** Empty: the device's own again. */
-  readonly label?: string;
-  readonly tags?: readonly string[];
-  readonly place?: string;
-  readonly isRemoved?: true;
-  /** The desired shadow as a CRDT (state/desired-replica.ts). */
-  readonly replica?: { readonly table: string; readonly horizon: number; readonly version: number };
-}
-
-interface ModelRecord {
-  /** The readings of this boot name their metrics by their places in the model. */
-  readonly boot: number;
-  readonly model: DeviceModel;
-}
-
-/** What a record says beside whom and when. */
-export type RecordBody =
-  | { readonly type: "message"; readonly message: Message }
-  /** Kept as it came, for a version that understands it. */
-  | { readonly type: "later"; readonly message: LaterMessage }
-  | {
-      readonly type: "hello";
-      readonly hello: Hello;
-      /** The watermark from which the device goes on. */
-      readonly boot: number;
-      readonly seq: number;
-      /**
-       * The device's boot counter went back: its journal was erased, so it counts as a new device under the
-       * old name.
-       */
-      readonly replaced: boolean;
-      readonly gaps: readonly Gap[];
-      /**
-       * When boots began whose messages may follow, where several gateways keep the device's history: all
-       * must give its readings the same times. Absent: when the hello came, less its uptime.
-       */
-      readonly origins?: readonly BootOrigin[];
-    }
-  | ({ readonly type: "model" } & ModelRecord)
-  | { readonly type: "gap"; readonly gap: Gap }
-  | { readonly type: "desired"; readonly shadow: Shadow }
-  | { readonly type: "command"; readonly command: Command }
-  | { readonly type: "commandEnd"; readonly result: CommandResult }
-  | { readonly type: "commandKey"; readonly json: string }
-  | { readonly type: "edit"; readonly edit: DeviceEdit }
-  | { readonly type: "alert"; readonly alert: AlertView }
-  | { readonly type: "device"; readonly json: string }
-  | { readonly type: "clock"; readonly stepMs?: number }
-  | { readonly type: "forward"; readonly json: string }
-  | { readonly type: "run"; readonly run: number; readonly gateway: string; readonly isAfterHole?: boolean }
-  | { readonly type: "joined" }
-  | { readonly type: "line"; readonly line: GatewayLine }
-  /** A type of a later version: kept and copied as bytes, and applied to nothing. */
-  | { readonly type: "unknown"; readonly number: number; readonly bytes: Uint8Array };
 
 /** Where a record was written first. */
 export interface Origin {
@@ -133,6 +55,8 @@ export interface LogRecord {
   readonly body: RecordBody;
   /** Absent for what this gateway wrote itself. */
   readonly origin?: Origin | undefined;
+  /** Hellos, numbered messages and reported states have one, unless version 0.3.0 had to read them. */
+  readonly context?: RecordContext | undefined;
 }
 
 /**
@@ -155,93 +79,97 @@ export function shownStamp(own: bigint | undefined, ofRecord: bigint): ShownStam
     : { hlc: String(ofRecord), hlcFrom: "gateway" };
 }
 
-const TYPES = [
-  "",
-  "message",
-  "hello",
-  "gap",
-  "desired",
-  "command",
-  "commandEnd",
-  "alert",
-  "device",
-  "clock",
-  "commandKey",
-  "edit",
-  "run",
-  "forward",
-  "joined",
-  "line",
-  "model",
-  "reported",
-] as const;
-const MESSAGE_TYPE = 1;
-const DEVICE_TYPE = TYPES.indexOf("device");
-const REPORTED_TYPE = TYPES.indexOf("reported");
-const AFTER_HOLE = 1;
 const HEAD_BYTES = 20;
+const COMPACT_HEAD_BYTES = 12;
 /** Gaps one hello can tell of: what a power cut took, and what is missing before the oldest message. */
 export const HELLO_GAPS_MAX = 2;
 
-const encoder = new TextEncoder();
+const NOTHING = new Uint8Array(0);
+const writer = new CompactWriter();
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** `raw` is the message as it came, where there is one; else the body's message is encoded. */
+/** `raw` is the message as it came. It is stored unchanged, so that fields of later versions are kept. */
 export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<ArrayBuffer> {
-  const { device, body } = record;
-  const tail = raw ?? tailOf(body);
-  const fixed = fixedBytes(body);
-  const bytes = recordMemory(HEAD_BYTES + device.length + fixed + tail.length);
+  const { device, body, context, wallMs } = record;
+  const mayPack = context !== undefined && raw === undefined && body.type === "message";
+  const packed = mayPack && isPackable(body.message) ? body.message : undefined;
+  const tail = packed === undefined ? (raw ?? tailOf(body)) : NOTHING;
+  const flags = context === undefined ? 0 : writeContext(writer, { wallMs, context, packed });
+  const contextBytes = writer.take();
+  const head = context === undefined ? HEAD_BYTES : COMPACT_HEAD_BYTES;
+  const [at, fixed] = [head + device.length + contextBytes.length, fixedBytes(body)];
+  const bytes = recordMemory(at + fixed + tail.length);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  bytes[0] = RECORD_VERSION;
+  bytes[0] = context === undefined ? RECORD_VERSION : COMPACT_VERSION;
   bytes[1] = typeNumber(body);
   bytes[2] = device.length;
-  if (body.type === "run" && body.isAfterHole === true) bytes[3] = AFTER_HOLE;
+  bytes[3] = body.type === "run" && body.isAfterHole === true ? AFTER_HOLE : flags;
   view.setBigUint64(4, record.stamp, true);
-  view.setFloat64(12, record.wallMs, true);
+  if (context === undefined) view.setFloat64(12, wallMs, true);
   // A device id is ASCII by its pattern.
-  for (let at = 0; at < device.length; at += 1) bytes[HEAD_BYTES + at] = device.charCodeAt(at);
-  const at = HEAD_BYTES + device.length;
+  for (let index = 0; index < device.length; index += 1) bytes[head + index] = device.charCodeAt(index);
+  bytes.set(contextBytes, head + device.length);
   if (body.type === "hello") writeHello(view, at, body);
   else if (body.type === "gap") writeGap(view, at, body.gap);
   bytes.set(tail, at + fixed);
   return bytes;
 }
 
-/** The message as it came, from a record of type message or later. */
+/**
+ * Returns the bytes that the device sent, from a record of the type message or later. The protocol allows only
+ * one encoding of a message, so a packed one gives the same bytes again.
+ */
 export function rawMessage(record: Uint8Array): Uint8Array {
-  return record.subarray(bodyStart(record));
+  if (!isCompact(record)) return record.subarray(bodyStart(record));
+  const view = new DataView(record.buffer, record.byteOffset, record.length);
+  const reader = new CompactReader(view, bodyStart(record));
+  const { packed } = readContext(reader, view.getUint8(3));
+  return packed === undefined ? record.subarray(reader.at) : encodeMessage(packed);
 }
 
 export function deviceOf(record: Uint8Array): string {
-  return decoder.decode(record.subarray(HEAD_BYTES, HEAD_BYTES + (record[2] ?? 0)));
+  const at = headBytes(record);
+  return decoder.decode(record.subarray(at, at + (record[2] ?? 0)));
 }
 
 export function isOwnIntroduction(record: Uint8Array): boolean {
   return record[0] === RECORD_VERSION && record[1] === DEVICE_TYPE;
 }
 
-function bodyStart(record: Uint8Array): number {
-  return HEAD_BYTES + (record[2] ?? 0) + (record[0] === COPY_VERSION ? ORIGIN_BYTES : 0);
+function isCompact(record: Uint8Array): boolean {
+  return record[0] === COMPACT_VERSION || record[0] === COMPACT_COPY_VERSION;
 }
 
-/** The record as another gateway keeps it. One that is a copy already stays as it is. */
+function isCopy(record: Uint8Array): boolean {
+  return record[0] === COPY_VERSION || record[0] === COMPACT_COPY_VERSION;
+}
+
+function headBytes(record: Uint8Array): number {
+  return isCompact(record) ? COMPACT_HEAD_BYTES : HEAD_BYTES;
+}
+
+/** Returns where the body begins, or the context if there is one. */
+function bodyStart(record: Uint8Array): number {
+  return headBytes(record) + (record[2] ?? 0) + (isCopy(record) ? ORIGIN_BYTES : 0);
+}
+
+/** Returns the record as another node stores it. A copy stays as it is. */
 export function copyOf(record: Uint8Array, { run, place }: Origin): Uint8Array {
-  if (record[0] === COPY_VERSION) return record;
+  if (isCopy(record)) return record;
   const at = bodyStart(record);
   const copy = recordMemory(record.length + ORIGIN_BYTES);
   copy.set(record.subarray(0, at));
   copy.set(record.subarray(at), at + ORIGIN_BYTES);
-  copy[0] = COPY_VERSION;
+  copy[0] = isCompact(record) ? COMPACT_COPY_VERSION : COPY_VERSION;
   const view = new DataView(copy.buffer, copy.byteOffset, copy.length);
   view.setFloat64(at, run, true);
   view.setFloat64(at + 8, place, true);
   return copy;
 }
 
-/** Of a record that is a copy, without decoding the rest. */
+/** Returns the origin of a copy, without decoding the rest. */
 export function originOf(record: Uint8Array): Origin | undefined {
-  if (record[0] !== COPY_VERSION) return undefined;
+  if (!isCopy(record)) return undefined;
   const view = new DataView(record.buffer, record.byteOffset, record.byteLength);
   const at = bodyStart(record) - ORIGIN_BYTES;
   return { run: view.getFloat64(at, true), place: view.getFloat64(at + 8, true) };
@@ -252,92 +180,28 @@ export function restamp(record: Uint8Array, stamp: bigint): void {
   new DataView(record.buffer, record.byteOffset, record.byteLength).setBigUint64(4, stamp, true);
 }
 
-function typeNumber(body: RecordBody): number {
-  if (body.type === "unknown") return body.number;
-  if (body.type === "message" && isLargeShadow(body.message)) return REPORTED_TYPE;
-  // Whether a message is understood is the reader's matter, not the log's.
-  return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
-}
-
-/** Earlier versions skip a record of an unknown type, but would take such a message for damage. */
-function isLargeShadow(message: Message): boolean {
-  if (message.kind !== "shadow") return false;
-  const isLong = ({ value }: Shadow["entries"][number]): boolean =>
-    typeof value === "string" && encoder.encode(value).length > LIMITS.TEXT_VALUE_BYTES_MAX;
-  return message.entries.length > LIMITS.SHADOW_ENTRIES_MAX || message.entries.some(isLong);
-}
-
-function fixedBytes(body: RecordBody): number {
-  if (body.type === "hello") return helloBytes(body);
-  return body.type === "gap" ? GAP_BYTES : 0;
-}
-
-function tailOf(body: RecordBody): Uint8Array {
-  switch (body.type) {
-    case "message":
-      if (!isLargeShadow(body.message)) return encodeMessage(body.message);
-      return encoder.encode(JSON.stringify(body.message));
-    case "model":
-      return encoder.encode(JSON.stringify({ boot: body.boot, model: body.model }));
-    case "hello":
-      return encodeMessage(body.hello);
-    case "gap":
-    case "joined":
-      return new Uint8Array(0);
-    case "unknown":
-      return body.bytes;
-    case "later":
-      throw new TypeError(
-        "A message of an unknown kind can be written to the log only with its original bytes.",
-      );
-    case "desired":
-      return encodeMessage(body.shadow);
-    case "command":
-      return encodeMessage(body.command);
-    case "commandEnd":
-      return encodeMessage(body.result);
-    case "alert":
-      return encoder.encode(JSON.stringify(body.alert));
-    case "line":
-      return encoder.encode(JSON.stringify(body.line));
-    case "edit":
-      return encoder.encode(JSON.stringify(body.edit));
-    case "device":
-    case "commandKey":
-    case "forward":
-      return encoder.encode(body.json);
-    case "clock":
-      return body.stepMs === undefined ? new Uint8Array(0) : numberBytes(body.stepMs);
-    case "run":
-      return new Uint8Array([...numberBytes(body.run), ...encoder.encode(body.gateway)]);
-  }
-}
-
-function numberBytes(value: number): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setFloat64(0, value, true);
-  return bytes;
-}
-
 /**
  * Throws FORMAT_VERSION for a record of another version, LOG_CORRUPT for one whose checksum held but whose
  * content does not.
  */
 export function decodeRecord(bytes: Uint8Array): LogRecord {
-  if (bytes[0] !== RECORD_VERSION && bytes[0] !== COPY_VERSION) {
+  if (bytes[0] !== RECORD_VERSION && bytes[0] !== COPY_VERSION && !isCompact(bytes)) {
     throw new TardigradeError(
       "FORMAT_VERSION",
-      `A log record has version ${bytes[0]}, but this program reads only versions ${RECORD_VERSION} and ${COPY_VERSION}. Start the version of Tardigrade that wrote it.`,
+      `A log record has version ${bytes[0]}, but this program reads only versions ${RECORD_VERSION} to ${COMPACT_COPY_VERSION}. Start the version of Tardigrade that wrote it.`,
     );
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   try {
+    const reader = new CompactReader(view, bodyStart(bytes));
+    const part = isCompact(bytes) ? readContext(reader, view.getUint8(3)) : undefined;
     return {
       device: deviceOf(bytes),
       stamp: view.getBigUint64(4, true),
-      wallMs: view.getFloat64(12, true),
-      body: readBody(bytes, view, bodyStart(bytes)),
+      wallMs: part?.wallMs ?? view.getFloat64(12, true),
+      body: part?.packed ? { type: "message", message: part.packed } : readBody(bytes, view, reader.at),
       origin: originOf(bytes),
+      context: part?.context,
     };
   } catch (cause) {
     throw new TardigradeError(
@@ -346,69 +210,4 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
       { cause, context: { component: "record", type: bytes[1] } },
     );
   }
-}
-
-function readBody(bytes: Uint8Array, view: DataView, at: number): RecordBody {
-  const type = TYPES[view.getUint8(1)];
-  switch (type) {
-    case "message": {
-      const decoded = decodeMessage(bytes.subarray(at));
-      if (decoded.ok) return { type, message: decoded.message };
-      const later = decodeLater(bytes.subarray(at));
-      if (later === undefined) throw new RangeError(`${decoded.code} at byte ${decoded.at}.`);
-      return { type: "later", message: later };
-    }
-    case "hello": {
-      const { bytes: fixed, ...told } = readHello(view, at);
-      return { type, ...told, hello: only(readMessage(bytes.subarray(at + fixed)), "hello") };
-    }
-    case "reported":
-      return { type: "message", message: JSON.parse(decoder.decode(bytes.subarray(at))) as Shadow };
-    case "model":
-      return { type, ...(JSON.parse(decoder.decode(bytes.subarray(at))) as ModelRecord) };
-    case "gap":
-      return { type, gap: readGap(view, at) };
-    case "desired":
-      return { type, shadow: only(readMessage(bytes.subarray(at)), "shadow") };
-    case "command":
-      return { type, command: only(readMessage(bytes.subarray(at)), "command") };
-    case "commandEnd":
-      return { type, result: only(readMessage(bytes.subarray(at)), "commandResult") };
-    case "alert":
-      return { type, alert: JSON.parse(decoder.decode(bytes.subarray(at))) as AlertView };
-    case "line":
-      return { type, line: JSON.parse(decoder.decode(bytes.subarray(at))) as GatewayLine };
-    case "edit":
-      return { type, edit: JSON.parse(decoder.decode(bytes.subarray(at))) as DeviceEdit };
-    case "device":
-    case "commandKey":
-    case "forward":
-      return { type, json: decoder.decode(bytes.subarray(at)) };
-    case "clock":
-      return at === bytes.length ? { type } : { type, stepMs: view.getFloat64(at, true) };
-    case "joined":
-      return { type };
-    case "run":
-      return {
-        type,
-        run: view.getFloat64(at, true),
-        gateway: decoder.decode(bytes.subarray(at + 8)),
-        ...((view.getUint8(3) & AFTER_HOLE) === 0 ? {} : { isAfterHole: true }),
-      };
-    case undefined:
-      return { type: "unknown", number: view.getUint8(1), bytes: bytes.subarray(at) };
-    default:
-      throw new RangeError(`Record type ${bytes[1]}.`);
-  }
-}
-
-function readMessage(bytes: Uint8Array): Message {
-  const decoded = decodeMessage(bytes);
-  if (!decoded.ok) throw new RangeError(`${decoded.code} at byte ${decoded.at}.`);
-  return decoded.message;
-}
-
-function only<K extends Message["kind"]>(message: Message, kind: K): Extract<Message, { kind: K }> {
-  if (message.kind !== kind) throw new RangeError(`A ${message.kind} where a ${kind} belongs.`);
-  return message as Extract<Message, { kind: K }>;
 }

@@ -11,7 +11,7 @@
  */
 import type { LaterMessage } from "../../../protocols/message.ts";
 import type { Drop, Hello, Message } from "../../../protocols/messages.generated.ts";
-import { LIMITS, PROTOCOL_MAJOR } from "../../../protocols/table.ts";
+import { LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { DeviceUptime } from "./device-uptime.ts";
 import type { Gap } from "./record.ts";
 
@@ -99,6 +99,11 @@ export function newSession(device: string): Session {
     greeting: undefined,
     uptime: new DeviceUptime(),
   };
+}
+
+/** A device with a later version of the protocol may send fields that this gateway skips. */
+export function speaksKnownProtocol({ minor }: Session): boolean {
+  return minor <= PROTOCOL_MINOR;
 }
 
 export type Sequenced = Extract<Message, { readonly seq: number; readonly uptimeUs: number }>;

@@ -59,6 +59,8 @@ const FOLDER = "stamps";
 const PATH = `${FOLDER}/bound`;
 const MAGIC = 0x42545354;
 const VERSION = 1;
+/** The same layout. Version 0.3.0 and earlier refuse to start on it (log-format.ts). */
+const COMPACT_LOG_VERSION = 2;
 const SLOT_BYTES = 28;
 const SLOT_OFFSETS = [0, 4096] as const;
 
@@ -85,16 +87,29 @@ export class DurableStamps implements Stamps {
   #renewing: Promise<void> | undefined;
   #stop: Dispose;
   #isClosed = false;
+  #isLogCompact: boolean;
 
   /** For openStamps(). */
   constructor(options: DurableStampsOptions, file: DiskFile, kept: Kept) {
     this.#options = options;
     this.#file = file;
     this.#sequence = kept.sequence;
+    this.#isLogCompact = kept.isLogCompact;
     this.#stamps = options.clockFrom(kept.bound);
     // Nothing is given before the first bound is on disk.
     this.#stamps.boundPersisted(kept.bound);
     this.#stop = this.#arm();
+  }
+
+  get isLogCompact(): boolean {
+    return this.#isLogCompact;
+  }
+
+  /** Notes that the log has compact records. If a renewal is under way, the next one saves the mark. */
+  markLogCompact(): void {
+    if (this.#isLogCompact || this.#isClosed) return;
+    this.#isLogCompact = true;
+    this.renew().catch(this.#options.onError);
   }
 
   next(): bigint {
@@ -178,7 +193,7 @@ export class DurableStamps implements Stamps {
     const slot = new Uint8Array(SLOT_BYTES);
     const view = new DataView(slot.buffer);
     view.setUint32(0, MAGIC, true);
-    view.setUint32(4, VERSION, true);
+    view.setUint32(4, this.#isLogCompact ? COMPACT_LOG_VERSION : VERSION, true);
     view.setFloat64(8, sequence, true);
     view.setBigUint64(16, bound, true);
     view.setUint32(24, crc32(slot.subarray(0, 24)), true);
@@ -234,17 +249,19 @@ export async function openStamps(options: DurableStampsOptions): Promise<Durable
 interface Kept {
   readonly sequence: number;
   readonly bound: bigint;
+  readonly isLogCompact: boolean;
 }
 
 async function readKept(file: DiskFile): Promise<Kept> {
-  let kept: Kept = { sequence: 0, bound: 0n };
+  let kept: Kept = { sequence: 0, bound: 0n, isLogCompact: false };
   for (const offset of SLOT_OFFSETS) {
     const slot = await file.read(offset, SLOT_BYTES);
     if (slot.length < SLOT_BYTES) continue;
     const view = new DataView(slot.buffer, slot.byteOffset, slot.byteLength);
     const sum = crc32(slot.subarray(0, 24));
     if (view.getUint32(0, true) !== MAGIC || view.getUint32(24, true) !== sum) continue;
-    if (view.getUint32(4, true) !== VERSION) {
+    const isLogCompact = view.getUint32(4, true) === COMPACT_LOG_VERSION;
+    if (view.getUint32(4, true) !== VERSION && !isLogCompact) {
       throw new TardigradeError(
         "FORMAT_VERSION",
         `${PATH} was written by another version of Tardigrade. Start that version, or remove the file so that timestamps start again from the system clock.`,
@@ -252,7 +269,7 @@ async function readKept(file: DiskFile): Promise<Kept> {
       );
     }
     const sequence = view.getFloat64(8, true);
-    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true) };
+    if (sequence > kept.sequence) kept = { sequence, bound: view.getBigUint64(16, true), isLogCompact };
   }
   return kept;
 }

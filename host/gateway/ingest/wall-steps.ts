@@ -7,6 +7,18 @@ import type { Clock } from "../../io/seams.ts";
 /** Less is taken for the slewing of NTP, and for the time between two readings of clocks. */
 export const STEP_MS_MIN = 1000;
 
+/** A wall clock that shows less than this has not been set since its machine started. */
+export const UNSET_MS_MAX = 3650 * 86_400_000;
+/** A poor crystal gains or loses this share of the time. */
+const DRIFT_SHARE = 0.0002;
+/** A step of this size is never taken for drift, and it raises an alert if it moves readings. */
+export const LARGE_STEP_MS = 60_000;
+
+/** Returns whether a clock that was right `ageMs` ago can have drifted by the step since. */
+export function isDrift(stepMs: number, ageMs: number): boolean {
+  return Math.abs(stepMs) < Math.min(ageMs * DRIFT_SHARE, LARGE_STEP_MS);
+}
+
 /** Looks whether the wall clock was set. */
 export class WallSteps {
   readonly #clock: Clock;

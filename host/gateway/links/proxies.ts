@@ -225,8 +225,8 @@ export class Proxies {
           onDropped: () =>
             discards.add({ sender: { device: id }, count: 1, unit: "reading", reason: TOO_FAST }),
           receive: (payload) => guarded(() => ingest.receive(id, payload)),
-          store: (message, payload, isPatient) =>
-            guarded(() => ingest.adapterMessage(id, message, payload, isPatient)),
+          store: (message, payload, notes) =>
+            guarded(() => ingest.adapterMessage(id, message, payload, notes)),
           greet: (hello, model) => guarded(() => ingest.adapterHello(id, hello, model)),
           report: (shadow) => guarded(() => ingest.adapterReport(id, shadow)),
           heard: () => {

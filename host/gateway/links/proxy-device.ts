@@ -26,6 +26,7 @@ import type {
 import { CAPABILITIES, ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock, Meter, Random } from "../../io/seams.ts";
 import type { DeviceModel } from "../device-model.ts";
+import type { AdapterNotes } from "../ingest/ingest.ts";
 import type { Numbered } from "../ingest/session.ts";
 import { passedMs } from "../ingest/wall-steps.ts";
 import { interned } from "../interned.ts";
@@ -70,7 +71,7 @@ export interface ProxyDeviceOptions {
   readonly meter: Meter;
   /** Into ingest. */
   readonly receive: (payload: Uint8Array) => void;
-  readonly store: (message: Numbered, payload: Uint8Array, isPatient: boolean) => void;
+  readonly store: (message: Numbered, payload: Uint8Array, notes: AdapterNotes) => void;
   readonly greet: (hello: Hello, model: DeviceModel) => void;
   readonly report: (shadow: Shadow) => void;
   readonly heard: () => void;
@@ -80,11 +81,10 @@ export interface ProxyDeviceOptions {
   readonly onDropped: () => void;
 }
 
-interface Queued {
+interface Queued extends AdapterNotes {
   readonly seq: number;
   readonly message: Numbered;
   readonly payload: Uint8Array;
-  readonly isPatient: boolean;
 }
 
 interface Begun {
@@ -123,7 +123,9 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #isRefused = false;
   /** How many of the queue, from its front. */
   #inFlight = 0;
-  #batch: { readonly uptimeUs: number; readonly readings: Reading[] } | undefined;
+  #batch:
+    | { readonly uptimeUs: number; readonly statedMs: number | undefined; readonly readings: Reading[] }
+    | undefined;
   #dropped = 0;
   /** Readings that nobody knows the time of, since the last event that told of them. */
   #late = 0;
@@ -204,7 +206,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
   }
 
-  reading(metric: string, value: number, timeMs?: number): void {
+  reading(metric: string, value: number, timeMs?: number, isDeviceTime = false): void {
     const index = this.#places?.get(metric) ?? -1;
     if (index < 0 || !Number.isFinite(value)) {
       this.#options.meter.count("tardigrade_proxy_readings_refused_total");
@@ -214,20 +216,31 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     if (timeMs === undefined && this.#batch === undefined) this.heard();
     // Between reserve() and stored(), all readings come from one payload.
     const uptimeUs = (timeMs === undefined ? this.#awaitedUs : undefined) ?? this.#uptimeAt(timeMs);
-    const offsetUs = uptimeUs - (this.#batch?.uptimeUs ?? uptimeUs);
+    const statedMs = isDeviceTime ? timeMs : undefined;
+    const offsetUs = this.#offsetUs(uptimeUs, statedMs);
     if (offsetUs <= -SAME_TIME_US || offsetUs > OFFSET_US_MAX) this.#flushBatch();
-    this.#batch ??= { uptimeUs, readings: [] };
-    const laterUs = uptimeUs - this.#batch.uptimeUs;
+    const laterUs = this.#offsetUs(uptimeUs, statedMs);
+    this.#batch ??= { uptimeUs, statedMs, readings: [] };
     this.#batch.readings.push({ metric: index, offsetUs: laterUs < SAME_TIME_US ? 0 : laterUs, value });
     if (this.#batch.readings.length >= LIMITS.READINGS_MAX) this.#flushBatch();
     else if (this.#awaitedUs === undefined) this.#alarms.once("batch", BATCH_MS, () => this.#flushBatch());
   }
 
-  event(name: string, value: Value | undefined, timeMs?: number): void {
+  /** Returns how long after the open batch a reading was made. One batch never has times of two clocks. */
+  #offsetUs(uptimeUs: number, statedMs: number | undefined): number {
+    const batch = this.#batch;
+    if (batch === undefined) return 0;
+    if (statedMs !== undefined && batch.statedMs !== undefined)
+      return Math.round((statedMs - batch.statedMs) * 1000);
+    return statedMs === batch.statedMs ? uptimeUs - batch.uptimeUs : Number.POSITIVE_INFINITY;
+  }
+
+  event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime = false): void {
     if (!this.#hasRoom()) return;
     this.#flushBatch();
     const head = { boot: this.#boot, seq: this.#seq + 1, uptimeUs: this.#uptimeAt(timeMs), ...this.#trace };
-    this.#enqueue({ kind: "event", ...head, name, severity: 0, ...(value === undefined ? {} : { value }) });
+    const what = { name, severity: 0, ...(value !== undefined && { value }) };
+    this.#enqueue({ kind: "event", ...head, ...what }, isDeviceTime ? timeMs : undefined);
     this.#pump();
   }
 
@@ -350,15 +363,13 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     const batch = this.#batch;
     this.#batch = undefined;
     if (this.#closed || (batch === undefined && this.#late === 0)) return;
-    if (batch !== undefined)
-      this.#enqueue({
-        kind: "telemetry",
-        boot: this.#boot,
-        seq: this.#seq + 1,
-        uptimeUs: batch.uptimeUs,
-        readings: batch.readings,
-        ...this.#trace,
-      });
+    if (batch !== undefined) {
+      const [{ uptimeUs, readings, statedMs }, seq] = [batch, this.#seq + 1];
+      this.#enqueue(
+        { kind: "telemetry", boot: this.#boot, seq, uptimeUs, readings, ...this.#trace },
+        statedMs,
+      );
+    }
     if (this.#late > 0) {
       const head = { boot: this.#boot, seq: this.#seq + 1, uptimeUs: this.#uptimeUs() };
       this.#enqueue({ kind: "event", ...head, name: "came-late", severity: 0, value: this.#late });
@@ -367,13 +378,14 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.#pump();
   }
 
-  #enqueue(message: Message & Numbered): void {
+  #enqueue(message: Message & Numbered, statedMs?: number): void {
     this.#seq = message.seq;
     this.#queue.push({
       seq: message.seq,
       message,
       payload: encodeMessage(message),
       isPatient: this.#isPatient,
+      statedMs,
     });
   }
 
@@ -388,7 +400,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     while (this.#inFlight < Math.min(this.#queue.length, LIMITS.MESSAGE_WINDOW_MAX)) {
       const next = this.#queue[this.#inFlight] as Queued;
       this.#inFlight += 1;
-      this.#options.store(next.message, next.payload, next.isPatient);
+      this.#options.store(next.message, next.payload, next);
     }
     if (this.#queue.length > 0) this.#alarms.once("resend", RESEND_MS, () => this.#again());
     else this.#alarms.cancel("resend");

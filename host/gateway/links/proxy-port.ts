@@ -35,12 +35,12 @@ export interface ProxyPort {
    */
   describe(description: ProxyDescription): void;
   /**
-   * A reading of a described metric, now or of then; others, and what is no finite number, are counted and
-   * left out.
+   * Records a reading, by default with the present time. `isDeviceTime` says that the device's own clock gave
+   * `timeMs`. Readings of undescribed metrics, and values that are not finite, are counted and left out.
    */
-  reading(metric: string, value: number, timeMs?: number): void;
+  reading(metric: string, value: number, timeMs?: number, isDeviceTime?: boolean): void;
   /** Something happened, such as the press of a button. Each call is recorded, like a reading. */
-  event(name: string, value: Value | undefined, timeMs?: number): void;
+  event(name: string, value: Value | undefined, timeMs?: number, isDeviceTime?: boolean): void;
   /**
    * Readings were said some time before, and nobody knows when: they stand at the time of their coming, and
    * an event tells of it.

@@ -7,7 +7,8 @@ import { parseTraceparent } from "../../../protocols/trace.ts";
 import type { DeviceReadings } from "../../store/history/recent.ts";
 import { isTaken, type MessageOf, type NewestKind, type NumberedKind } from "../ingest/message-kinds.ts";
 import { type LogRecord, type ShownStamp, shownStamp } from "../ingest/record.ts";
-import { timeOf } from "./boot-clocks.ts";
+import { OTHER_CLOCK, type RecordContext } from "../ingest/record-context.ts";
+import { addBoot, type BootClock, timeOf } from "./boot-clocks.ts";
 import { type DeviceError, deviceErrorOf, textOf } from "./device-error.ts";
 import { firmwareIn } from "./device-firmware.ts";
 import { resourcesOf } from "./device-resources.ts";
@@ -19,8 +20,12 @@ import {
   isNewest,
   readingsOf,
   stampText,
+  type TimedReading,
 } from "./device-row.ts";
+import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
+import type { Interpreter } from "./interpreter.ts";
+import { lifeOf } from "./lives.ts";
 
 export type Positioned = LogRecord & {
   readonly offset: number;
@@ -35,8 +40,8 @@ export function signed(
   gateway: string | undefined,
   source: string | undefined,
 ): Positioned {
-  const { device, stamp, wallMs, body, origin, offset } = record;
-  return { device, stamp, wallMs, body, origin, offset, gateway, source };
+  const { device, stamp, wallMs, body, origin, context, offset } = record;
+  return { device, stamp, wallMs, body, origin, context, offset, gateway, source };
 }
 
 /** What a record did, told after its transaction is committed. */
@@ -91,7 +96,10 @@ export type Applied =
 export interface Effects {
   readonly touched: Set<DeviceRow>;
   readonly applied: Applied[];
+  /** The readings that the writer's clock has timed, and those that no correction moves. */
   readonly readings: DeviceReadings[];
+  readonly fixedReadings: DeviceReadings[];
+  readonly interpreter: Interpreter;
   readonly histograms: Histograms;
 }
 
@@ -103,18 +111,22 @@ type Apply<Kind extends Message["kind"]> = (
 ) => void;
 
 const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
-  telemetry: (row, message, { offset, wallMs, source }, effects) => {
-    if (!applySequence(row, message)) return;
-    const readings = readingsOf(row, message, source);
-    applyReadings(row, readings, wallMs);
-    effects.readings.push({ device: row.id, readings });
-    const isBacklog = message.originMs !== undefined;
+  telemetry: (row, message, record, effects) => {
+    const { offset, wallMs, context } = record;
+    if (!applySequence(row, message, context?.life)) return;
+    const clock = effects.interpreter.bootOf(row, message, record);
+    const readings = readingsOf(clock, message);
+    const isFixed = context?.clock === OTHER_CLOCK;
+    applyReadings(row, readings, wallMs, isFixed);
+    (isFixed ? effects.fixedReadings : effects.readings).push({ device: row.id, readings });
+    if (context?.isEstimated) noteEstimate(row, clock, readings, { context, wallMs });
+    const isBacklog = context?.isBacklog ?? message.originMs !== undefined;
     if (readings.length > 0) effects.applied.push({ type: "readings", offset, row, readings, isBacklog });
-    const problem = effects.histograms.apply(row, message, { offset, source });
+    const problem = effects.histograms.apply(row, message, { offset, clock });
     if (problem !== undefined) effects.applied.push({ type: "invalidHistogram", offset, row, problem });
   },
-  drop: (row, message, { offset }, effects) => {
-    if (!applySequence(row, message)) return;
+  drop: (row, message, { offset, context }, effects) => {
+    if (!applySequence(row, message, context?.life)) return;
     row.counts.dropped += message.readings;
     effects.applied.push({ type: "drop", offset, row, count: message.readings });
   },
@@ -154,18 +166,31 @@ export function applyMessage(row: DeviceRow, message: Message, record: Positione
     APPLY[message.kind](row, message as never, record, effects);
 }
 
+/** Marks the readings, and keeps the boot's origin for whoever stores the rest of its messages. */
+function noteEstimate(
+  row: DeviceRow,
+  start: BootClock,
+  readings: readonly TimedReading[],
+  { context: { life, clock }, wallMs }: { readonly context: RecordContext; readonly wallMs: number },
+): void {
+  const { boot } = start;
+  for (const { timeMs } of readings) addEstimated(row, { life, clock, boot, fromMs: timeMs, toMs: timeMs });
+  if (life === lifeOf(row) && !row.boots.some((one) => one.boot === boot))
+    addBoot(row, { ...start, isEstimated: true, ...(clock !== OTHER_CLOCK && { mappedMs: wallMs }) });
+}
+
 function applyWords(
   row: DeviceRow,
   message: MessageOf<"event" | "log" | "error">,
-  { offset, stamp, source }: Positioned,
+  { offset, stamp, source, context }: Positioned,
   effects: Effects,
 ): void {
-  if (!applySequence(row, message)) return;
+  if (!applySequence(row, message, context?.life)) return;
   if (message.kind === "error") row.counts.errors += 1;
-  const timeMs = timeOf(row, message, source);
+  const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;
-  const backlog = message.originMs !== undefined && { isBacklog: true };
+  const backlog = (context?.isBacklog ?? message.originMs !== undefined) && { isBacklog: true };
   const trace = "traceparent" in message && parseTraceparent(message.traceparent)?.traceId;
   effects.applied.push({
     offset,

@@ -2,7 +2,8 @@
 
 import { lifeAfter } from "../ingest/life.ts";
 import type { RecordBody } from "../ingest/record.ts";
-import { interned } from "../interned.ts";
+import { namesInModel } from "../ingest/record-context.ts";
+import { rememberSession } from "../ingest/session.ts";
 import { applyMessage, type Effects, type Positioned } from "./apply-message.ts";
 import { noteRival, replicaOf, takeReplica } from "./desired-replica.ts";
 import {
@@ -20,7 +21,7 @@ import {
   sessionOf,
   stampText,
 } from "./device-row.ts";
-import { enterLife } from "./lives.ts";
+import { enterLife, lifeOf } from "./lives.ts";
 import { noteLoss } from "./stated-losses.ts";
 
 /** Of what a site's gateways tell in another order than it was said, the newest counts. */
@@ -31,7 +32,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
     case "message":
       return applyMessage(row, body.message, record, effects);
     case "later":
-      if (body.message.seq > 0) applySequence(row, body.message);
+      if (body.message.seq > 0) applySequence(row, body.message, record.context?.life);
       return;
     case "hello":
       applyHello(row, body, record, isNews("hello"));
@@ -39,8 +40,7 @@ export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects
       return;
     case "model": {
       const clock = row.boots.find(({ boot }) => boot === body.boot);
-      if (clock !== undefined)
-        clock.metrics = interned(body.model.metrics.map(({ name, unit }) => ({ name, unit })));
+      if (clock !== undefined) clock.metrics = namesInModel(body.model);
       if (isNews("model")) row.model = internedModel(body.model);
       effects.applied.push({ type: "model", offset, row });
       return;
@@ -72,7 +72,11 @@ function applyHello(
   record: Positioned,
   isLatest: boolean,
 ): void {
-  if (isLatest) enterLife(row, lifeAfter(sessionOf(row), body.hello, body.replaced), record.wallMs);
+  const { life } = record.context ?? {};
+  if (isLatest) enterLife(row, life ?? lifeAfter(sessionOf(row), body.hello, body.replaced), record.wallMs);
+  // The boots and gaps of another life say nothing about the present one.
+  else if (life !== undefined && life !== lifeOf(row))
+    return rememberSession(row.recentSessions, body.hello.session);
   for (const gap of body.gaps) applyGap(row, gap);
   if (isLatest) applyHelloRecord(row, body, record);
   else mapBoot(row, body, record, { isSuperseded: true });

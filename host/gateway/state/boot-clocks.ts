@@ -1,8 +1,10 @@
 /**
- * How a device's boots map to the wall clock: what it measures has the time of its own crystal, counted from
- * the boot.
+ * When a device's recent boots began. A device counts time from its boot, so these origins give the times of
+ * records in the format of 0.3.0. Newer records have their own (interpreter.ts).
  */
+
 import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
+import { namesInBacklog } from "../ingest/record-context.ts";
 
 /** Boots whose clock is remembered, for messages that a warm reset left in the ring. */
 const BOOTS_MAX = 8;
@@ -22,16 +24,16 @@ export interface BootClock {
   /** What ran in that boot; absent in rows of older versions. */
   app?: string;
   version?: string;
+  /** The boot sent no hello, so its origin is a guess. */
+  isEstimated?: boolean;
 }
 
-interface Timed {
+export interface Timed {
   readonly boot: number;
   readonly uptimeUs: number;
   readonly originMs?: number;
   readonly metricNames?: Uint8Array;
 }
-
-const decoder = new TextDecoder();
 
 /** As a device's row has them. */
 interface Boots {
@@ -82,13 +84,9 @@ export function withOrigin(
   const others = Object.entries(origins ?? {}).filter(([run]) => run !== source);
   return Object.fromEntries([...others.slice(1 - RUNS_TOLD_MAX), [source, originMs]]);
 }
-/**
- * When something of a boot happened. A boot that never said hello to us (the gateway was away and a warm
- * reset came before it was back) is taken to have ended where the next one began; `uptimeUs` is then the best
- * guess of its length.
- */
-export function timeOf(row: Boots, message: Timed, source?: string): number {
-  return Math.round(bootClock(row, message, source).originMs + message.uptimeUs / 1000);
+
+export function timeOf({ originMs }: BootClock, { uptimeUs }: Timed): number {
+  return Math.round(originMs + uptimeUs / 1000);
 }
 
 /** A message from a board's flash brings its own time and names, because the row may not have its boot. */
@@ -96,24 +94,17 @@ export function bootClock(row: Boots, message: Timed, source: string | undefined
   const { boot, originMs, metricNames } = message;
   if (originMs === undefined) return rememberedClock(row, message, source);
   const known = row.boots.find((clock) => clock.boot >= boot) ?? row.boots.at(-1);
-  return { ...known, boot, originMs, metrics: metricNames ? metricsIn(metricNames) : (known?.metrics ?? []) };
-}
-
-function metricsIn(bytes: Uint8Array): BootClock["metrics"] {
-  const metrics: { name: string; unit: string }[] = [];
-  let at = 0;
-  const next = (): string => {
-    const start = at + 1;
-    at = start + (bytes[at] ?? 0);
-    return decoder.decode(bytes.subarray(start, at));
+  return {
+    ...known,
+    boot,
+    originMs,
+    metrics: metricNames ? namesInBacklog(metricNames) : (known?.metrics ?? []),
   };
-  while (at < bytes.length) metrics.push({ name: next() || `metric-${metrics.length}`, unit: next() });
-  return metrics;
 }
 
 /**
- * By the word of the run that took the message alone, where there are several: all gateways of a site
- * give a reading the same time, whatever else they have heard by then.
+ * Uses only what the run that stored the message knew, so that all nodes give a reading the same time. A boot
+ * without a hello is placed as version 0.3.0 does it: its first message is at the start of the next boot.
  */
 function rememberedClock(row: Boots, { boot, uptimeUs }: Timed, source: string | undefined): BootClock {
   const originOf = (clock: BootClock | undefined): number | undefined =>

@@ -13,6 +13,7 @@ import type { DeviceReadings, RecentReadings } from "../../store/history/recent.
 import type { LogRecord } from "../../store/segment-reader.ts";
 import type { StateStore, StateTransaction } from "../../store/state-store.ts";
 import { decodeRecord, type RecordBody } from "../ingest/record.ts";
+import { OTHER_CLOCK } from "../ingest/record-context.ts";
 import type { AlertView } from "../service.ts";
 import { type Applied, type Effects, type Positioned, signed } from "./apply-message.ts";
 import { applyRecord } from "./apply-record.ts";
@@ -20,9 +21,11 @@ import { moveOrigins } from "./boot-clocks.ts";
 import { ALERTS_KEY, APPLIED_KEY, decodeJson, encodeJson, foreignState } from "./checkpoint.ts";
 import { keepPast } from "./device-past.ts";
 import { type DeviceRow, entriesOf, newRow } from "./device-row.ts";
+import { moveEstimated } from "./estimated-times.ts";
 import { Forwarded, standsAt } from "./forwarded.ts";
 import { Histograms } from "./histograms.ts";
 import { Holes } from "./holes.ts";
+import { Interpreter } from "./interpreter.ts";
 import { introduce, takeNotes } from "./introductions.ts";
 import { applyCommandKey } from "./kept-commands.ts";
 import { dropInheritedNumbers } from "./lives.ts";
@@ -40,6 +43,8 @@ export interface DerivedStateOptions {
   readonly history: History;
   readonly recent: RecentReadings;
   readonly clock: Clock;
+  /** What only the records before its start need is deleted. Without it, nothing is. */
+  readonly log?: { readonly start: number };
   readonly duplicatesOf: (device: string) => number;
 }
 
@@ -64,6 +69,7 @@ export class DerivedState {
   /** The store, with what has not been saved to it yet. */
   readonly state: CheckpointedState;
   readonly recent: RecentReadings;
+  readonly interpreter: Interpreter;
   readonly rows = new Map<string, DeviceRow>();
   readonly histograms = new Histograms();
   readonly clocks = new SiteClocks();
@@ -92,6 +98,7 @@ export class DerivedState {
       get: (key) => this.recent.get(key),
       save: (transaction) => this.#save(transaction),
     });
+    this.interpreter = new Interpreter(this.state, () => options.log?.start ?? 0);
   }
 
   /** Reads the last checkpoint. Throws STATE_CORRUPT. */
@@ -100,6 +107,7 @@ export class DerivedState {
     try {
       this.applied = Number(decodeJson(state.get(APPLIED_KEY)) ?? -1);
       this.clocks.load(state);
+      this.interpreter.moves.load();
       this.alerts = (decodeJson(state.get(ALERTS_KEY)) ?? []) as AlertView[];
       for (const row of this.#savedRows.load(state).values()) {
         dropInheritedNumbers(row);
@@ -139,8 +147,8 @@ export class DerivedState {
   replay(records: readonly LogRecord[]): Outcome {
     return this.apply(
       records.map(({ payload, offset }) => {
-        const { device, stamp, wallMs, body, origin } = decodeRecord(payload);
-        return { device, stamp, wallMs, body, origin, offset };
+        const { device, stamp, wallMs, body, origin, context } = decodeRecord(payload);
+        return { device, stamp, wallMs, body, origin, context, offset };
       }),
     );
   }
@@ -149,6 +157,7 @@ export class DerivedState {
     const [applied, copied]: [Applied[], Applied[]] = [[], []];
     const touched = new Set<DeviceRow>();
     const byClock = new Map<RunClocks, DeviceReadings[]>();
+    const fixedReadings: DeviceReadings[] = [];
     const byRun = new Map<SiteRun | undefined, SiteEffects>();
     const effectsOf = (
       transaction: StateTransaction,
@@ -164,6 +173,8 @@ export class DerivedState {
       const effects = {
         touched,
         readings,
+        fixedReadings,
+        interpreter: this.interpreter,
         histograms: this.histograms,
         applied: isCopy ? copied : applied,
         clocks,
@@ -177,6 +188,7 @@ export class DerivedState {
     const storeReadings = (transaction: StateTransaction): void => {
       for (const [clocks, readings] of byClock)
         this.recent.add(transaction, readings.splice(0), clocks.current);
+      this.recent.add(transaction, fixedReadings.splice(0), OTHER_CLOCK);
     };
     this.state.derive((transaction) => {
       for (const record of batch) {
@@ -238,6 +250,9 @@ export class DerivedState {
     }
     if (body.type === "commandKey") return applyCommandKey(transaction, body.json);
     const row = this.#touch(record.device, effects.touched);
+    this.interpreter.learn(transaction, row, record);
+    const clock = record.context?.clock ?? OTHER_CLOCK;
+    if (clock !== OTHER_CLOCK) effects.clocks.name(transaction, clock);
     if (body.type === "device") {
       const isKnown = row.helloBoot > 0;
       if (!isKnown) introduce(row, body.json, effects.isCopy);
@@ -264,8 +279,12 @@ export class DerivedState {
     const heardBy = isCopy ? gateway : undefined;
     const rows = [...this.rows.values()].filter((row) => row.heardBy === heardBy);
     const now = { history, rows, wallMs };
-    if (body.stepMs !== undefined) clocks.step(transaction, body.stepMs, now);
-    else if (!clocks.begin(transaction, now)) return;
+    const moved =
+      body.stepMs === undefined ? clocks.begin(transaction, now) : clocks.step(transaction, body.stepMs, now);
+    if (moved === undefined) return;
+    this.interpreter.moves.add(transaction, record.offset, { ...moved, wallMs, isOwn: !isCopy });
+    for (const row of this.rows.values())
+      if (moveEstimated(row, moved.clocks, moved.stepMs)) touched.add(row);
     this.clockSteps += 1;
     for (const row of rows) touched.add(row);
     if (source === undefined || body.stepMs === undefined) return;

@@ -12,11 +12,12 @@ import type { DeviceResources } from "../features/health/types.ts";
 import type { DeviceFirmware } from "../features/updates/types.ts";
 import type { StoredDevice } from "../ingest/ingest-options.ts";
 import type { DeviceEdit, Gap, RecordBody } from "../ingest/record.ts";
-import { chipIdOf, newSession, rememberSession, type Session } from "../ingest/session.ts";
+import { chipIdOf, isAfter, newSession, rememberSession, type Session } from "../ingest/session.ts";
 import { interned } from "../interned.ts";
-import { addBoot, type BootClock, bootClock, originBy, withOrigin } from "./boot-clocks.ts";
+import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
-import { type LifeNumbers, lifeOf, type OtherLife } from "./lives.ts";
+import type { EstimatedSpan } from "./estimated-times.ts";
+import { ensureLife, findLife, type LifeNumbers, lifeOf, type OtherLife } from "./lives.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 
@@ -86,6 +87,9 @@ export interface DeviceRow extends LifeNumbers {
   stamps?: Partial<Record<Stamped, string>>;
   /** Newest reading by metric. The entries are changed in place, which spares the garbage collector. */
   values: Record<string, { value: number; timeMs: number; unit: string }>;
+  /** The metrics whose newest reading has a time that no gateway can correct. */
+  fixedValues?: readonly string[];
+  estimated?: readonly EstimatedSpan[];
   desired: Reported;
   /** Who wrote which key of it, where a site's gateways merge them. */
   replica?: DesiredReplica;
@@ -205,12 +209,13 @@ export function sessionOf(row: DeviceRow): Session {
   return session;
 }
 
-export function storedDevice(row: DeviceRow | undefined): StoredDevice | undefined {
+export function storedDevice(row: DeviceRow | undefined, life: number): StoredDevice | undefined {
   if (row === undefined) return undefined;
   return {
     hasHello: (session) => row.recentSessions.includes(session),
-    has: (message) => isStored(row.numbers, message),
-    originMs: (boot) => row.boots.find((known) => known.boot === boot)?.originMs,
+    has: (message) => isStored(findLife(row, life)?.numbers ?? [], message),
+    boot: (boot) => (life === lifeOf(row) ? row.boots.find((known) => known.boot === boot) : undefined),
+    newest: { boot: life === lifeOf(row) ? row.helloBoot : 0, uptimeUs: row.uptimeUs },
   };
 }
 
@@ -299,15 +304,18 @@ export function applySequence(
     /** The first number that it stands for, where there are several. */
     readonly from?: number;
   },
+  life?: number,
 ): boolean {
   const { boot, seq, from = seq } = message;
-  if (boot > row.boot || (boot === row.boot && seq > row.seq)) {
+  const { numbers } = ensureLife(row, life);
+  const isPresent = numbers === row.numbers;
+  if (isPresent && isAfter(message, row)) {
     row.boot = boot;
     row.seq = seq;
   }
-  if (!storeNumbers(row.numbers, boot, [from, seq])) return false;
+  if (!storeNumbers(numbers, boot, [from, seq])) return false;
   row.counts.messages += 1;
-  if (message.boot === row.helloBoot && message.uptimeUs > row.uptimeUs) row.uptimeUs = message.uptimeUs;
+  if (isPresent && boot === row.helloBoot && message.uptimeUs > row.uptimeUs) row.uptimeUs = message.uptimeUs;
   return true;
 }
 
@@ -319,8 +327,7 @@ export interface TimedReading {
 }
 
 /** A batch with names and times. A metric that the hello did not list is named by its number. */
-export function readingsOf(row: DeviceRow, message: Telemetry, source?: string): TimedReading[] {
-  const clock = bootClock(row, message, source);
+export function readingsOf(clock: BootClock, message: Telemetry): TimedReading[] {
   return message.readings.map((reading) => {
     const metric = clock.metrics[reading.metric];
     return {
@@ -346,25 +353,30 @@ export interface ReportOrigin {
 export function reportOriginOf(
   row: DeviceRow,
   message: Telemetry,
-  { metric, source }: { readonly metric: number; readonly source?: string | undefined },
+  { metric, clock }: { readonly metric: number; readonly clock: BootClock },
 ): ReportOrigin {
-  const clock = bootClock(row, message, source);
+  const known = row.boots.find(({ boot }) => boot >= message.boot);
   const named = clock.metrics[metric];
   return {
     metric: named?.name ?? `metric-${metric}`,
     unit: named?.unit ?? "",
-    app: clock.app ?? row.app,
-    version: clock.version ?? row.version,
+    app: known?.app ?? row.app,
+    version: known?.version ?? row.version,
     timeMs: Math.round(clock.originMs + message.uptimeUs / 1000),
     bootMs: Math.round(clock.originMs),
   };
 }
 
 /**
- * `wallMs` is when they were stored: a value from later than that is older, the clock has been set back
- * since.
+ * Updates the newest values. `wallMs` is when the readings were stored. A known value from later than that is
+ * replaced, because the clock has been set back since. `isFixed`: no gateway can correct the readings' times.
  */
-export function applyReadings(row: DeviceRow, readings: readonly TimedReading[], wallMs: number): void {
+export function applyReadings(
+  row: DeviceRow,
+  readings: readonly TimedReading[],
+  wallMs: number,
+  isFixed = false,
+): void {
   row.counts.readings += readings.length;
   for (const { metric, unit, timeMs, value } of readings) {
     if (metric === "__proto__") continue;
@@ -374,7 +386,10 @@ export function applyReadings(row: DeviceRow, readings: readonly TimedReading[],
       known.value = value;
       known.timeMs = timeMs;
       known.unit = unit;
-    }
+    } else continue;
+    if (isFixed === (row.fixedValues?.includes(metric) ?? false)) continue;
+    const others = row.fixedValues?.filter((name) => name !== metric) ?? [];
+    row.fixedValues = isFixed ? [...others, metric] : others;
   }
 }
 

@@ -1,4 +1,5 @@
 /** The stream of what happens: live, or first from the log for a listener that resumes. */
+
 import type { Dispose } from "../../io/seams.ts";
 import type { SegmentLog } from "../../store/segment-log.ts";
 import { decodeRecord } from "../ingest/record.ts";
@@ -6,6 +7,7 @@ import type { GatewayEvent } from "../service.ts";
 import { type Applied, eventOf } from "./apply-message.ts";
 import { timeOf } from "./boot-clocks.ts";
 import { type DeviceRow, readingsOf } from "./device-row.ts";
+import type { Interpreter } from "./interpreter.ts";
 import type { SiteRuns } from "./site-runs.ts";
 
 export const LISTENERS_MAX = 256;
@@ -22,17 +24,20 @@ export class EventHub {
   readonly #log: SegmentLog;
   readonly #row: (device: string) => DeviceRow | undefined;
   readonly #runs: Pick<SiteRuns, "sourceAt">;
+  readonly #interpreter: Interpreter;
   readonly #onError: (error: unknown) => void;
 
   constructor(options: {
     readonly log: SegmentLog;
     readonly row: (device: string) => DeviceRow | undefined;
     readonly runs: Pick<SiteRuns, "sourceAt">;
+    readonly interpreter: Interpreter;
     readonly onError: (error: unknown) => void;
   }) {
     this.#log = options.log;
     this.#row = options.row;
     this.#runs = options.runs;
+    this.#interpreter = options.interpreter;
     this.#onError = options.onError;
   }
 
@@ -112,7 +117,7 @@ export class EventHub {
   }
 
   #event(offset: number, payload: Uint8Array): GatewayEvent | undefined {
-    const { device, stamp, body, origin } = decodeRecord(payload);
+    const { device, stamp, body, origin, context } = decodeRecord(payload);
     if (body.type === "alert") return { type: "alert", offset, alert: body.alert };
     const row = this.#row(device);
     if (row === undefined || body.type !== "message") return undefined;
@@ -124,10 +129,10 @@ export class EventHub {
         offset,
         device,
         total: row.counts.readings,
-        readings: readingsOf(row, message, source),
+        readings: readingsOf(this.#interpreter.bootOf(row, message, { context, source }), message),
       };
     if (message.kind !== "event" && message.kind !== "log" && message.kind !== "error") return undefined;
-    const timeMs = timeOf(row, message, source);
+    const timeMs = timeOf(this.#interpreter.bootOf(row, message, { context, source }), message);
     return shownEvent({
       ...eventOf(message, stamp),
       offset,

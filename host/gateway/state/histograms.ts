@@ -9,6 +9,7 @@
  * Where a bound is reached, what heard of nothing for longest makes room. A series begins anew when another
  * firmware runs on the device; the firmware's sum keeps what the device gave it.
  */
+
 import { isTardigradeError } from "../../../protocols/error.ts";
 import type { Telemetry } from "../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../protocols/table.ts";
@@ -16,6 +17,7 @@ import { type HistogramParts, readHistogram } from "../../core/histogram-bytes.t
 import { coarsened, KEPT_BITS, meanOf, mergeHistograms, quantileOf } from "../../core/sparse-histogram.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
 import type { FirmwareHistogramView, HistogramView } from "../features/devices/types.ts";
+import { type BootClock, bootClock } from "./boot-clocks.ts";
 import { type DeviceRow, type ReportOrigin, reportOriginOf } from "./device-row.ts";
 
 /** What one device reported. */
@@ -62,7 +64,10 @@ export class Histograms {
   apply(
     row: DeviceRow,
     message: Telemetry,
-    { offset, source }: { readonly offset: number; readonly source?: string | undefined },
+    {
+      offset,
+      clock = bootClock(row, message, undefined),
+    }: { readonly offset: number; readonly clock?: BootClock },
   ): string | undefined {
     const { histogramMetric, histogram: bytes } = message;
     if (bytes === undefined && histogramMetric === undefined) return undefined;
@@ -76,7 +81,7 @@ export class Histograms {
       throw error;
     }
     if (added.count === 0) return undefined;
-    const origin = reportOriginOf(row, message, { metric: histogramMetric, source });
+    const origin = reportOriginOf(row, message, { metric: histogramMetric, clock });
     this.#addToDevice(row.id, { origin, added, offset });
     this.#addToFirmware({ origin, added, offset });
     return undefined;

@@ -10,7 +10,9 @@
  * Warnings and worse have their own ring, so that a device's chatter cannot push them out; so have the
  * lines of gateways.
  */
+
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
+import { OTHER_CLOCK } from "../ingest/record-context.ts";
 import { LEVELS, type Level, type LogEntry, type LogQuery, type LogResults } from "../log-search.ts";
 import type { Tracer } from "../tracing/tracer.ts";
 import type { Applied, Positioned } from "./apply-message.ts";
@@ -38,12 +40,12 @@ interface Stored extends Omit<LogEntry, "id"> {
 /** To be called for each record, right after it was applied. */
 export function indexLogs(
   transaction: StateTransaction,
-  { body, offset }: Pick<Positioned, "body" | "offset">,
+  { body, offset, context }: Pick<Positioned, "body" | "offset" | "context">,
   effects: { readonly applied: readonly Applied[]; readonly clocks: { readonly first: number } },
 ): void {
   if (body.type === "clock" && body.stepMs !== undefined)
     return move(transaction, { clock: effects.clocks.first, stepMs: body.stepMs });
-  const place = { offset, clock: effects.clocks.first };
+  const place = { offset, clock: context?.clock === OTHER_CLOCK ? OTHER_CLOCK : effects.clocks.first };
   if (body.type === "line") return add(transaction, "gateway", { ...body.line, type: "gateway", ...place });
   const last = effects.applied.at(-1);
   if (last?.offset !== offset || !("severity" in last)) return;

@@ -54,6 +54,7 @@ export class Projection {
   readonly histograms: DerivedState["histograms"];
   readonly runs: DerivedState["runs"];
   readonly forwarded: DerivedState["forwarded"];
+  readonly interpreter: DerivedState["interpreter"];
   readonly holes: DerivedState["holes"];
   readonly #gathering: Gathering;
   /** The store has the records up to this offset at least. */
@@ -79,6 +80,7 @@ export class Projection {
     this.histograms = derived.histograms;
     this.runs = derived.runs;
     this.forwarded = derived.forwarded;
+    this.interpreter = derived.interpreter;
     this.holes = derived.holes;
   }
 

@@ -1,25 +1,21 @@
 /**
- * A wall clock that is put right, or wrong, while the gateway runs. Between two looks it goes as far as the
- * monotonic one; where it does not, somebody has set it, and a record in the log says by how much. What was
- * stored in this run until then was told by the clock as it was, and moves by the same step: a box that boots
- * in 1970 has all its readings where they belong as soon as it knows the time, and a clock that is ahead for
- * an hour leaves no trace.
+ * Moves stored readings when a gateway's wall clock is set. A record in the log says by how much. All readings
+ * that this clock has timed since the gateway's start move by the same step. So a machine that starts in 1970 has
+ * true times as soon as it learns the time, and a clock that is ahead for an hour leaves no trace. Each step begins
+ * a new numbered clock in the history, and adds to the corrections of the earlier ones:
  *
  *   clock 7  ──────────► step +6 h ─► clock 8 ──────► step -1 h ─► clock 9 ──────►
  *            +6 h - 1 h                       -1 h                      as it is
  */
+
 import type { History } from "../../store/history/history.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
+import { UNSET_MS_MAX } from "../ingest/wall-steps.ts";
+import type { ClockCorrection, ClockMove } from "./clock-moves.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "./device-row.ts";
 
 /** Clocks of one run that are corrected one by one; what is older moves no more. */
 const CLOCKS_MAX = 64;
-/**
- * A clock that says less has not been set since the machine started, and a device may have kept readings from
- * before that, which is before 1970. History has no such times, so it takes those of this clock for so much
- * later, until the clock is set.
- */
-export const UNSET_MS_MAX = 3650 * 86_400_000;
 const KEY = "gateway/clock";
 /** Clocks of the site's other gateways, whose readings were copied. */
 const OTHERS = "gateway/clock/";
@@ -29,6 +25,16 @@ const FORMER = "gateway/former-clock/";
 const FORMER_END = "gateway/former-clock0";
 const FORMER_MAX = 16;
 
+interface RunClock {
+  /** Its number in this node's history, and what the history adds to its times. */
+  readonly number: number;
+  offMs: number;
+  /** Its id in the log, and what readers of the log add. It is absent until a record has named the clock. */
+  named?: ClockCorrection;
+}
+
+export type Moved = Pick<ClockMove, "stepMs" | "clocks">;
+
 /** The run that the log is in, as its records told. */
 interface Run {
   /**
@@ -37,8 +43,8 @@ interface Run {
   number?: number;
   /** When it began, by the clock as it is now. */
   beganMs: number;
-  /** Each with what it was off, oldest first; the last one gives the times of now. */
-  readonly clocks: { readonly number: number; offMs: number }[];
+  /** The oldest is first, and the last one gives the present times. */
+  readonly clocks: RunClock[];
 }
 
 interface Now {
@@ -75,6 +81,14 @@ export class RunClocks {
     if (bytes !== undefined) this.#run = JSON.parse(new TextDecoder().decode(bytes)) as Run;
   }
 
+  /** Notes the id by which the log's records name the current clock. */
+  name(transaction: StateTransaction, id: number): void {
+    const clock = this.#run.clocks.at(-1);
+    if (clock === undefined || clock.named?.id === id) return;
+    clock.named = { id, correctionMs: 0, revision: 0 };
+    this.#save(transaction);
+  }
+
   get runNumber(): number | undefined {
     return this.#run.number;
   }
@@ -96,16 +110,16 @@ export class RunClocks {
   }
 
   /**
-   * A gateway has started. Nothing ties its times to those before, but for a run that never heard what time
-   * it was: it ended before this one began, and moves on with it. Returns whether one has moved.
+   * Begins a run, whose steps do not move earlier readings. A run that never learnt the time is the exception: it
+   * is moved so that it ends now, and goes on moving with the new one. Returns that move, if there is one.
    */
-  begin(transaction: StateTransaction, now: Now): boolean {
+  begin(transaction: StateTransaction, now: Now): Moved | undefined {
     const { beganMs, number } = this.#run;
     const lastMs = Math.max(
       ...now.rows.map(({ lastSeenMs }) => lastSeenMs).filter((ms) => ms >= beganMs && ms < UNSET_MS_MAX),
     );
     const isLost = lastMs >= 0;
-    if (isLost) this.#move(transaction, now.wallMs - lastMs, lastMs, now);
+    const moved = isLost ? this.#move(transaction, now.wallMs - lastMs, lastMs, now) : undefined;
     const goesOn = isLost && now.wallMs < UNSET_MS_MAX;
     const next = this.#next(transaction, now);
     this.#run = goesOn
@@ -113,30 +127,36 @@ export class RunClocks {
       : { beganMs: now.wallMs, clocks: [next] };
     if (number !== undefined) this.#run.number = number;
     this.#save(transaction);
-    return isLost;
+    return moved;
   }
 
-  /** The clock was set, and says `wallMs` now: everything that this run has stored moves with it. */
-  step(transaction: StateTransaction, stepMs: number, now: Now): void {
-    this.#move(transaction, stepMs, now.wallMs - stepMs, now);
+  /** Moves all that this run's clock has timed. The clock shows `now.wallMs` after the step. */
+  step(transaction: StateTransaction, stepMs: number, now: Now): Moved {
+    const moved = this.#move(transaction, stepMs, now.wallMs - stepMs, now);
     this.#run.clocks.push(this.#next(transaction, now));
     this.#save(transaction);
+    return moved;
   }
 
-  /** `nowMs` by the clock as it was. */
-  #move(transaction: StateTransaction, stepMs: number, nowMs: number, { history, rows }: Now): void {
+  /** `nowMs` is the time before the step. */
+  #move(transaction: StateTransaction, stepMs: number, nowMs: number, { history, rows }: Now): Moved {
     const run = this.#run;
     for (const clock of run.clocks) {
       clock.offMs += stepMs;
       history.correctClock(transaction, clock.number, clock.offMs);
+      if (clock.named === undefined) continue;
+      const { id, correctionMs, revision } = clock.named;
+      clock.named = { id, correctionMs: correctionMs + stepMs, revision: revision + 1 };
     }
     const own = { fromMs: run.beganMs, toMs: nowMs + AHEAD_MS_MAX };
     for (const row of rows) moveRow(row, own, stepMs);
     run.beganMs += stepMs;
+    return { stepMs, clocks: run.clocks.flatMap(({ named }) => named ?? []) };
   }
 
-  #next(transaction: StateTransaction, { history, wallMs }: Now): { number: number; offMs: number } {
+  #next(transaction: StateTransaction, { history, wallMs }: Now): RunClock {
     if (this.#run.clocks.length >= CLOCKS_MAX) this.#run.clocks.shift();
+    // An unset clock can give times before 1970, which the history cannot hold. So it stores them ten years later.
     const next = { number: this.#draw(), offMs: wallMs < UNSET_MS_MAX ? -UNSET_MS_MAX : 0 };
     if (next.offMs !== 0) history.correctClock(transaction, next.number, next.offMs);
     return next;
@@ -222,8 +242,8 @@ export class SiteClocks {
 }
 
 /**
- * What the device said in this run, and how its boots map to the wall clock. A run that began in 1970 has
- * earlier ones in its future.
+ * Moves the times in a row that lie within the run. The upper limit matters, because earlier runs lie in the
+ * future of one that began in 1970.
  */
 function moveRow(
   row: DeviceRow,
@@ -239,5 +259,6 @@ function moveRow(
       boot.mappedMs += stepMs;
     }
   for (const [metric, value] of Object.entries(row.values))
-    if (isOwn(value.timeMs)) row.values[metric] = { ...value, timeMs: value.timeMs + stepMs };
+    if (isOwn(value.timeMs) && !row.fixedValues?.includes(metric))
+      row.values[metric] = { ...value, timeMs: value.timeMs + stepMs };
 }

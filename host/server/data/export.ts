@@ -21,6 +21,8 @@ export interface HistoryExport extends Omit<tasks.ExportJob, "path" | "unsaved">
   readonly data: string;
   /** Adds this tag, and each metric's unit, to the line protocol. */
   readonly site?: string;
+  /** Adds the column or field time_estimated to raw readings. */
+  readonly markEstimates?: boolean;
   readonly device?: readonly string[];
   readonly metric?: readonly string[];
   /** The default is one for each CPU core. */
@@ -36,7 +38,9 @@ export async function exportHistory(
   const { resolution, format, threads = Math.min(availableParallelism(), EXPORT_THREADS_MAX) } = options;
   const range = { fromMs: 0, toMs: TIME_MS_MAX, ...given };
   if (range.toMs <= range.fromMs) throw new TardigradeError("REQUEST_INVALID", "--to must be after --from.");
-  const { site } = options;
+  const { site, markEstimates } = options;
+  if (markEstimates && resolution !== "raw")
+    throw new TardigradeError("REQUEST_INVALID", "--mark-estimates needs --resolution raw.");
   if (site !== undefined && format !== "influx")
     throw new TardigradeError("REQUEST_INVALID", "--site needs --format influx.");
   const path = join(options.data, "state");
@@ -51,12 +55,13 @@ export async function exportHistory(
   const { rows: devices, ...unsaved } = await readUnsavedHistory(options.data, state);
   const queries = chooseSeries(allSeries(withUnsaved(state, unsaved)()), options).map((series) => {
     const row = site === undefined ? undefined : devices.get(series.device);
-    return { ...series, ...range, site, unit: row?.values[series.metric]?.unit };
+    const estimated = markEstimates ? (devices.get(series.device)?.estimated ?? []) : undefined;
+    return { ...series, ...range, site, estimated, unit: row?.values[series.metric]?.unit };
   });
   const line = progress?.(`Exporting ${queries.length} series`);
   let rows = 0;
   async function* text(): AsyncGenerator<string | Uint8Array> {
-    yield TEXT_FORMATS[format].header(resolution);
+    yield TEXT_FORMATS[format].header(resolution, markEstimates);
     for await (const page of pagesOf(queries, { path, unsaved, resolution, format }, threads)) {
       rows += page.rows;
       line?.update(counted(rows, "row"));

@@ -36,6 +36,7 @@ export function uplinkOptions(
     target,
     format,
     batch,
+    takesCorrections: forward.preset === "fleet",
     ...(batch && { inFlightMax: OPEN_BATCHES_MAX }),
     link: forwardLink({
       ...link,

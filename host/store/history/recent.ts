@@ -69,10 +69,10 @@ export class RecentReadings {
     return this.#blocks.get(key.slice(UNSAVED_PREFIX.length))?.block();
   }
 
-  /** Returns the lowest number of a clock whose readings are not all in chunks yet. */
+  /** Returns the lowest number of a clock whose readings are not all in chunks yet. Clock 0 is never off. */
   firstClock(reader: StateReader): number {
     const saved = readBatches(reader).flatMap(({ parts }) => parts.map(({ clock }) => clock));
-    return Math.min(...saved, ...this.#parts.keys());
+    return Math.min(...[...saved, ...this.#parts.keys()].filter((clock) => clock > 0));
   }
 
   save(transaction: StateTransaction, savedMs: number): void {

@@ -1,9 +1,12 @@
 // @module-tag slow
 /** The backlog in flash, between the firmware on a virtual board and a real gateway. */
+
 import assert from "node:assert/strict";
 import { expect, test } from "vitest";
 import { dataRegions } from "../../../boards/definitions/definition.ts";
+import type { LogRecord } from "../../../host/gateway/ingest/record.ts";
 import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
+import { Interpreter } from "../../../host/gateway/state/interpreter.ts";
 import { seededRandom } from "../../../host/world/random.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
 import { ERRORS } from "../../../protocols/table.ts";
@@ -44,10 +47,12 @@ class Logger extends FlashWorld {
   }
 }
 
-async function logged(world: FlashWorld): Promise<Message[]> {
+async function logged(world: FlashWorld): Promise<(Message & Pick<LogRecord, "context">)[]> {
   world.board.pauseApp();
   await world.clock.advance(500);
-  return (await world.records()).flatMap(({ body }) => (body.type === "message" ? [body.message] : []));
+  return (await world.records()).flatMap(({ body, context }) =>
+    body.type === "message" ? [{ ...body.message, context }] : [],
+  );
 }
 const valuesIn = (messages: Message[]): number[] =>
   messages.flatMap((one) => (one.kind === "telemetry" ? one.readings.map(({ value }) => value) : []));
@@ -69,7 +74,7 @@ test("nothing is written while the link is up, and current readings overtake the
   expect(world.timeErrorMs).toBeLessThan(10);
   expect(world.gateway.device(BOARD)?.counts).toMatchObject({ dropped: 0, possibleGaps: 0 });
   const messages = await logged(world);
-  const [all, backlog] = [valuesIn(messages), valuesIn(messages.filter((one) => "originMs" in one))];
+  const [all, backlog] = [valuesIn(messages), valuesIn(messages.filter((one) => one.context?.isBacklog))];
   expect(sorted(all)).toEqual([...world.times.keys()]);
   expect(backlog).toEqual(sorted(backlog));
   expect(all.indexOf(first)).toBeLessThan(all.indexOf(first - 500));
@@ -114,10 +119,11 @@ test("every value and every time is kept exactly", async () => {
     recorded,
   );
   // The forwarder may read the log when the row has long forgotten the boot.
+  const interpreter = new Interpreter(world.state);
   for (const batch of batches.slice(0, 50))
-    expect(readingsOf(newRow(BOARD), batch).map(({ metric }) => metric)).toEqual(
-      batch.readings.map(({ metric }) => nameOf(metric)),
-    );
+    expect(
+      readingsOf(interpreter.bootOf(newRow(BOARD), batch, batch), batch).map(({ metric }) => metric),
+    ).toEqual(batch.readings.map(({ metric }) => nameOf(metric)));
 });
 
 test("with a clock chip, the readings of 40 boots have their true times and their own names", async () => {

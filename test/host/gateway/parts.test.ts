@@ -13,7 +13,7 @@ import {
 import { ErrorMonitor, LAST_MAX, PAIRS_MAX } from "../../../host/gateway/runtime/error-monitor.ts";
 import type { Effects } from "../../../host/gateway/state/apply-message.ts";
 import { applyRecord } from "../../../host/gateway/state/apply-record.ts";
-import { timeOf } from "../../../host/gateway/state/boot-clocks.ts";
+import { bootClock, timeOf } from "../../../host/gateway/state/boot-clocks.ts";
 import { newRow, readingsOf } from "../../../host/gateway/state/device-row.ts";
 import { SimulatedClock } from "../../../host/world/clock.ts";
 import { topicMatches } from "../../../protocols/topic-filter.ts";
@@ -218,12 +218,13 @@ describe("times", () => {
     expect(origins).toEqual([6_000, 6_000]);
   });
 
-  test("a boot that never said hello ends where the next one began", () => {
+  test("in the format of 0.3.0, a boot that never said hello ends where the next one began", () => {
     const row = newRow("pot");
     row.boots.push({ boot: 5, originMs: 1_000_000, metrics: [{ name: "t", unit: "Cel" }] });
-    expect(timeOf(row, { boot: 4, uptimeUs: 30_000_000 })).toBe(1_000_000);
-    expect(timeOf(row, { boot: 4, uptimeUs: 31_000_000 })).toBe(1_001_000);
-    const readings = readingsOf(row, {
+    const clockAt = (boot: number, uptimeUs: number) => bootClock(row, { boot, uptimeUs }, undefined);
+    expect(timeOf(clockAt(4, 30_000_000), { boot: 4, uptimeUs: 30_000_000 })).toBe(1_000_000);
+    expect(timeOf(clockAt(4, 31_000_000), { boot: 4, uptimeUs: 31_000_000 })).toBe(1_001_000);
+    const readings = readingsOf(clockAt(5, 2000), {
       kind: "telemetry",
       boot: 5,
       seq: 1,

@@ -23,8 +23,8 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "history counts a message as often as it arrives",
     file: "host/gateway/state/device-row.ts",
-    find: "  if (!storeNumbers(row.numbers, boot, [from, seq])) return false;\n",
-    replace: "  storeNumbers(row.numbers, boot, [from, seq]);\n",
+    find: "  if (!storeNumbers(numbers, boot, [from, seq])) return false;\n",
+    replace: "  storeNumbers(numbers, boot, [from, seq]);\n",
     test: COPIES,
   },
   {

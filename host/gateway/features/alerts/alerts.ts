@@ -21,6 +21,7 @@ import { Silences } from "./silences.ts";
 import type { AlertService, ReceiverTest, Silence } from "./types.ts";
 import { batteryForecastWatch } from "./watches/battery-forecast.ts";
 import { boxesWatch } from "./watches/boxes.ts";
+import { clockWatch } from "./watches/clock.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
 import { eventsWatch } from "./watches/events.ts";
@@ -38,6 +39,7 @@ const WATCHES = [
   reportsWatch,
   boxesWatch,
   machineWatch,
+  clockWatch,
   crashesWatch,
   silenceWatch,
   readingsWatch,

@@ -167,6 +167,13 @@ export const KINDS = {
       "The node probably cannot reach a time server. If most nodes agree on the time, it uses theirs for its readings.",
     advice: "Check `timedatectl` on that node.",
   },
+  CLOCK_SET: {
+    severity: "warning",
+    when: "a gateway's clock is set by a minute or more, which moves the readings that it has timed",
+    cause: "The machine started with a wrong time and has learnt the right one, or its clock is wrong now.",
+    advice:
+      "Check `timedatectl`. If the time is wrong, correct it before you restart the gateway, and the readings move back.",
+  },
   CLOCK_DRIFT: {
     severity: "warning",
     when: "a device's timestamps are too far in the future for five minutes",

@@ -186,6 +186,9 @@ export const Telemetry = Type.Object(
         last: Type.Optional(
           Type.Number({ description: "Last reading of a counter or total in the minute or hour" }),
         ),
+        isTimeEstimated: Type.Optional(
+          Type.Boolean({ description: "The gateway had to estimate when the reading's boot began" }),
+        ),
         isEstimated: Type.Optional(Type.Boolean()),
         count: Type.Optional(Count),
         min: Type.Optional(Type.Number()),

@@ -101,6 +101,8 @@ export interface HistoryPoint {
   readonly value: number;
   /** The last reading of a counter or total in a minute or an hour. */
   readonly last?: number;
+  /** The gateway had to estimate when the reading's boot began. Only raw readings have it. */
+  readonly isTimeEstimated?: boolean;
   /** The angle's mean is estimated, because the finer history has expired. */
   readonly isEstimated?: boolean;
   /** The number of readings. Only summaries by minute or hour have it. */

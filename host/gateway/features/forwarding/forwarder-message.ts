@@ -2,14 +2,17 @@
  * What is forwarded of a log record, as JSON; and a telemetry message in pieces, for a receiver that takes no
  * larger ones.
  */
+
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
-import { isTaken, type MessageOf, type NumberedKind } from "../../ingest/message-kinds.ts";
+import { BRIDGE } from "../../../../protocols/topic.ts";
+import { isTaken } from "../../ingest/message-kinds.ts";
 import { type LogRecord, rawMessage } from "../../ingest/record.ts";
+import type { Numbered } from "../../ingest/session.ts";
 import { eventOf } from "../../state/apply-message.ts";
-import { timeOf } from "../../state/boot-clocks.ts";
+import { type BootClock, timeOf } from "../../state/boot-clocks.ts";
 import { type DeviceRow, entriesOf, readingsOf, reportOriginOf } from "../../state/device-row.ts";
-import type { Place } from "../../state/stored-numbers.ts";
+import type { Interpreter } from "../../state/interpreter.ts";
 
 /** A record of the log, read and as it is there. */
 export interface StoredRecord {
@@ -20,29 +23,12 @@ export interface StoredRecord {
   readonly bytes: Uint8Array;
 }
 
-type Shown<Kind extends NumberedKind> = (
-  row: DeviceRow,
-  message: MessageOf<Kind>,
-  from: { readonly stamp: bigint; readonly source: string | undefined },
-) => Readonly<Record<string, unknown>>;
-
-const SHOWN: { readonly [Kind in NumberedKind]: Shown<Kind> } = {
-  telemetry: (row, message, { source }) => ({
-    readings: readingsOf(row, message, source),
-    ...forwardedHistogram(row, message, source),
-  }),
-  drop: (_row, { from, readings }) => ({ from, readings }),
-  event: shownWords,
-  log: shownWords,
-  error: shownWords,
-};
-
-function shownWords(
-  row: DeviceRow,
-  message: MessageOf<"event" | "log" | "error">,
-  { stamp, source }: { readonly stamp: bigint; readonly source: string | undefined },
-) {
-  return { ...eventOf(message, stamp), timeMs: timeOf(row, message, source) };
+/** What is needed to turn a record into a message. */
+export interface MessageParts {
+  readonly row: (device: string) => DeviceRow | undefined;
+  readonly interpreter: Interpreter;
+  /** The receiver moves times that it has stored, so messages name their clock, and corrections are sent. */
+  readonly takesCorrections?: boolean;
 }
 
 /** A message for the upstream broker, before a format puts it on a topic. */
@@ -62,28 +48,48 @@ export function uplinkMessage(body: {
 }
 
 /** Returns the message for a record, or undefined if the record only concerns the gateway. */
-export function forwardedMessage(
-  row: DeviceRow,
-  { offset, record, bytes, source }: StoredRecord,
-): UplinkMessage | undefined {
-  const { device, stamp, body } = record;
+export function forwardedMessage(parts: MessageParts, stored: StoredRecord): UplinkMessage | undefined {
+  const { interpreter, takesCorrections } = parts;
+  const { offset, record, bytes, source } = stored;
+  const { stamp, body, context, wallMs } = record;
+  const device = record.device || BRIDGE;
+  const correction = interpreter.correctionOf(record);
+  const clock = takesCorrections ? correction : undefined;
   const stamped = (type: string, fields: object): UplinkMessage =>
-    uplinkMessage({ type, device, ...fields, offset, id: `${device}/${type}/${stamp}` });
+    uplinkMessage({ type, device, ...fields, clock, offset, id: `${device}/${type}/${stamp}` });
+  const move = body.type === "clock" && takesCorrections ? interpreter.moves.at(offset) : undefined;
+  if (move !== undefined) return stamped("clock", { stepMs: move.stepMs, clocks: move.clocks });
+  const row = parts.row(record.device);
+  if (row === undefined) return undefined;
   if (body.type === "gap") return stamped("gap", body.gap);
   if (body.type === "hello") return body.gaps.length === 0 ? undefined : stamped("gap", { gaps: body.gaps });
-  // A board that replaces another counts its boots from 1 again. The checksum keeps their messages apart.
-  const numbered = (type: string, { boot, seq }: Place, fields: object): UplinkMessage => {
-    const id = `${device}/${boot}/${seq}/${crc32(rawMessage(bytes)).toString(36)}`;
-    return uplinkMessage({ type, device, boot, seq, ...fields, offset, id });
-  };
-  if (body.type === "later")
-    return numbered("later", body.message, { kind: body.message.number, cbor: hexOf(rawMessage(bytes)) });
-  if (body.type !== "message") return undefined;
+  if (body.type !== "message" && body.type !== "later") return undefined;
   const { message } = body;
-  if (message.kind === "shadow")
-    return stamped("state", { timeMs: Math.round(record.wallMs), reported: entriesOf(message.entries) });
-  if (!isTaken(message, "numbered")) return undefined;
-  return numbered(message.kind, message, SHOWN[message.kind](row, message as never, { stamp, source }));
+  if (message.kind === "shadow") {
+    const timeMs = Math.round(wallMs + (correction?.correctionMs ?? 0));
+    return stamped("state", { timeMs, reported: entriesOf(message.entries) });
+  }
+  if (message.kind !== "later" && !isTaken(message, "numbered")) return undefined;
+  const { kind: type, boot, seq } = message;
+  const numbered = (fields: object): UplinkMessage =>
+    uplinkMessage({ type, device, boot, seq, ...fields, offset, id: idOf(stored, message) });
+  if (message.kind === "later") return numbered({ kind: message.number, cbor: hexOf(rawMessage(bytes)) });
+  if (message.kind === "drop") return numbered({ from: message.from, readings: message.readings });
+  const start = interpreter.bootOf(row, message, { context, source });
+  const time = { clock, isTimeEstimated: context?.isEstimated || undefined };
+  return message.kind === "telemetry"
+    ? numbered({ readings: readingsOf(start, message), ...forwardedHistogram(row, message, start), ...time })
+    : numbered({ ...eventOf(message, stamp), timeMs: timeOf(start, message), ...time });
+}
+
+/**
+ * Returns the id that version 0.3.0 gave to the message, so that a receiver recognises it across an upgrade. The
+ * checksum tells the lives of a board apart, because it covers the board's timestamp. A board that does not know
+ * the time yet can send the very same bytes as its predecessor, so the id then has the life too.
+ */
+function idOf({ record: { device, context }, bytes }: StoredRecord, message: Numbered): string {
+  const id = `${device}/${message.boot}/${message.seq}/${crc32(rawMessage(bytes)).toString(36)}`;
+  return context?.life && !("hlc" in message) ? `${id}.${context.life.toString(36)}` : id;
 }
 
 /**
@@ -93,11 +99,11 @@ export function forwardedMessage(
 function forwardedHistogram(
   row: DeviceRow,
   message: Telemetry,
-  source: string | undefined,
+  clock: BootClock,
 ): { readonly histogram?: unknown } {
   const { histogram, histogramMetric } = message;
   if (histogram === undefined || histogramMetric === undefined) return {};
-  const { metric, unit, timeMs } = reportOriginOf(row, message, { metric: histogramMetric, source });
+  const { metric, unit, timeMs } = reportOriginOf(row, message, { metric: histogramMetric, clock });
   return { histogram: { metric, unit, timeMs, bytes: hexOf(histogram) } };
 }
 

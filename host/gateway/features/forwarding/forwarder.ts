@@ -11,6 +11,7 @@
  * Exactly once ends where the receiving broker forgets its side of a flow (a restart without persistence):
  * what was in flight then may arrive twice. MQTT has no means against that.
  */
+
 import type {
   Clock,
   Disk,
@@ -28,14 +29,14 @@ import type { SegmentLog } from "../../../store/segment-log.ts";
 import { decodeRecord, type Origin } from "../../ingest/record.ts";
 import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 import type { GatewayInfo } from "../../service.ts";
-import type { DeviceRow } from "../../state/device-row.ts";
 import type { Tracer } from "../../tracing/tracer.ts";
 import { Batch, type BatchOptions } from "./batch.ts";
 import type { FlowBook, FlowEvents } from "./flow-book.ts";
 import { FRAME_BYTES, nativeFormat, type UplinkFormat } from "./format.ts";
 import { openForwarderJournal } from "./forwarder-journal.ts";
-import { forwardedMessage, type StoredRecord, type UplinkMessage } from "./forwarder-message.ts";
+import { forwardedMessage, type MessageParts, type StoredRecord } from "./forwarder-message.ts";
 import type { Flow } from "./forwarder-records.ts";
+import { UNSET_WAIT_MS, UnsetClockWait } from "./unset-clock-wait.ts";
 
 export const IN_FLIGHT_MAX = 64;
 /** Nothing completed for so long, with something to send: blocked. */
@@ -55,7 +56,7 @@ const ALERT = {
 const NOTICES = [ALERT.missed, ALERT.forgotten] as const;
 export const NOTICE_MS = 3_600_000;
 
-export interface ForwarderOptions {
+export interface ForwarderOptions extends MessageParts {
   readonly link: (store: PacketStore, live?: LiveTraffic) => ExactlyOnceLink;
   /** The default is Tardigrade's own JSON on its own topics. */
   readonly format?: UplinkFormat;
@@ -79,7 +80,6 @@ export interface ForwarderOptions {
   readonly log: SegmentLog;
   /** Offset up to which rows are up to date. */
   readonly applied: () => number;
-  readonly row: (device: string) => DeviceRow | undefined;
   /** The run that wrote a record, where several gateways of a site keep the history. */
   readonly sourceAt?: (offset: number, origin: Origin | undefined) => string | undefined;
   readonly tracer?: Pick<Tracer, "forwarding" | "forwarded"> | undefined;
@@ -129,12 +129,6 @@ export function flowEvents(open: () => Forwarder | undefined): FlowEvents {
   };
 }
 
-/** What is sent of a record; undefined for one that stays at home. */
-export function messageOf({ row }: ForwarderOptions, stored: StoredRecord): UplinkMessage | undefined {
-  const known = row(stored.record.device);
-  return known === undefined ? undefined : forwardedMessage(known, stored);
-}
-
 export function formatOf({ format, site, topicPrefix }: ForwarderOptions): UplinkFormat {
   return format ?? nativeFormat(site, topicPrefix);
 }
@@ -145,6 +139,7 @@ export class Forwarder {
   readonly #link: ExactlyOnceLink;
   readonly #inFlightMax: number;
   readonly #format: UplinkFormat;
+  readonly #unset: UnsetClockWait;
   #batch: Batch | undefined;
   /** The offsets of the records in each open batch, by that of its last one. */
   readonly #batched = new Map<number, readonly number[]>();
@@ -169,6 +164,7 @@ export class Forwarder {
     this.#options = options;
     this.#journal = journal;
     this.#format = formatOf(options);
+    this.#unset = new UnsetClockWait(clock, options.interpreter);
     this.#inFlightMax = options.inFlightMax ?? IN_FLIGHT_MAX;
     this.#seen = journal.lastOffset;
     if (this.#seen >= log.syncedEnd && this.#seen >= 0) {
@@ -354,7 +350,11 @@ export class Forwarder {
         if (this.#batch?.isDue && this.#next > applied()) this.#sendBatch(this.#batch);
         return;
       }
-      const made = messageOf(this.#options, stored);
+      if (this.#unset.holds(stored.record)) {
+        if (this.#batch !== undefined) this.#sendBatch(this.#batch);
+        return;
+      }
+      const made = forwardedMessage(this.#options, stored);
       if (made?.type === "state" && live !== undefined && live.sendsStates === undefined) return;
       const message = made?.type === "state" && !live?.sendsStates ? undefined : made;
       if (batch !== undefined && message !== undefined) this.#batch ??= this.#newBatch(batch);
@@ -399,26 +399,18 @@ export class Forwarder {
   }
 
   #watch(): Dispose {
-    const { clock, target } = this.#options;
+    const { clock } = this.#options;
     return clock.alarm(
       BLOCKED_MS / 2,
       () => {
         const isUnsent =
           this.#batch === undefined ? this.#next <= this.#options.applied() : this.#batch.isDue;
-        const waits = this.#journal.outstandingCount > 0 || isUnsent;
+        const waits = this.#journal.outstandingCount > 0 || isUnsent || this.#unset.isHolding;
         if (!waits || (this.#link.terms?.()?.isLiveFirst && !this.#options.monitor.isRaised(ALERT.blocked))) {
           this.#progressMs = clock.monotonicMs();
           this.#alert(ALERT.blocked, undefined);
         } else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {
-          const reason = this.#link.reason?.();
-          const why = reason === undefined ? "" : ` (${reason})`;
-          const { backlogBytes } = this.info();
-          this.#alert(
-            ALERT.blocked,
-            `${target} accepts no messages${why}; ` +
-              `${backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`} are waiting to be ` +
-              "forwarded.",
-          );
+          this.#alert(ALERT.blocked, this.#blockedText());
         }
         const isOver = clock.monotonicMs() - this.#noticeMs >= NOTICE_MS;
         if (isOver && !this.#options.monitor.isRaised(ALERT.blocked))
@@ -428,6 +420,16 @@ export class Forwarder {
       },
       { background: true },
     );
+  }
+
+  #blockedText(): string {
+    const { target } = this.#options;
+    if (this.#up && this.#unset.isHolding)
+      return `Messages for ${target} are held back for up to ${UNSET_WAIT_MS / 60_000} minutes, because the gateway's clock is not set. Check its time server with \`timedatectl\`.`;
+    const reason = this.#link.reason?.();
+    const { backlogBytes } = this.info();
+    const waiting = backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`;
+    return `${target} accepts no messages${reason === undefined ? "" : ` (${reason})`}; ${waiting} are waiting to be forwarded.`;
   }
 
   #alert(id: string, message: string | undefined): void {

@@ -15,7 +15,7 @@ import { openSharedForwarder } from "./shared-forwarder.ts";
 export interface ForwardingOptions
   extends Pick<
     ForwarderOptions,
-    "link" | "target" | "folder" | "inFlightMax" | "topicPrefix" | "format" | "batch"
+    "link" | "target" | "folder" | "inFlightMax" | "topicPrefix" | "format" | "batch" | "takesCorrections"
   > {
   /** Opens what shares the connection with the stored messages: status, alerts and requests. */
   readonly openLive?: (host: GatewayHost) => LiveSide;
@@ -99,6 +99,7 @@ function partsOf(options: ForwardingOptions, host: GatewayHost): ForwarderOption
     ...{ site, disk, clock, random, log, monitor, meter, logger, tracer },
     applied: () => projection.applied,
     row: (device) => host.row(device),
+    interpreter: projection.interpreter,
     sourceAt: (offset, origin) => projection.runs.sourceAt(offset, origin),
   };
 }

@@ -17,6 +17,7 @@ export const resender: Serving<Resender> = (host) => {
   const { log, projection } = host;
   // An offset means nothing at another node, so a cursor from elsewhere starts from the beginning.
   const own = newId(host.random);
+  const parts = { row: host.row, interpreter: projection.interpreter, takesCorrections: true };
   const page: Resender["page"] = async (fromMs, cursor = "") => {
     const [, issuer, at, until] = /^(.+):(\d+):(\d+)$/.exec(cursor) ?? [];
     const last = Math.min(issuer === own ? Number(until) : Number.POSITIVE_INFINITY, projection.applied);
@@ -27,15 +28,10 @@ export const resender: Serving<Resender> = (host) => {
       next = read.records.length === 0 ? last + 1 : read.next;
       for (const { offset, payload: bytes } of read.records) {
         const record = decodeRecord(bytes);
-        const row = offset <= last && record.wallMs >= fromMs ? host.row(record.device) : undefined;
-        const message =
-          row &&
-          forwardedMessage(row, {
-            offset,
-            record,
-            bytes,
-            source: projection.runs.sourceAt(offset, record.origin),
-          });
+        const storedMs = record.wallMs + (parts.interpreter.correctionOf(record)?.correctionMs ?? 0);
+        if (offset > last || Math.max(storedMs, record.wallMs) < fromMs) continue;
+        const source = projection.runs.sourceAt(offset, record.origin);
+        const message = forwardedMessage(parts, { offset, record, bytes, source });
         if (message !== undefined) messages.push(JSON.parse(message.json));
       }
     }

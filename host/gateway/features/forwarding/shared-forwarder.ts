@@ -12,8 +12,8 @@ import type { Forwarded, SharedFlow } from "../../state/forwarded.ts";
 import { findLife, lifeAt } from "../../state/lives.ts";
 import type { SiteRuns } from "../../state/site-runs.ts";
 import { isStored } from "../../state/stored-numbers.ts";
-import { Forwarder, type ForwarderOptions, flowEvents, formatOf, messageOf } from "./forwarder.ts";
-import type { StoredRecord } from "./forwarder-message.ts";
+import { Forwarder, type ForwarderOptions, flowEvents, formatOf } from "./forwarder.ts";
+import { forwardedMessage, type StoredRecord } from "./forwarder-message.ts";
 import {
   namesOf,
   numberOf,
@@ -148,7 +148,7 @@ async function recordsOf(
       if (!wanted.has(place) && !devices.has(deviceOf(payload))) continue;
       const record = decodeRecord(payload);
       const stored = { offset, record, bytes: payload, source: runs.sourceAt(offset, record.origin) };
-      const life = lifeAt(row(record.device), record.wallMs);
+      const life = record.context?.life ?? lifeAt(row(record.device), record.wallMs);
       const key = wanted.has(place) ? place : `${[record.device, ...numberOf(record), life]}`;
       for (const source of wanted.get(key) ?? []) found.set(source, stored);
       wanted.delete(key);
@@ -165,8 +165,8 @@ function contentOf(
 ): Pick<RestoredFlow, "topic" | "payload" | "isWhole"> {
   if (topic !== undefined && text !== undefined)
     return { topic, payload: new TextEncoder().encode(text), isWhole: true };
-  const messages = records.flatMap((stored) => messageOf(options, stored) ?? []);
-  if (messages.length === 0) return { topic: "", payload: NOTHING, isWhole: false };
+  const messages = records.flatMap((stored) => forwardedMessage(options, stored) ?? []);
+  if (messages.length === 0 && batch === undefined) return { topic: "", payload: NOTHING, isWhole: false };
   return { ...formatOf(options).stored(messages, batch !== undefined), isWhole: false };
 }
 

@@ -135,7 +135,7 @@ export class SharedJournal extends FlowBook {
     this.#looked.set(run, place);
     const { device } = record;
     const [boot, seq] = numberOf(record);
-    const life = lifeAt(this.#parts.row(device), record.wallMs);
+    const life = record.context?.life ?? lifeAt(this.#parts.row(device), record.wallMs);
     if (seq > 0) {
       const numbers = this.#numbersOf(device, life);
       if (isStored(numbers, { boot, seq })) return true;

@@ -109,24 +109,20 @@ export class NodeSession {
     const page = await log.read(this.#next, READ_BYTES);
     for (const { offset, payload } of page.records) {
       if (offset > projection.applied) return { messages, next: offset, hasMore: false };
-      const { device: id, body, origin, wallMs } = decodeRecord(payload);
+      const { device: id, body, origin, wallMs, context } = decodeRecord(payload);
       const message = body.type === "message" ? body.message : undefined;
       if (message?.kind !== "telemetry" && message?.kind !== "shadow") continue;
       const [row, summary] = [this.#host.row(id), queries.device(id)];
       if (row === undefined || summary === undefined) continue;
       const device = { ...summary, reported: row.reported.entries };
-      if (message.kind === "shadow")
-        messages.push(
-          ...this.#node.states(device, { entries: entriesOf(message.entries), timeMs: wallMs }, nowMs),
-        );
-      else if (message.readings.length > 0)
-        messages.push(
-          ...this.#node.data(
-            device,
-            readingsOf(row, message, projection.runs.sourceAt(offset, origin)),
-            nowMs,
-          ),
-        );
+      const { interpreter, runs } = projection;
+      if (message.kind === "shadow") {
+        const timeMs = wallMs + (interpreter.correctionOf({ context })?.correctionMs ?? 0);
+        messages.push(...this.#node.states(device, { entries: entriesOf(message.entries), timeMs }, nowMs));
+      } else if (message.readings.length > 0) {
+        const boot = interpreter.bootOf(row, message, { context, source: runs.sourceAt(offset, origin) });
+        messages.push(...this.#node.data(device, readingsOf(boot, message), nowMs));
+      }
     }
     return { messages, next: page.next, hasMore: page.records.length > 0 && page.next < end };
   }

@@ -1,4 +1,5 @@
 /** Decides when the values of a third-party message were measured. */
+import { UNSET_MS_MAX } from "../../ingest/wall-steps.ts";
 import { BACKFILL_DAYS } from "../proxy-port.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
@@ -61,6 +62,8 @@ export function timeOfMessage(
 
 function checked(timeMs: number, arrivedMs: number): MessageTime {
   if (timeMs < SET_CLOCK_MS) return { note: "The device's clock is not set, so the time of arrival counts." };
+  // A gateway that does not know the time cannot judge that of a device.
+  if (arrivedMs < UNSET_MS_MAX) return { timeMs };
   if (timeMs > arrivedMs + CLOCK_SLACK_MS)
     return { note: "The payload's time is in the future, so the time of arrival counts." };
   if (timeMs < arrivedMs - BACKFILL_MS) return { isTooOld: true, note: TOO_OLD };
@@ -70,5 +73,5 @@ function checked(timeMs: number, arrivedMs: number): MessageTime {
 /** The same for a reading with a time of its own, which counts even if it is a moment ago. */
 export function timeOfReading(timeMs: number, arrivedMs: number): MessageTime {
   const time = checked(timeMs, arrivedMs);
-  return time.note === undefined ? { timeMs: Math.min(timeMs, arrivedMs) } : time;
+  return time.note === undefined ? { timeMs: time.timeMs ?? Math.min(timeMs, arrivedMs) } : time;
 }

@@ -182,17 +182,20 @@ export class PlainDevice implements ControlledDevice {
       else if (isLate && own.timeMs === undefined) counts.late += 1;
       return own.isTooOld ? "old" : (own.timeMs ?? defaultMs);
     };
+    const isDeviceTime = ({ timeMs = arrivedMs }: MessageTime): boolean => timeMs !== arrivedMs;
     for (const reading of readings) {
       const placed = values.place(reading);
-      const timeMs = timeOf(reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs));
+      const own = reading.timeMs === undefined ? time : timeOfReading(reading.timeMs, arrivedMs);
+      const timeMs = timeOf(own);
       if (placed === undefined) leftOut.push(reading.metric);
-      else if (timeMs !== "old") port.reading(placed.metric.name, placed.value, timeMs);
+      else if (timeMs !== "old") port.reading(placed.metric.name, placed.value, timeMs, isDeviceTime(own));
     }
     for (const event of events) {
       const name = values.event(event)?.name;
-      const timeMs = timeOf(event.timeMs === undefined ? time : timeOfReading(event.timeMs, arrivedMs));
+      const own = event.timeMs === undefined ? time : timeOfReading(event.timeMs, arrivedMs);
+      const timeMs = timeOf(own);
       if (name === undefined) leftOut.push(event.name);
-      else if (timeMs !== "old") port.event(name, event.value, timeMs);
+      else if (timeMs !== "old") port.event(name, event.value, timeMs, isDeviceTime(own));
     }
     if (time.isDoubtful && !this.#hasDoubted) {
       this.#hasDoubted = true;

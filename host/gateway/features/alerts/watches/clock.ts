@@ -1,0 +1,30 @@
+/** Reports that a large step of this gateway's clock has moved stored readings. */
+import type { ClockMove } from "../../../state/clock-moves.ts";
+import { duration } from "../wording.ts";
+import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
+
+const ID = "clock set";
+/** The alert reports an event, so it stays long enough to be seen. */
+const SHOWN_MS = 60 * MINUTE_MS;
+
+export function clockWatch({ host: { clock, projection }, findings }: WatchParts): Watch {
+  let shown: { readonly move: ClockMove; readonly untilMs: number } | undefined;
+  const look = (): void => {
+    const [move, nowMs] = [projection.interpreter.moves.lastLarge, clock.monotonicMs()];
+    if (move === undefined || move === shown?.move) return;
+    // After a restart, only the wall clock says how old the move is.
+    shown = { move, untilMs: nowMs + SHOWN_MS - Math.max(0, clock.wallMs() - move.wallMs) };
+    if (shown.untilMs <= nowMs) return;
+    const step = `${duration(Math.abs(move.stepMs))} ${move.stepMs > 0 ? "ahead" : "back"}`;
+    const summary = `The clock was set ${step}, and the readings that it had timed were moved with it`;
+    findings.clear(findings.own(ID));
+    findings.ofBox(ID, { code: "CLOCK_SET", summary });
+  };
+  return {
+    applied: look,
+    look: () => {
+      look();
+      if (clock.monotonicMs() >= (shown?.untilMs ?? 0)) findings.clear(findings.own(ID));
+    },
+  };
+}

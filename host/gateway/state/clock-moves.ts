@@ -1,0 +1,74 @@
+/**
+ * The corrections of the clocks that records name (ingest/record-context.ts), for those who read the log. The
+ * history has corrections of its own, which run-clocks.ts keeps equal to these.
+ *
+ *   gateway/moved-clocks/OFFSET   JSON: what the clock record at that offset has corrected
+ */
+import type { StateReader, StateTransaction } from "../../store/state-store.ts";
+import { LARGE_STEP_MS } from "../ingest/wall-steps.ts";
+import { decodeJson, encodeJson } from "./checkpoint.ts";
+
+const PREFIX = "gateway/moved-clocks/";
+
+export interface ClockCorrection {
+  readonly id: number;
+  /** What must be added to the times that the clock gave. It includes all earlier corrections. */
+  readonly correctionMs: number;
+  /** Counts the clock's corrections, so that a receiver knows the newest in any order of arrival. */
+  readonly revision: number;
+}
+
+export interface ClockMove {
+  readonly stepMs: number;
+  /** The time just after the step. */
+  readonly wallMs: number;
+  /** The clocks are this gateway's, and not another node's. */
+  readonly isOwn: boolean;
+  readonly clocks: readonly ClockCorrection[];
+}
+
+export class ClockMoves {
+  /** The last move of this gateway's readings that deserves an alert. */
+  lastLarge: ClockMove | undefined;
+  readonly #state: StateReader;
+  readonly #logStart: () => number;
+  readonly #corrections = new Map<number, ClockCorrection>();
+
+  constructor(state: StateReader, logStart: () => number) {
+    this.#state = state;
+    this.#logStart = logStart;
+  }
+
+  load(): void {
+    for (const [, value] of this.#state.range({ from: PREFIX, to: `${PREFIX}~` }))
+      this.#note(decodeJson(value) as ClockMove);
+  }
+
+  correctionOf(id: number): ClockCorrection {
+    return this.#corrections.get(id) ?? { id, correctionMs: 0, revision: 0 };
+  }
+
+  at(offset: number): ClockMove | undefined {
+    return decodeJson(this.#state.get(keyOf(offset))) as ClockMove | undefined;
+  }
+
+  /** Adds a move, and forgets those before the log's start, because all records of their clocks are gone too. */
+  add(transaction: StateTransaction, offset: number, move: ClockMove): void {
+    if (move.clocks.length === 0) return;
+    for (const [key, value] of [...transaction.range({ from: PREFIX, to: keyOf(this.#logStart()) })]) {
+      transaction.delete(key);
+      for (const { id } of (decodeJson(value) as ClockMove).clocks) this.#corrections.delete(id);
+    }
+    transaction.put(keyOf(offset), encodeJson(move));
+    this.#note(move);
+  }
+
+  #note(move: ClockMove): void {
+    for (const clock of move.clocks) this.#corrections.set(clock.id, clock);
+    if (move.isOwn && Math.abs(move.stepMs) >= LARGE_STEP_MS) this.lastLarge = move;
+  }
+}
+
+function keyOf(offset: number): string {
+  return PREFIX + String(offset).padStart(16, "0");
+}

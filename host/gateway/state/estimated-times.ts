@@ -1,0 +1,44 @@
+/** Remembers in which spans of a device's history the times are estimates (ingest/device-boots.ts). */
+import type { DeviceRow } from "./device-row.ts";
+
+/** Beyond this many spans of a device, the oldest loses its mark. */
+const SPANS_MAX = 16;
+
+export interface EstimatedSpan {
+  /** The last boot in the span. Boots that follow each other share one. */
+  boot: number;
+  /** The times of the first and of the last reading. */
+  fromMs: number;
+  toMs: number;
+  /** The id of the clock that gave them. */
+  readonly clock: number;
+  readonly life: number;
+}
+
+export function addEstimated(row: DeviceRow, added: EstimatedSpan): void {
+  const last = row.estimated?.at(-1);
+  const isSame = last?.clock === added.clock && last.life === added.life;
+  if (isSame && (added.boot === last.boot || added.boot === last.boot + 1)) {
+    last.boot = added.boot;
+    last.fromMs = Math.min(last.fromMs, added.fromMs);
+    last.toMs = Math.max(last.toMs, added.toMs);
+  } else row.estimated = [...(row.estimated ?? []), added].slice(-SPANS_MAX);
+}
+
+/** Moves the spans of these clocks, and returns whether there was one. */
+export function moveEstimated(
+  { estimated = [] }: DeviceRow,
+  clocks: readonly { readonly id: number }[],
+  stepMs: number,
+): boolean {
+  const spans = estimated.filter(({ clock }) => clocks.some(({ id }) => id === clock));
+  for (const span of spans) {
+    span.fromMs += stepMs;
+    span.toMs += stepMs;
+  }
+  return spans.length > 0;
+}
+
+export function isTimeEstimated(spans: readonly EstimatedSpan[] | undefined, timeMs: number): boolean {
+  return spans?.some(({ fromMs, toMs }) => timeMs >= fromMs && timeMs <= toMs) === true;
+}
