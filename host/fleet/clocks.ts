@@ -58,9 +58,13 @@ interface Move extends Required<ClockUse> {
   readonly newest: ClockCorrection;
 }
 
-/** Moves what is outdated. Several instances may do so at once, and may be killed at any point. */
-export async function applyCorrections(database: Database): Promise<void> {
-  for (const move of await database.query<Move>(OUTDATED)) {
+/**
+ * Moves some of what is outdated, and resolves with whether there was any. Several instances may do so at once,
+ * and may be killed at any point.
+ */
+export async function applyCorrections(database: Database): Promise<boolean> {
+  const moves = await database.query<Move>(OUTDATED);
+  for (const move of moves) {
     const all = await database.query<{ series: string }>(
       "select series::text from fleet.latest where site = $1",
       [move.site],
@@ -83,6 +87,7 @@ export async function applyCorrections(database: Database): Promise<void> {
       move.written,
     ]);
   }
+  return moves.length > 0;
 }
 
 async function moveSeries(database: Database, move: Move, series: string): Promise<void> {

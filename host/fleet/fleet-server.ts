@@ -118,7 +118,7 @@ function startChores(
 ): readonly Dispose[] {
   const { database, link, onError } = parts;
   const jobs = new JobRunner(parts);
-  const repeat = (everyMs: number, chore: () => Promise<void>): Dispose => {
+  const repeat = (everyMs: number, chore: () => Promise<unknown>): Dispose => {
     let isBusy = false;
     return every(everyMs, clock, () => {
       if (isBusy || !link.isUp) return;

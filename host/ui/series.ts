@@ -73,7 +73,7 @@ export async function readParts(
 export function merged(
   points: readonly HistoryPoint[],
   isAngle = false,
-): Required<Omit<HistoryPoint, "isEstimated" | "last">> {
+): Required<Omit<HistoryPoint, "isEstimated" | "isTimeEstimated" | "last">> {
   const all = { count: 0, min: Number.POSITIVE_INFINITY, max: Number.NEGATIVE_INFINITY };
   let [sum, east, north] = [0, 0, 0];
   for (const { value, count = 1, min = value, max = value } of points) {

@@ -4,7 +4,7 @@
 import type { Message } from "../../../protocols/messages.generated.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";
 import type { Entry } from "./log-appender.ts";
-import { type Numbered, type Session, synced, syncedHello } from "./session.ts";
+import { type Numbered, type Session, synced, syncedHello, timeToTell } from "./session.ts";
 
 /**
  * Least time between two acknowledgements that tell a device the wall clock; its crystal strays by 3 ms in
@@ -70,7 +70,7 @@ export class Acknowledger {
       if (nowMs - session.wallToldMs < WALL_TOLD_MS) send(device, { kind: "durableAck", boot, seq });
       else {
         session.wallToldMs = nowMs;
-        send(device, { kind: "durableAck", boot, seq, wallMs: clock.wallMs() });
+        send(device, { kind: "durableAck", boot, seq, wallMs: timeToTell(session, clock.wallMs()) });
       }
       session.acknowledgedMs = nowMs;
       onSent(session);

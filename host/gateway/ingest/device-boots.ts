@@ -24,7 +24,7 @@ interface BootStart {
 interface Boot extends BootStart {
   readonly boot: number;
   readonly metrics: MetricNames;
-  /** The highest uptime that is known of the boot. */
+  /** The highest uptime that is known of the boot, or -1. */
   lastUs: number;
 }
 
@@ -118,7 +118,7 @@ export class DeviceBoots {
     // The last message has not been seen, so the end of the boot before is the better guess.
     const before =
       later.length === 0 && device.cutBoot !== boot - 1 ? this.#find(session, boot - 1) : undefined;
-    if (before !== undefined && before.lastUs > 0) {
+    if (before !== undefined && before.lastUs >= 0) {
       const endMs = before.originMs + before.lastUs / 1000 + 1;
       if (endMs < originMs || (next.originMs < UNSET_MS_MAX && endMs >= UNSET_MS_MAX))
         [originMs, isOwnClock] = [endMs, before.isOwnClock];
@@ -129,7 +129,7 @@ export class DeviceBoots {
       isOwnClock,
       isEstimated: true,
       metrics: next.metrics,
-      lastUs: 0,
+      lastUs: -1,
     });
   }
 
@@ -185,7 +185,7 @@ export class DeviceBoots {
     // A run that never learnt the time is continued by the next one (state/run-clocks.ts).
     const isOwnClock = originMs < UNSET_MS_MAX;
     if (isOwnClock && this.#clock.wallMs() >= UNSET_MS_MAX) return undefined;
-    return remember(device, { boot, originMs, metrics, isEstimated, isOwnClock, lastUs: 0 });
+    return remember(device, { boot, originMs, metrics, isEstimated, isOwnClock, lastUs: -1 });
   }
 
   /** A session accepts messages only after its hello. */

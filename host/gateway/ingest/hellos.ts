@@ -21,6 +21,7 @@ import {
   originOf,
   type Session,
   syncedHello,
+  timeToTell,
   type Watermark,
 } from "./session.ts";
 
@@ -155,7 +156,11 @@ export class Hellos {
     const { clock, appender, send, sampling } = this.#options;
     session.wallToldMs = clock.monotonicMs();
     session.acknowledgedMs = session.wallToldMs;
-    const welcome = welcomeTo(session, hello, { refused, wallMs: clock.wallMs(), hlc: appender.lastStamp });
+    const welcome = welcomeTo(session, hello, {
+      refused,
+      wallMs: timeToTell(session, clock.wallMs()),
+      hlc: appender.lastStamp,
+    });
     send(session.device, { ...welcome, ...sampling(session.device) });
   }
 

@@ -9,11 +9,13 @@
  * and the first of the new one nothing in the numbers tells whether something is missing, only the device
  * knows.
  */
+
 import type { LaterMessage } from "../../../protocols/message.ts";
 import type { Drop, Hello, Message } from "../../../protocols/messages.generated.ts";
 import { LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import { DeviceUptime } from "./device-uptime.ts";
 import type { Gap } from "./record.ts";
+import { UNSET_MS_MAX } from "./wall-steps.ts";
 
 /** Hellos whose repetition is recognised: a broker may deliver one again after a reconnect. */
 export const RECENT_SESSIONS_MAX = 8;
@@ -379,4 +381,15 @@ export function isAfter(
   b: { readonly boot: number; readonly seq: number },
 ): boolean {
   return a.boot > b.boot || (a.boot === b.boot && a.seq > b.seq);
+}
+
+/** A board calculates an earlier start of its boot than the gateway, by the delay of the messages. */
+const DELAY_MS_MAX = 60_000;
+
+/**
+ * Returns the time to tell a board, which is 0 for "unknown" if its boot would have begun before 1970. The board
+ * would write that start to its flash as a huge number, and could then never send its backlog.
+ */
+export function timeToTell({ originMs }: Session, wallMs: number): number {
+  return wallMs < UNSET_MS_MAX && originMs < DELAY_MS_MAX ? 0 : wallMs;
 }

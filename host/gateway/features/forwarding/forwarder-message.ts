@@ -6,6 +6,7 @@
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
 import { BRIDGE } from "../../../../protocols/topic.ts";
+import { CompactWriter } from "../../ingest/compact-bytes.ts";
 import { isTaken } from "../../ingest/message-kinds.ts";
 import { type LogRecord, rawMessage } from "../../ingest/record.ts";
 import type { Numbered } from "../../ingest/session.ts";
@@ -13,6 +14,8 @@ import { eventOf } from "../../state/apply-message.ts";
 import { type BootClock, timeOf } from "../../state/boot-clocks.ts";
 import { type DeviceRow, entriesOf, readingsOf, reportOriginOf } from "../../state/device-row.ts";
 import type { Interpreter } from "../../state/interpreter.ts";
+
+const writer = new CompactWriter();
 
 /** A record of the log, read and as it is there. */
 export interface StoredRecord {
@@ -83,13 +86,25 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
 }
 
 /**
- * Returns the id that version 0.3.0 gave to the message, so that a receiver recognises it across an upgrade. The
- * checksum tells the lives of a board apart, because it covers the board's timestamp. A board that does not know
- * the time yet can send the very same bytes as its predecessor, so the id then has the life too.
+ * Returns an id that is the same however the message was carried. The checksum keeps messages apart even if a
+ * board was erased unnoticed. A record in the format of 0.3.0 keeps the id that that version gave it, so that a
+ * receiver recognises it after an upgrade.
  */
 function idOf({ record: { device, context }, bytes }: StoredRecord, message: Numbered): string {
-  const id = `${device}/${message.boot}/${message.seq}/${crc32(rawMessage(bytes)).toString(36)}`;
-  return context?.life && !("hlc" in message) ? `${id}.${context.life.toString(36)}` : id;
+  const hasReadings = context !== undefined && message.kind === "telemetry" && message.readings.length > 0;
+  const checksum = crc32(hasReadings ? readingBytes(message) : rawMessage(bytes)).toString(36);
+  return `${device}/${message.boot}/${message.seq}/${checksum}${context?.life ? `.${context.life.toString(36)}` : ""}`;
+}
+
+/** Returns only what a board's flash keeps of a message: the metric, the uptime and the value of each reading. */
+function readingBytes({ uptimeUs, readings }: Telemetry): Uint8Array {
+  for (const { metric, offsetUs, value } of readings) {
+    writer.count(metric);
+    writer.count(uptimeUs + offsetUs);
+    // Processors differ in the bits of NaN.
+    if (!Number.isNaN(value)) writer.number(value);
+  }
+  return writer.take();
 }
 
 /**
