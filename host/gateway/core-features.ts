@@ -49,7 +49,7 @@ export function featuresOf(options: GatewayOptions, { limits, supervisor, sealed
     bridge({ audit }),
     ...(options.features ?? []),
     // It reports on the features above and passes requests to them, so they must be open while it is.
-    ...(forwarder === undefined ? [] : [forwarding(forwarder)]),
+    ...(forwarder === undefined ? [] : [forwarding({ ...forwarder, logBytesMax: limits.logBytesMax })]),
     maintenance({ logBytesMax: limits.logBytesMax }),
   ] as const;
 }

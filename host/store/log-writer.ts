@@ -35,7 +35,7 @@ import {
   type SegmentLog,
   type SegmentLogOptions,
 } from "./segment-log-types.ts";
-import { type LogPage, noteBatch, SegmentReader } from "./segment-reader.ts";
+import { type LogPage, noteBatch, type OnDamage, SegmentReader } from "./segment-reader.ts";
 import { SpareSegment } from "./spare-segment.ts";
 
 interface Write {
@@ -166,8 +166,8 @@ export class LogWriter implements SegmentLog {
     await this.#waiters.wait(offset);
   }
 
-  read(from: number, limitBytes: number): Promise<LogPage> {
-    return this.#reader.read(from, { bytes: limitBytes, syncedEnd: this.#syncedEnd });
+  read(from: number, limitBytes: number, onDamage?: OnDamage): Promise<LogPage> {
+    return this.#reader.read(from, { bytes: limitBytes, syncedEnd: this.#syncedEnd, onDamage });
   }
 
   startOfNewest(bytes: number): number {

@@ -1,7 +1,7 @@
 /** Interface of a segment log. */
 import type { Clock, Disk, Dispose, Logger, Meter, Random } from "../io/seams.ts";
 import type { LogDamage } from "./recovery.ts";
-import type { LogPage } from "./segment-reader.ts";
+import type { LogPage, OnDamage } from "./segment-reader.ts";
 
 export interface SegmentLogOptions {
   readonly disk: Disk;
@@ -93,9 +93,10 @@ export interface SegmentLog {
   onFatal(listener: (error: Error) => void): Dispose;
   /**
    * Durable records from `from` on, at least one where there is one, then up to `limitBytes`. An offset below
-   * `start` reads from `start`: who must not miss records compares the two.
+   * `start` reads from `start`: who must not miss records compares the two. With `onDamage`, damaged
+   * batches are skipped and reported. Without it, damage since the log was opened rejects with LOG_CORRUPT.
    */
-  read(from: number, limitBytes: number): Promise<LogPage>;
+  read(from: number, limitBytes: number, onDamage?: OnDamage): Promise<LogPage>;
   /** Offset from which the log holds its newest `bytes`. Offsets that a damaged log skipped take no room. */
   startOfNewest(bytes: number): number;
   /** Removes whole segments below `offset`, durably. The newest segment always stays. */

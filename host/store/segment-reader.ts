@@ -17,7 +17,7 @@ import {
   SEGMENT_HEADER_BYTES,
   saltOf,
 } from "./segment.ts";
-import { INDEX_SPACING_BYTES } from "./segment-scan.ts";
+import { endOfDamage, INDEX_SPACING_BYTES } from "./segment-scan.ts";
 import { SegmentWindow } from "./segment-window.ts";
 
 /** Files of older segments kept open between reads. */
@@ -37,6 +37,15 @@ export interface LogPage {
   readonly records: LogRecord[];
   /** Offset for the next read. */
   readonly next: number;
+}
+
+/** Is told the offset and the size of damage that a read has skipped. */
+export type OnDamage = (offset: number, bytes: number) => void;
+
+interface ReadLimits {
+  readonly bytes: number;
+  readonly syncedEnd: number;
+  readonly onDamage?: OnDamage | undefined;
 }
 
 interface OpenFile {
@@ -72,7 +81,7 @@ export class SegmentReader {
     this.#segments = options.segments;
   }
 
-  async read(from: number, limits: { readonly bytes: number; readonly syncedEnd: number }): Promise<LogPage> {
+  async read(from: number, limits: ReadLimits): Promise<LogPage> {
     let at = from;
     for (;;) {
       at = Math.max(at, (this.#segments[0] as Segment).base);
@@ -83,7 +92,7 @@ export class SegmentReader {
       if (at >= limits.syncedEnd) return { records: [], next: at };
       const end = Math.min(segment.end, limits.syncedEnd - segment.base);
       const page =
-        at - segment.base < end ? await this.#readSegment(segment, { at, end }, limits.bytes) : undefined;
+        at - segment.base < end ? await this.#readSegment(segment, { at, end }, limits) : undefined;
       if (page !== undefined && page.records.length > 0) return page;
       if (page === undefined && segment.base < (this.#segments[0] as Segment).base) continue;
       const next = this.#segments[number + 1];
@@ -123,7 +132,7 @@ export class SegmentReader {
   async #readSegment(
     segment: Segment,
     place: { readonly at: number; readonly end: number },
-    limitBytes: number,
+    limits: ReadLimits,
   ): Promise<LogPage | undefined> {
     const batch = this.#batchOf(segment, place.at);
     const open = this.#acquire(segment);
@@ -133,7 +142,7 @@ export class SegmentReader {
         file,
         segment,
         { batch, from: place.at - segment.base, end: place.end },
-        limitBytes,
+        limits,
       );
     } catch (error) {
       const removed = isTardigradeError(error) && error.code === "NOT_FOUND";
@@ -145,7 +154,12 @@ export class SegmentReader {
     }
   }
 
-  async #walk(file: DiskFile, segment: Segment, span: Span, limitBytes: number): Promise<LogPage> {
+  async #walk(
+    file: DiskFile,
+    segment: Segment,
+    span: Span,
+    { bytes: limitBytes, onDamage }: ReadLimits,
+  ): Promise<LogPage> {
     const windowBytes = limitBytes + READ_AHEAD_BYTES;
     const window = new SegmentWindow(file, { windowBytes, limit: span.end });
     const records: LogRecord[] = [];
@@ -153,11 +167,15 @@ export class SegmentReader {
     let position = span.batch;
     while (position < span.end) {
       const hole = segment.holes.find(({ from }) => from === position);
-      if (hole !== undefined) {
-        position = hole.to;
+      const batch = hole === undefined ? await readBatch(window, segment, position, span.end) : undefined;
+      if (batch === undefined) {
+        if (hole === undefined && onDamage === undefined) throw damaged(segment, position);
+        const to = hole?.to ?? (await endOfDamage(file, segment, position, span.end));
+        if (to > span.from) onDamage?.(segment.base + position, to - position);
+        position = to;
         continue;
       }
-      const { bytes, header } = await readBatch(window, segment, position, span.end);
+      const { bytes, header } = batch;
       let at = BATCH_HEADER_BYTES;
       for (let number = 0; number < header.records; number += 1) {
         const length = lengthAt(bytes, at);
@@ -244,16 +262,20 @@ async function readBatch(
   segment: Segment,
   position: number,
   end: number,
-): Promise<{ bytes: Uint8Array; header: BatchHeader }> {
+): Promise<{ bytes: Uint8Array; header: BatchHeader } | undefined> {
   const header = decodeBatchHeader(await window.at(position, BATCH_HEADER_BYTES), 0, end - position);
   if (header !== undefined) {
     const bytes = await window.at(position, BATCH_HEADER_BYTES + header.bodyBytes);
     if (isBatchWhole(bytes, 0, header, saltOf(segment, position))) return { bytes, header };
   }
-  throw new TardigradeError(
+  return undefined;
+}
+
+function damaged(segment: Segment, position: number): TardigradeError {
+  return new TardigradeError(
     "LOG_CORRUPT",
     `Segment ${segment.name} cannot be read at offset ${position}: it has been damaged since the ` +
-      "gateway started. Stop the gateway, check the disk, and restore the data folder from a backup.",
+      "gateway started. Check the disk, and restart the gateway, which then goes on with the rest of the log.",
     { context: { component: "log", operation: "read", segment: segment.name, offset: position } },
   );
 }

@@ -88,6 +88,18 @@ export async function scanSegment(file: DiskFile, header: SegmentHeader, syncedE
   };
 }
 
+/** Returns the position of the first intact batch after a damaged one, or `end` if there is none before it. */
+export async function endOfDamage(
+  file: DiskFile,
+  header: SegmentHeader,
+  position: number,
+  end: number,
+): Promise<number> {
+  const limit = Math.min(end, file.sizeBytes());
+  const scanner = new Scanner(new SegmentWindow(file, { windowBytes: WINDOW_BYTES, limit }), header, limit);
+  return (await scanner.behind(position, limit, Number.POSITIVE_INFINITY))?.position ?? end;
+}
+
 class Scanner {
   readonly #window: SegmentWindow;
   readonly #segment: SegmentHeader;

@@ -1,8 +1,10 @@
 // @module-tag slow
 /** The forwarder and its journal on simulated seams: what is sent, what waits, what survives. */
+
 import { describe, expect, test } from "vitest";
 import { histogram, histogramFromBytes } from "../../../host/exports/stats.ts";
-import { ASIDE_MAX, NOTICE_MS } from "../../../host/gateway/features/forwarding/forwarder.ts";
+import { ASIDE_MAX } from "../../../host/gateway/features/forwarding/forwarder.ts";
+import { NOTICE_MS } from "../../../host/gateway/features/forwarding/forwarder-alerts.ts";
 import type { GatewayOptions } from "../../../host/gateway/options.ts";
 import type { ExactlyOnceLink, Instead, PacketRefusal, PacketStore } from "../../../host/io/seams.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
@@ -250,7 +252,7 @@ describe("forwarder", () => {
     expect(sent.at(-1)).toBe(3000);
     expect(sent).toEqual(Array.from({ length: sent.length }, (_, at) => 3001 - sent.length + at));
     expect(world.gateway.alerts().find(({ id }) => id === "forward missed")).toMatchObject({
-      message: expect.stringContaining("raise store.retentionMb"),
+      message: expect.stringContaining("Raise store.retentionMb"),
     });
     await world.clock.advance(NOTICE_MS / 2);
     expect(world.gateway.errorMonitor.isRaised("forward missed")).toBe(true);

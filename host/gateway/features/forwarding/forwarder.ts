@@ -33,6 +33,7 @@ import type { Tracer } from "../../tracing/tracer.ts";
 import { Batch, type BatchOptions } from "./batch.ts";
 import type { FlowBook, FlowEvents } from "./flow-book.ts";
 import { FRAME_BYTES, nativeFormat, type UplinkFormat } from "./format.ts";
+import { ALERT, ForwarderAlerts } from "./forwarder-alerts.ts";
 import { openForwarderJournal } from "./forwarder-journal.ts";
 import { forwardedMessage, type MessageParts, type StoredRecord } from "./forwarder-message.ts";
 import type { Flow } from "./forwarder-records.ts";
@@ -44,17 +45,6 @@ export const BLOCKED_MS = 10_000;
 /** Refused packets that are kept. */
 export const ASIDE_MAX = { count: 5000, bytes: 1024 * 1024 } as const;
 const READ_BYTES = 256 * 1024;
-/** Names of alerts. */
-const ALERT = {
-  blocked: "forward",
-  refused: "forward refused",
-  unsteady: "forward connection",
-  missed: "forward missed",
-  forgotten: "forward forgotten",
-} as const;
-/** These report messages that were missed or sent twice, so they stay long enough to be seen. */
-const NOTICES = [ALERT.missed, ALERT.forgotten] as const;
-export const NOTICE_MS = 3_600_000;
 
 export interface ForwarderOptions extends MessageParts {
   readonly link: (store: PacketStore, live?: LiveTraffic) => ExactlyOnceLink;
@@ -78,6 +68,10 @@ export interface ForwarderOptions extends MessageParts {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: SegmentLog;
+  /** Retention keeps this much of the log. */
+  readonly logBytesMax?: number;
+  /** Is called at damage in the log. It returns true if another node takes over, and false to skip the damage. */
+  readonly handOver?: () => boolean;
   /** Offset up to which rows are up to date. */
   readonly applied: () => number;
   /** The run that wrote a record, where several gateways of a site keep the history. */
@@ -154,8 +148,7 @@ export class Forwarder {
   /** Set aside since a message was taken; what was before this life, nobody knows. */
   #refusedInARow = Number.POSITIVE_INFINITY;
   #progressMs: number;
-  /** When this forwarder began, or last missed a part of the log. */
-  #noticeMs: number;
+  readonly #alerts: ForwarderAlerts;
   #stop: Dispose;
   readonly #stopLink: readonly (Dispose | undefined)[];
 
@@ -178,7 +171,7 @@ export class Forwarder {
     }
     this.#next = Math.max(this.#seen, 0);
     if (this.#seen < 0) this.#next = log.start;
-    this.#noticeMs = clock.monotonicMs();
+    this.#alerts = new ForwarderAlerts(options);
     this.#passRemoved();
     this.#progressMs = clock.monotonicMs();
     this.#link = options.link(journal, options.live);
@@ -187,7 +180,7 @@ export class Forwarder {
         this.#up = up;
         if (up) this.wake();
       }),
-      this.#link.onUnsteady?.((message) => this.#alert(ALERT.unsteady, message)),
+      this.#link.onUnsteady?.((message) => this.#alerts.set(ALERT.unsteady, message)),
     ];
     this.#stop = this.#watch();
   }
@@ -239,8 +232,8 @@ export class Forwarder {
     this.#progressMs = this.#options.clock.monotonicMs();
     this.#options.meter.count("tardigrade_forwarded_total", undefined, offsets.length);
     this.#refusedInARow = 0;
-    this.#alert(ALERT.blocked, undefined);
-    if (this.#journal.aside.count === 0) this.#alert(ALERT.refused, undefined);
+    this.#alerts.set(ALERT.blocked, undefined);
+    if (this.#journal.aside.count === 0) this.#alerts.set(ALERT.refused, undefined);
     this.wake();
   }
 
@@ -251,7 +244,7 @@ export class Forwarder {
     if (isDoubtful === true) return "wait";
     for (const offset of this.#batched.get(packet.offset) ?? [packet.offset])
       this.#options.tracer?.forwarded(offset, why);
-    this.#alert(
+    this.#alerts.set(
       ALERT.refused,
       `${this.#options.target} refuses messages, such as one of ${packet.payload.length} bytes on ` +
         `${packet.topic}: ${why}. They are saved and retried every minute. Allow the forwarder to publish ` +
@@ -279,40 +272,31 @@ export class Forwarder {
       await this.#link.close();
       await this.#journal.close();
     } finally {
-      this.#endAlerts();
+      this.#alerts.close();
     }
   }
 
-  /** The next forwarder, which may be on another node, raises what is still true. */
-  #endAlerts(): void {
-    const { monitor, clock } = this.#options;
-    for (const id of [ALERT.blocked, ALERT.refused, ALERT.unsteady]) monitor.clear(id);
-    for (const id of NOTICES)
-      if (monitor.isRaised(id)) clock.alarm(NOTICE_MS, () => monitor.clear(id), { background: true });
-  }
-
-  /** What the log's retention has taken goes nowhere, and somebody must know. */
+  /** Skips and reports what retention has deleted. */
   #passRemoved(): void {
-    const { log, target, meter } = this.#options;
-    const missed = log.start - this.#next;
-    if (missed <= 0) return;
-    this.#next = log.start;
-    this.#noticeMs = this.#options.clock.monotonicMs();
-    meter.count("tardigrade_forward_missed_bytes_total", undefined, missed);
-    this.#alert(
-      ALERT.missed,
-      `${missed} bytes of the log were deleted by retention before they could be forwarded to ${target}. ` +
-        "The readings are still in this gateway's history; raise store.retentionMb to cover longer outages.",
-    );
+    const { start } = this.#options.log;
+    if (start <= this.#next) return;
+    this.#alerts.missed(start - this.#next);
+    this.#next = start;
   }
 
   #read(): void {
     this.#passRemoved();
     this.#reading = true;
     const { log, monitor } = this.#options;
+    let damagedBytes = 0;
     log
-      .read(this.#next, READ_BYTES)
+      .read(this.#next, READ_BYTES, (_offset, bytes) => {
+        damagedBytes += bytes;
+      })
       .then(({ records, next }) => {
+        if (damagedBytes > 0 && this.#options.handOver?.() === true) this.#closed = true;
+        if (this.#closed) return;
+        if (damagedBytes > 0) this.#alerts.damaged(damagedBytes);
         const applied = this.#options.applied();
         for (const { offset, payload } of records) {
           // Rows are not there yet for what follows; it is read again.
@@ -324,7 +308,10 @@ export class Forwarder {
           const record = decodeRecord(payload);
           const source = this.#options.sourceAt?.(offset, record.origin);
           const stored = { offset, record, bytes: payload, source };
-          if (!this.#journal.isDone(stored)) this.#page.push(stored);
+          if (this.#journal.isDone(stored)) continue;
+          if (record.body.type === "run" && record.body.isAfterHole)
+            this.#alerts.uncopied(record.body.gateway);
+          this.#page.push(stored);
         }
         this.#next = next;
       })
@@ -408,13 +395,12 @@ export class Forwarder {
         const waits = this.#journal.outstandingCount > 0 || isUnsent || this.#unset.isHolding;
         if (!waits || (this.#link.terms?.()?.isLiveFirst && !this.#options.monitor.isRaised(ALERT.blocked))) {
           this.#progressMs = clock.monotonicMs();
-          this.#alert(ALERT.blocked, undefined);
+          this.#alerts.set(ALERT.blocked, undefined);
         } else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {
-          this.#alert(ALERT.blocked, this.#blockedText());
+          this.#alerts.set(ALERT.blocked, this.#blockedText());
         }
-        const isOver = clock.monotonicMs() - this.#noticeMs >= NOTICE_MS;
-        if (isOver && !this.#options.monitor.isRaised(ALERT.blocked))
-          for (const id of NOTICES) this.#alert(id, undefined);
+        if (!this.#reading) this.#passRemoved();
+        this.#alerts.look(this.#next);
         this.wake();
         this.#stop = this.#watch();
       },
@@ -430,11 +416,5 @@ export class Forwarder {
     const { backlogBytes } = this.info();
     const waiting = backlogBytes === 0 ? "messages" : `${backlogBytes} bytes of the log`;
     return `${target} accepts no messages${reason === undefined ? "" : ` (${reason})`}; ${waiting} are waiting to be forwarded.`;
-  }
-
-  #alert(id: string, message: string | undefined): void {
-    const { monitor } = this.#options;
-    if (message === undefined) monitor.clear(id);
-    else monitor.raise(id, { code: "FORWARD_BLOCKED", message });
   }
 }

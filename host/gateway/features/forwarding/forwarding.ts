@@ -15,7 +15,15 @@ import { openSharedForwarder } from "./shared-forwarder.ts";
 export interface ForwardingOptions
   extends Pick<
     ForwarderOptions,
-    "link" | "target" | "folder" | "inFlightMax" | "topicPrefix" | "format" | "batch" | "takesCorrections"
+    | "link"
+    | "target"
+    | "folder"
+    | "inFlightMax"
+    | "topicPrefix"
+    | "format"
+    | "batch"
+    | "takesCorrections"
+    | "logBytesMax"
   > {
   /** Opens what shares the connection with the stored messages: status, alerts and requests. */
   readonly openLive?: (host: GatewayHost) => LiveSide;
@@ -139,6 +147,10 @@ const LOOK_MS = 250;
 const PAST_DONE = "past-done";
 /** Without a word of the others for so long, messages go out that may have gone out before. */
 const LEVEL_MS = 60_000;
+/** A node whose log is damaged leaves the role to the others for this long. */
+const HAND_OVER_MS = 30_000;
+/** If it meets damage again within this time, no other node could do better, so it skips the damage. */
+const SKIP_DAMAGE_MS = 600_000;
 
 type ElectingOptions = ForwardingOptions & Required<Pick<ForwardingOptions, "elect">>;
 
@@ -152,6 +164,7 @@ class SharedForwarding {
   live: LiveSide | undefined;
   readonly #singleton: Singleton;
   #gateways: readonly string[] = [];
+  #handedOverMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ElectingOptions, host: GatewayHost) {
     this.#options = options;
@@ -167,7 +180,10 @@ class SharedForwarding {
       elect: options.elect,
       retryMs: AGAIN_MS,
       // A node with a full disk cannot write the forwarder's journal.
-      mayStand: () => pastFinished.then(() => !storing.isShedding),
+      mayStand: () =>
+        pastFinished.then(
+          () => !storing.isShedding && clock.monotonicMs() - this.#handedOverMs >= HAND_OVER_MS,
+        ),
       run: (office, over) => this.#serve(office, over),
       onError: (error) => logger.debug("the site's forwarder is not elected yet", { error: String(error) }),
     });
@@ -259,6 +275,23 @@ class SharedForwarding {
     return copies === undefined ? Promise.resolve() : new Promise((resolve) => copies.whenMirrored(resolve));
   }
 
+  /** Gives up the role if another node may have an intact copy of the log. Returns whether it has. */
+  #handOver(resign: () => void): boolean {
+    const { copies, clock, monitor } = this.#host;
+    if (
+      !copies?.peers.some(({ isHeard }) => isHeard) ||
+      clock.monotonicMs() - this.#handedOverMs < SKIP_DAMAGE_MS
+    )
+      return false;
+    this.#handedOverMs = clock.monotonicMs();
+    monitor.raise("log-damaged", {
+      code: "LOG_DAMAGED",
+      message: "This node's log is damaged, so it leaves the forwarding to another node. Check the disk.",
+    });
+    resign();
+    return true;
+  }
+
   /** Until the office is lost or the gateway closes. */
   async #serve(office: Lock, signal: AbortSignal): Promise<void> {
     const { copies, projection, appender, clock } = this.#host;
@@ -275,7 +308,7 @@ class SharedForwarding {
       if (!office.isHeld || signal.aborted || this.#host.storing.isShedding) return;
       const { runs, forwarded } = projection;
       const term = termOf(office.token, forwarded.term);
-      const parts = partsOf(this.#options, this.#host);
+      const parts = { ...partsOf(this.#options, this.#host), handOver: () => this.#handOver(end) };
       // Where that took too long, at least nothing goes out before.
       const mirrored = this.#mirrored();
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));

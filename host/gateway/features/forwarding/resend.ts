@@ -18,13 +18,18 @@ export const resender: Serving<Resender> = (host) => {
   // An offset means nothing at another node, so a cursor from elsewhere starts from the beginning.
   const own = newId(host.random);
   const parts = { row: host.row, interpreter: projection.interpreter, takesCorrections: true };
+  const onDamage = (_offset: number, bytes: number): void =>
+    host.monitor.report("LOG_DAMAGED", {
+      component: "resend",
+      message: `${bytes} bytes of the log are damaged, so their messages cannot be sent again. Check the disk.`,
+    });
   const page: Resender["page"] = async (fromMs, cursor = "") => {
     const [, issuer, at, until] = /^(.+):(\d+):(\d+)$/.exec(cursor) ?? [];
     const last = Math.min(issuer === own ? Number(until) : Number.POSITIVE_INFINITY, projection.applied);
     let next = Math.max(issuer === own ? Number(at) : 0, log.start);
     const messages: unknown[] = [];
     for (let reads = 0; reads < READS_MAX && messages.length === 0 && next <= last; reads += 1) {
-      const read = await log.read(next, READ_BYTES);
+      const read = await log.read(next, READ_BYTES, onDamage);
       next = read.records.length === 0 ? last + 1 : read.next;
       for (const { offset, payload: bytes } of read.records) {
         const record = decodeRecord(bytes);

@@ -6,6 +6,8 @@
  * record is here, or the same message in another; then a new term takes it up.
  */
 
+import { TardigradeError } from "../../../../protocols/error.ts";
+import type { OnDamage } from "../../../store/segment-reader.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import { decodeRecord, deviceOf } from "../../ingest/record.ts";
 import type { Forwarded, SharedFlow } from "../../state/forwarded.ts";
@@ -13,6 +15,7 @@ import { findLife, lifeAt } from "../../state/lives.ts";
 import type { SiteRuns } from "../../state/site-runs.ts";
 import { isStored } from "../../state/stored-numbers.ts";
 import { Forwarder, type ForwarderOptions, flowEvents, formatOf } from "./forwarder.ts";
+import { ForwarderAlerts } from "./forwarder-alerts.ts";
 import { forwardedMessage, type StoredRecord } from "./forwarder-message.ts";
 import {
   namesOf,
@@ -53,7 +56,13 @@ export async function openSharedForwarder(options: SharedForwarderOptions): Prom
   const unique = [random.u32(), random.u32()].map((part) => part.toString(36)).join("");
   const isHere = (source: Source): boolean => hasRecord(options, source) || hasMessage(options, source);
   const { ready, waiting } = divided(forwarded.flows, isHere);
-  const flows = await restored(options, ready);
+  let damagedBytes = 0;
+  const flows = await restored(options, ready, (_offset, bytes) => {
+    damagedBytes += bytes;
+  });
+  if (damagedBytes > 0 && options.handOver?.() === true)
+    throw new TardigradeError("LOG_CORRUPT", "This node's log is damaged, so another node forwards.");
+  if (damagedBytes > 0) new ForwarderAlerts(options).damaged(damagedBytes);
   const journal = new SharedJournal({ ...options, ...flowEvents(() => forwarder), unique, waiting }, flows);
   forwarder = new Forwarder(options, journal);
   options.logger.info("this gateway is now the site's forwarder", {
@@ -102,11 +111,13 @@ function hasMessage({ row }: SharedForwarderOptions, source: Source): boolean {
 async function restored(
   options: SharedForwarderOptions,
   open: readonly SharedFlow[],
+  onDamage: OnDamage,
 ): Promise<readonly RestoredFlow[]> {
   const named = open.map((flow) => ({ flow, sources: sourcesOf(flow) }));
   const found = await recordsOf(
     options,
     named.flatMap(({ sources }) => sources),
+    onDamage,
   );
   const flows = named.flatMap(({ flow, sources }) => {
     const records = sources.flatMap((source) => found.get(source) ?? []);
@@ -128,6 +139,7 @@ async function restored(
 async function recordsOf(
   options: SharedForwarderOptions,
   sources: readonly Source[],
+  onDamage: OnDamage,
 ): Promise<ReadonlyMap<Source, StoredRecord>> {
   const { log, runs, row, clock } = options;
   const byNumber = new Set(sources.filter((source) => !hasRecord(options, source)));
@@ -140,7 +152,7 @@ async function recordsOf(
   const found = new Map<Source, StoredRecord>();
   let next = byNumber.size > 0 ? log.start : firstOffset(options, sources);
   while (wanted.size > 0 && next < log.syncedEnd) {
-    const page = await log.read(next, READ_BYTES);
+    const page = await log.read(next, READ_BYTES, onDamage);
     if (page.records.length === 0) break;
     for (const { offset, payload } of page.records) {
       const origin = runs.originAt(offset, payload);

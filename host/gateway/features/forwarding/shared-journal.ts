@@ -302,7 +302,7 @@ function identityOf({ device, boot, seq, life }: Source): Begun {
   return life === undefined ? [device, boot, seq] : [device, boot, seq, life];
 }
 
-/** Offset in this log from which on there may be something to begin. */
+/** Offset in this log from which on there may be something to begin. Retention may have deleted it. */
 function startOf({ log, runs, forwarded }: Pick<SharedJournalParts, "log" | "runs" | "forwarded">): number {
   let start = log.syncedEnd;
   const { seen } = forwarded;
@@ -311,7 +311,7 @@ function startOf({ log, runs, forwarded }: Pick<SharedJournalParts, "log" | "run
     const place = seen.get(run.run) ?? -1;
     if (place < run.place) start = Math.min(start, runs.offsetBehind(run, place));
   }
-  return Math.max(start, log.start);
+  return start;
 }
 
 export function numberOf({ body }: LogRecord): readonly [boot: number, seq: number] {
