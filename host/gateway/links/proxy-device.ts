@@ -13,26 +13,19 @@
  * is room.
  */
 
-import { isTardigradeError, TardigradeError } from "../../../protocols/error.ts";
+import { TardigradeError } from "../../../protocols/error.ts";
 import { encodeMessage } from "../../../protocols/message.ts";
-import type {
-  Command,
-  Hello,
-  Message,
-  Shadow,
-  Telemetry,
-  Value,
-} from "../../../protocols/messages.generated.ts";
-import { CAPABILITIES, ERRORS, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
+import type { Hello, Message, Shadow, Telemetry, Value } from "../../../protocols/messages.generated.ts";
+import { CAPABILITIES, LIMITS, PROTOCOL_MAJOR, PROTOCOL_MINOR } from "../../../protocols/table.ts";
 import type { Clock, Meter, Random } from "../../io/seams.ts";
 import type { DeviceModel } from "../device-model.ts";
 import type { AdapterNotes } from "../ingest/ingest.ts";
 import type { Numbered } from "../ingest/session.ts";
 import { passedMs } from "../ingest/wall-steps.ts";
 import { interned } from "../interned.ts";
-import { problemOf } from "../outside-values.ts";
 import type { DeviceLink } from "./device-links.ts";
 import { NamedAlarms } from "./named-alarms.ts";
+import { ProxyCommands } from "./proxy-commands.ts";
 import { checkedDescription, helloMetrics, modelIn, placesOf } from "./proxy-description.ts";
 import { BACKFILL_DAYS, type ProxyDescription, type ProxyHandlers, type ProxyPort } from "./proxy-port.ts";
 
@@ -44,8 +37,6 @@ const AWAITED_MAX = 20_000;
 export const BATCH_MS = 50;
 /** Without progress for so long, what is in flight is sent again. It is longer than a sync is delayed. */
 export const RESEND_MS = 1500;
-/** Commands whose answer is remembered: the gateway repeats until it is answered. */
-const ANSWERS_MAX = 16;
 const REASON_POWER_ON = 0;
 /** A boot begins this long before its adapter, so that older readings have a time within it. */
 const REACH_MS = BACKFILL_DAYS * 86_400_000;
@@ -87,14 +78,6 @@ interface Queued extends AdapterNotes {
   readonly payload: Uint8Array;
 }
 
-interface Begun {
-  readonly uptimeUs: number;
-  /** Absent while it is under way. */
-  answer?: Message;
-  /** Why it failed. */
-  failure?: string;
-}
-
 type Reading = Telemetry["readings"][number];
 
 export class ProxyDevice implements DeviceLink, ProxyPort {
@@ -132,10 +115,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   #desired: { readonly version: number; readonly entries: Readonly<Record<string, Value>> } | undefined;
   #reportedVersion = 0;
   #reported: Readonly<Record<string, Value>> | undefined;
-  /** By id, the oldest first. */
-  readonly #begun = new Map<number, Begun>();
-  /** When the newest command was begun that is forgotten. */
-  #forgottenUs = 0;
+  readonly #commands: ProxyCommands;
   readonly #alarms: NamedAlarms;
   #closed = false;
 
@@ -144,6 +124,12 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     this.device = options.device;
     this.#alarms = new NamedAlarms(options.clock);
     this.#boot = options.boot;
+    this.#commands = new ProxyCommands({
+      boot: options.boot,
+      handlers: options.handlers,
+      uptimeUs: () => this.#uptimeUs(),
+      answer: (message) => this.#receive(message),
+    });
     this.#startMs = passedMs(options.clock) - REACH_MS;
   }
 
@@ -155,7 +141,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
   open(): void {}
 
   failureOf(commandId: number): string | undefined {
-    return this.#begun.get(commandId)?.failure;
+    return this.#commands.failureOf(commandId);
   }
 
   close(): void {
@@ -324,7 +310,7 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
       case "shadow":
         return this.#alarms.newest("shadow", () => this.#desiredIs(message.version, message.entries));
       case "command":
-        return this.#alarms.once(`command ${message.id}`, 0, () => this.#command(message));
+        return this.#alarms.once(`command ${message.id}`, 0, () => this.#commands.run(message));
       default:
     }
   }
@@ -439,48 +425,6 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
     const entries = Object.entries(reported).map(([key, value]) => ({ key, value }));
     if (!this.#closed)
       this.#options.report({ kind: "shadow", role: 1, version: this.#reportedVersion, entries });
-  }
-
-  #command(command: Command): void {
-    const { id, name, boot = this.#boot, untilUs = Number.POSITIVE_INFINITY, sinceUs = 0 } = command;
-    const known = this.#begun.get(id);
-    if (known !== undefined) {
-      if (known.answer !== undefined) this.#receive(known.answer);
-      return;
-    }
-    const uptimeUs = this.#uptimeUs();
-    // As firmware does (firmware/system/commands.ts).
-    if (boot !== this.#boot || uptimeUs > untilUs) {
-      const code = ERRORS.COMMAND_EXPIRED.number;
-      return this.#receive({ kind: "commandResult", id, code, result: uptimeUs });
-    }
-    if (sinceUs > 0 && sinceUs <= this.#forgottenUs) {
-      return this.#receive({ kind: "commandResult", id, code: ERRORS.COMMAND_OUTCOME_UNKNOWN.number });
-    }
-    this.#begun.set(id, { uptimeUs });
-    const [oldest] = this.#begun;
-    if (this.#begun.size > ANSWERS_MAX && oldest !== undefined) {
-      this.#begun.delete(oldest[0]);
-      this.#forgottenUs = oldest[1].uptimeUs;
-    }
-    const args = Object.fromEntries(command.args.map(({ key, value }) => [key, value]));
-    this.#options.handlers.onCommand(name, args, (untilUs - uptimeUs) / 1000).then(
-      (result) => this.#answered(id, 0, result),
-      (error: unknown) => {
-        const code = isTardigradeError(error) ? error.code : "COMMAND_FAILED";
-        const begun = this.#begun.get(id);
-        if (begun !== undefined && isTardigradeError(error)) begun.failure = error.message;
-        this.#answered(id, ERRORS[code].number, undefined);
-      },
-    );
-  }
-
-  #answered(id: number, code: number, result: Value | undefined): void {
-    const told = result === undefined || problemOf("result", result) !== undefined ? {} : { result };
-    const answer: Message = { kind: "commandResult", id, code, ...told };
-    const begun = this.#begun.get(id);
-    if (begun !== undefined) begun.answer = answer;
-    if (!this.#closed) this.#receive(answer);
   }
 
   #receive(message: Message): void {
