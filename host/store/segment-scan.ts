@@ -88,7 +88,9 @@ export async function scanSegment(file: DiskFile, header: SegmentHeader, syncedE
   };
 }
 
-/** Returns the position of the first intact batch after a damaged one, or `end` if there is none before it. */
+/**
+ * Returns the position of the first intact batch after a damaged one, or `end` if there is none before it.
+ */
 export async function endOfDamage(
   file: DiskFile,
   header: SegmentHeader,

@@ -1,6 +1,6 @@
 /**
- * The numbers and strings of the log's compact format. A count is a varint. Any other number is a varint whose
- * lowest three bits say what it holds:
+ * The numbers and strings of the log's compact format. A count is a varint. Any other number is a varint
+ * whose lowest three bits say what it holds:
  *
  *   0 to 3   a decimal with so many places; the other bits are its digits, zigzag-encoded
  *   4, 5     nothing; a little-endian f32 or f64 follows

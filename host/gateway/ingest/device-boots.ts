@@ -1,6 +1,7 @@
 /**
- * Gives each message its context (record-context.ts) when it is stored: when its boot began, which clock says so,
- * and what its metrics are called. The state lags behind the log, so the boots of recent hellos are kept here.
+ * Gives each message its context (record-context.ts) when it is stored: when its boot began, which clock says
+ * so, and what its metrics are called. The state lags behind the log, so the boots of recent hellos are kept
+ * here.
  */
 import type { Hello } from "../../../protocols/messages.generated.ts";
 import type { Clock } from "../../io/seams.ts";
@@ -55,7 +56,10 @@ export class DeviceBoots {
     this.#stored = stored;
   }
 
-  /** Notes a hello that the session has accepted. `isTakeover`: this process did not serve the device until now. */
+  /**
+   * Notes a hello that the session has accepted. `isTakeover`: this process did not serve the device until
+   * now.
+   */
   greeted(session: Session, hello: Hello, metrics: MetricNames, isTakeover: boolean): void {
     const { device, life, originMs } = session;
     const { boot, uptimeUs: lastUs, lostBoot = 0 } = hello;

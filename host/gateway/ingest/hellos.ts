@@ -88,7 +88,12 @@ export class Hellos {
     const older = known?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
     const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
     const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
-    const life = lifeAfter(session, hello, replaced);
+    const life = lifeAfter(
+      session,
+      hello,
+      replaced,
+      (one) => this.#options.stored(device, one)?.hasEnded === true,
+    );
     const context = (): RecordContext => ({ life, clock: OTHER_CLOCK });
     if (!this.#parts.append(body, { device, session: target, raw: payload, context })) return;
     if (replaced) this.#parts.report(...replacedReport(session, hello));

@@ -22,6 +22,8 @@ export interface CopiedDevice {
 
 /** What the state, which lags behind the log, has of one life of a device. */
 export interface StoredDevice {
+  /** Another life has followed this one. */
+  readonly hasEnded: boolean;
   hasHello(session: number): boolean;
   has(message: Watermark): boolean;
   boot(

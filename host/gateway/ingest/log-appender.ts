@@ -34,7 +34,9 @@ export interface AppendOptions {
   readonly raw?: Uint8Array | undefined;
   /** `raw` has no field that the body lacks, so the message may be stored in a shorter form. */
   readonly isFullyDecoded?: boolean;
-  /** Returns the record's context, given the id of the gateway's clock. Any step has been reported by then. */
+  /**
+   * Returns the record's context, given the id of the gateway's clock. Any step has been reported by then.
+   */
   readonly context?: ((clock: number) => RecordContext) | undefined;
   readonly session?: Session;
   /** Nobody is held up if the record waits for a shared sync (shared-syncs.ts). */

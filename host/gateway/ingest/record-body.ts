@@ -1,3 +1,25 @@
+/**
+ * The types of log records, and the bytes of their bodies. record.ts has the head that stands before each.
+ *
+ * ```
+ *   message, desired, command, commandEnd   body = CBOR message of protocols/
+ *   hello   body = boot u32, seq u32 (the watermark after it), flags u8, gaps u8, gaps x gap, CBOR
+ *           flags: 1 replaced; 2 before the CBOR stand origins: count u8, then boot u32 and f64 of each
+ *   gap     body = boot, from, toBoot, to u32, reason u8
+ *   alert   body = JSON
+ *   clock   body = f64: milliseconds by which the wall clock was set, or nothing at a start
+ *   device  body = JSON: what was known of the device when a segment of the log began (introductions.ts)
+ *   edit    body = JSON: what people changed of the device: label, tags, place, or that it is none of theirs
+ *   commandKey   body = JSON: a command asked under an idempotency key (kept-commands.ts)
+ *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
+ *   line    body = JSON: a line of the gateway's own log (features/own-log.ts)
+ *   model   body = JSON: what a third-party device's values mean; it follows each hello of its adapter
+ *   reported  body = JSON: a shadow message of a third-party device that is too large for the protocol
+ *   joined  this log has had all that the site's other gateways had
+ *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
+ *           flags: 1 records of the run are missing before this one (copies/log-pass.ts)
+ * ```
+ */
 import { decodeLater, decodeMessage, encodeMessage, type LaterMessage } from "../../../protocols/message.ts";
 import type {
   Command,

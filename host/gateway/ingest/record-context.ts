@@ -5,7 +5,7 @@
  * ```
  *   context    wallMs, [life u32], [clock u32], [checksum of the names u32 | count, name and unit of each],
  *              [telemetry], [age]
- *   telemetry  boot, seq, uptimeUs, readings x 8 + layout, [hlc], then [metric] [offsetUs] value of each reading
+ *   telemetry  boot, seq, uptimeUs, readings x 8 + layout, [hlc], then [metric] [offsetUs] value of each
  *   age        the microseconds from the message's time to wallMs; without telemetry, from the boot's start
  * ```
  */
@@ -25,7 +25,9 @@ export const OTHER_CLOCK = 0;
 export interface RecordContext {
   /** The life of the board (life.ts). */
   readonly life: number;
-  /** The id of the clock that gave the time. A gateway's clock gets a new id whenever it is started or set. */
+  /**
+   * The id of the clock that gave the time. A gateway's clock gets a new id whenever it is started or set.
+   */
   readonly clock: number;
   /** When the message's boot began by that clock, in whole microseconds since 1970. */
   readonly originUs?: number | undefined;

@@ -116,8 +116,8 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
 }
 
 /**
- * Returns the bytes that the device sent, from a record of the type message or later. The protocol allows only
- * one encoding of a message, so a packed one gives the same bytes again.
+ * Returns the bytes that the device sent, from a record of the type message or later. The protocol allows
+ * only one encoding of a message, so a packed one gives the same bytes again.
  */
 export function rawMessage(record: Uint8Array): Uint8Array {
   if (!isCompact(record)) return record.subarray(bodyStart(record));

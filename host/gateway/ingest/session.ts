@@ -387,8 +387,8 @@ export function isAfter(
 const DELAY_MS_MAX = 60_000;
 
 /**
- * Returns the time to tell a board, which is 0 for "unknown" if its boot would have begun before 1970. The board
- * would write that start to its flash as a huge number, and could then never send its backlog.
+ * Returns the time to tell a board, which is 0 for "unknown" if its boot would have begun before 1970. The
+ * board would write that start to its flash as a huge number, and could then never send its backlog.
  */
 export function timeToTell({ originMs }: Session, wallMs: number): number {
   return wallMs < UNSET_MS_MAX && originMs < DELAY_MS_MAX ? 0 : wallMs;

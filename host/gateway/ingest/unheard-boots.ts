@@ -1,7 +1,7 @@
 /**
- * A board that is reset twice while it is offline has messages of a boot that never sent a hello. That boot ended
- * when the next one began, so its last message says when it started. The messages therefore wait here for a
- * moment, until the board has sent all that it can send without an acknowledgement.
+ * A board that is reset twice while it is offline has messages of a boot that never sent a hello. That boot
+ * ended when the next one began, so its last message says when it started. The messages therefore wait here
+ * for a moment, until the board has sent all that it can send without an acknowledgement.
  */
 import { LIMITS } from "../../../protocols/table.ts";
 import type { Clock, Dispose } from "../../io/seams.ts";

@@ -21,7 +21,7 @@ import {
   sessionOf,
   stampText,
 } from "./device-row.ts";
-import { enterLife, lifeOf } from "./lives.ts";
+import { enterLife, hasEnded, lifeOf } from "./lives.ts";
 import { noteLoss } from "./stated-losses.ts";
 
 /** Of what a site's gateways tell in another order than it was said, the newest counts. */
@@ -73,7 +73,12 @@ function applyHello(
   isLatest: boolean,
 ): void {
   const { life } = record.context ?? {};
-  if (isLatest) enterLife(row, life ?? lifeAfter(sessionOf(row), body.hello, body.replaced), record.wallMs);
+  if (isLatest)
+    enterLife(
+      row,
+      life ?? lifeAfter(sessionOf(row), body.hello, body.replaced, (one) => hasEnded(row, one)),
+      record.wallMs,
+    );
   // The boots and gaps of another life say nothing about the present one.
   else if (life !== undefined && life !== lifeOf(row))
     return rememberSession(row.recentSessions, body.hello.session);

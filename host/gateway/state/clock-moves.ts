@@ -52,7 +52,9 @@ export class ClockMoves {
     return decodeJson(this.#state.get(keyOf(offset))) as ClockMove | undefined;
   }
 
-  /** Adds a move, and forgets those before the log's start, because all records of their clocks are gone too. */
+  /**
+   * Adds a move, and forgets those before the log's start, because all records of their clocks are gone too.
+   */
   add(transaction: StateTransaction, offset: number, move: ClockMove): void {
     if (move.clocks.length === 0) return;
     for (const [key, value] of [...transaction.range({ from: PREFIX, to: keyOf(this.#logStart()) })]) {

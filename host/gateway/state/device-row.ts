@@ -17,7 +17,7 @@ import { interned } from "../interned.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
-import { ensureLife, findLife, type LifeNumbers, lifeOf, type OtherLife } from "./lives.ts";
+import { ensureLife, findLife, hasEnded, type Lives, lifeOf } from "./lives.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 
@@ -38,7 +38,7 @@ export interface Reported {
   readonly entries: Readonly<Record<string, Value>>;
 }
 
-export interface DeviceRow extends LifeNumbers {
+export interface DeviceRow extends Lives {
   readonly id: string;
   board: string;
   app: string;
@@ -70,9 +70,6 @@ export interface DeviceRow extends LifeNumbers {
   chipId?: string;
   /** It is 0 or absent if the newest hello had none. */
   journalId?: number;
-  /** The present life. Read it with lifeOf(). */
-  life?: number;
-  otherLives?: readonly OtherLife[];
   boots: BootClock[];
   recentSessions: number[];
   /** Watermark on disk. */
@@ -188,6 +185,7 @@ export function internedModel(model: DeviceModel): DeviceModel {
 /** Rows of older versions know their last number alone. */
 export function parseRow(json: string): DeviceRow {
   const { numbers, ...row } = JSON.parse(json) as DeviceRow;
+  if ((row.lifeJournalId ?? 0) !== (row.journalId ?? 0)) delete row.life;
   return { ...row, numbers: numbers ?? (row.seq > 0 ? [{ boot: row.boot, to: row.seq }] : []) };
 }
 
@@ -212,6 +210,7 @@ export function sessionOf(row: DeviceRow): Session {
 export function storedDevice(row: DeviceRow | undefined, life: number): StoredDevice | undefined {
   if (row === undefined) return undefined;
   return {
+    hasEnded: hasEnded(row, life),
     hasHello: (session) => row.recentSessions.includes(session),
     has: (message) => isStored(findLife(row, life)?.numbers ?? [], message),
     boot: (boot) => (life === lifeOf(row) ? row.boots.find((known) => known.boot === boot) : undefined),
@@ -242,6 +241,7 @@ export function applyHelloRecord(
   row.stopped = hello.stopped === ERRORS.UPDATE_BUSY.number ? 0 : (hello.stopped ?? 0);
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;
+  row.lifeJournalId = row.journalId;
   row.takesUpdates = (hello.capabilities & (1 << LIMITS.TAKES_UPDATES_BIT)) !== 0;
   row.label = hello.label ?? "";
   row.uptimeUs =

@@ -1,5 +1,4 @@
 /** Remembers in which spans of a device's history the times are estimates (ingest/device-boots.ts). */
-import type { DeviceRow } from "./device-row.ts";
 
 /** Beyond this many spans of a device, the oldest loses its mark. */
 const SPANS_MAX = 16;
@@ -15,7 +14,12 @@ export interface EstimatedSpan {
   readonly life: number;
 }
 
-export function addEstimated(row: DeviceRow, added: EstimatedSpan): void {
+/** This part of a device's row. */
+interface Row {
+  estimated?: readonly EstimatedSpan[];
+}
+
+export function addEstimated(row: Row, added: EstimatedSpan): void {
   const last = row.estimated?.at(-1);
   const isSame = last?.clock === added.clock && last.life === added.life;
   if (isSame && (added.boot === last.boot || added.boot === last.boot + 1)) {
@@ -27,7 +31,7 @@ export function addEstimated(row: DeviceRow, added: EstimatedSpan): void {
 
 /** Moves the spans of these clocks, and returns whether there was one. */
 export function moveEstimated(
-  { estimated = [] }: DeviceRow,
+  { estimated = [] }: Row,
   clocks: readonly { readonly id: number }[],
   stepMs: number,
 ): boolean {

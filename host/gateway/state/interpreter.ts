@@ -1,6 +1,6 @@
 /**
- * Says when a stored message was made, and what its metrics are called. Everything that reads the log asks here,
- * so the history, the uplink and the event stream agree.
+ * Says when a stored message was made, and what its metrics are called. Everything that reads the log asks
+ * here, so the history, the uplink and the event stream agree.
  */
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
@@ -24,7 +24,9 @@ export class Interpreter {
     this.#names = new NameLists(state, logStart);
   }
 
-  /** Returns the start and the names of a message's boot, with the corrections that its clock has had so far. */
+  /**
+   * Returns the start and the names of a message's boot, with the corrections that its clock has had so far.
+   */
   bootOf(row: DeviceRow, message: Timed, { context, source }: Written): BootClock {
     // A record in the format of 0.3.0 says neither, so the device's row is all that there is.
     if (context?.originUs === undefined) return bootClock(row, message, source);
@@ -52,7 +54,8 @@ export class Interpreter {
   ): void {
     const { body, context, offset } = record;
     if (body.type === "message" && body.message.kind === "telemetry" && typeof context?.names === "number") {
-      // A third-party device's list is kept only when it is used, because discovery makes many that never are.
+      // A third-party device's list is kept only when it is used, because discovery makes many that never
+      // are.
       const names = this.#names.find(row.id, context.names) ?? namesInRow(row, body.message.boot);
       if (checksumOfNames(names) === context.names) this.#names.keep(transaction, row.id, names, offset);
     } else if (body.type === "hello" && !isAdapterBoot(body.hello.boot))

@@ -1,9 +1,9 @@
 /**
- * Keeps the message numbers of a device's lives apart (ingest/life.ts). The row itself has those of the present
- * life. Messages of another life can still arrive from a node that was cut off, or wait for the uplink.
+ * Keeps the message numbers of a device's lives apart (ingest/life.ts). The row itself has those of the
+ * present life. Messages of another life can still arrive from a node that was cut off, or wait for the
+ * uplink.
  */
 import { lifeOfIds } from "../ingest/life.ts";
-import type { DeviceRow } from "./device-row.ts";
 import { addNumbers, type StoredNumbers } from "./stored-numbers.ts";
 
 /** The oldest life beyond these is forgotten. A repetition of one of its messages then counts as new. */
@@ -21,30 +21,51 @@ export interface OtherLife extends LifeNumbers {
   readonly endedMs?: number;
 }
 
+export interface Lives extends LifeNumbers {
+  /** The present life. Read it with lifeOf(). */
+  life?: number;
+  /** The journal id that `life` belongs to. Version 0.3.0 keeps both unchanged when a board is replaced. */
+  lifeJournalId?: number;
+  otherLives?: readonly OtherLife[];
+}
+
+/** What this file needs of a device's row. */
+interface Row extends Lives {
+  readonly helloBoot: number;
+  readonly chipId?: string;
+  readonly journalId?: number;
+  boots: readonly unknown[];
+  losses?: readonly unknown[];
+}
+
+export function hasEnded({ otherLives = [] }: Row, life: number): boolean {
+  return otherLives.some((one) => one.life === life && one.endedMs !== undefined);
+}
+
 /** Returns the present life. Rows that version 0.3.0 has saved have only the board's ids. */
-export function lifeOf(row: DeviceRow): number {
+export function lifeOf(row: Row): number {
   return row.life ?? lifeOfIds(row.chipId ?? "", row.journalId ?? 0);
 }
 
 /** Returns the life for a record that names none, by the time at which the record was written. */
-export function lifeAt(row: DeviceRow | undefined, wallMs: number): number {
+export function lifeAt(row: Row | undefined, wallMs: number): number {
   if (row === undefined) return 0;
   return row.otherLives?.find(({ endedMs = 0 }) => wallMs < endedMs)?.life ?? lifeOf(row);
 }
 
 /** Returns the numbers of a life, which is the present one by default. */
-export function findLife(row: DeviceRow | undefined, life: number | undefined): LifeNumbers | undefined {
+export function findLife(row: Row | undefined, life: number | undefined): LifeNumbers | undefined {
   if (row === undefined || life === undefined || life === lifeOf(row)) return row;
   return row.otherLives?.find((one) => one.life === life);
 }
 
 /** Like findLife(), but adds a life that the row does not know. */
-export function ensureLife(row: DeviceRow, life: number | undefined): LifeNumbers {
+export function ensureLife(row: Row, life: number | undefined): LifeNumbers {
   return findLife(row, life) ?? addLife(row, { life: life ?? 0, numbers: [] });
 }
 
-/** Makes a life the present one. A board that comes back finds its numbers again. */
-export function enterLife(row: DeviceRow, life: number, wallMs: number): void {
+/** Makes a life the present one. It keeps the numbers that have arrived before its hello. */
+export function enterLife(row: Row, life: number, wallMs: number): void {
   const [former, entered] = [lifeOf(row), findLife(row, life)];
   row.life = life;
   if (life === former) return;
@@ -67,19 +88,20 @@ export function addForwarded(life: LifeNumbers, forwarded: StoredNumbers | undef
 }
 
 /**
- * Version 0.3.0 kept the forwarded numbers of a replaced board, and they would go on hiding the messages of its
- * successor. This removes the numbers that the present board has not reached.
+ * Version 0.3.0 kept the forwarded numbers of a replaced board, and they would go on hiding the messages of
+ * its successor. This removes the numbers that the present board has not reached.
  */
-export function dropInheritedNumbers(row: DeviceRow): void {
+export function dropInheritedNumbers(row: Row): void {
   if (row.life !== undefined || row.forwarded === undefined) return;
   row.life = lifeOf(row);
+  row.lifeJournalId = row.journalId ?? 0;
   row.forwarded = row.forwarded.flatMap((one) => {
     const stored = row.numbers.find(({ boot }) => boot === one.boot);
     return stored === undefined ? [] : { ...one, to: Math.min(one.to, stored.to) };
   });
 }
 
-function addLife(row: DeviceRow, added: OtherLife): OtherLife {
+function addLife(row: Row, added: OtherLife): OtherLife {
   row.otherLives = [...(row.otherLives ?? []), added].slice(-OTHER_LIVES_MAX);
   return added;
 }

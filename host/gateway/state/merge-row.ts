@@ -82,7 +82,10 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     for (const field of FIELDS[kind])
       if (told[field] !== undefined) Object.assign(row, { [field]: told[field] });
     // A node of an older version keeps no id, and the one here may be out of date.
-    if (kind === "hello") row.journalId = told.journalId ?? 0;
+    if (kind === "hello") {
+      row.journalId = told.journalId ?? 0;
+      row.lifeJournalId = row.journalId;
+    }
     const stamp = told.stamps?.[kind];
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }

@@ -1,6 +1,6 @@
 /**
- * The lists of metric names that records refer to by checksum (ingest/record-context.ts). A list never changes,
- * and it is kept for as long as the log may have a record that needs it.
+ * The lists of metric names that records refer to by checksum (ingest/record-context.ts). A list never
+ * changes, and it is kept for as long as the log may have a record that needs it.
  *
  *   gateway/names/DEVICE/CHECKSUM   JSON
  */
@@ -11,7 +11,9 @@ import { decodeJson, encodeJson } from "./checkpoint.ts";
 
 /** A list that stays in use is saved again after this much log. */
 const LEASE_BYTES = 1024 * 1024 * 1024;
-/** Each new list checks this many others, so that a device with many lists costs no more than one with few. */
+/**
+ * Each new list checks this many others, so that a device with many lists costs no more than one with few.
+ */
 const CHECKED_MAX = 8;
 
 interface SavedList {

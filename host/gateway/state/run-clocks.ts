@@ -1,8 +1,9 @@
 /**
- * Moves stored readings when a gateway's wall clock is set. A record in the log says by how much. All readings
- * that this clock has timed since the gateway's start move by the same step. So a machine that starts in 1970 has
- * true times as soon as it learns the time, and a clock that is ahead for an hour leaves no trace. Each step begins
- * a new numbered clock in the history, and adds to the corrections of the earlier ones:
+ * Moves stored readings when a gateway's wall clock is set. A record in the log says by how much. All
+ * readings that this clock has timed since the gateway's start move by the same step. So a machine that
+ * starts in 1970 has true times as soon as it learns the time, and a clock that is ahead for an hour leaves
+ * no trace. Each step begins a new numbered clock in the history, and adds to the corrections of the earlier
+ * ones:
  *
  *   clock 7  ──────────► step +6 h ─► clock 8 ──────► step -1 h ─► clock 9 ──────►
  *            +6 h - 1 h                       -1 h                      as it is
@@ -110,8 +111,9 @@ export class RunClocks {
   }
 
   /**
-   * Begins a run, whose steps do not move earlier readings. A run that never learnt the time is the exception: it
-   * is moved so that it ends now, and goes on moving with the new one. Returns that move, if there is one.
+   * Begins a run, whose steps do not move earlier readings. A run that never learnt the time is the
+   * exception: it is moved so that it ends now, and goes on moving with the new one. Returns that move, if
+   * there is one.
    */
   begin(transaction: StateTransaction, now: Now): Moved | undefined {
     const { beganMs, number } = this.#run;
@@ -156,7 +158,8 @@ export class RunClocks {
 
   #next(transaction: StateTransaction, { history, wallMs }: Now): RunClock {
     if (this.#run.clocks.length >= CLOCKS_MAX) this.#run.clocks.shift();
-    // An unset clock can give times before 1970, which the history cannot hold. So it stores them ten years later.
+    // An unset clock can give times before 1970, which the history cannot hold. So it stores them ten years
+    // later.
     const next = { number: this.#draw(), offMs: wallMs < UNSET_MS_MAX ? -UNSET_MS_MAX : 0 };
     if (next.offMs !== 0) history.correctClock(transaction, next.number, next.offMs);
     return next;

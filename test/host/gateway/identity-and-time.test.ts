@@ -1,3 +1,4 @@
+// @module-tag slow
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 import { describe, expect, test } from "vitest";
 import { UNSET_WAIT_MS } from "../../../host/gateway/features/forwarding/unset-clock-wait.ts";

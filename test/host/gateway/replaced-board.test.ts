@@ -1,7 +1,12 @@
-/** A board that takes over a device id numbers its messages from the start, and none of them is a duplicate. */
+/**
+ * A board that takes over a device id numbers its messages from the start, and none of them is a duplicate.
+ */
+
 import { expect, test } from "vitest";
-import { newRow } from "../../../host/gateway/state/device-row.ts";
-import { dropInheritedNumbers } from "../../../host/gateway/state/lives.ts";
+import { newRow, parseRow } from "../../../host/gateway/state/device-row.ts";
+import { dropInheritedNumbers, lifeOf } from "../../../host/gateway/state/lives.ts";
+import { decodeMessage, encodeMessage } from "../../../protocols/message.ts";
+import { GatewayWorld, SITE } from "../../support/gateway-world.ts";
 import { SiteRig } from "../../support/site-rig.ts";
 
 const NAMES = ["attic", "barn", "cellar"];
@@ -45,4 +50,33 @@ test("a board that was replaced under 0.3.0 is forwarded from the upgrade on", (
   const row = { ...newRow("pump"), helloBoot: 1, numbers: [{ boot: 1, to: 7 }], forwarded };
   dropInheritedNumbers(row);
   expect(row.forwarded).toEqual([{ boot: 1, to: 7 }]);
+});
+
+test("a life does not outlast a replacement that a downgraded node has stored", () => {
+  const lifeWith = (journalId: number) =>
+    lifeOf(parseRow(JSON.stringify({ ...newRow("pump"), life: 5, lifeJournalId: 1, journalId })));
+  expect([lifeWith(1), lifeWith(2)]).toEqual([5, lifeOf({ ...newRow("pump"), journalId: 2 })]);
+});
+
+test("a board that starts again with an earlier journal id loses nothing", async () => {
+  const world = new GatewayWorld();
+  await world.open();
+  let journalId = 0;
+  const send = (bytes: Uint8Array): void => {
+    const decoded = decodeMessage(bytes);
+    const payload =
+      decoded.ok && decoded.message.kind === "hello"
+        ? encodeMessage({ ...decoded.message, journalId })
+        : bytes;
+    world.devices.get("pump")?.client.publish(`tardi/${SITE}/pump/up`, payload);
+  };
+  const board = await world.device("pump", { send });
+  for (journalId of [1, 2, 1, 1]) {
+    board.reflash();
+    board.connect();
+    await world.clock.advance(1000);
+    board.telemetry([7]);
+    await world.clock.advance(1000);
+  }
+  expect(world.gateway.device("pump")?.counts.readings).toBe(4);
 });

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Damage and retention never stop the uplink, and never take a message without an alert. */
 import { expect, test } from "vitest";
 import { BOARD } from "../../../support/boards/flash-world.ts";
