@@ -1,9 +1,10 @@
 /**
  * Moves stored readings and events when a site has corrected the clock that timed them.
  *
- * Each message names its clock, and the revision of the correction that its times include. fleet.clocks has a row
- * for each such revision, and a reading has that row's key. Whatever belongs to an outdated revision is moved to
- * the newest in the background. So the order of arrival does not matter, and a large move never holds up the ingest.
+ * Each message names its clock, and the revision of the correction that its times include. fleet.clocks has a
+ * row for each such revision, and a reading has that row's key. Whatever belongs to an outdated revision is
+ * moved to the newest in the background. So the order of arrival does not matter, and a large move never
+ * holds up the ingest.
  */
 import type { ClockCorrection } from "../gateway/state/clock-moves.ts";
 import type { Database, Query } from "./database.ts";
@@ -59,8 +60,8 @@ interface Move extends Required<ClockUse> {
 }
 
 /**
- * Moves some of what is outdated, and resolves with whether there was any. Several instances may do so at once,
- * and may be killed at any point.
+ * Moves some of what is outdated, and resolves with whether there was any. Several instances may do so at
+ * once, and may be killed at any point.
  */
 export async function applyCorrections(database: Database): Promise<boolean> {
   const moves = await database.query<Move>(OUTDATED);
@@ -104,7 +105,10 @@ async function moveSeries(database: Database, move: Move, series: string): Promi
   }
 }
 
-/** Runs a transaction that also notes what the newest revision has gained. It locks in the order of the ingest. */
+/**
+ * Runs a transaction that also notes what the newest revision has gained. It locks in the order of the
+ * ingest.
+ */
 function moveWithin(
   database: Database,
   move: Move,
@@ -152,7 +156,9 @@ const READINGS = `with gone as (
     on conflict (series, hour) do update set count = h.count + excluded.count, sum = h.sum + excluded.sum,
       min = least(h.min, excluded.min), max = greatest(h.max, excluded.max))
   select max(time)::text as newest from gone`;
-/** A minimum cannot be subtracted, so an old hour is calculated again if all of its readings are still there. */
+/**
+ * A minimum cannot be subtracted, so an old hour is calculated again if all of its readings are still there.
+ */
 const EXTREMES = `with hours as (
     select hour, count from fleet.hourly where series = $1
       and hour between to_timestamp($2::float8 / 1000 - 3601) and to_timestamp($3::float8 / 1000 + 1)),

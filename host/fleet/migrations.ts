@@ -65,6 +65,17 @@ export const MIGRATIONS: readonly string[] = [
      correction_ms float8 not null, from_ms float8, to_ms float8,
      written timestamptz not null default clock_timestamp()) with (fillfactor = 50);
    create index on fleet.clocks (site, id, revision);`,
+  `create unlogged table fleet.epochs (
+     server text primary key, id uuid not null default gen_random_uuid());
+   create function fleet.epoch() returns uuid language plpgsql as $body$
+   declare
+     here text := extract(epoch from pg_postmaster_start_time()) || ' ' || 'fleet.epochs'::text::regclass::oid;
+   begin
+     insert into fleet.epochs (server) values (here) on conflict do nothing;
+     return (select id from fleet.epochs where server = here);
+   end $body$;
+   alter table fleet.sites add column epoch uuid not null default fleet.epoch();
+   create unique index on fleet.jobs (key);`,
 ];
 
 /** Several instances may call it at once. Throws FORMAT_VERSION. */

@@ -6,6 +6,7 @@
 import { hash } from "node:crypto";
 import { ClockUses } from "./clocks.ts";
 import { type Query, storableJson } from "./database.ts";
+import { recoverLostCommits } from "./lost-commits.ts";
 import { type Sorted, seriesOf, wordsOf } from "./messages.ts";
 
 const REJECTED_KEPT = 100;
@@ -92,6 +93,10 @@ export async function writeMessages(
     for (const one of moves.flatMap((move) => move.clocks)) clocks.add(from, one, []);
   await clocks.write(query);
   await writePresent(query, all);
+  await recoverLostCommits(
+    query,
+    all.map(({ from }) => from),
+  );
   return writeSites(query, all);
 }
 

@@ -1,6 +1,7 @@
+// @module-tag debian
 /**
- * Simulated lives of an installation. A ledger checks each reading's value, name and time at every node, and in
- * the fleet server's PostgreSQL.
+ * Simulated lives of an installation. A ledger checks each reading's value, name and time at every node, and
+ * in the fleet server's PostgreSQL.
  */
 import { afterAll, expect, test } from "vitest";
 import { applyCorrections } from "../../host/fleet/clocks.ts";

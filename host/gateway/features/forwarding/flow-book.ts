@@ -71,6 +71,11 @@ export abstract class FlowBook implements PacketStore {
     return this.flows.size - this.#asideCount;
   }
 
+  /** The offsets of the records whose packets are not complete. A batch has that of its last record. */
+  get openOffsets(): readonly number[] {
+    return [...this.#pieces.keys()];
+  }
+
   get aside(): { readonly count: number; readonly bytes: number } {
     return { count: this.#asideCount, bytes: this.#asideBytes };
   }

@@ -1,5 +1,7 @@
 /** The forwarder's alerts: what holds it up, what it is about to lose, and what it has lost. */
-import type { ForwarderOptions } from "./forwarder.ts";
+import type { Clock, Meter } from "../../../io/seams.ts";
+import type { SegmentLog } from "../../../store/segment-log.ts";
+import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 
 /** The ids of the alerts. */
 export const ALERT = {
@@ -17,18 +19,31 @@ const NOTICES = [ALERT.missed, ALERT.damaged, ALERT.uncopied, ALERT.forgotten] a
 export const NOTICE_MS = 3_600_000;
 /** The warning comes when the backlog takes this share of the log. */
 const ENDANGERED_SHARE = 0.75;
-/** Each new text of an alert is written to the site's store, so a growing figure is updated only this often. */
+/**
+ * Each new text of an alert is written to the site's store, so a growing figure is updated only this often.
+ */
 const UPDATE_MS = 60_000;
 const IN_HISTORY = "The readings are still in the history, from which `tardi export` writes them to a file.";
 
+export interface AlertParts {
+  /** The upstream broker as people see it, without credentials. */
+  readonly target: string;
+  readonly log: SegmentLog;
+  /** Retention keeps this much of the log. */
+  readonly logBytesMax?: number;
+  readonly clock: Clock;
+  readonly monitor: ErrorMonitor;
+  readonly meter: Meter;
+}
+
 export class ForwarderAlerts {
-  readonly #options: ForwarderOptions;
+  readonly #options: AlertParts;
   readonly #updatedMs = new Map<string, number>();
   /** When this forwarder began, or last lost something. */
   #noticeMs: number;
   #missedBytes = 0;
 
-  constructor(options: ForwarderOptions) {
+  constructor(options: AlertParts) {
     this.#options = options;
     this.#noticeMs = options.clock.monotonicMs();
   }

@@ -87,8 +87,8 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
 
 /**
  * Returns an id that is the same however the message was carried. The checksum keeps messages apart even if a
- * board was erased unnoticed. A record in the format of 0.3.0 keeps the id that that version gave it, so that a
- * receiver recognises it after an upgrade.
+ * board was erased unnoticed. A record in the format of 0.3.0 keeps the id that that version gave it, so that
+ * a receiver recognises it after an upgrade.
  */
 function idOf({ record: { device, context }, bytes }: StoredRecord, message: Numbered): string {
   const hasReadings = context !== undefined && message.kind === "telemetry" && message.readings.length > 0;
@@ -96,7 +96,9 @@ function idOf({ record: { device, context }, bytes }: StoredRecord, message: Num
   return `${device}/${message.boot}/${message.seq}/${checksum}${context?.life ? `.${context.life.toString(36)}` : ""}`;
 }
 
-/** Returns only what a board's flash keeps of a message: the metric, the uptime and the value of each reading. */
+/**
+ * Returns only what a board's flash keeps of a message: the metric, the uptime and the value of each reading.
+ */
 function readingBytes({ uptimeUs, readings }: Telemetry): Uint8Array {
   for (const { metric, offsetUs, value } of readings) {
     writer.count(metric);

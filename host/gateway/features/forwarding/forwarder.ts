@@ -13,27 +13,23 @@
  */
 
 import type {
-  Clock,
   Disk,
   Dispose,
   ExactlyOnceLink,
   Instead,
   LiveTraffic,
   Logger,
-  Meter,
   PacketRefusal,
   PacketStore,
   Random,
 } from "../../../io/seams.ts";
-import type { SegmentLog } from "../../../store/segment-log.ts";
 import { decodeRecord, type Origin } from "../../ingest/record.ts";
-import type { ErrorMonitor } from "../../runtime/error-monitor.ts";
 import type { GatewayInfo } from "../../service.ts";
 import type { Tracer } from "../../tracing/tracer.ts";
 import { Batch, type BatchOptions } from "./batch.ts";
 import type { FlowBook, FlowEvents } from "./flow-book.ts";
 import { FRAME_BYTES, nativeFormat, type UplinkFormat } from "./format.ts";
-import { ALERT, ForwarderAlerts } from "./forwarder-alerts.ts";
+import { ALERT, type AlertParts, ForwarderAlerts } from "./forwarder-alerts.ts";
 import { openForwarderJournal } from "./forwarder-journal.ts";
 import { forwardedMessage, type MessageParts, type StoredRecord } from "./forwarder-message.ts";
 import type { Flow } from "./forwarder-records.ts";
@@ -46,7 +42,7 @@ export const BLOCKED_MS = 10_000;
 export const ASIDE_MAX = { count: 5000, bytes: 1024 * 1024 } as const;
 const READ_BYTES = 256 * 1024;
 
-export interface ForwarderOptions extends MessageParts {
+export interface ForwarderOptions extends MessageParts, AlertParts {
   readonly link: (store: PacketStore, live?: LiveTraffic) => ExactlyOnceLink;
   /** The default is Tardigrade's own JSON on its own topics. */
   readonly format?: UplinkFormat;
@@ -57,28 +53,22 @@ export interface ForwarderOptions extends MessageParts {
    * undefined.
    */
   readonly live?: (LiveTraffic & { readonly sendsStates: boolean | undefined }) | undefined;
-  /** Shown to people; no credentials in it. */
-  readonly target: string;
   readonly folder?: string;
   readonly inFlightMax?: number;
   /** Put before each topic. */
   readonly topicPrefix?: string;
   readonly site: string;
   readonly disk: Disk;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly log: SegmentLog;
-  /** Retention keeps this much of the log. */
-  readonly logBytesMax?: number;
-  /** Is called at damage in the log. It returns true if another node takes over, and false to skip the damage. */
+  /**
+   * Is called at damage in the log. It returns true if another node takes over, and false to skip the damage.
+   */
   readonly handOver?: () => boolean;
   /** Offset up to which rows are up to date. */
   readonly applied: () => number;
   /** The run that wrote a record, where several gateways of a site keep the history. */
   readonly sourceAt?: (offset: number, origin: Origin | undefined) => string | undefined;
   readonly tracer?: Pick<Tracer, "forwarding" | "forwarded"> | undefined;
-  readonly monitor: ErrorMonitor;
-  readonly meter: Meter;
   readonly logger: Logger;
 }
 
@@ -188,6 +178,12 @@ export class Forwarder {
   /** The log is needed from here on; what is below has become packets, which the journal keeps. */
   get cursor(): number {
     return (this.#batch?.records[0] ?? this.#page[0])?.offset ?? this.#next;
+  }
+
+  /** All batches below this offset have arrived. It is unknown while one of an earlier forwarder is open. */
+  get confirmedEnd(): number | undefined {
+    const firsts = this.#journal.openOffsets.map((last) => this.#batched.get(last)?.[0] ?? -1);
+    return firsts.includes(-1) ? undefined : Math.min(this.cursor, ...firsts);
   }
 
   /** All that it was to forward has arrived. */

@@ -1,6 +1,6 @@
 /**
- * Holds records back while the clock that timed them is known to be unset. A machine usually learns the time soon
- * after it reaches the network, and most receivers cannot correct a time that they have stored.
+ * Holds records back while the clock that timed them is known to be unset. A machine usually learns the time
+ * soon after it reaches the network, and most receivers cannot correct a time that they have stored.
  */
 import type { Clock } from "../../../io/seams.ts";
 import type { LogRecord } from "../../ingest/record.ts";

@@ -2,6 +2,7 @@
  * What overtakes the stored messages on the uplink, in this order: responses, alerts, the site's health, and
  * the status of devices. None of it is journaled, because a new forwarder sends the whole present again.
  */
+
 import { HEARTBEAT_MS } from "../../../../../protocols/uplink.ts";
 import type { Dispose, Hold, LiveMessage } from "../../../../io/seams.ts";
 import { VERB_PATTERN } from "../../../bridge/responses.ts";
@@ -16,6 +17,7 @@ import { FRAME_BYTES, type UplinkFormat } from "../format.ts";
 import type { Forwarder } from "../forwarder.ts";
 import type { UplinkMessage } from "../forwarder-message.ts";
 import type { LiveSide } from "../forwarding.ts";
+import { positionIn } from "../resend.ts";
 import { Confirmations } from "./confirmations.ts";
 import { Lane, type LaneOptions } from "./lane.ts";
 import { type RequestOptions, UplinkRequests } from "./requests.ts";
@@ -255,7 +257,9 @@ export class UplinkLive implements LiveSide {
     if (!this.#speaksForSite) return undefined;
     const { backlogBytes = 0, delivery } = this.#forwarder?.info() ?? {};
     const hasFailed = this.#problems.has("requests") || this.#problems.has("responses");
+    const end = this.#confirmations && this.#forwarder?.confirmedEnd;
     return siteHealth(this.#host, {
+      ...(end !== undefined && { position: positionIn(this.#host.log, end) }),
       backlogBytes,
       delivery,
       requests: hasFailed ? "failed" : (this.#options.role ?? "off"),

@@ -34,6 +34,8 @@ export function alertMessage(
 }
 
 export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {
+  /** The cursor from which a fleet server asks again, if its database loses what came after this message. */
+  readonly position?: string;
   readonly delivery: string | undefined;
   /** "failed" means that requests are turned on, but that the broker does not let them through. */
   readonly requests: "off" | "viewer" | "operator" | "failed";
