@@ -1,6 +1,7 @@
 /**
- * An installation in simulated time: real gateways with clocks of their own, a board with the real firmware, a
- * third-party logger, and an uplink. Each reading has a value of its own, and the ledger notes its name and time.
+ * An installation in simulated time: real gateways with clocks of their own, a board with the real firmware,
+ * a third-party logger, and an uplink. Each reading has a value of its own, and the ledger notes its name and
+ * time.
  */
 import type { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";

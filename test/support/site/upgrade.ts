@@ -134,16 +134,20 @@ try {
     }, LOOK_MS),
   );
   await pause(3_000);
-  const change = async (program: string, what: string): Promise<void> => {
-    for (const part of parts) {
+  const change = async (program: string, what: string, some = parts): Promise<void> => {
+    for (const part of some) {
       await part.end();
       await part.start(program);
       await pause(1_000);
     }
     say({ what, said: said * DEVICES });
   };
+  if (more.includes("back")) {
+    // Nodes can go back only while one of them is still old.
+    await change(newProgram, "upgraded but for one", parts.slice(0, -1));
+    await change(oldProgram, "taken back", parts.slice(0, -1));
+  }
   await change(newProgram, "upgraded");
-  if (more.includes("back")) await change(oldProgram, "taken back");
   await pause(2_000);
   clearInterval(timers[0]);
   await until("everything is told durable", () => models.every(({ held }) => held === 0), {
