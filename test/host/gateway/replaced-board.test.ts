@@ -1,3 +1,4 @@
+// @module-tag slow
 /**
  * A board that takes over a device id numbers its messages from the start, and none of them is a duplicate.
  */
