@@ -86,8 +86,9 @@ export class Hellos {
     const target = verdict.replaced ? newSession(device) : session;
     const { boot, seq, replaced, gaps } = verdict;
     const older = known?.origins.filter((one) => one.boot >= hello.oldestBoot && one.boot < hello.boot);
-    const origins = older === undefined ? {} : { origins: [{ boot: hello.boot, originMs }, ...older] };
-    const body = { type: "hello", hello, boot, seq, replaced, gaps, ...origins } as const;
+    // The record's own time is read a moment later, and would give the next node another origin.
+    const origins = [{ boot: hello.boot, originMs }, ...(older ?? [])];
+    const body = { type: "hello", hello, boot, seq, replaced, gaps, origins } as const;
     const life = lifeAfter(
       session,
       hello,

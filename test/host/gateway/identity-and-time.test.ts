@@ -57,6 +57,24 @@ test("a message that comes again from flash, to a restored gateway, has the same
   expect(problemsOf(site)).toEqual([]);
 });
 
+test("two nodes give a message the same time, although the clock ticked while the first hello was stored", async () => {
+  const site = new Installation(1, 2);
+  const { clock } = site.world;
+  const wallMs = clock.wallMs.bind(clock);
+  let looks = 0;
+  clock.wallMs = () => wallMs() + (looks++ % 97);
+  await site.open();
+  site.isBoardDeaf = true;
+  site.cutOff(site.node(0));
+  await site.pass(3000);
+  await site.serveAt(site.node(1));
+  site.isBoardDeaf = false;
+  await site.drain();
+  site.network.heal();
+  await site.finish();
+  expect(site.historyAt(site.node(0))).toEqual(site.historyAt(site.node(1)));
+});
+
 test("a site writes compact records only when its last node is upgraded, and then for good", async () => {
   const site = await Object.assign(new Installation(1, 3), { options: { version: 3 } }).open();
   const formats = () => site.nodes.map(({ running }) => running?.host?.appender.format.isCompact());
