@@ -15,7 +15,11 @@ import { Installation } from "../support/lives/installation.ts";
 import type { StoredReading } from "../support/lives/ledger.ts";
 import { byTier } from "../support/tier.ts";
 
-const SEEDS = Array.from({ length: byTier({ short: 9, deep: 2000 }) }, (_, at) => at + 1);
+/** In life 1730, the last hello of a replaced board has a later timestamp than the first of its successor. */
+const SEEDS = byTier({
+  short: [1, 2, 3, 4, 5, 6, 7, 8, 9, 1730],
+  deep: Array.from({ length: 2000 }, (_, at) => at + 1),
+});
 const postgres = await startPostgres(["fsync=off"]);
 const database = await openPostgres(await postgres.create());
 await migrate(database);

@@ -34,6 +34,7 @@ interface Row extends Lives {
   readonly helloBoot: number;
   readonly chipId?: string;
   readonly journalId?: number;
+  uptimeUs: number;
   boots: readonly unknown[];
   losses?: readonly unknown[];
 }
@@ -72,6 +73,7 @@ export function enterLife(row: Row, life: number, wallMs: number): void {
   if (row.otherLives !== undefined) row.otherLives = row.otherLives.filter((one) => one !== entered);
   if (row.helloBoot > 0) {
     addLife(row, { life: former, endedMs: wallMs, numbers: row.numbers, forwarded: row.forwarded ?? [] });
+    row.uptimeUs = 0;
     row.boots = [];
     row.numbers = [];
     delete row.forwarded;
