@@ -42,6 +42,8 @@ export const DEEP_PARTS: Readonly<Record<string, readonly string[]>> = {
   simulation: ["test/host/world/**"],
   fleet: ["test/host/fleet/**", "test/*/{fleet,uplink,forwarder}*"],
   commands: ["test/host/cli/**"],
+  soak: ["test/host/testing/soak.*"],
+  lives: ["test/peers/lives.*"],
   gateway: ["test/host/**"],
   dashboard: ["test/page/**"],
   typescript: ["test/boards/typescript/**", "firmware/apps/**"],

@@ -30,7 +30,6 @@ interface Schedule {
 }
 
 const FLEET = { boards: 40, meters: 20 };
-const BETWEEN_UPGRADES_MS = 15_000;
 
 function inflict({ site, random, note }: Stage, fault: FaultName, node: SiteNode, seconds: number) {
   note(`${fault}: ${node.name}, ${seconds} s`);
@@ -60,13 +59,13 @@ function scheduled({ faults, rounds, seconds, gapSecondsMax }: Schedule): Scenar
   };
 }
 
-async function upgrade({ site, cli, note }: Stage): Promise<void> {
+async function upgrade({ site, cli, note }: Stage, pauseMs: number): Promise<void> {
   for (const node of site.nodes) {
     note(`upgrade: ${node.name}`);
     await node.stop("SIGTERM");
     node.cli = cli;
     await node.start();
-    await sleep(BETWEEN_UPGRADES_MS);
+    await sleep(pauseMs);
   }
 }
 
@@ -80,7 +79,8 @@ export const SCENARIOS = {
   removal: single("removal", 70),
   "full-disk": single("full disk", 100),
   restore: single("restore", 30),
-  upgrade: { ...FLEET, play: upgrade },
+  upgrade: { ...FLEET, play: (stage) => upgrade(stage, 15_000) },
+  "upgrade-short": { boards: 5, meters: 5, play: (stage) => upgrade(stage, 4000) },
   "random-short": {
     boards: 10,
     meters: 10,
