@@ -1,4 +1,5 @@
 // @module-tag debian
+// @module-tag own-process
 /** docs/examples/hosts, against a service that fails every second request. */
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -1,4 +1,5 @@
 // @module-tag debian
+// @module-tag own-process
 /**
  * One gateway process as a service, among what runs beside it: systemd's socket, Prometheus, a Sparkplug
  * host, backups.

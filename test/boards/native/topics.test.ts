@@ -46,13 +46,16 @@ test("without the capability an app has no topics", async () => {
 
 test("the build refuses each filter that is malformed or could match the gateway's topics", async () => {
   const refused = ["#", "+/a", "tardi/lab/#", "$SYS/#", "a/#/b", "a/b+", "a/+b"];
-  const path = write([
-    'import { subscribe, Text } from "tardigrade/firmware";',
-    "function handle(_topic: Text, _payload: Text): void {}",
-    "export function setup(): void {",
-    ...[...refused, "tardis/#", "a/+/+", "/#"].map((filter) => `subscribe("${filter}", handle);`),
-    "}",
-  ]);
+  const path = write(
+    [
+      'import { subscribe, Text } from "tardigrade/firmware";',
+      "function handle(_topic: Text, _payload: Text): void {}",
+      "export function setup(): void {",
+      ...[...refused, "tardis/#", "a/+/+", "/#"].map((filter) => `subscribe("${filter}", handle);`),
+      "}",
+    ],
+    { language: "assemblyscript" },
+  );
   const { message } = await buildApp({ path, board: "virtual" }).catch((error) => error);
   expect([...message.matchAll(/"(.*)" cannot be subscribed to/g)].map(([, filter]) => filter)).toEqual(
     refused,
