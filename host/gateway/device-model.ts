@@ -38,6 +38,8 @@ export interface Accepted {
   readonly choices?: readonly string[];
 }
 
+export type WordPair = readonly [whenFalse: string, whenTrue: string];
+
 export interface StateModel {
   readonly name: string;
   /** A text is free-form. A state is a boolean, a number, or one of a few words. */
@@ -46,6 +48,8 @@ export interface StateModel {
   readonly unit?: string;
   /** The class applies while the value is false. A door whose `contact` is false is open. */
   readonly isInverted?: boolean;
+  /** The words, in lower case, that the device sends for a state that is stored as a boolean. */
+  readonly sentAs?: WordPair;
   readonly isReadOnly?: boolean;
   readonly accepts?: Accepted;
   readonly field?: string;

@@ -1,7 +1,8 @@
 /** A decoder turns the messages of a third-party device into readings, states and events, and back. */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { Clock } from "../../../io/seams.ts";
-import type { Accepted, MetricMeaning } from "../../device-model.ts";
+import type { Accepted, MetricMeaning, WordPair } from "../../device-model.ts";
 import type { Supervisor } from "../../features/recovery/types.ts";
 import type { PayloadTime } from "./payload-time.ts";
 
@@ -30,6 +31,7 @@ export interface StateMeaning {
   readonly class?: string;
   readonly unit?: string;
   readonly isInverted?: boolean;
+  readonly sentAs?: WordPair;
   /** The decoder's encode() can change the state. If this is absent, that is not known. */
   readonly isSettable?: boolean;
   readonly control?: Control;

@@ -221,7 +221,7 @@ export class DeviceValues {
 
   /** Returns undefined if the device has too many states. */
   state(state: DecodedState): StateModel | undefined {
-    const { name, field = name, kind = "state", unit, isInverted, isSettable, control } = state;
+    const { name, field = name, kind = "state", unit, isInverted, sentAs, isSettable, control } = state;
     const known = this.#states.of(field);
     if (known !== undefined && state.isUndeclared) return known;
     const isReadOnly = control === undefined ? (isSettable === undefined ? undefined : !isSettable) : false;
@@ -231,10 +231,11 @@ export class DeviceValues {
       known.class === state.class &&
       known.unit === unit &&
       known.isInverted === isInverted &&
+      known.sentAs?.join() === sentAs?.join() &&
       known.isReadOnly === isReadOnly &&
       isSameAccepted(known.accepts, accepts);
     if (isSame) return known;
-    const meaning = { kind, class: state.class, unit, isInverted, isReadOnly, accepts };
+    const meaning = { kind, class: state.class, unit, isInverted, sentAs, isReadOnly, accepts };
     return this.#states.put(field, name, meaning as StateModel, state.isNamed);
   }
 

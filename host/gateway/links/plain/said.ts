@@ -1,7 +1,9 @@
 /** Collects what one message says about one device, for the families' decoders. */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { LIMITS } from "../../../../protocols/table.ts";
 import { type MetricMeaning, MODEL_UNIT_BYTES_MAX, STATE_TEXT_BYTES_MAX } from "../../device-model.ts";
+import { truthOfWord } from "../../value-words.ts";
 import {
   type Control,
   type Decoded,
@@ -18,8 +20,6 @@ import { isRecord, type Json, numberOf } from "./payload.ts";
 import { type PayloadTime, payloadTimeOf } from "./payload-time.ts";
 import { rounded, ucumOf } from "./units.ts";
 
-const ON = new Set(["on", "true", "online", "open"]);
-const OFF = new Set(["off", "false", "offline", "closed"]);
 const NO_VALUE = "The device sent no value.";
 const encoder = new TextEncoder();
 
@@ -190,9 +190,8 @@ export class Said {
 
 export function stateOf(value: Value): Value {
   if (typeof value !== "string") return value;
-  const word = value.trim().toLowerCase();
-  if (ON.has(word)) return true;
-  if (OFF.has(word)) return false;
+  const truth = truthOfWord(value);
+  if (truth !== undefined) return truth;
   const number = numberOf(value);
   // Digits beyond 2^53 stay what they are.
   if (number !== undefined && (Number.isSafeInteger(number) || !Number.isInteger(number))) return number;

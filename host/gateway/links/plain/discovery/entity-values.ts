@@ -3,8 +3,10 @@
  * several, each with topics and templates of its own. The keys and their defaults are those of Home
  * Assistant's MQTT integration.
  */
+
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Accepted } from "../../../device-model.ts";
+import { sentAsOf, type Worded } from "../../../value-words.ts";
 import type { Json } from "../payload.ts";
 import type { Measuring } from "../said.ts";
 import { type Config, classOf, type EntityConfig, metricMeaningOf, textOf } from "./configs.ts";
@@ -19,6 +21,7 @@ export interface Command {
 }
 
 export interface EntityValue {
+  readonly worded?: Worded;
   /** It is added to the entity's name, and is empty for the entity's main value. */
   readonly part: string;
   /**
@@ -114,6 +117,7 @@ class Entity {
         [wordOf(reported[1]), false],
         [wordOf(reported[0]), true],
       ]),
+      worded: sentAsOf(reported[1], reported[0]),
       meaning: classOf(this.config),
       command: this.command("", (value) => (typeof value === "boolean" ? (value ? on : off) : undefined)),
     };

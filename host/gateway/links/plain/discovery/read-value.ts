@@ -30,7 +30,13 @@ export function readValue(
     return said.ignore(path, `The message holds no value for "${name}".`);
   const { class: named, unit } = meaning;
   const about = { name, path, ...(named && { class: named }) };
-  const stating = { ...about, isSettable: command !== undefined, accepts, ...(unit && { unit }) };
+  const stating = {
+    ...about,
+    isSettable: command !== undefined,
+    accepts,
+    ...value.worded,
+    ...(unit && { unit }),
+  };
   const unusable = (wanted: string): void =>
     said.ignore(path, `"${name}" must be ${wanted}, but it is "${text.slice(0, 40)}".`);
   switch (sort) {

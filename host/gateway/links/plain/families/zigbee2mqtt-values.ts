@@ -1,5 +1,7 @@
 /** Reads the properties of one Zigbee2MQTT device, and writes the payloads that set them. */
+
 import type { Value } from "../../../../../protocols/messages.generated.ts";
+import { comparableOf, sentAsOf } from "../../../value-words.ts";
 import { isRecord, type Json } from "../payload.ts";
 import type { Said } from "../said.ts";
 import {
@@ -69,6 +71,7 @@ function readValue(
     return said.exactly(path, truth, {
       ...stating,
       ...(named && { class: named }),
+      ...sentAsOf(exposed?.off, exposed?.on),
       ...(isInverted && { isInverted }),
     });
   }
@@ -104,9 +107,8 @@ function truthOf(value: Value, exposed: Exposed | undefined): boolean | undefine
 }
 
 function literalTruth(value: Json | undefined): boolean | undefined {
-  const word = String(value).toLowerCase();
-  if (word === "true" || word === "on" || word === "1") return true;
-  return word === "false" || word === "off" || word === "0" ? false : undefined;
+  const plain = comparableOf(String(value));
+  return plain === 0 || plain === 1 ? plain === 1 : undefined;
 }
 
 /** Returns the value as the bridge wants it in a `set` message. */

@@ -1,0 +1,89 @@
+/**
+ * When two values of a state or an event are equal, and what a value is called. Decoders, alert rules and the
+ * dashboard all use this module, so a rule can name a value as the device sends it or as a page shows it.
+ */
+import type { Value } from "../../protocols/messages.generated.ts";
+import type { StateModel, WordPair } from "./device-model.ts";
+
+/** What decides on the words of a state. */
+export type Worded = Pick<StateModel, "class" | "isInverted" | "sentAs">;
+
+const ON_OFF: WordPair = ["off", "on"];
+const LITERALS: readonly WordPair[] = [ON_OFF, ["false", "true"]];
+/** Decoders store these words as booleans. Adding a pair would change the type of stored states. */
+const USUAL: readonly WordPair[] = [...LITERALS, ["offline", "online"], ["closed", "open"]];
+
+const CLASS_ROWS: readonly (readonly [classes: string, ...WordPair])[] = [
+  ["battery", "normal", "low"],
+  ["battery_charging", "not charging", "charging"],
+  ["carbon_monoxide,gas,motion,occupancy,smoke,sound,tamper,vibration", "clear", "detected"],
+  ["cold", "normal", "cold"],
+  ["connectivity", "disconnected", "connected"],
+  ["door,garage_door,opening,window", "closed", "open"],
+  ["heat", "normal", "hot"],
+  ["light", "dark", "light"],
+  ["lock", "locked", "unlocked"],
+  ["moisture", "dry", "wet"],
+  ["moving", "still", "moving"],
+  ["plug", "unplugged", "plugged in"],
+  ["presence", "away", "present"],
+  ["problem", "ok", "problem"],
+  ["running", "stopped", "running"],
+  ["safety", "safe", "unsafe"],
+  ["update", "up to date", "available"],
+];
+const CLASS_WORDS: ReadonlyMap<string | undefined, WordPair> = new Map(
+  CLASS_ROWS.flatMap(([classes, ...pair]) => classes.split(",").map((name) => [name, pair] as const)),
+);
+
+/** Returns the boolean that a word stands for. The device's own words come first, then those of the class. */
+export function truthOfWord(word: string, state: Worded = {}): boolean | undefined {
+  const lower = word.trim().toLowerCase();
+  return truthIn([state.sentAs, classWordsOf(state)], lower) ?? truthIn(USUAL, lower);
+}
+
+/** Returns whether two values are equal. Case does not count, and `ON`, `true` and `1` are the same. */
+export function isSameValue(one: Value, other: Value, state: Worded = {}): boolean {
+  const [a, b] = [comparableOf(one), comparableOf(other)];
+  if (typeof a === typeof b) return a === b;
+  const [word, number] = typeof a === "string" ? [a, b] : [String(b), a];
+  return Number(truthOfWord(word, state)) === number;
+}
+
+/** Returns a value as a number if it spells one or a boolean, and otherwise as a word in lower case. */
+export function comparableOf(value: Value): number | string {
+  if (typeof value !== "string") return Number(value);
+  const text = value.trim().toLowerCase();
+  const truth = truthIn(LITERALS, text);
+  if (truth !== undefined) return Number(truth);
+  return /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
+}
+
+/** Returns the words for false and true, if the state's class or its device has any. */
+export function wordsOfState(state: Worded): WordPair | undefined {
+  return classWordsOf(state) ?? state.sentAs;
+}
+
+/** Returns what people call a value, such as "wet" or "open". Other booleans are "on" and "off". */
+export function wordOfValue(value: Value, state: Worded = {}): string {
+  return typeof value === "boolean" ? (wordsOfState(state) ?? ON_OFF)[value ? 1 : 0] : String(value);
+}
+
+/** Returns the field `sentAs` for a device's two payloads, unless they are numbers or plain on and off. */
+export function sentAsOf(off: unknown, on: unknown): Pick<StateModel, "sentAs"> {
+  const isWord = (one: unknown): one is string =>
+    typeof one === "string" && /^[\p{L}\p{N} _-]{1,32}$/u.test(one);
+  if (!isWord(off) || !isWord(on) || [off, on].every((one) => typeof comparableOf(one) === "number"))
+    return {};
+  return { sentAs: [off.toLowerCase(), on.toLowerCase()] };
+}
+
+function classWordsOf({ class: named, isInverted }: Worded): WordPair | undefined {
+  const pair = CLASS_WORDS.get(named);
+  return pair && isInverted ? [pair[1], pair[0]] : pair;
+}
+
+function truthIn(pairs: readonly (WordPair | undefined)[], word: string): boolean | undefined {
+  for (const pair of pairs) if (pair?.includes(word)) return word === pair[1];
+  return undefined;
+}
