@@ -27,6 +27,7 @@ const THROWING: Methods = {
   history: [0, HISTORY],
   historyPage: [0, HISTORY],
   logs: [0, named("text", "level", "type", "device", "fromMs", "toMs", "before", "limit")],
+  stateHistory: [0, named("device", "state", "fromMs", "toMs", "limit")],
 };
 const REJECTING: Methods = {
   acknowledge: [1, REMARK],

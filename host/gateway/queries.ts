@@ -7,6 +7,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { LIMITS } from "../../protocols/table.ts";
 import type { Clock } from "../io/seams.ts";
 import { circularMean } from "../store/history/angles.ts";
+import { TIME_MS_MAX } from "../store/history/history.ts";
 import { STREAM_OF } from "../store/history/streams.ts";
 import { SummaryReader } from "../store/history/summaries.ts";
 import type { StateStore } from "../store/state-store.ts";
@@ -16,6 +17,8 @@ import type {
   DeviceSummary,
   HistoryPage,
   HistoryPoint,
+  StateQuery,
+  StateTimeline,
 } from "./features/devices/types.ts";
 import { clusterHealthOf, healthSummary, stateOf } from "./features/health/checks.ts";
 import type { Health } from "./features/health/types.ts";
@@ -24,8 +27,11 @@ import type { Layers } from "./layers.ts";
 import type { MachineResources } from "./machine.ts";
 import type { SitePresence } from "./runtime/site-presence.ts";
 import type { GatewayInfo, GatewayService, HealthView } from "./service.ts";
+import type { DeviceRow } from "./state/device-row.ts";
 import { isTimeEstimated } from "./state/estimated-times.ts";
 import { searchLogs } from "./state/log-index.ts";
+import { wordsOf } from "./state/state-codes.ts";
+import { timelineOf } from "./state/state-history.ts";
 import { summaryOf } from "./state/summary.ts";
 import { changedTags } from "./tags.ts";
 
@@ -62,6 +68,7 @@ export class Queries {
       device: (id) => this.#device(id),
       history: (query) => this.#historyPage(query).points,
       historyPage: (query) => this.#historyPage(query),
+      stateHistory: (query) => this.#stateHistory(query),
       deviceHistograms: (id) => parts.projection.histograms.ofDevice(id),
       histograms: () => parts.projection.histograms.ofFirmwares(parts.clock.wallMs()),
       logs: (query) => searchLogs(parts.state, query, parts.tracer),
@@ -201,9 +208,9 @@ export class Queries {
     };
   }
 
-  #historyPage(query: Parameters<GatewayService["history"]>[0]): HistoryPage {
-    const { projection, history, state, retentionMs, clock, meanings } = this.#parts;
-    const row = projection.rows.get(query.device);
+  /** Checks a query of the history, and returns its device's row. */
+  #rowFor(query: Omit<StateQuery, "state">): DeviceRow {
+    const row = this.#parts.projection.rows.get(query.device);
     if (row === undefined) {
       throw new TardigradeError("DEVICE_UNKNOWN", `There is no device "${query.device.slice(0, 40)}".`);
     }
@@ -214,6 +221,28 @@ export class Queries {
         "History needs 0 <= fromMs <= toMs and a limit of at least 1.",
       );
     }
+    return row;
+  }
+
+  #stateHistory(query: StateQuery): StateTimeline {
+    const row = this.#rowFor(query);
+    const known = [
+      ...Object.keys(row.reported.entries),
+      ...(row.model?.states ?? []).map(({ name }) => name),
+    ];
+    if (!known.includes(query.state) && wordsOf(row.stateWords, query.state) === undefined)
+      throw new TardigradeError(
+        "REQUEST_INVALID",
+        `${row.id} has no state "${query.state.slice(0, 40)}". Its states are: ${[...new Set(known)].slice(0, 20).join(", ") || "none"}.`,
+      );
+    const toMs = Math.min(query.toMs, TIME_MS_MAX);
+    return timelineOf(this.#parts, row, { ...query, toMs, limit: Math.min(query.limit, HISTORY_POINTS_MAX) });
+  }
+
+  #historyPage(query: Parameters<GatewayService["history"]>[0]): HistoryPage {
+    const { history, state, retentionMs, clock, meanings } = this.#parts;
+    const row = this.#rowFor(query);
+    const { fromMs, toMs, limit } = query;
     const { points, olderMs } = history.newest(state, {
       ...query,
       fromMs: Math.max(fromMs, clock.wallMs() - retentionMs[query.resolution]),

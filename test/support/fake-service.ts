@@ -163,6 +163,7 @@ export function fakeService(): FakeService {
       return device;
     },
     rawMessages: () => [],
+    stateHistory: () => ({ changes: [] }),
     unmatchedTopics: () => [],
     rename: (id, label) => service.note(id, { label }),
     remove: async (id) => {

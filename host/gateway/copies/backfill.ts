@@ -6,6 +6,7 @@
  * Logs come first. A page is merged only when this gateway has applied all records that the page was made
  * of, since one that came later would count twice.
  */
+
 import type { Clock } from "../../io/seams.ts";
 import { mergeSlice } from "../../store/history/exchange.ts";
 import type { Resolution } from "../../store/history/history.ts";
@@ -16,6 +17,7 @@ import type { Projection } from "../state/projection.ts";
 import { FIRST_CURSOR, readStatePage, type StateCursor } from "../state/state-pages.ts";
 import { BEGINNING, type FrameOf } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
+import { STATES_VERSION } from "./versions.ts";
 
 /** A page that has not come after so long is asked for again. */
 const ANSWER_MS = 5_000;
@@ -74,7 +76,7 @@ export class Backfill {
     const { state, projection } = this.#parts;
     await peer.budget.ready();
     if (this.#isClosed) return;
-    const page = readStatePage({ state, rows: projection.rows }, request);
+    const page = readStatePage({ state, rows: projection.rows }, request, peer.version >= STATES_VERSION);
     const places = [...projection.runs.all].map(({ run, place }) => [run, place] as const);
     peer.budget.spend(peer.say({ kind: "state", cursor: request.cursor, places, ...page }));
   }

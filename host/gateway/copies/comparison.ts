@@ -28,14 +28,14 @@ import {
   type RawPoint,
   TIME_MS_MAX,
 } from "../../store/history/history.ts";
-import { HOUR_MS, MINUTE_MS } from "../../store/history/streams.ts";
+import { HOUR_MS, isStateSeries, MINUTE_MS } from "../../store/history/streams.ts";
 import type { StateStore } from "../../store/state-store.ts";
 import type { ErrorMonitor } from "../runtime/error-monitor.ts";
 import type { Projection } from "../state/projection.ts";
 import { type SeriesCursor, seriesFrom } from "../state/state-pages.ts";
 import { BEGINNING, type Frame, type FrameOf, type SeriesRange } from "./frames.ts";
 import type { CopyPeer } from "./peer.ts";
-import { DIGESTS_VERSION } from "./versions.ts";
+import { DIGESTS_VERSION, STATES_VERSION } from "./versions.ts";
 
 /** The first round begins this long after the start. */
 const FIRST_MS = 20_000;
@@ -135,7 +135,7 @@ export class Comparison {
   }
 
   receive(peer: CopyPeer, frame: Question | Answer): void {
-    if (frame.kind === "pullDigests" || frame.kind === "pullPoints") peer.say(this.#answerTo(frame));
+    if (frame.kind === "pullDigests" || frame.kind === "pullPoints") peer.say(this.#answerTo(frame, peer));
     else if (this.#asked?.peer === peer && this.#asked.id === frame.id) this.#asked.answer = frame;
   }
 
@@ -143,7 +143,7 @@ export class Comparison {
     this.#isClosed = true;
   }
 
-  #answerTo(question: Question): Frame {
+  #answerTo(question: Question, peer: CopyPeer): Frame {
     const { projection, clock, history } = this.#parts;
     const head = { id: question.id, places: this.#places() };
     if (question.kind === "pullPoints") {
@@ -154,7 +154,7 @@ export class Comparison {
     const sinceMs = Math.max(question.sinceMs, oldestKeptMs(clock, history));
     const ranges: FrameOf<"digests">["ranges"][number][] = [];
     let cost = 0;
-    for (const series of seriesFrom(projection.rows, cursor)) {
+    for (const series of seriesFrom(projection.rows, cursor, peer.version >= STATES_VERSION)) {
       for (let fromMs = Math.max(series.fromMs, sinceMs); fromMs < untilMs; ) {
         if (cost >= PAGE_POINTS)
           return { kind: "digests", ...head, ranges, cost, next: { ...series, fromMs } };
@@ -253,6 +253,13 @@ export class Comparison {
       const isNew = ({ timeMs }: RawPoint): boolean => timeMs >= untilMs && !before.has(timeMs);
       const { lacked, misplaced } = lackedOf(open, isNew);
       const readings = this.#withRoom(open, lacked).map((point) => ({ device, metric, ...point }));
+      // A node that began in the middle of a run repeats other values of a state, which is no difference.
+      if (isStateSeries(metric)) {
+        if (readings.length > 0)
+          await projection.amend((transaction) => history.appendAll(transaction, readings));
+        round.open = undefined;
+        return;
+      }
       if (misplaced > 0) round.misplaced.set(device, (round.misplaced.get(device) ?? 0) + misplaced);
       if (readings.length > 0) {
         await projection.amend((transaction, rowOf) => {

@@ -12,6 +12,8 @@ import type { StateStore } from "../../store/state-store.ts";
 export const FIRST_VERSION = 1;
 export const NEWEST_VERSION = 4;
 export const COMPACT_RECORDS_VERSION = 4;
+/** The first version whose nodes keep the history of states. An older one would take it for readings. */
+export const STATES_VERSION = 4;
 /** The first version whose nodes send heartbeats through the broker and compare digests. */
 export const DIGESTS_VERSION = 3;
 

@@ -376,7 +376,10 @@ export class Ingest {
       this.#drifted(device, message.hlc);
     // The stored state lags behind the log, so a report that equals it may still undo the one before.
     const reportCrc = message.kind === "shadow" && message.role === 1 ? crcOfReport(message) : undefined;
-    const isChange = reportCrc !== undefined && reportCrc !== (session.reportCrc ?? reportCrc);
+    // A session's first report is stored too, because another node may have stored a different one.
+    const hasStates = message.kind === "shadow" && message.entries.length > 0;
+    const isChange =
+      reportCrc !== undefined && reportCrc !== (session.reportCrc ?? (hasStates ? undefined : reportCrc));
     if (!takeUnsequenced(this.#options, device, message) && !isChange) return;
     try {
       const context =

@@ -57,6 +57,8 @@ export type Applied =
       readonly row: DeviceRow;
       /** What this record reported. The row may have a later report of the same batch. */
       readonly entries: DeviceRow["reported"]["entries"];
+      /** The time that the history of the states has for this report. */
+      readonly reportedMs: number;
     }
   | {
       readonly type: "readings";
@@ -133,11 +135,17 @@ const APPLY: { readonly [Kind in NumberedKind | NewestKind]: Apply<Kind> } = {
   event: applyWords,
   log: applyWords,
   error: applyWords,
-  shadow: (row, { version, entries }, { offset, source, stamp }, effects) => {
+  shadow: (row, { version, entries }, { offset, source, stamp, wallMs }, effects) => {
     if (source !== undefined && !isNewest(row, "reported", stamp)) return;
     if (stampText(stamp) > (row.stamps?.hello ?? "")) delete row.isReportStale;
     row.reported = { version, entries: entriesOf(entries) };
-    effects.applied.push({ type: "reported", offset, row, entries: row.reported.entries });
+    effects.applied.push({
+      type: "reported",
+      offset,
+      row,
+      entries: row.reported.entries,
+      reportedMs: Math.floor(wallMs),
+    });
   },
   pinStatus: (row, { pins }, { offset, source, stamp }, effects) => {
     if (source !== undefined && !isNewest(row, "pins", stamp)) return;

@@ -33,6 +33,7 @@ import { indexLogs } from "./log-index.ts";
 import { type RunClocks, SiteClocks } from "./run-clocks.ts";
 import { SavedRows } from "./saved-rows.ts";
 import { clockOf, type SiteRun, SiteRuns } from "./site-runs.ts";
+import { recordStates } from "./state-recording.ts";
 
 const ALERTS_KEPT = 100;
 /** A hello counts for this many unsaved records, because its device's row must then be saved in full. */
@@ -268,6 +269,7 @@ export class DerivedState {
       row.isRemoved = false;
     }
     keepPast(transaction, record, this.#options.history.retentionMs.raw);
+    recordStates(transaction, row, record, effects.readings);
     applyRecord(row, record, effects);
   }
 

@@ -18,6 +18,7 @@ import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts"
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
 import { ensureLife, findLife, hasEnded, type Lives, lifeOf } from "./lives.ts";
+import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
 import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 
@@ -93,6 +94,7 @@ export interface DeviceRow extends Lives {
   /** Highest version of a desired shadow that lost to one whose version was not above it. */
   rivalVersion?: number;
   reported: Reported;
+  stateWords?: StateWords;
   /** It has booted since, and may have forgotten its shadow. */
   isReportStale?: true;
   pins: readonly { readonly pin: number; readonly mode: number; readonly value: number }[];

@@ -8,6 +8,7 @@ import { originBy } from "./boot-clocks.ts";
 import { takeReplica } from "./desired-replica.ts";
 import type { DeviceRow, Stamped } from "./device-row.ts";
 import { addForwarded, ensureLife, enterLife, lifeOf } from "./lives.ts";
+import { mergeWords } from "./state-codes.ts";
 import { addNumbers } from "./stored-numbers.ts";
 
 const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
@@ -90,6 +91,7 @@ function takeNewer(row: DeviceRow, told: DeviceRow): void {
     if (stamp !== undefined) row.stamps = { ...row.stamps, [kind]: stamp };
   }
   takeReplica(row, told.replica);
+  if (told.stateWords !== undefined) row.stateWords = mergeWords(row.stateWords, told.stateWords);
   row.lastCommandId = Math.max(row.lastCommandId, told.lastCommandId);
   addForwarded(ensureLife(row, lifeOf(told)), told.forwarded);
 }

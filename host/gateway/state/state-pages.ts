@@ -1,6 +1,6 @@
 /** A gateway's state in pages, for another that lacks some: devices, then history from coarse to fine. */
 import { type HistorySlice, readSlice } from "../../store/history/exchange.ts";
-import { HOUR_MS, type Resolution } from "../../store/history/streams.ts";
+import { HOUR_MS, isStateSeries, type Resolution, seriesOfState } from "../../store/history/streams.ts";
 import type { StateReader } from "../../store/state-store.ts";
 import type { DeviceRow } from "./device-row.ts";
 
@@ -42,7 +42,11 @@ export interface StateSource {
   readonly rows: ReadonlyMap<string, DeviceRow>;
 }
 
-export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }: StateRequest): StatePage {
+export function readStatePage(
+  { state, rows }: StateSource,
+  { cursor, sinceMs }: StateRequest,
+  withStates = false,
+): StatePage {
   const { part } = cursor;
   const following = PARTS[PARTS.indexOf(part) + 1];
   const end = following === undefined ? {} : { next: { ...FIRST_CURSOR, part: following } };
@@ -53,9 +57,9 @@ export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }:
     return { rows: taken, slices: [], ...(device === undefined ? end : { next: { ...cursor, device } }) };
   }
   const slices: HistorySlice[] = [];
-  const oldestMs = Math.floor(sinceMs[part] / HOUR_MS) * HOUR_MS;
   let bytes = 0;
-  for (const series of seriesFrom(rows, cursor)) {
+  for (const series of seriesFrom(rows, cursor, withStates && part === "raw")) {
+    const oldestMs = Math.floor(sinceMs[isStateSeries(series.metric) ? "hour" : part] / HOUR_MS) * HOUR_MS;
     let fromMs: number | undefined = Math.max(series.fromMs, oldestMs);
     while (fromMs !== undefined) {
       if (bytes >= PAGE_BYTES) return { rows: [], slices, next: { part, ...series, fromMs } };
@@ -68,9 +72,16 @@ export function readStatePage({ state, rows }: StateSource, { cursor, sinceMs }:
   return { rows: [], slices, ...end };
 }
 
-export function* seriesFrom(rows: StateSource["rows"], cursor: SeriesCursor): Generator<SeriesCursor> {
-  for (const { id: device, values } of rowsFrom(rows, cursor.device))
-    for (const metric of Object.keys(values).sort()) {
+export function* seriesFrom(
+  rows: StateSource["rows"],
+  cursor: SeriesCursor,
+  withStates = false,
+): Generator<SeriesCursor> {
+  for (const { id: device, values, stateWords = {} } of rowsFrom(rows, cursor.device))
+    for (const metric of [
+      ...Object.keys(values),
+      ...(withStates ? Object.keys(stateWords).map(seriesOfState) : []),
+    ].sort()) {
       if (device > cursor.device || metric > cursor.metric) yield { device, metric, fromMs: 0 };
       else if (metric === cursor.metric) yield { device, metric, fromMs: cursor.fromMs };
     }

@@ -7,7 +7,16 @@ import type { StateReader, StateTransaction } from "../state-store.ts";
 import { ChunkBuilder, type RawEntry, type Rollup, rawEntries, rollupEntries } from "./chunk.ts";
 import { TIME_MS_MAX } from "./history.ts";
 import { SeriesReader } from "./read.ts";
-import { fullKey, MINUTE_MS, type Resolution, type Span, STREAM_OF, seriesKey } from "./streams.ts";
+import {
+  fullKey,
+  isStateSeries,
+  LONE_IN_HOUR,
+  MINUTE_MS,
+  type Resolution,
+  type Span,
+  STREAM_OF,
+  seriesKey,
+} from "./streams.ts";
 import { keepFull } from "./write.ts";
 
 /** A slice ends with the minute or hour in which it has so many. */
@@ -60,7 +69,7 @@ export function readSlice(reader: StateReader, place: SlicePlace): HistorySlice 
 
 export function mergeSlice(transaction: StateTransaction, slice: HistorySlice): void {
   const { resolution } = slice;
-  const stream = STREAM_OF[resolution];
+  const stream = isStateSeries(slice.metric) ? LONE_IN_HOUR : STREAM_OF[resolution];
   const series = seriesKey(slice.device, slice.metric);
   const own = new SeriesReader(transaction, series);
   const missing = resolution === "raw" ? missingReadings(own, slice) : missingRollups(own, resolution, slice);

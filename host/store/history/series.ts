@@ -3,7 +3,7 @@
 import type { StateReader } from "../state-store.ts";
 import { BLOCKS_PREFIX, deviceOfBlock } from "./batches.ts";
 import { seriesOfBlocks } from "./block.ts";
-import { endOf, placeOf, ROOT } from "./streams.ts";
+import { endOf, isStateSeries, placeOf, ROOT } from "./streams.ts";
 
 export interface Series {
   readonly device: string;
@@ -12,7 +12,7 @@ export interface Series {
 
 const PAGE_KEYS = 1000;
 
-/** Sorted. There is no index, so it reads every key. */
+/** Returns the series of metrics, sorted, and none of states. There is no index, so it reads every key. */
 export function allSeries(reader: StateReader): Series[] {
   const found = new Set<string>();
   for (const [key] of entriesUnder(reader, ROOT)) {
@@ -25,7 +25,9 @@ export function allSeries(reader: StateReader): Series[] {
   for (const [key] of entriesUnder(reader, "history/")) found.add(key.split("/").slice(3).join("/"));
   return [...found].sort().flatMap((series) => {
     const [device = "", metric] = series.split("/");
-    return metric === undefined ? [] : { device, metric: decodeURIComponent(metric) };
+    return metric === undefined || isStateSeries(series)
+      ? []
+      : { device, metric: decodeURIComponent(metric) };
   });
 }
 

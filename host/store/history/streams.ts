@@ -37,7 +37,7 @@ export const RAW: Stream = { ...READINGS, letter: "r", keptAs: "raw" };
 /** Readings that are alone in their minute. */
 export const LONE_IN_MINUTE: Stream = { ...READINGS, letter: "s", keptAs: "minute" };
 /** Readings that are alone in their hour. */
-const LONE_IN_HOUR: Stream = { ...READINGS, letter: "t", keptAs: "hour" };
+export const LONE_IN_HOUR: Stream = { ...READINGS, letter: "t", keptAs: "hour" };
 export const MINUTES: Stream = { letter: "m", unitMs: MINUTE_MS, spanMs: 8 * DAY_MS, keptAs: "minute" };
 export const HOURS: Stream = { letter: "h", unitMs: HOUR_MS, spanMs: 128 * DAY_MS, keptAs: "hour" };
 
@@ -115,4 +115,20 @@ export function seriesKey(device: string, metric: string): string {
 /** A metric's name may hold any character; escaped, it cannot be taken for a part of another key. */
 export function escapedMetric(metric: string): string {
   return encodeURIComponent(metric.toWellFormed());
+}
+
+/**
+ * The series of a state has this before its name, where another series has its metric. Its points are codes
+ * that cannot be added up. So they are never rolled up, and are kept as long as the hours of a metric.
+ */
+const STATE_MARK = "\0";
+const STATE_MARK_IN_KEY = `/${escapedMetric(STATE_MARK)}`;
+
+export function seriesOfState(state: string): string {
+  return STATE_MARK + state;
+}
+
+/** Takes a series' name, or what seriesKey() has made of it. */
+export function isStateSeries(series: string): boolean {
+  return series.startsWith(STATE_MARK) || series.includes(STATE_MARK_IN_KEY);
 }

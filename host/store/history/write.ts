@@ -13,6 +13,8 @@ import {
   digitsOf,
   fullKey,
   HOURS,
+  isStateSeries,
+  LONE_IN_HOUR,
   MINUTE_MS,
   MINUTES,
   openKey,
@@ -42,6 +44,8 @@ interface Writing {
 export function writeSeries(writing: Writing, readings: readonly Timed[]): number {
   const writer = new StreamWriter(writing, RAW);
   const left: Timed[] = [];
+  // A state would stay wrong if its last change were left out.
+  const burstStep = isStateSeries(writing.series) ? 0 : 1;
   for (const reading of readings) {
     const span = Math.floor(reading.timeMs / DAY_MS);
     const at = Math.floor(reading.timeMs) - span * DAY_MS;
@@ -50,7 +54,10 @@ export function writeSeries(writing: Writing, readings: readonly Timed[]): numbe
     const newest = Math.floor(last / MINUTE_MS);
     const before = minute > newest ? 0 : burst;
     if (minute >= newest && before >= RAW_READINGS_PER_MINUTE_MAX) left.push(reading);
-    else writer.withRoom(span).addRaw({ at, value: reading.value }, minute < newest ? before : before + 1);
+    else
+      writer
+        .withRoom(span)
+        .addRaw({ at, value: reading.value }, minute < newest ? before : before + burstStep);
   }
   writer.finish();
   rollUp(writing, left, [MINUTES, HOURS]);
@@ -69,7 +76,7 @@ export function closeChunk(
   let stream = place.stream;
   if (stream === RAW) {
     const readings = rawEntries(chunk).map(({ at, value }) => ({ timeMs: span * DAY_MS + at, value }));
-    stream = streamOf(readings.map(({ timeMs }) => timeMs));
+    stream = isStateSeries(series) ? LONE_IN_HOUR : streamOf(readings.map(({ timeMs }) => timeMs));
     const missing = { raw: [MINUTES, HOURS], minute: [HOURS], hour: [] }[stream.keptAs];
     rollUp({ transaction, series, clock, isBulk }, readings, missing);
   }

@@ -1,5 +1,6 @@
 /** What a gateway answers about devices and their history. */
 
+import type { Value } from "../../../../protocols/messages.generated.ts";
 import type { DeviceModel, MetricMeaning } from "../../device-model.ts";
 import type { LogQuery, LogResults } from "../../log-search.ts";
 import type { InspectedMessage, UnmatchedTopic } from "../../raw-messages.ts";
@@ -95,6 +96,28 @@ export interface HistoryPage {
   readonly olderMs?: number;
 }
 
+export interface StateChange {
+  /** When the gateway received the value. */
+  readonly timeMs: number;
+  /** Null means unknown: the device has stopped reporting the state, or its string is no longer kept. */
+  readonly value: Value | null;
+}
+
+export interface StateQuery {
+  readonly device: string;
+  readonly state: string;
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly limit: number;
+}
+
+export interface StateTimeline {
+  /** The oldest is first. It lies before the range if it gives the value at the range's start. */
+  readonly changes: readonly StateChange[];
+  /** If the limit has cut off older changes, they follow with this as `toMs`. */
+  readonly olderMs?: number;
+}
+
 export interface HistoryPoint {
   readonly timeMs: number;
   /** Of a minute or an hour: the mean, or an angle's circular mean. */
@@ -159,6 +182,8 @@ export interface DeviceService {
   }): readonly HistoryPoint[];
   /** Works like history(), and also says whether the limit cut off older points. */
   historyPage(query: Parameters<DeviceService["history"]>[0]): HistoryPage;
+  /** Returns the newest `limit` changes of a state (at most 10,000). Throws like history(). */
+  stateHistory(query: StateQuery): StateTimeline;
   /** Returns the histograms that a device has reported. */
   deviceHistograms(id: string): readonly HistogramView[];
   /** Returns up to 64 histograms, merged over all devices by firmware and metric. */
