@@ -43,7 +43,11 @@ const State = Type.Object({
   class: ValueClass,
   unit: Type.Optional(Type.String()),
   isInverted: Type.Optional(Type.Boolean({ description: "The class applies while the value is false" })),
-  sentAs: Type.Optional(Type.Array(Type.String(), { description: "The device's words for false and true" })),
+  sentAs: Type.Optional(
+    Type.Unsafe<readonly [string, string]>(
+      Type.Array(Type.String(), { description: "The device's words for false and true" }),
+    ),
+  ),
   isReadOnly: Type.Optional(Type.Boolean()),
   accepts: Type.Optional(
     Type.Object(
