@@ -177,6 +177,7 @@ export function layersOf(
     isShared: () => ownership.isShared,
     serves: (device) => ownership.serves(device),
     heard: (device) => presence.heard(device),
+    alive: (device) => presence.alive(device),
     sampling: (device) => tracer?.sampling(device),
     opened: (device) => {
       if (ownership.serves(device)) features.greeted(device);
@@ -234,6 +235,7 @@ export function layersOf(
   const presence: PresenceBoard = new PresenceBoard({
     clock,
     silenceMs: limits.silenceMs,
+    onOverdue: (device) => ingest.askForSignOfLife(device),
     onChange: (device, deviceState) => {
       meter.gauge("tardigrade_devices_online", presence.onlineCount);
       features.presence(device, deviceState);

@@ -6,7 +6,7 @@ import type { Value } from "../../protocols/messages.generated.ts";
 import type { StateModel, WordPair } from "./device-model.ts";
 
 /** What decides on the words of a state. */
-export type Worded = Pick<StateModel, "class" | "isInverted" | "sentAs">;
+export type Worded = Partial<Pick<StateModel, "name" | "class" | "isInverted" | "sentAs">>;
 
 const ON_OFF: WordPair = ["off", "on"];
 const LITERALS: readonly WordPair[] = [ON_OFF, ["false", "true"]];
@@ -39,7 +39,9 @@ const CLASS_WORDS: ReadonlyMap<string | undefined, WordPair> = new Map(
 /** Returns the boolean that a word stands for. The device's own words come first, then those of the class. */
 export function truthOfWord(word: string, state: Worded = {}): boolean | undefined {
   const lower = word.trim().toLowerCase();
-  return truthIn([state.sentAs, classWordsOf(state)], lower) ?? truthIn(USUAL, lower);
+  // A contact is true when it is closed on some devices, and when it is open on others.
+  const usual = state.name?.includes("contact") ? LITERALS : USUAL;
+  return truthIn([state.sentAs, classWordsOf(state)], lower) ?? truthIn(usual, lower);
 }
 
 /** Returns whether two values are equal. Case does not count, and `ON`, `true` and `1` are the same. */
@@ -76,6 +78,12 @@ export function sentAsOf(off: unknown, on: unknown): Pick<StateModel, "sentAs"> 
   if (!isWord(off) || !isWord(on) || [off, on].every((one) => typeof comparableOf(one) === "number"))
     return {};
   return { sentAs: [off.toLowerCase(), on.toLowerCase()] };
+}
+
+/** Returns the field `sentAs` for a state that has sent a word such as "open". */
+export function usualSentAs(word: string): Pick<StateModel, "sentAs"> {
+  const [off, on] = USUAL.find((pair) => pair.includes(word.trim().toLowerCase())) ?? [];
+  return sentAsOf(off, on);
 }
 
 function classWordsOf({ class: named, isInverted }: Worded): WordPair | undefined {

@@ -8,7 +8,7 @@ const TITLE_CHARS_MAX = 200;
 
 export function titleOf({ site, status, update, alert }: Notification): string {
   const level = `${alert.severity.toUpperCase()}${update === undefined ? "" : " (update)"}`;
-  const title = `[${site}] ${status === "resolved" ? "Resolved" : level}: ${alert.summary ?? alert.message}`;
+  const title = `[${site}] ${status === "resolved" ? (alert.isPast ? "Past breach" : "Resolved") : level}: ${alert.summary ?? alert.message}`;
   return oneLine(title).slice(0, TITLE_CHARS_MAX).toWellFormed();
 }
 
@@ -24,6 +24,7 @@ export function factsOf(alert: AlertView): readonly (readonly [string, string])[
     raisedMs,
     sinceMs = raisedMs,
     clearedMs,
+    endedMs = clearedMs,
     devices = [],
     deviceCount = 0,
     gateways = [],
@@ -35,16 +36,14 @@ export function factsOf(alert: AlertView): readonly (readonly [string, string])[
     Where: [alert.place, ...gateways.map((name) => `node ${name}`)].filter(Boolean).join(", "),
     Since: localTime(sinceMs),
     Ended:
-      clearedMs === undefined
-        ? ""
-        : `${localTime(clearedMs)}, after ${duration(Math.max(clearedMs - sinceMs, 0))}`,
+      endedMs === undefined ? "" : `${localTime(endedMs)}, after ${duration(Math.max(endedMs - sinceMs, 0))}`,
     Suspect: alert.suspect,
     "Likely cause": alert.cause,
-    "Next step": clearedMs === undefined ? alert.advice : "",
+    "Next step": clearedMs === undefined || alert.isPast ? alert.advice : "",
     "Last values": values
       .map(
-        ({ device, metric, value, unit }) =>
-          `${deviceCount > 1 ? `${device} ` : ""}${metric} ${quantity(value, unit)}`,
+        ({ device, metric, value, unit, worst = value }) =>
+          `${deviceCount > 1 ? `${device} ` : ""}${metric} ${quantity(value, unit)}${worst === value ? "" : ` (worst ${quantity(worst, unit)})`}`,
       )
       .join(", "),
     Also: alert.effects?.join("; "),

@@ -45,6 +45,8 @@ export interface IngestOptions extends UnsequencedParts {
   readonly send: (device: string, message: Message) => void;
   /** Any valid message came from it. */
   readonly heard: (device: string) => void;
+  /** The system of a board has sent something by itself. */
+  readonly alive?: (device: string) => void;
   /** We speak for it: then what comes is no word of its own. */
   readonly isProxied: (device: string) => boolean;
   readonly stored: (device: string, life: number) => StoredDevice | undefined;

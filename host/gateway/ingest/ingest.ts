@@ -152,6 +152,12 @@ export class Ingest {
     for (const session of this.sessions.values()) if (session.open) this.#requests.hello(session);
   }
 
+  /** A board answers with a hello even if its app has nothing to send. */
+  askForSignOfLife(device: string): void {
+    const session = this.sessions.get(device);
+    if (session?.open && !this.#options.isProxied(device)) this.#askWanted(session);
+  }
+
   /** Asks known devices for a hello; after a start none has a session. */
   askHellos(isWanted: (device: string) => boolean): void {
     for (const session of this.sessions.values()) {
@@ -370,6 +376,7 @@ export class Ingest {
     if (session === undefined) return this.#stranger(device);
     // The base sends them at a pace of its own, which is not the rhythm of the app.
     if (message.kind !== "resources" && message.kind !== "updateStatus") this.#heard(device);
+    else this.#options.alive?.(device);
     if (message.kind === "pinStatus") this.#hearUptime(session, message);
     const { appender } = this.#options;
     if ("hlc" in message && message.hlc !== undefined && !appender.receiveStamp(message.hlc))

@@ -10,6 +10,8 @@ import { Rhythm } from "./presence-rhythm.ts";
 interface Presence {
   state: DeviceState;
   heardMs: number;
+  /** When its system last sent something at a pace of its own, which is not the rhythm of its app. */
+  aliveMs?: number;
   /** It said that it goes, or its connection ended, and nothing came since. */
   isGone: boolean;
   readonly rhythm: Rhythm;
@@ -25,12 +27,15 @@ export interface Heard {
 
 /** How often silence is looked for, in parts of the shortest silence that means something. */
 const LOOKS = 4;
+/** A silent device is asked this many looks before its limit. It is more than one, as a look may be late. */
+const ASKED_LOOKS = 1.25;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class PresenceBoard {
   readonly #clock: Clock;
   readonly #silenceMs: number;
   readonly #onChange: (device: string, state: DeviceState) => void;
+  readonly #onOverdue: ((device: string) => void) | undefined;
   readonly #devices = new Map<string, Presence>();
   /** Devices whose silence means something sooner or later than others'. */
   readonly #silences = new Map<string, number>();
@@ -42,7 +47,10 @@ export class PresenceBoard {
     readonly clock: Clock;
     readonly silenceMs: number;
     readonly onChange: (device: string, state: DeviceState) => void;
+    /** Called shortly before a silent device goes offline, so that it can be asked for a sign of life. */
+    readonly onOverdue?: (device: string) => void;
   }) {
+    this.#onOverdue = options.onOverdue;
     this.#clock = options.clock;
     this.#silenceMs = options.silenceMs;
     this.#onChange = options.onChange;
@@ -68,6 +76,13 @@ export class PresenceBoard {
       presence.isGone = false;
     }
     if (presence?.state !== "online") this.#set(device, "online");
+  }
+
+  /** Takes a sign of life that says nothing about the device's rhythm. */
+  alive(device: string): void {
+    const presence = this.#devices.get(device);
+    if (presence?.state === "online") presence.aliveMs = this.#clock.monotonicMs();
+    else if (presence?.isGone === false) this.heard(device);
   }
 
   /** The device's last will, or its own word. Only a device that was heard can be offline. */
@@ -138,7 +153,10 @@ export class PresenceBoard {
     const nowMs = this.#clock.monotonicMs();
     for (const [device, presence] of this.#devices) {
       if (presence.state !== "online") continue;
-      if (nowMs - presence.heardMs >= this.#limitMs(device, presence)) this.#set(device, "offline");
+      const silentMs = nowMs - Math.max(presence.heardMs, presence.aliveMs ?? NEVER);
+      const leftMs = this.#limitMs(device, presence) - silentMs;
+      if (leftMs <= 0) this.#set(device, "offline");
+      else if (leftMs <= (ASKED_LOOKS * this.#silenceMs) / LOOKS) this.#onOverdue?.(device);
     }
   }
 }

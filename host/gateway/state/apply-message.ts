@@ -25,6 +25,7 @@ import {
 import { addEstimated } from "./estimated-times.ts";
 import type { Histograms } from "./histograms.ts";
 import type { Interpreter } from "./interpreter.ts";
+import { noteLateData } from "./late-data.ts";
 import { lifeOf } from "./lives.ts";
 
 export type Positioned = LogRecord & {
@@ -190,12 +191,13 @@ function noteEstimate(
 function applyWords(
   row: DeviceRow,
   message: MessageOf<"event" | "log" | "error">,
-  { offset, stamp, source, context }: Positioned,
+  { offset, stamp, source, context, wallMs }: Positioned,
   effects: Effects,
 ): void {
   if (!applySequence(row, message, context?.life)) return;
   if (message.kind === "error") row.counts.errors += 1;
   const timeMs = timeOf(effects.interpreter.bootOf(row, message, { context, source }), message);
+  if (message.kind === "event") noteLateData(row, timeMs, wallMs);
   const error = message.kind === "error" ? { error: deviceErrorOf(message, stamp) } : {};
   const { boot, seq } = message;
   const backlog = (context?.isBacklog ?? message.originMs !== undefined) && { isBacklog: true };

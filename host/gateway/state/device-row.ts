@@ -17,6 +17,7 @@ import { interned } from "../interned.ts";
 import { addBoot, type BootClock, originBy, withOrigin } from "./boot-clocks.ts";
 import type { DesiredReplica } from "./desired-replica.ts";
 import type { EstimatedSpan } from "./estimated-times.ts";
+import { type LateData, noteLateData } from "./late-data.ts";
 import { ensureLife, findLife, hasEnded, type Lives, lifeOf } from "./lives.ts";
 import type { StateWords } from "./state-codes.ts";
 import type { StatedLoss } from "./stated-losses.ts";
@@ -88,6 +89,7 @@ export interface DeviceRow extends Lives {
   /** The metrics whose newest reading has a time that no gateway can correct. */
   fixedValues?: readonly string[];
   estimated?: readonly EstimatedSpan[];
+  late?: readonly LateData[];
   desired: Reported;
   /** Who wrote which key of it, where a site's gateways merge them. */
   replica?: DesiredReplica;
@@ -382,6 +384,7 @@ export function applyReadings(
   row.counts.readings += readings.length;
   for (const { metric, unit, timeMs, value } of readings) {
     if (metric === "__proto__") continue;
+    noteLateData(row, timeMs, wallMs);
     const known = row.values[metric];
     if (typeof known !== "object") row.values[metric] = { value, timeMs, unit };
     else if (timeMs >= known.timeMs || known.timeMs > wallMs + AHEAD_MS_MAX) {

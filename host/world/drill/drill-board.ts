@@ -1,4 +1,6 @@
 /** A virtual board with the shipped firmware and firmware/apps/drill, and what can be done to it. */
+import { Circuit } from "../../../boards/parts/circuit.ts";
+import { Ds18b20 } from "../../../boards/parts/ds18b20.ts";
 import { type BoardImage, VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { deviceTopic } from "../../../protocols/topic.ts";
 import type { Clock, Random } from "../../io/seams.ts";
@@ -21,6 +23,8 @@ export class DrillBoard {
   readonly board: VirtualBoard;
   /** Paused, the board is frozen while its connection stands. */
   readonly clock: SkewedClock;
+  /** Only the freezer has its probe connected. */
+  readonly probe = new Ds18b20({ pin: 22 });
   readonly #client: SimulatedClient;
   /** What the thermometer shows, of what is true. */
   shows = (celsius: number): number => celsius;
@@ -34,8 +38,10 @@ export class DrillBoard {
       client.publish(deviceTopic(DRILL_SITE, id, "up"), bytes);
       return true;
     };
+    const hasProbe = id === "freezer";
     const analog = (channel: number): number => {
-      if (channel > 0) return channel === 1 ? this.batteryPercent / 100 : Number(this.hasBug);
+      if (channel === 1) return this.batteryPercent / 100;
+      if (channel === 2) return this.hasBug ? 1 : Number(hasProbe) / 4;
       const celsius = 4 + Math.sin((2 * Math.PI * clock.monotonicMs()) / CYCLE_MS) + 0.4 * random.unit();
       return (this.shows(celsius) + 127) / 254;
     };
@@ -43,6 +49,7 @@ export class DrillBoard {
     this.clock = new SkewedClock(clock);
     this.board = new VirtualBoard({
       ...{ id, system, image, analog, clock: this.clock, random: () => random.u32() },
+      circuit: new Circuit(hasProbe ? [this.probe] : []),
       link: { kind: "message", send },
     });
     const receive = (bytes: Uint8Array): void => this.clock.run(() => this.board.receive(bytes));

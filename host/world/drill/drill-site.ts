@@ -50,6 +50,8 @@ export interface DrillSiteOptions extends Pick<DrillBoardParts, "system" | "imag
   readonly removed?: (box: BoxName) => Promise<void> | undefined;
   /** A further source of third-party devices, for one life of a box. */
   readonly source?: (box: BoxName) => ProxySource;
+  /** The ids of that source's devices. */
+  readonly sourceDevices?: readonly string[];
   /** Of every box. */
   readonly rollouts?: Pick<GatewayOptions, "transactions" | "releases">;
 }
@@ -210,7 +212,7 @@ export class DrillSite {
   /** Each device to its box, or to the next that runs. */
   async #deal(): Promise<void> {
     const runs = (name: BoxName): boolean => this.boxes[name].gateway !== undefined;
-    const shares = Map.groupBy(SERVED, (_, index) =>
+    const shares = Map.groupBy([...SERVED, ...(this.#options.sourceDevices ?? [])], (_, index) =>
       [...BOXES, ...BOXES].slice(index % BOXES.length).find(runs),
     );
     for (const [name, devices] of shares) if (name !== undefined) await this.#table.give(devices, name);

@@ -141,6 +141,9 @@ export const FAULTS: readonly DrillFault[] = [
     [7, 1],
     showing("shelf-3", () => 127),
   ),
+  fault("probe unplugged", "READING_STALE", "PART_MISSING", [3, 1], ({ boards: { freezer } }) =>
+    freezer.board.circuit.unplug(freezer.probe),
+  ),
   fault(
     "sensor cut off",
     "READING_IMPOSSIBLE",

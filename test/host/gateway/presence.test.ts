@@ -40,6 +40,8 @@ test("a board that reads every three minutes is online; one that stops is missed
     states.add(world.gateway.device("well")?.state);
   }
   expect([...states]).toEqual(["online"]);
+  // A board that has hung does not answer the gateway either.
+  world.devices.delete("well");
   await world.clock.advance(15 * MINUTE_MS);
   expect(world.gateway.device("well")?.state).toBe("offline");
 });

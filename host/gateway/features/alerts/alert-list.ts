@@ -8,10 +8,12 @@ export class AlertList {
   #byKey: ReadonlyMap<string, AlertView>;
   /** Ended, and in no records: from the log of an earlier version, or over before a leader stored them. */
   #unrecorded: readonly AlertView[];
+  readonly #startedMs: number;
   shown: readonly AlertView[] = [];
 
   constructor(logged: readonly AlertView[], nowMs: number) {
     this.#byKey = new Map();
+    this.#startedMs = nowMs;
     this.#unrecorded = logged.map((alert) => ended(alert, nowMs));
   }
 
@@ -37,7 +39,9 @@ export class AlertList {
     return [...vanished, ...alerts].flatMap((alert) => {
       const was = before.get(keyOf(alert));
       const isNews =
-        was === undefined ? isOpen(alert) : was !== alert && JSON.stringify(was) !== JSON.stringify(alert);
+        was === undefined
+          ? isOpen(alert) || (alert.isPast && (alert.clearedMs ?? 0) > this.#startedMs)
+          : was !== alert && JSON.stringify(was) !== JSON.stringify(alert);
       return isNews ? [[alert, was === undefined || isOpen(was) !== isOpen(alert)] as const] : [];
     });
   }

@@ -1,19 +1,21 @@
 /** Runs the life of alerts (lifecycle.ts) on one set of records, and has the notifier send what is stored. */
 
-import { changedAlerts, type Facts } from "./lifecycle.ts";
+import { isReported, REPORTED_MS, withReported } from "./closed-breaches.ts";
+import { type Changes, changedAlerts, type Facts } from "./lifecycle.ts";
 import { Notifier, type NotifierParts } from "./notifier.ts";
-import { isOpen, type KeptAlert, keyOf, type Records, viewOf } from "./records.ts";
+import { isOpen, type KeptAlert, keyOf, type Records, type Table, viewOf } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
 import type { AlertView, Remark } from "./types.ts";
 import { WriteBehind } from "./write-behind.ts";
 
 /** Resolved alerts that are kept; five times as many while a receiver has not got them. */
 export const RESOLVED_MAX = 200;
+const UNSHOWN_TABLES: ReadonlySet<Table> = new Set(["patience", "clocks", "sent", "reported", "rules"]);
 const LEADER_MS = 3_000;
 
 export interface ManagerParts extends Omit<NotifierParts, "receivers"> {
   readonly settings: () => AlertSettings;
-  readonly silences: () => Facts["silences"];
+  readonly silencesAt: Facts["silencesAt"];
   /** step() is due. */
   readonly onChange: () => void;
   /** A write failed, and may have been done: the records are to be read again before the next. */
@@ -23,6 +25,7 @@ export interface ManagerParts extends Omit<NotifierParts, "receivers"> {
 export class AlertManager {
   readonly records: Records;
   readonly conditions: WriteBehind<"conditions">;
+  readonly closed: WriteBehind<"closed">;
   readonly notifier: Notifier;
   readonly #parts: ManagerParts;
   readonly #views = new WeakMap<KeptAlert, AlertView>();
@@ -36,28 +39,36 @@ export class AlertManager {
     this.#startedMs = parts.clock.monotonicMs();
     this.records = parts.records;
     this.conditions = new WriteBehind(parts.records, "conditions", parts.onChange);
+    this.closed = new WriteBehind(parts.records, "closed", parts.onChange);
     this.notifier = new Notifier({ ...parts, receivers: () => parts.settings().receivers });
     parts.records.onChange = (table) => {
-      if (table !== "patience" && table !== "clocks" && table !== "sent") parts.onChange();
+      if (!UNSHOWN_TABLES.has(table)) parts.onChange();
     };
   }
 
   /** The alerts as they are now, stored or not yet. An unchanged one is the same object as before. */
   step(): readonly AlertView[] {
-    const { records, clock, settings, silences, leads } = this.#parts;
+    const { records, clock, settings, silencesAt, leads } = this.#parts;
     const stores = leads() && !this.#isStoring;
     const alerts = new Map(records.all("alerts"));
     let serial = Math.max(0, ...records.all("sent").values());
     for (const { history } of alerts.values())
       for (const step of history) serial = Math.max(serial, step.serial ?? 0);
-    const changed = changedAlerts({
-      ...{ alerts, serial, conditions: this.conditions.all(), silences: silences(), nowMs: clock.wallMs() },
+    const { changed, settled } = changedAlerts({
+      alerts,
+      serial,
+      conditions: this.conditions.all(),
+      closed: this.closed.all(),
+      silences: silencesAt(clock.wallMs()),
+      silencesAt,
+      sent: records.all("sent"),
+      nowMs: clock.wallMs(),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       ageOf: this.#ages(),
       acknowledgements: records.all("acknowledgements"),
       settings: stores ? settings() : { ...settings(), receivers: [] },
     });
-    if (stores && changed.size > 0) void this.#store(changed);
+    if (stores && changed.size + settled.size > 0) void this.#store({ changed, settled });
     else this.notifier.wake();
     // What is one alert, and when it ended, is for the leader to say; unless it says nothing.
     for (const [key, alert] of changed) {
@@ -92,18 +103,32 @@ export class AlertManager {
     };
   }
 
-  async #store(changed: ReadonlyMap<string, KeptAlert>): Promise<void> {
+  async #store({ changed, settled }: Changes): Promise<void> {
     const { records, onChange, onDoubt } = this.#parts;
     this.#isStoring = true;
     try {
       await records.replace("alerts", changed);
       this.notifier.wake();
+      if (settled.size > 0) await this.#settle(settled);
       await this.#prune();
     } catch {
       onDoubt();
     }
     this.#isStoring = false;
     onChange();
+  }
+
+  /** A breach is removed only after its alert and its span are stored, so that a crash cannot lose it. */
+  async #settle(settled: Changes["settled"]): Promise<void> {
+    const { records, clock } = this.#parts;
+    const reported = new WriteBehind(records, "reported");
+    for (const [id, spans] of records.all("reported"))
+      if (spans.every(([, endedMs]) => endedMs < clock.wallMs() - REPORTED_MS)) reported.set(id, undefined);
+    for (const { id, breach, outcome } of settled.values())
+      if (outcome !== "withdraw") reported.set(id, withReported(reported.get(id) ?? [], breach));
+    await reported.write();
+    for (const [key, { id, breach, outcome }] of settled)
+      if (outcome === "withdraw" || isReported(records, id, breach)) this.closed.set(key, undefined);
   }
 
   async #prune(): Promise<void> {

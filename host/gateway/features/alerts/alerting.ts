@@ -24,7 +24,7 @@ export interface AlertingOptions {
   readonly file: FileRecords;
   readonly site: SiteAlerts | undefined;
   readonly settings: () => AlertSettings;
-  readonly recurring: () => readonly Silence[];
+  readonly recurring: (timeMs: number) => readonly Silence[];
   /** `isTurn`: it began or ended. */
   readonly onAlert: (alert: AlertView, isTurn: boolean) => void;
 }
@@ -52,8 +52,11 @@ export class Alerting {
     };
     const parts = {
       ...{ ...host, settings, onChange },
-      silences: () =>
-        new Map([...this.site.records.all("silences"), ...recurring().map((one) => [one.id, one] as const)]),
+      silencesAt: (timeMs: number) =>
+        new Map([
+          ...this.site.records.all("silences"),
+          ...recurring(timeMs).map((one) => [one.id, one] as const),
+        ]),
       onDoubt: () => this.#leadership?.reload(),
     };
     this.own = new AlertManager({ ...parts, records: file, leads: () => true });
@@ -98,6 +101,8 @@ export class Alerting {
   /** Tries again what could not be stored; a disk or a store that fails has its own alert. */
   async save(): Promise<void> {
     void this.site.conditions.write();
+    void this.site.closed.write();
+    await this.own.closed.write();
     await this.own.conditions.write();
     await this.own.records.flush().catch(() => undefined);
   }

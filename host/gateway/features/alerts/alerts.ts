@@ -16,6 +16,7 @@ import { DeviceErrors } from "./device-errors.ts";
 import { FileRecords } from "./file-records.ts";
 import { isOpen, keyOf } from "./records.ts";
 import { occurrences } from "./recurring.ts";
+import { previewRule } from "./rules/preview.ts";
 import { type AlertSettings, type AlertsOptions, DEFAULT_SETTINGS, type Receiver } from "./settings.ts";
 import { Silences } from "./silences.ts";
 import type { AlertService, ReceiverTest, Silence } from "./types.ts";
@@ -24,16 +25,15 @@ import { boxesWatch } from "./watches/boxes.ts";
 import { clockWatch } from "./watches/clock.ts";
 import { crashesWatch } from "./watches/crashes.ts";
 import { diskForecastWatch } from "./watches/disk-forecast.ts";
-import { eventsWatch } from "./watches/events.ts";
 import { Findings } from "./watches/findings.ts";
 import { idleRulesWatch } from "./watches/idle-rules.ts";
 import { machineWatch } from "./watches/machine.ts";
 import { proxyWatch } from "./watches/proxy.ts";
-import { readingsWatch } from "./watches/readings.ts";
 import { reportsWatch } from "./watches/reports.ts";
 import { resourcesWatch } from "./watches/resources.ts";
+import { rulesWatch } from "./watches/rules.ts";
+import { sensorsWatch } from "./watches/sensors.ts";
 import { silenceWatch } from "./watches/silence.ts";
-import { statesWatch } from "./watches/states.ts";
 
 const WATCHES = [
   reportsWatch,
@@ -42,9 +42,8 @@ const WATCHES = [
   clockWatch,
   crashesWatch,
   silenceWatch,
-  readingsWatch,
-  statesWatch,
-  eventsWatch,
+  sensorsWatch,
+  rulesWatch,
   idleRulesWatch,
   resourcesWatch,
   diskForecastWatch,
@@ -69,8 +68,8 @@ export function alerts(
     const logged = new Set(projection.alerts.map(keyOf));
     const alertLog = new AlertLog(appender, monitor);
     const topic = alertTopic(host, () => alerting.alerts());
-    const recurring = (): readonly Silence[] =>
-      occurrences(settings().maintenance, host.timeZone, host.clock.wallMs());
+    const recurring = (timeMs = host.clock.wallMs()): readonly Silence[] =>
+      occurrences(settings().maintenance, host.timeZone, timeMs);
     const alerting: Alerting = new Alerting(host, {
       ...{ file, site, settings, recurring },
       onAlert: (alert, isTurn) => {
@@ -125,6 +124,7 @@ export function alerts(
         silences: () => silences.list(),
         silence: (request) => silences.add(request),
         unsilence: (id, remark) => silences.end(id, remark),
+        previewRule: (rule) => previewRule(rule, host),
         testReceivers: () => Promise.all(settings().receivers.map((one) => testReceiver(one, host))),
       },
       close: () => {

@@ -75,13 +75,16 @@ export function lingering({ explains, clearedMs }: KeptAlert, nowMs: number): Ke
 }
 
 /** Who has an alert keeps it, whatever breaks later. A long list does not name all. */
-function isNamedIn(alert: KeptAlert | undefined, { device }: Condition): boolean {
+export function isNamedIn(
+  alert: Pick<KeptAlert, "devices" | "deviceCount"> | undefined,
+  { device }: Condition,
+): boolean {
   const { devices = [], deviceCount = 0 } = alert ?? {};
   return (
     alert !== undefined && (device === undefined || devices.includes(device) || deviceCount > devices.length)
   );
 }
 
-function beganWith({ sinceMs, slackMs = 0 }: Condition, atMs: number): boolean {
+export function beganWith({ sinceMs, slackMs = 0 }: Condition, atMs: number): boolean {
   return Math.abs(atMs - sinceMs) <= TOGETHER_MS + Math.min(slackMs, SLACK_MS_MAX);
 }

@@ -6,17 +6,20 @@
  *      │          └── notified again when it worsens, grows or repeats (updates.ts)
  *      └── silenced, maintenance: nothing is sent until that ends
  */
+import { settleBreaches } from "./closed-breaches.ts";
 import { type Incident, incidentsOf, lingering } from "./grouping.ts";
 import { matches, rankOf } from "./match.ts";
-import { type Condition, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
+import { type Condition, hasEnded, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";
 import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
-import { describe, labelsOf } from "./wording.ts";
+import { describe, labelsOf, spanOf } from "./wording.ts";
 
 /** Beyond it the oldest step that nobody is sent makes room. */
 const STEPS_MAX = 48;
 /** After a start the watches have looked again by then; what broke as the box shut down is over. */
 const RECHECK_MS = 45_000;
+/** A notification that is younger than this may still be on its way. */
+const DELIVERY_MS = 15_000;
 const EXPLAINS_MAX = 32;
 
 export interface Facts {
@@ -24,6 +27,10 @@ export interface Facts {
   readonly conditions: ReadonlyMap<string, Condition>;
   readonly acknowledgements: ReadonlyMap<string, Tables["acknowledgements"]>;
   readonly silences: ReadonlyMap<string, Tables["silences"]>;
+  /** Returns the silences with the occurrences that the recurring ones had at a time. */
+  readonly silencesAt: (timeMs: number) => Facts["silences"];
+  readonly closed: ReadonlyMap<string, Tables["closed"]>;
+  readonly sent: ReadonlyMap<string, Tables["sent"]>;
   readonly settings: AlertSettings;
   /** The highest that was given. */
   readonly serial: number;
@@ -33,8 +40,14 @@ export interface Facts {
   readonly ageOf: (id: string, timeMs: number) => number;
 }
 
-/** The alerts that change, in the order of their serials. */
-export function changedAlerts(facts: Facts): Map<string, KeptAlert> {
+export interface Changes {
+  /** The alerts that change, in the order of their serials. */
+  readonly changed: ReadonlyMap<string, KeptAlert>;
+  /** The closed breaches that are dealt with once those alerts are stored. */
+  readonly settled: Facts["closed"];
+}
+
+export function changedAlerts(facts: Facts): Changes {
   const { alerts, settings, nowMs } = facts;
   const heeded = [...facts.conditions].filter(([, one]) => !settings.ignore.some((it) => matches(it, one)));
   const incidents = incidentsOf([...alerts.values()], new Map(heeded), nowMs);
@@ -44,13 +57,16 @@ export function changedAlerts(facts: Facts): Map<string, KeptAlert> {
   for (const incident of incidents) {
     const before = incident.alert ?? raised(incident, ids, alerts);
     const next = incident.members.length === 0 ? resolved(before, facts) : continued(before, incident, facts);
-    if (JSON.stringify(next) === JSON.stringify(incident.alert)) continue;
+    if (JSON.stringify(next) !== JSON.stringify(incident.alert)) changed.set(keyOf(next), next);
+  }
+  const settled = settleBreaches(facts, changed);
+  for (const next of changed.values()) {
     const history = next.history.map((step) =>
       step.to === undefined || step.serial !== undefined ? step : { ...step, serial: ++serial },
     );
     changed.set(keyOf(next), { ...next, history });
   }
-  return changed;
+  return { changed, settled };
 }
 
 function raised(incident: Incident, ids: Set<string>, alerts: Facts["alerts"]): KeptAlert {
@@ -68,17 +84,19 @@ function resolved({ silence, notified, peak, ...last }: KeptAlert, facts: Facts)
   // These describe only the device that recovered last.
   const { place, suspect, values, ...general } = last;
   const alert = peak === undefined ? last : { ...general, ...peak };
-  const to = [...receiversOf(alert.history)];
+  const to = [...new Set(alert.history.flatMap(({ to = [], missed = [] }) => [...to, ...missed]))];
   const step = { step: "resolved", timeMs: facts.nowMs, ...(to.length > 0 && { to }) } as const;
   return { ...alert, state: "resolved", clearedMs: facts.nowMs, history: [...answered(alert, facts), step] };
 }
 
 function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAlert {
   const { id, raisedMs, group, sinceMs } = alert;
+  const { members } = incident;
+  const lasting = members.filter((one) => !hasEnded(one));
   const described = describe(incident);
-  const history = answered(alert, facts);
+  const history = answered(alert, facts).map((step) => (lasting.length === 0 ? recalled(step, facts) : step));
   const isAcknowledged = facts.acknowledgements.has(keyOf(alert));
-  const silence = silenceOf(id, incident.members, facts);
+  const silence = silenceOf(id, lasting.length > 0 ? lasting : members, facts);
   const muted = silence && (silence.kind === "silence" ? "silenced" : "maintenance");
   if (silence?.id !== alert.silence) {
     if (history.length >= STEPS_MAX)
@@ -91,9 +109,9 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const { code, severity } = described;
   const steps =
     muted || isAcknowledged ? [] : notifyingSteps({ ...alert, severity, history }, incident, facts);
-  const { members } = incident;
   const isAnnounced = steps.length > 0;
-  const update = muted ? undefined : updateStep(alert, { members, severity, isAnnounced }, facts);
+  const update =
+    muted || lasting.length === 0 ? undefined : updateStep(alert, { members, severity, isAnnounced }, facts);
   const isRenamed = update?.update === "worsened" || (isAnnounced && alert.notifiedAs === undefined);
   const notifiedAs = isRenamed ? { code, severity } : alert.notifiedAs;
   // An alert that an earlier version has sent does not say what it was about then.
@@ -104,6 +122,7 @@ function continued(alert: KeptAlert, incident: Incident, facts: Facts): KeptAler
   const labels = isAnnounced && alert.notifiedAs === undefined ? labelsOf(members) : alert.labels;
   return {
     ...{ id, ...described, raisedMs, sinceMs, group },
+    ...spanOf(members),
     state: muted ?? (isAcknowledged ? "acknowledged" : "raised"),
     ...(silence && { silence: silence.id }),
     ...(notifiedAs && { notifiedAs }),
@@ -165,6 +184,13 @@ function withUpdate(history: readonly KeptStep[], update: KeptStep): readonly Ke
   return [...kept, update];
 }
 
+/** Takes a notification back from the receivers that have failed to take it. */
+function recalled(step: KeptStep, { sent, nowMs }: Facts): KeptStep {
+  const { to = [], serial = 0, timeMs } = step;
+  const missed = nowMs - timeMs < DELIVERY_MS ? [] : to.filter((name) => (sent.get(name) ?? 0) < serial);
+  return missed.length === 0 ? step : { ...step, to: to.filter((name) => !missed.includes(name)), missed };
+}
+
 function receiversOf(history: readonly KeptStep[]): ReadonlySet<string> {
   return new Set(history.flatMap((step) => step.to ?? []));
 }
@@ -212,7 +238,9 @@ function notifyingSteps(
   const isUnchecked = uptimeMs < RECHECK_MS && (beganMs < nowMs - uptimeMs || beganMs > nowMs);
   const isUrgent = severity === "fatal" || members.some((one) => one.isUrgent);
   if ((ageMs < settings.waitSeconds * 1000 || isUnchecked) && !isUrgent) return [];
-  const all = [...members, ...effects];
+  // Smoke that lasted only an instant is still sent at once. Other breaches that have ended wait to close.
+  const isFresh = isUrgent && history.length === 1 && ageMs < RECHECK_MS;
+  const all = [...members, ...effects].filter((one) => isFresh || !hasEnded(one));
   // A pulled cable is a warning, but whoever wants to know of silent devices must hear of it.
   const rank = all.reduce((most, one) => Math.max(most, rankOf(one.severity)), 0);
   const notified = receiversOf(history);

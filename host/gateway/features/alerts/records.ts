@@ -1,5 +1,7 @@
 /** What is kept of alerts: in a file by a gateway that is alone, in the replicated store by a site. */
+
 import type { Severity } from "../../../../protocols/table.ts";
+import type { Breach } from "./rules/track.ts";
 import type { AlertLabels, AlertStep, AlertView, LastValue, Remark, Silence } from "./types.ts";
 
 /** Something that is wrong with one device or one box. It stands until somebody sees that it is over. */
@@ -33,11 +35,23 @@ export interface Condition {
   /** While a condition stands whose key or `explains` is among these, this one is only its effect. */
   readonly follows?: readonly string[];
   readonly explains?: readonly string[];
+  /** What a rule has found. Late data may move its start, whereas `sinceMs` above stays. */
+  readonly breach?: Breach;
+  /** The version of the check that found the breach. */
+  readonly version?: string;
+}
+
+export interface ClosedBreach extends Condition {
+  readonly breach: Breach;
+  /** Only "report" may notify anybody. "withdraw" says that the breach did not happen after all. */
+  readonly outcome: "report" | "record" | "withdraw";
 }
 
 export interface KeptStep extends AlertStep {
   /** Its place among all notifications of the site. */
   readonly serial?: number;
+  /** The receivers that had not taken it when the breach ended. They get a relapse, or the end. */
+  readonly missed?: readonly string[];
   /** The code and severity under which the receivers knew the alert before it worsened. */
   readonly replaces?: Pick<AlertView, "code" | "severity">;
 }
@@ -56,6 +70,8 @@ export interface Notified {
 export interface KeptAlert extends AlertView {
   readonly group: string;
   readonly sinceMs: number;
+  /** When its first breach began. People see this, and `sinceMs` only groups the conditions. */
+  readonly beganMs?: number;
   /** What effects may follow from, and when each ended; null while it lasts. */
   readonly explains: readonly (readonly [cause: string, endedMs: number | null])[];
   readonly history: readonly KeptStep[];
@@ -80,6 +96,12 @@ export interface Patience {
 export interface Tables {
   /** By id, with `@box` where each box has its own. Written by who serves the device, or by the box. */
   readonly conditions: Condition;
+  /** The node that serves a device adds these, and the leader removes them (closed-breaches.ts). */
+  readonly closed: ClosedBreach;
+  /** The spans of the breaches that the leader has dealt with, by the id of their condition. */
+  readonly reported: readonly (readonly [sinceMs: number, endedMs: number])[];
+  /** Since when the site has had each version of a rule. */
+  readonly rules: number;
   /** By keyOf(). Written by the leader alone, as is `sent`. */
   readonly alerts: KeptAlert;
   /** The last serial that each receiver has taken. */
@@ -115,6 +137,10 @@ export function isOpen({ clearedMs }: AlertView): boolean {
   return clearedMs === undefined;
 }
 
+export function hasEnded({ breach }: Condition): boolean {
+  return breach?.endedMs !== undefined;
+}
+
 export function viewOf({
   group,
   explains,
@@ -122,10 +148,15 @@ export function viewOf({
   notified,
   labels,
   peak,
+  beganMs,
   history,
   ...view
 }: KeptAlert): AlertView {
-  return { ...view, history: history.map(({ serial, replaces, ...step }) => step) };
+  return {
+    ...view,
+    sinceMs: beganMs ?? view.sinceMs,
+    history: history.map(({ serial, replaces, missed, ...step }) => step),
+  };
 }
 
 /** Tables by name; those of a later version are kept as they are. */

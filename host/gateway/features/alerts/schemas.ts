@@ -62,6 +62,8 @@ const Value = Type.Object({
   value: Type.Number(),
   unit: Type.String(),
   timeMs: TimeMs("When it was measured"),
+  worst: Type.Optional(Type.Number({ description: "The value that was furthest beyond the limit" })),
+  worstMs: Type.Optional(TimeMs("When the worst value was measured")),
 });
 
 const Step = Type.Object({
@@ -82,6 +84,10 @@ export const Alert = Type.Object(
     raisedMs: TimeMs("When the alert was raised"),
     clearedMs: Type.Optional(TimeMs("When the alert ended")),
     sinceMs: Type.Optional(TimeMs("When the problem began")),
+    endedMs: Type.Optional(TimeMs("When the value became good again")),
+    isPast: Type.Optional(
+      Type.Boolean({ description: "The breach was over before anybody could be notified" }),
+    ),
     state: Type.Optional(oneOf(ALERT_STATES)),
     summary: Text,
     cause: Text,

@@ -1,5 +1,8 @@
 /** What a gateway answers about the alerts of its site. Every box of a site answers the same. */
+
 import type { Severity } from "../../../../protocols/table.ts";
+import type { RulePreview } from "../rule-preview/types.ts";
+import type { Rule } from "./settings.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
 export type AlertState = (typeof ALERT_STATES)[number];
@@ -28,6 +31,9 @@ export interface LastValue {
   readonly value: number;
   readonly unit: string;
   readonly timeMs: number;
+  /** The value that was furthest beyond the rule's limit, and its time. */
+  readonly worst?: number;
+  readonly worstMs?: number;
 }
 
 /**
@@ -53,6 +59,10 @@ export interface AlertView {
   readonly suspect?: string;
   /** When the fault began, which is before it was noticed. */
   readonly sinceMs?: number;
+  /** When the value became good again. The alert stays open a little longer, in case of a relapse. */
+  readonly endedMs?: number;
+  /** The breach was over before anybody could be notified, so receivers get it only as resolved. */
+  readonly isPast?: boolean;
   /** The first hundred of the `deviceCount` affected devices. */
   readonly devices?: readonly string[];
   readonly deviceCount?: number;
@@ -124,6 +134,8 @@ export interface AlertService {
   silence(request: SilenceRequest): Promise<Silence>;
   /** Rejects with NOT_FOUND. */
   unsilence(id: string, remark: Remark): Promise<void>;
+  /** Returns when a rule would have fired in the last seven days. Rejects with REQUEST_INVALID. */
+  previewRule(rule: Omit<Rule, "name">): Promise<RulePreview>;
   /** Sends each receiver a test from this box, once. */
   testReceivers(): Promise<readonly ReceiverTest[]>;
 }

@@ -3,7 +3,7 @@
 import type { Incident } from "./grouping.ts";
 import { KINDS, type Kind } from "./kinds.ts";
 import { rankOf } from "./match.ts";
-import type { Condition } from "./records.ts";
+import { type Condition, hasEnded, type KeptAlert } from "./records.ts";
 import type { AlertLabels, AlertView } from "./types.ts";
 
 const DEVICES_MAX = 100;
@@ -11,12 +11,16 @@ const NAMED_MAX = 3;
 const VALUES_MAX = 8;
 const EFFECTS_MAX = 8;
 
-export function describe({ members, effects }: Incident): Omit<AlertView, "id" | "raisedMs"> {
-  const worst = members.reduce((one, other) => (rankOf(other.severity) > rankOf(one.severity) ? other : one));
+export function describe({
+  members,
+  effects,
+}: Pick<Incident, "members" | "effects">): Omit<AlertView, "id" | "raisedMs"> {
+  const present = members.every(hasEnded) ? members : members.filter((one) => !hasEnded(one));
+  const worst = present.reduce((one, other) => (rankOf(other.severity) > rankOf(one.severity) ? other : one));
   const [devices, gateways] = [namesOf(members, "device"), namesOf(members, "gateway")];
   const kind = (KINDS as Readonly<Record<string, Kind>>)[worst.code];
   const { cause, advice } = { ...kind, ...worst, ...(devices.length > 1 && kind?.together) };
-  const summary = summaryOf(members, worst);
+  const summary = summaryOf(present, worst);
   // Of one among several it explains little.
   const suspect = devices.length > 1 ? commonSuspect(members) : worst.suspect;
   const place = commonPlace(members);
@@ -35,6 +39,15 @@ export function describe({ members, effects }: Incident): Omit<AlertView, "id" |
     ...(values.length > 0 && { values: values.slice(0, VALUES_MAX) }),
     ...(effects.length > 0 && { effects: byGroup.map((alike) => summaryOf(alike, alike[0] as Condition)) }),
   };
+}
+
+/** Returns when the first of these breaches began, and when the last ended if all have. */
+export function spanOf(members: readonly Condition[]): Pick<KeptAlert, "beganMs" | "endedMs"> {
+  const breaches = members.flatMap(({ breach }) => breach ?? []);
+  if (breaches.length === 0) return {};
+  const beganMs = breaches.reduce((ms, { sinceMs }) => Math.min(ms, sinceMs), Number.POSITIVE_INFINITY);
+  if (!members.every(hasEnded)) return { beganMs };
+  return { beganMs, endedMs: breaches.reduce((ms, { endedMs = 0 }) => Math.max(ms, endedMs), 0) };
 }
 
 /** Returns what all of these conditions have in common. */

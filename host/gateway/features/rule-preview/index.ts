@@ -1,4 +1,4 @@
-/** Rule preview: when an alert rule would have fired on the stored readings. */
+/** Rule preview: when an alert rule would have fired on the stored readings, states or events. */
 import { Type } from "typebox";
 import { operation } from "../../operations/operation.ts";
 import { Count, fields, TimeMs } from "../../operations/schema-parts.ts";
@@ -6,23 +6,12 @@ import { Alerts } from "../alerts/config.ts";
 import { declareFeature } from "../declaration.ts";
 
 const Rule = Alerts.properties.rules.items;
-const Condition = Type.Pick(Rule, [
-  "metric",
-  "device",
-  "tag",
-  "place",
-  "above",
-  "below",
-  "risesPerMinute",
-  "fallsPerMinute",
-  "staleSeconds",
-  "objective",
-]);
+const Condition = Type.Omit(Rule, ["name", "severity", "advice", "forSeconds"]);
 
 export const rulePreview = declareFeature({
   operations: [
     operation({
-      summary: "Returns when an alert rule on a metric would have fired in the last seven days",
+      summary: "Returns when an alert rule would have fired in the last seven days",
       role: "operator",
       input: fields({ ...Condition.properties, forSeconds: Type.Optional(Rule.properties.forSeconds) }),
       output: Type.Object({
@@ -31,13 +20,17 @@ export const rulePreview = declareFeature({
         fromMs: TimeMs("Since when all readings of those devices were replayed"),
         count: Count,
         newest: Type.Array(
-          Type.Object({ device: Type.String(), sinceMs: TimeMs("When it began"), summary: Type.String() }),
+          Type.Object({
+            device: Type.String(),
+            sinceMs: TimeMs("When it began"),
+            endedMs: Type.Optional(TimeMs("When it ended")),
+            summary: Type.String(),
+          }),
         ),
       }),
       mqtt: { verb: "rule/preview" },
       http: { method: "POST", path: "/api/rules/preview", id: "previewRule" },
-      handle: async (rule, { service, clock }) =>
-        (await import("./preview.ts")).previewRule(rule, service, clock),
+      handle: (rule, { service }) => service.previewRule(rule),
     }),
   ] as const,
 });

@@ -2,6 +2,7 @@
 export interface Firing {
   readonly device: string;
   readonly sinceMs: number;
+  readonly endedMs?: number;
   readonly summary: string;
 }
 

@@ -15,7 +15,7 @@
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { timeOfLocal } from "../../../core/time-zone.ts";
 import type { MetricMeaning } from "../../device-model.ts";
-import { sentAsOf } from "../../value-words.ts";
+import { sentAsOf, usualSentAs } from "../../value-words.ts";
 import type { Decoder, Publish } from "./decoder.ts";
 import { slugOf } from "./decoder.ts";
 import { type Json, leavesOf } from "./payload.ts";
@@ -181,7 +181,12 @@ function apply(
       const word = String(value);
       // The word that a control publishes for on means on, even if it is a number.
       const truth = word === control?.on ? true : word === control?.off ? false : stateOf(value);
-      said.state(name, truth, { ...about, ...sentAsOf(control?.off, control?.on), ...(unit && { unit }) });
+      said.state(name, truth, {
+        ...about,
+        ...usualSentAs(word),
+        ...sentAsOf(control?.off, control?.on),
+        ...(unit && { unit }),
+      });
     } else if (metric !== undefined && event === undefined)
       said.ignore(path, "The rule wants a number here.");
   }

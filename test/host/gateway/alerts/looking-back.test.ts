@@ -1,6 +1,5 @@
 /** What alerts say about the past: a rule's preview, and an outage that has ended. */
 import { expect, test } from "vitest";
-import { previewRule } from "../../../../host/gateway/features/rule-preview/preview.ts";
 import { alertRig, MINUTE } from "../../../support/alert-rig.ts";
 
 test("a preview finds the same alerts as the running rule did", async () => {
@@ -14,10 +13,13 @@ test("a preview finds the same alerts as the running rule did", async () => {
     celsius = at % 2 === 0 ? 4 : 14;
     await pass(minutes * MINUTE);
   }
-  const preview = (more = {}) => world.settle(previewRule({ ...rule, ...more }, world.gateway, world.clock));
+  const preview = (more = {}) => world.settle(world.gateway.previewRule({ ...rule, ...more }));
   const { newest, ...counts } = await preview();
   expect(counts).toMatchObject({ devices: 2, checked: 2, count: 2 });
-  expect(newest[0]).toMatchObject({ device: "freezer", summary: "is 14 °C, above 10 °C" });
+  expect(newest[0]).toMatchObject({
+    device: "freezer",
+    summary: "was above 10 °C for 3 min, and reached 14 °C",
+  });
   const times = (list: readonly { sinceMs?: number }[]) =>
     list.map(({ sinceMs = 0 }) => Math.floor(sinceMs / 1000)).sort();
   expect(times(newest)).toEqual(times(world.gateway.alerts()));

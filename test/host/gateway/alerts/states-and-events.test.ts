@@ -109,6 +109,7 @@ describe("rules on states", () => {
     [{ state: "s", equals: true }, false, true],
     [{ state: "S", equals: "ON" }, false, true],
     [{ state: "s", equals: "jammed" }, "locked", "Jammed"],
+    [{ state: "s", equals: "open" }, false, true],
     [{ state: "s", notEquals: 0 }, 0, 17],
     [{ state: "s", below: 5 }, "", 4],
     [{ metric: "s", above: 0 }, false, true],

@@ -12,6 +12,11 @@ import type { WriteBehind } from "../write-behind.ts";
 const VALUES_MAX = 6;
 /** Searches for a suspect in ten seconds: a fleet that breaks at once has one. */
 const SEARCHES_MAX = 20;
+/**
+ * A condition whose values have changed is written again after this long. With very many conditions it takes
+ * longer, so that the records get a bounded number of writes each second.
+ */
+const REFRESH_MS = { least: 30_000, perCondition: 200, most: 600_000 };
 const CODES = { ...ERRORS, ...KINDS };
 
 export interface Finding extends Partial<Omit<Condition, "id">> {
@@ -23,6 +28,8 @@ export class Findings {
   readonly conditions: WriteBehind<"conditions">;
   readonly #host: GatewayHost;
   readonly #gateway: string | undefined;
+  /** When this node last wrote each condition, by the monotonic clock. */
+  readonly #writtenMs = new Map<string, number>();
   #searchesMs: readonly number[] = [];
 
   constructor(host: GatewayHost, conditions: WriteBehind<"conditions">, gateway: string | undefined) {
@@ -50,8 +57,7 @@ export class Findings {
   }
 
   ofDevice(id: string, row: DeviceRow, finding: Finding): void {
-    if (isNews(finding, this.conditions.get(id)))
-      this.#set(id, id, { device: row.id, values: valuesOf(row), ...finding });
+    if (this.#isDue(id, finding)) this.#set(id, id, { device: row.id, values: valuesOf(row), ...finding });
   }
 
   ofSite(id: string, finding: Finding): void {
@@ -59,6 +65,7 @@ export class Findings {
   }
 
   clear(key: string): void {
+    this.#writtenMs.delete(key);
     this.conditions.set(key, undefined);
   }
 
@@ -74,18 +81,44 @@ export class Findings {
     }
   }
 
-  #set(key: string, id: string, finding: Finding): void {
-    const known = this.conditions.get(key);
-    if (!isNews(finding, known) && known?.message === finding.message) return;
+  /** Returns the condition that a finding stands for. One that is `known` keeps its place in its alert. */
+  conditionOf(id: string, finding: Finding, known: Condition | undefined): Condition {
     const nowMs = this.#host.clock.wallMs();
-    const suspect = known === undefined ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known.suspect;
-    this.conditions.set(key, {
+    const isNew = known === undefined && !finding.breach?.isClosed;
+    const suspect = isNew ? this.#suspectOf({ sinceMs: nowMs, ...finding }) : known?.suspect;
+    return {
       ...(suspect && { suspect }),
-      ...{ id, group: id, severity: CODES[finding.code].severity, sinceMs: nowMs, foundMs: nowMs },
+      id,
+      group: id,
+      severity: CODES[finding.code].severity,
+      sinceMs: nowMs,
+      foundMs: nowMs,
       ...notesOf(this.#host.row(finding.device ?? "")),
       ...finding,
       ...(known && { sinceMs: known.sinceMs, foundMs: known.foundMs }),
-    });
+    };
+  }
+
+  #set(key: string, id: string, finding: Finding): void {
+    const known = this.conditions.get(key);
+    if (!this.#isDue(key, finding) && known?.message === finding.message) return;
+    this.#writtenMs.set(key, this.#host.clock.monotonicMs());
+    this.conditions.set(key, this.conditionOf(id, finding, known));
+  }
+
+  #isDue(key: string, finding: Finding): boolean {
+    const known = this.conditions.get(key);
+    if (known === undefined || isNews(finding, known)) return true;
+    const { code, severity = CODES[code].severity, summary, breach, values } = finding;
+    // Only an edit of its rule lowers the severity of a condition.
+    if (severity !== known.severity) return breach !== undefined;
+    if (summary === known.summary && (values ?? known.values)?.[0]?.value === known.values?.[0]?.value)
+      return false;
+    const ageMs = this.#host.clock.monotonicMs() - (this.#writtenMs.get(key) ?? Number.NEGATIVE_INFINITY);
+    return (
+      ageMs >=
+      Math.min(Math.max(REFRESH_MS.least, REFRESH_MS.perCondition * this.#writtenMs.size), REFRESH_MS.most)
+    );
   }
 
   #suspectOf({ device, ...finding }: Finding & { readonly sinceMs: number }): string | undefined {
@@ -97,10 +130,15 @@ export class Findings {
   }
 }
 
-function isNews(finding: Finding, known: Condition | undefined): boolean {
-  const { code, severity = CODES[code].severity, occurrences } = finding;
+function isNews(finding: Finding, known: Condition): boolean {
+  const { code, severity = CODES[code].severity, occurrences, breach, version } = finding;
   return (
-    known?.code !== code || rankOf(severity) > rankOf(known.severity) || occurrences !== known.occurrences
+    code !== known.code ||
+    rankOf(severity) > rankOf(known.severity) ||
+    occurrences !== known.occurrences ||
+    version !== known.version ||
+    breach?.sinceMs !== known.breach?.sinceMs ||
+    breach?.endedMs !== known.breach?.endedMs
   );
 }
 

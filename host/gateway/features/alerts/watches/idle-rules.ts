@@ -1,17 +1,20 @@
 /**
  * A rule with a misspelt name or tag guards nothing, and whoever wrote it sleeps well. So that is an alert.
  */
+
+import type { Value } from "../../../../../protocols/messages.generated.ts";
 import { nearest } from "../../../../../protocols/nearest.ts";
 import type { DeviceRow } from "../../../state/device-row.ts";
+import type { Meanings } from "../../../state/meanings.ts";
+import { comparableOf, truthOfWord, type Worded } from "../../../value-words.ts";
 import { matches } from "../match.ts";
+import { SUBJECTS, type Subject, shownValue, watchedName } from "../rules/checks.ts";
+import { fits } from "../rules/signals.ts";
 import type { Rule } from "../settings.ts";
-import { canCompare, shownValue, stateOf } from "./state-checks.ts";
 import { MINUTE_MS, type Watch, type WatchParts } from "./watch.ts";
 
 /** For the devices of a new site to speak. */
 const IDLE_MS = 10 * MINUTE_MS;
-const SUBJECTS = ["metric", "state", "event"] as const;
-type Subject = (typeof SUBJECTS)[number];
 
 export function idleRulesWatch({ host, findings, alerting, settings }: WatchParts): Watch {
   const { clock, projection, ownership, copies } = host;
@@ -27,7 +30,8 @@ export function idleRulesWatch({ host, findings, alerting, settings }: WatchPart
       [idle, examples] = [new Map(), new Map()];
       for (const rule of settings().rules) {
         const [id, last] = [`idle ${rule.name}`, projection.rows.get(known.get(rule.name)?.id ?? "")];
-        const isGuarded = (row: DeviceRow): boolean => isMeant(rule, row) && canMatch(rule, row);
+        const isGuarded = (row: DeviceRow): boolean =>
+          isMeant(rule, row) && canMatch(rule, row, host.meanings);
         const example =
           last !== undefined && isGuarded(last) ? last : [...projection.rows.values()].find(isGuarded);
         if (example !== undefined) {
@@ -54,14 +58,25 @@ function isMeant(rule: Rule, { id: device, tags = [], place = "", isRemoved }: D
   return !isRemoved && matches(rule, { device, tags, place });
 }
 
-function canMatch(rule: Rule, row: DeviceRow): boolean {
+function canMatch(rule: Rule, row: DeviceRow, meanings: Meanings): boolean {
   if (rule.event !== undefined)
     // A board does not declare its events, so it may send any.
     return row.model === undefined || find(row, "event", rule.event) !== undefined;
   if (find(row, "metric", rule.metric) !== undefined) return true;
-  const state = find(row, "state", stateOf(rule));
+  const state = find(row, "state", watchedName(rule, "state"));
   const value = state === undefined ? undefined : row.reported.entries[state];
-  return state !== undefined && (value === undefined || canCompare(rule, value));
+  return (
+    state !== undefined && (value === undefined || canCompare(rule, value, meanings.ofState(row, state)))
+  );
+}
+
+/** Returns false if no value of this one's type can be what the rule asks for. */
+function canCompare(rule: Rule, value: Value, words: Worded): boolean {
+  if (typeof value === "boolean") return fits(rule, true, words) || fits(rule, false, words);
+  if (rule.notEquals !== undefined) return true;
+  if (rule.equals === undefined) return typeof comparableOf(value) === "number";
+  const wanted = comparableOf(rule.equals);
+  return typeof value === "string" || typeof wanted === "number" || truthOfWord(wanted, words) !== undefined;
 }
 
 function whyIdle(rule: Rule, rows: readonly DeviceRow[]): string {
@@ -71,7 +86,7 @@ function whyIdle(rule: Rule, rows: readonly DeviceRow[]): string {
   if (SUBJECTS.every((kind) => all(kind).length === 0))
     return "No device with readings matches the rule's device, tag or place.";
   for (const row of rows) {
-    const value = row.reported.entries[find(row, "state", stateOf(rule)) ?? ""];
+    const value = row.reported.entries[find(row, "state", watchedName(rule, "state")) ?? ""];
     if (value !== undefined)
       return `The state "${wanted}" has values such as ${shownValue(value)}, which the rule's comparison does not suit.`;
   }

@@ -9,7 +9,7 @@ import type { DeviceRow } from "../../../state/device-row.ts";
 import type { Patience } from "../records.ts";
 import { quantity } from "../wording.ts";
 import { WriteBehind } from "../write-behind.ts";
-import { type Finding, nameOf } from "./findings.ts";
+import { type Finding, type Findings, nameOf } from "./findings.ts";
 import { Partition } from "./partition.ts";
 import { MINUTE_MS, PerDevice, type Watch, type WatchParts } from "./watch.ts";
 import { weakSignalOf } from "./weak-signal.ts";
@@ -57,12 +57,6 @@ export function silenceWatch(parts: WatchParts): Watch {
       dropsMs: [],
     };
   });
-  const causesOf = ({ id, board, heardBy }: DeviceRow): string[] => [
-    ...[`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"].map(
-      (one) => findings.own(one),
-    ),
-    ...(heardBy === undefined ? [] : [`box ${heardBy}`]),
-  ];
 
   const patienceOf = ({ id }: DeviceRow, habit: Habit, heard: Heard | undefined): Patience => {
     const known = kept.get(id);
@@ -117,7 +111,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       },
       sinceMs: Math.round(clock.wallMs() - silentMs),
       slackMs,
-      follows: [...causesOf(row), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
+      follows: [...outagesOf(row, findings), ...unreachable, ...(isGone ? [] : [`app ${row.id}`])],
       ...whySilent(row, heard === undefined || isGone),
     });
   };
@@ -131,7 +125,7 @@ export function silenceWatch(parts: WatchParts): Watch {
       ...{ code: "DEVICE_FLAPPING", group: "flapping", ofMany: "keep losing their connections" },
       summary: `${nameOf(row)} keeps losing its connection`,
       sinceMs: Math.round(clock.wallMs() - forMs),
-      follows: [...causesOf(row), `resets ${row.id}`],
+      follows: [...outagesOf(row, findings), `resets ${row.id}`],
     });
   };
 
@@ -163,6 +157,12 @@ export function silenceWatch(parts: WatchParts): Watch {
       void kept.write();
     },
   };
+}
+
+/** Returns the keys of the conditions that would keep a device's messages from arriving. */
+export function outagesOf({ id, board, heardBy }: DeviceRow, findings: Findings): string[] {
+  const own = [`serial ${id}`, `firmata ${id}`, `modbus ${id}`, `plugin ${board}`, "broker", "disk-full"];
+  return [...own.map((one) => findings.own(one)), ...(heardBy === undefined ? [] : [`box ${heardBy}`])];
 }
 
 function learn(habit: Habit, { atMs }: Heard): void {

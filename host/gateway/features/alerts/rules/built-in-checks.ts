@@ -1,0 +1,66 @@
+/** The checks that need no rule, because they follow from the class of a value. */
+import type { StateModel } from "../../../device-model.ts";
+import type { Finding } from "../watches/findings.ts";
+import { quantity } from "../wording.ts";
+import { type Check, STATE_CALM_MS } from "./checks.ts";
+import type { Signal } from "./signals.ts";
+import { ConditionTrack } from "./tracks.ts";
+
+export const BUILT_IN_VERSION = "built-in";
+/** The keys are Home Assistant's classes of binary sensors. */
+const HAZARDS = new Map<string | undefined, readonly [code: Finding["code"], detected: string]>([
+  ["moisture", ["WATER_LEAK", "a water leak"]],
+  ["smoke", ["SMOKE", "smoke"]],
+  ["gas", ["GAS_LEAK", "gas"]],
+  ["carbon_monoxide", ["CARBON_MONOXIDE", "carbon monoxide"]],
+]);
+/** Rain and soil sensors have the class moisture too, and are meant to get wet. */
+const OUTDOORS = /(^|[^a-z])(rain|soil)/i;
+const BATTERY_MS = 600_000;
+/** A battery recovers by some percent when it gets warmer. */
+const BATTERY_HYSTERESIS_PERCENT = 10;
+const LOW_BATTERY = { code: "BATTERY_LOW", ofMany: "have low batteries" } as const;
+
+export function hasStateCheck({ name, class: named }: StateModel): boolean {
+  return named === "battery" || (HAZARDS.has(named) && !(named === "moisture" && OUTDOORS.test(name)));
+}
+
+export function builtInStateCheck({ class: named, isInverted }: StateModel): Check {
+  const judge: Signal["judge"] = ({ value }) => (value === !isInverted ? { excess: 0 } : "good");
+  const [code, detected] = HAZARDS.get(named) ?? [];
+  const timing = { forMs: 0, calmMs: code === undefined ? BATTERY_MS : STATE_CALM_MS };
+  return {
+    group: `state of ${named}`,
+    version: BUILT_IN_VERSION,
+    isImmediate: true,
+    isAboutDevice: true,
+    isOnlyPresent: code === undefined,
+    begin: () => new ConditionTrack({ judge }, timing),
+    describe: ({ endedMs }) => {
+      const isOver = endedMs !== undefined;
+      if (code === undefined)
+        return { ...LOW_BATTERY, summary: `${isOver ? "reported" : "reports"} a low battery` };
+      const [ofOne, ofMany] = isOver ? ["detected", "detected"] : ["detects", "detect"];
+      return { code, summary: `${ofOne} ${detected}`, ofMany: `${ofMany} ${detected}`, isUrgent: true };
+    },
+  };
+}
+
+export function batteryLevelCheck(lowPercent: number): Check {
+  const goodPercent = lowPercent + BATTERY_HYSTERESIS_PERCENT;
+  const judge: Signal["judge"] = ({ value }) => {
+    if (Number(value) <= lowPercent) return { excess: lowPercent - Number(value) };
+    return Number(value) > goodPercent ? "good" : "undecided";
+  };
+  return {
+    group: "battery",
+    version: BUILT_IN_VERSION,
+    safe: [goodPercent + 1, Number.MAX_VALUE],
+    isOnlyPresent: true,
+    begin: () => new ConditionTrack({ judge }, { forMs: BATTERY_MS, calmMs: 0 }),
+    describe: ({ last, worst = last, isClosed }) => ({
+      ...LOW_BATTERY,
+      summary: `${isClosed ? "was" : "is"} at ${quantity(Number((isClosed ? worst : last).value), "%")}`,
+    }),
+  };
+}

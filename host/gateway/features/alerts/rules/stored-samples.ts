@@ -1,0 +1,86 @@
+/** Reads the stored readings, states or events of one series as samples. */
+import type { Value } from "../../../../../protocols/messages.generated.ts";
+import type { RollupPoint } from "../../../../store/history/history.ts";
+import type { Span } from "../../../../store/history/streams.ts";
+import type { DeviceRow } from "../../../state/device-row.ts";
+import { searchLogs } from "../../../state/log-index.ts";
+import { changesBefore, type StateHistorySource } from "../../../state/state-history.ts";
+import type { Subject } from "./checks.ts";
+import type { Sample } from "./track.ts";
+
+/** One read takes this many samples. Older readings come from the minutes, and older states are left out. */
+const SAMPLES_MAX = 20_000;
+/** A search for events reads this many pages of a device's log. */
+const LOG_PAGES_MAX = 10;
+const MINUTE_MS = 60_000;
+
+export interface SeriesName {
+  readonly row: DeviceRow;
+  readonly subject: Subject;
+  /** The name of an event is in lower case. */
+  readonly name: string;
+}
+
+export interface Stored {
+  /** The oldest is first. It may be from before the span, if it still holds at the span's start. */
+  readonly samples: readonly Sample[];
+  /** A limit has left out older samples. */
+  readonly isCut: boolean;
+}
+
+export function storedSamples(source: StateHistorySource, series: SeriesName, span: Span): Stored {
+  const read = { metric: readReadings, state: readStates, event: readEvents }[series.subject];
+  return read(source, series, { fromMs: Math.max(span.fromMs, 0), toMs: span.toMs });
+}
+
+/** Returns undefined for NaN, which is neither good nor bad. An infinity becomes a number that JSON has. */
+export function sampleOf(timeMs: number, value: Value | undefined): Sample | undefined {
+  if (typeof value !== "number" || Number.isFinite(value)) return { timeMs, value };
+  return Number.isNaN(value) ? undefined : { timeMs, value: Math.sign(value) * Number.MAX_VALUE };
+}
+
+function readReadings({ history, state }: StateHistorySource, { row, name }: SeriesName, span: Span): Stored {
+  const query = { device: row.id, metric: name, ...span, limit: SAMPLES_MAX };
+  const raw = history.newest(state, { ...query, resolution: "raw" });
+  const toMs = Math.floor((raw.points[0]?.timeMs ?? span.toMs) / MINUTE_MS) * MINUTE_MS;
+  const lacksRaw = raw.olderMs !== undefined || span.toMs - span.fromMs > history.retentionMs.raw;
+  const minutes = lacksRaw ? history.newest(state, { ...query, toMs, resolution: "minute" }) : undefined;
+  const samples = minutes?.points.flatMap(samplesOfMinute) ?? [];
+  for (const { timeMs, last } of raw.points) {
+    const sample = sampleOf(timeMs, last);
+    if (sample !== undefined) samples.push(sample);
+  }
+  const newest = row.values[name];
+  const held = newest && newest.timeMs < span.toMs && sampleOf(newest.timeMs, newest.value);
+  if (samples.length === 0 && held) samples.push(held);
+  return { samples, isCut: minutes?.olderMs !== undefined };
+}
+
+function samplesOfMinute({ timeMs, min, max, last }: RollupPoint): Sample[] {
+  return [...new Set([last, min, max])].reverse().map((value) => ({ timeMs, value }));
+}
+
+function readStates(source: StateHistorySource, { row, name }: SeriesName, span: Span): Stored {
+  const samples: Sample[] = [];
+  for (const { timeMs, value } of changesBefore(source, row, name, span.toMs)) {
+    const sample = value === null ? undefined : sampleOf(timeMs, value);
+    if (sample !== undefined && (samples.push(sample) === SAMPLES_MAX || timeMs < span.fromMs)) break;
+  }
+  // A state that an earlier version has stored has no history.
+  const [value, newest] = [row.reported.entries[name], samples[0]];
+  const present = sampleOf(Math.max(Math.floor(row.lastSeenMs), newest?.timeMs ?? 0), value);
+  if (present?.value !== undefined && present.value !== newest?.value) samples.unshift(present);
+  return { samples: samples.reverse(), isCut: samples.length >= SAMPLES_MAX };
+}
+
+function readEvents({ state }: StateHistorySource, { row, name }: SeriesName, span: Span): Stored {
+  const samples: Sample[] = [];
+  let before: string | undefined = "~";
+  for (let page = 0; page < LOG_PAGES_MAX && before !== undefined; page += 1) {
+    const found = searchLogs(state, { device: row.id, type: "event", ...span, before, limit: SAMPLES_MAX });
+    for (const { name: sent, timeMs, value } of found.entries)
+      if (sent.toLowerCase() === name) samples.push({ timeMs, value });
+    before = found.next;
+  }
+  return { samples: samples.reverse(), isCut: before !== undefined };
+}

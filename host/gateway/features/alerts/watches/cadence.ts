@@ -1,0 +1,40 @@
+/** How regularly a metric was reported, judged by its last stored readings. */
+
+export const CADENCE_READINGS = 240;
+/** This many regular readings show that a metric is reported on a schedule. */
+const LEARNT = 60;
+/**
+ * A gap undoes this many of them. A sensor with a loose wire has a few gaps before it dies, whereas one that
+ * reports on change has a gap in every few readings.
+ */
+const GAP_COSTS = 12;
+const GAP_FACTOR = 2.5;
+const RECENT_PAUSES = 8;
+
+export interface Cadence {
+  /** The longest of the recent pauses, apart from one outage. It is 0 if there were none. */
+  readonly pauseMs: number;
+  readonly isScheduled: boolean;
+  /** The recent pauses were alike. That is enough where something else points to a fault too. */
+  readonly isEven: boolean;
+  /** It has sent the same value twice in a row, which a sensor that reports on change does not do. */
+  readonly repeats: boolean;
+}
+
+export function cadenceOf(readings: readonly { readonly timeMs: number; readonly last: number }[]): Cadence {
+  const pausesMs = readings.slice(1).map(({ timeMs }, at) => timeMs - (readings[at]?.timeMs ?? 0));
+  let steady = 0;
+  for (const [at, pauseMs] of pausesMs.entries()) {
+    const gain = pauseMs <= GAP_FACTOR * (pausesMs[at - 1] ?? pauseMs) ? 1 : -GAP_COSTS;
+    steady = Math.min(Math.max(steady + gain, 0), 2 * LEARNT);
+  }
+  const recentMs = pausesMs.slice(-RECENT_PAUSES).sort((a, b) => a - b);
+  const usualMs = recentMs.length === RECENT_PAUSES ? recentMs.slice(1, -1) : recentMs;
+  const [shortestMs = 0, pauseMs = 0] = [usualMs[0], usualMs.at(-1)];
+  return {
+    pauseMs,
+    isScheduled: steady >= LEARNT,
+    isEven: usualMs.length >= 2 && pauseMs <= 1.5 * shortestMs,
+    repeats: readings.some(({ last }, at) => last === readings[at - 1]?.last),
+  };
+}

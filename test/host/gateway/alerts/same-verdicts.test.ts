@@ -1,0 +1,69 @@
+// @module-tag slow
+/** Generated rules and series give the same alerts, whatever happens to the gateway meanwhile. */
+import { expect, test } from "vitest";
+import type { AlertView } from "../../../../host/gateway/features/alerts/types.ts";
+import { seededRandom } from "../../../../host/world/random.ts";
+import {
+  gatewayStage,
+  play,
+  STEP_MS,
+  type Stage,
+  scenarioOf,
+  siteStage,
+  type Trouble,
+} from "../../../support/rule-scenarios.ts";
+import { byTier } from "../../../support/tier.ts";
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1);
+const isOfRule = ({ id }: AlertView): boolean => /^(rule|state|event) /.test(id);
+
+async function outcomeOf(open: typeof gatewayStage, seed: number, troubles: readonly Trouble[]) {
+  const scenario = scenarioOf(seed, 140);
+  const stage = await open(scenario.rules);
+  const startMs = await play(stage, scenario, troubles, seededRandom(seed).fork("troubles"));
+  const stepOf = (ms = Number.NaN): number => Math.round((ms - startMs) / STEP_MS);
+  const nameOf = ({ id, sinceMs }: AlertView): string => `${id.split(" ")[1]} from ${stepOf(sinceMs)}`;
+  let alerts = stage.gateway().alerts().filter(isOfRule).reverse();
+  // While data is missing, the last value holds. An alert may then be withdrawn, or end and be raised again.
+  if (troubles.includes("late")) {
+    const upheld = alerts.filter(({ summary }) => !summary?.startsWith("Later data"));
+    alerts = [...new Map(upheld.map((alert) => [nameOf(alert), alert])).values()];
+  }
+  const sent = new Set(stage.sent.map(({ alert }) => `${alert.id} ${alert.raisedMs}`));
+  expect(alerts.filter(({ id, raisedMs }) => !sent.has(`${id} ${raisedMs}`))).toEqual([]);
+  const lineOf = (alert: AlertView): string =>
+    `${nameOf(alert)} to ${stepOf(alert.endedMs)}: ${alert.code === "STATE" ? "" : alert.summary}`;
+  return { stage, alerts, lines: alerts.map(lineOf).sort() };
+}
+
+async function expectSamePreviews(
+  { gateway, clock, settings }: Stage,
+  alerts: readonly AlertView[],
+): Promise<void> {
+  for (const { name, ...rule } of settings.rules) {
+    const [{ count, newest }] = await Promise.all([gateway().previewRule(rule), clock.advance(1)]);
+    const raised = alerts.filter(({ id }) => id.split(" ")[1] === name).reverse();
+    const spanOf = ({ sinceMs, endedMs }: Pick<AlertView, "sinceMs" | "endedMs">) => [name, sinceMs, endedMs];
+    expect([count, newest.map(spanOf)]).toEqual([raised.length, raised.slice(0, 10).map(spanOf)]);
+  }
+}
+
+test.each(seeds(byTier({ short: 3, deep: 150 })))(
+  "restarts, edits and late data change nothing, seed %i",
+  async (seed) => {
+    const calm = await outcomeOf(gatewayStage, seed, []);
+    expect(calm.lines.length).toBeGreaterThan(3);
+    await expectSamePreviews(calm.stage, calm.alerts);
+    for (const late of [[], ["late"]] as const)
+      expect(
+        (await outcomeOf(gatewayStage, seed, ["restart", "edit", "update", ...late])).lines,
+        `${late}`,
+      ).toEqual(calm.lines);
+  },
+);
+
+test.each(seeds(byTier({ short: 1, deep: 30 })))("failovers change nothing, seed %i", async (seed) => {
+  const calm = await outcomeOf(gatewayStage, seed, []);
+  const late = seed % 2 === 0 ? (["late"] as const) : [];
+  expect((await outcomeOf(siteStage, seed, ["restart", "edit", ...late])).lines).toEqual(calm.lines);
+});
