@@ -25,6 +25,7 @@ const PACKAGES: readonly DebianPackage[] = [
   { name: "prometheus", proof: "/usr/bin/promtool" },
   { name: "prometheus-alertmanager", proof: "/usr/bin/prometheus-alertmanager" },
   { name: "python3-aiosmtpd", proof: "/usr/lib/python3/dist-packages/aiosmtpd" },
+  { name: "python3-jinja2", proof: "/usr/lib/python3/dist-packages/jinja2" },
   { name: "python3-pymodbus", proof: "/usr/lib/python3/dist-packages/pymodbus" },
   { name: "python3-serial-asyncio", proof: "/usr/lib/python3/dist-packages/serial_asyncio" },
   { name: "gcc", proof: "/usr/bin/gcc" },

@@ -7,6 +7,7 @@
  * and each problem of the value is looked up in the tree. Hostile input is bounded: the size, the depth, and
  * how far aliases may multiply.
  */
+
 import type { Static, TSchema } from "typebox";
 import { Settings } from "typebox/system";
 import { Value } from "typebox/value";
@@ -28,6 +29,7 @@ import {
 } from "../io/yaml/tree.ts";
 import { type Known, ruleProblems } from "./cross-checks.ts";
 import { FEATURE_SECTIONS } from "./feature-sections.ts";
+import { reviewAddresses } from "./modbus-addresses.ts";
 import { type Overrides, overridden, pathOfKey, valueAt } from "./overrides.ts";
 import { type Config, ConfigSchema, TOKEN_CHARS_MIN } from "./schema.ts";
 import { trafficProblems } from "./sections/proxy-checks.ts";
@@ -106,6 +108,7 @@ export function loadLayers(
   if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
   const { document, problems } = parseTree(text, lines);
   if (problems.length > 0) throw failure(fileName, lines, problems);
+  reviewAddresses(document, fileName, lines);
   const given = plainValue(document, problems);
   if (problems.length > 0) throw failure(fileName, lines, problems);
   const places = placesIn(document, Object.keys(overrides).map(pathOfKey));
@@ -157,6 +160,7 @@ export function loadDocument<T extends TSchema>(
   const lines = new LineCounter();
   if (text.length > CONFIG_CHARS_MAX) throw tooLong(fileName, lines);
   const { document, problems } = parseTree(text, lines);
+  reviewAddresses(document, fileName, lines);
   const value = problems.length === 0 ? plainValue(document, problems) : undefined;
   const places = placesIn(document, []);
   if (problems.length === 0) problems.push(...schemaProblems(places, value, schema));
@@ -236,7 +240,10 @@ function keyToShow(section: unknown, name: string): string {
 function unknownKey(path: Path, name: string, schema: SchemaNode): string {
   const allowed = Object.keys(schema.properties ?? {});
   const near = nearest(name, allowed);
-  const hint = near === undefined ? "" : ` Did you mean "${near}"?`;
+  const comma = /^\d+$/.test(name)
+    ? " If a number has a decimal comma, write it with a point, as in 0.01."
+    : "";
+  const hint = comma || (near === undefined ? "" : ` Did you mean "${near}"?`);
   const where = path.length === 0 ? "the file" : dotted(path);
   return `unknown key "${shown(name)}" in ${where}.${hint} Allowed: ${allowed.join(", ")}`;
 }

@@ -25,6 +25,16 @@ interface Driver {
 
 export async function openPostgres(connectionString: string): Promise<Database> {
   const { default: pg } = await import("pg").catch(missing);
+  try {
+    // A client parses the URL when it is made, and does not connect yet.
+    new pg.Client({ connectionString });
+  } catch (error) {
+    if (!(error instanceof TypeError || error instanceof URIError)) throw error;
+    throw new TardigradeError(
+      "CONFIG_INVALID",
+      "The database's URL is not valid. In a password, write # as %23, / as %2F, ? as %3F and % as %25.",
+    );
+  }
   const pool = new pg.Pool({
     connectionString,
     application_name: "tardigrade-fleet",

@@ -72,6 +72,7 @@ export interface PresenceSink {
   hint(device: string, word: string): void;
   /** The last that is known of one that has not been heard. */
   wasGone(device: string): void;
+  bridged(device: string, isUp: boolean): void;
   /** Its silence means something only after so long. */
   setSilence(device: string, silenceMs: number): void;
   /** It speaks when it has something to say. */

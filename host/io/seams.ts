@@ -276,8 +276,14 @@ export interface Broker {
 export interface Templates {
   /** Returns why a template cannot be compiled, or undefined if it can. */
   problemOf(template: string): string | undefined;
-  /** Returns a function that runs a template with these variables, and gives its text or why it failed. */
-  with(variables: Readonly<Record<string, unknown>>): (template: string) => string | Error;
+  /**
+   * Returns a function that runs a template with these variables, and gives its text or why it failed. With
+   * `isStrict`, printing an undefined variable is a failure.
+   */
+  with(
+    variables: Readonly<Record<string, unknown>>,
+    options?: { readonly isStrict?: boolean },
+  ): (template: string) => string | Error;
 }
 
 /** What a client says of itself, and what TLS proved. */

@@ -88,11 +88,27 @@ const toJson: Call = (value) =>
     inner instanceof Map ? Object.fromEntries(inner) : inner,
   );
 
+/** Python's % formatting, which lights use for hexadecimal colors. A width has at most two digits. */
+const format: Call = (text, ...values) =>
+  String(text).replace(/%([-0]?)(\d{0,2})(?:\.(\d))?(.?)/g, (all, flag, width, decimals = "6", kind) => {
+    if (kind === "%") return "%";
+    if (!/[sdfxX]/.test(kind) || values.length === 0) throw new Error(`the format ${all} cannot be filled`);
+    const value = values.shift();
+    let shown = String(value);
+    if (kind === "f") shown = Number(round(value, Number(decimals))).toFixed(Number(decimals));
+    else if (kind !== "s") shown = Number(int(value)).toString(kind === "d" ? 10 : 16);
+    if (kind === "X") shown = shown.toUpperCase();
+    if (flag === "-") return shown.padEnd(Number(width));
+    if (flag === "" || kind === "s") return shown.padStart(Number(width));
+    return shown.padStart(Number(width), "0").replace(/^(0+)-/, "-$1");
+  });
+
 export const FUNCTIONS: Readonly<Record<string, Call>> = { float, int, bool, iif, is_number: isNumber };
 
 export const FILTERS: Readonly<Record<string, Call>> = {
   ...FUNCTIONS,
   round,
+  format,
   multiply: scaled((a, b) => a * b),
   add: scaled((a, b) => a + b),
   bitwise_and: (a, b) => Number(BigInt(Number(a)) & BigInt(Number(b))),

@@ -3,6 +3,7 @@
  * MiniJinja, which is compiled to WebAssembly and can reach nothing but its variables. Its memory and its
  * number of steps are limited. A template that exceeds the memory is never run again.
  */
+
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
@@ -12,6 +13,7 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { limitModule } from "./plugins/wasm-limits.ts";
 import type { Templates } from "./seams.ts";
 import { FILTERS, FUNCTIONS } from "./template-filters.ts";
+import { toMiniJinja } from "./template-syntax.ts";
 
 const LIMITS = { memoryPagesMax: 512, tableEntriesMax: 100_000 };
 const STEPS_MAX = 2000;
@@ -20,6 +22,8 @@ const SOURCE_CHARS_MAX = 16_384;
 const COMPILED_MAX = 2000;
 /** The engine would print a stack trace before each trap. */
 const SILENT = { error: (): void => undefined };
+/** An undefined value can be tested, but not printed. The package spells the name like this. */
+const SEMI_STRICT = "semi_strct";
 const TOO_LARGE = "it needs more than 32 MB of memory";
 
 export function openTemplates(): Templates {
@@ -41,7 +45,10 @@ class Engine implements Templates {
     return result instanceof Error ? result.message : undefined;
   }
 
-  with(variables: Readonly<Record<string, unknown>>): (template: string) => string | Error {
+  with(
+    variables: Readonly<Record<string, unknown>>,
+    { isStrict = false } = {},
+  ): (template: string) => string | Error {
     return (template) =>
       this.#guarded(template, () => {
         const name = this.#nameOf(template);
@@ -57,6 +64,7 @@ class Engine implements Templates {
           this.#variables = variables;
         }
         this.#failure = undefined;
+        environment.undefinedBehavior = isStrict ? SEMI_STRICT : "lenient";
         const text = environment.renderTemplate(name, {});
         if (this.#failure !== undefined) throw new Error(this.#failure);
         return text.trim();
@@ -93,8 +101,7 @@ class Engine implements Templates {
       this.#names.clear();
     }
     const name = `template${this.#names.size}`;
-    // MiniJinja's get() takes no default.
-    environment.addTemplate(name, template.replace(/\.get\(\s*('[^']*'|"[^"]*")\s*,/g, "[$1]|default("));
+    environment.addTemplate(name, toMiniJinja(template));
     this.#names.set(template, name);
     return name;
   }

@@ -304,7 +304,7 @@ export const PAYLOADS: Readonly<
         states: { motion: true, vibration: false },
       },
       {
-        of: "Gen1: temperature. The topic names no unit, so the device must be set to °C",
+        of: "Gen1: temperature. It is taken as °C until the topic `info` has named the unit",
         topic: "shellies/shellyht-1A2B3C/sensor/temperature",
         payload: "21.5",
         metrics: { temperature: [21.5, "Cel"] },

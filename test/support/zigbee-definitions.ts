@@ -2,10 +2,11 @@
  * The descriptions of all devices that Zigbee2MQTT supports, from its own package. The package is installed
  * into build/, because it brings radio drivers that nobody who installs the repository needs.
  */
-import { createHash } from "node:crypto";
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
+
+import { existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { run } from "../../boards/toolchain/native/tools.ts";
+import { installedFixture } from "./npm-fixture.ts";
 
 export interface Expose {
   readonly type: string;
@@ -26,7 +27,6 @@ export interface Definition {
   readonly exposes: readonly Expose[];
 }
 
-const FIXTURE = join(import.meta.dirname, "../fixtures/zigbee");
 const DUMP = `
 const { prepareDefinition } = require("zigbee-herdsman-converters");
 const all = require("zigbee-herdsman-converters/devices/index").default.map(prepareDefinition);
@@ -36,13 +36,9 @@ require("node:fs").writeFileSync("dump.json", JSON.stringify(listed));
 `;
 
 export async function zigbeeDefinitions(): Promise<readonly Definition[]> {
-  const lock = createHash("sha256").update(readFileSync(join(FIXTURE, "package-lock.json")));
-  const folder = join(import.meta.dirname, "../../build/npm", `zigbee-${lock.digest("hex").slice(0, 8)}`);
+  const folder = await installedFixture("zigbee");
   const file = join(folder, "definitions.json");
   if (!existsSync(file)) {
-    mkdirSync(folder, { recursive: true });
-    cpSync(FIXTURE, folder, { recursive: true });
-    await run("npm", ["ci", "--prefix", folder, "--ignore-scripts", "--no-audit", "--silent"], folder);
     await run(process.execPath, ["--input-type=commonjs", "-e", DUMP], folder);
     renameSync(join(folder, "dump.json"), file);
   }

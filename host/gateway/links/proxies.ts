@@ -235,6 +235,9 @@ export class Proxies {
           offline: () => {
             if (storing.attends(id)) presence.wasGone(id);
           },
+          bridged: (isUp) => {
+            if (storing.attends(id)) presence.bridged(id, isUp);
+          },
           hasLastWill: () => presence.setSilence(id, Number.POSITIVE_INFINITY),
         });
         links.add(device);

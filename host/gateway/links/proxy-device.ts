@@ -67,6 +67,7 @@ export interface ProxyDeviceOptions {
   readonly report: (shadow: Shadow) => void;
   readonly heard: () => void;
   readonly offline: () => void;
+  readonly bridged?: (isUp: boolean) => void;
   readonly hasLastWill: () => void;
   /** A reading was dropped because the queue is full. */
   readonly onDropped: () => void;
@@ -274,6 +275,10 @@ export class ProxyDevice implements DeviceLink, ProxyPort {
 
   offline(): void {
     this.#options.offline();
+  }
+
+  bridged(isUp: boolean): void {
+    this.#options.bridged?.(isUp);
   }
 
   hasLastWill(): void {

@@ -66,6 +66,8 @@ export interface ProxyPort {
   heard(): void;
   /** The device is gone. */
   offline(): void;
+  /** The bridge through which the device is connected has gone offline, or is back. */
+  bridged(isUp: boolean): void;
   /** The broker says when it goes: its silence means nothing. */
   hasLastWill(): void;
 }

@@ -14,6 +14,8 @@ interface Presence {
   aliveMs?: number;
   /** It said that it goes, or its connection ended, and nothing came since. */
   isGone: boolean;
+  /** Its state before its bridge went offline, for as long as nothing else is known against it. */
+  beforeCutOff?: DeviceState | undefined;
   readonly rhythm: Rhythm;
 }
 
@@ -74,6 +76,7 @@ export class PresenceBoard {
       if (!presence.isGone) presence.rhythm.add(nowMs - presence.heardMs);
       presence.heardMs = nowMs;
       presence.isGone = false;
+      presence.beforeCutOff = undefined;
     }
     if (presence?.state !== "online") this.#set(device, "online");
   }
@@ -96,9 +99,28 @@ export class PresenceBoard {
 
   /** The last that is known of one that has not been heard: a retained word of its last will. */
   wasGone(device: string): void {
-    if (this.#devices.has(device)) return this.hint(device, "offline");
+    const known = this.#devices.get(device);
+    if (known !== undefined) {
+      known.beforeCutOff = undefined;
+      return this.hint(device, "offline");
+    }
     this.#devices.set(device, { state: "unknown", heardMs: NEVER, isGone: true, rhythm: new Rhythm() });
     this.#set(device, "offline");
+  }
+
+  /** The device's bridge went offline or came back. Its return undoes only what its going has done. */
+  bridged(device: string, isUp: boolean): void {
+    const before = this.state(device);
+    if (!isUp && before !== "offline") this.wasGone(device);
+    const presence = this.#devices.get(device);
+    if (presence === undefined) return;
+    if (!isUp && before !== "offline") presence.beforeCutOff = before;
+    if (!isUp || presence.beforeCutOff === undefined) return;
+    // Its silence counts from its own last message, if this gateway has had one.
+    if (presence.beforeCutOff === "unknown") presence.heardMs = this.#clock.monotonicMs();
+    presence.beforeCutOff = undefined;
+    presence.isGone = false;
+    this.#set(device, "online");
   }
 
   lastHeard(device: string): Heard | undefined {

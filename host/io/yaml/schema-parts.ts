@@ -29,6 +29,8 @@ export const PATTERN_WORDS: Readonly<Record<string, string>> = {
   "^[^\\s@<>,;]+@[^\\s@<>,;]+$": "one e-mail address, without a name",
   "^(?!bridge$)[a-z0-9][a-z0-9-]{0,30}$":
     "a name other than bridge, of 1 to 31 characters from a-z, 0-9 and -",
+  "^[a-z][a-zA-Z0-9_-]{0,23}$":
+    "a name such as voltage-l1, of 1 to 24 letters, digits, - and _, beginning with a lower-case letter",
   [ENVIRONMENT_NAME]: "the name of an environment variable, without $",
   [MQTT_URL]: "a URL that begins with mqtt://, mqtts://, ws:// or wss://",
   [LABEL]: "one line of at most 64 characters, without spaces around it",

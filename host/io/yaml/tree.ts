@@ -92,6 +92,10 @@ function advice(code: string, message: string, isSecret: boolean): string {
       return "this key appears twice in its section; keep one";
     case "MULTIPLE_DOCS":
       return "a second YAML document begins here, but the file may contain only one";
+    case "BAD_SCALAR_START":
+      return isSecret
+        ? first
+        : `a value that begins with ${first.at(-1)} needs quotes, as in "${first.at(-1)}"`;
     case "TAG_RESOLVE_FAILED":
       return `${first}; YAML tags are not supported`;
     default:

@@ -459,3 +459,27 @@ test("a description that cannot be used is reported, and none can reach the gate
   expect(ids()).toEqual(["ha-x"]);
   expect(await set("ha-x", { y: false })).toBe(" (COMMAND_REJECTED)");
 });
+
+test("a command template gets its platform's variables, and one that prints another is not sent", async () => {
+  const { announce, say, set } = await opened();
+  const dev = { ids: "box", name: "box" };
+  const rgb = {
+    rgb_stat_t: "box/color",
+    rgb_cmd_t: "box/rgb",
+    rgb_cmd_tpl: "[{{ red }},{{ green }},{{ blue }}]",
+  };
+  await announce("light/box/lamp", { dev, name: "lamp", ...rgb });
+  const template = "{{ tilt_position }}/{{ tilt_max }}{% if speed %}!{% endif %}{{ speed | d }}";
+  await announce("cover/box/blind", {
+    dev,
+    name: "blind",
+    tilt_status_t: "box/now",
+    tilt_cmd_t: "box/tilt",
+    tilt_cmd_tpl: template,
+  });
+  await say("box/color", "1,2,3");
+  await say("box/now", "5");
+  expect(await set("ha-box", { "lamp-color": "255,0,9" })).toBe("box/rgb [255,0,9]");
+  expect(await set("ha-box", { "blind-tilt": 30 })).toBe("box/tilt 30/100");
+  expect(await set("ha-box", { "lamp-color": "pink" })).toMatch(/^ \(/);
+});

@@ -3,7 +3,7 @@
  * the breach had no alert, or the alert was never sent, the receivers hear of it as a past breach. A record of
  * the reported spans keeps a later replay from reporting it again.
  */
-import { beganWith, isNamedIn } from "./grouping.ts";
+import { beganWith, GROUP_ALERTS_MAX, isNamedIn } from "./grouping.ts";
 import type { Facts } from "./lifecycle.ts";
 import { matches, rankOf } from "./match.ts";
 import { type ClosedBreach, isOpen, type KeptAlert, keyOf, type Records, type Tables } from "./records.ts";
@@ -68,10 +68,10 @@ function alertOf(one: ClosedBreach, alerts: readonly KeptAlert[]): KeptAlert | u
   const own = alerts.filter(
     (alert) => beganWith(one, alert.sinceMs) && (isNamedIn(alert, one) || isNamedIn(alert.peak, one)),
   );
+  if (own.length > 0) return own.sort((a, b) => b.raisedMs - a.raisedMs)[0];
   // A group with too many alerts adds conditions to its newest, whenever they began.
-  const hasJoined = (alert: KeptAlert): boolean =>
-    isOpen(alert) && alert.raisedMs <= one.foundMs && alert.devices?.includes(one.device ?? "") === true;
-  return own.sort((a, b) => b.raisedMs - a.raisedMs)[0] ?? alerts.find(hasJoined);
+  const newest = alerts.filter(isOpen).sort((a, b) => a.raisedMs - b.raisedMs)[GROUP_ALERTS_MAX - 1];
+  return newest && newest.raisedMs <= one.foundMs && isNamedIn(newest, one) ? newest : undefined;
 }
 
 function pastAlertOf(members: ClosedBreach[], { alerts, nowMs }: Facts): KeptAlert {

@@ -103,8 +103,8 @@ export const KINDS = {
   READING_STALE: {
     severity: "warning",
     when:
-      "a regularly reported temperature, humidity or pressure is missing for ten readings and five " +
-      "minutes, although the device is online",
+      "a regularly reported metric is missing for ten readings and five minutes, or for three readings " +
+      "after its driver has reported an error, although the device is online",
     cause: "The device is online, but its sensor does not respond.",
     advice: "Check the sensor's wiring and power supply.",
   },
@@ -176,7 +176,7 @@ export const KINDS = {
   },
   CLOCK_DRIFT: {
     severity: "warning",
-    when: "a device's timestamps are too far in the future for five minutes",
+    when: "a device's timestamps are too far in the future for five minutes, or its live messages are older than its known states",
     cause: "The device's clock is ahead, or the gateway's clock was set back.",
     advice: "Check the gateway's clock, then restart the device.",
   },

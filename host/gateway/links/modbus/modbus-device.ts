@@ -137,6 +137,8 @@ export class ModbusDevice {
     this.#report();
     this.#alert("modbus", undefined);
     this.#alert("modbus-map", mismatch && { code: "MODBUS_MAP", message: mismatch });
+    const atLimit = values.find(({ isAtLimit }) => isAtLimit)?.register;
+    this.#alert("modbus-limit", atLimit && { code: "MODBUS_MAP", message: limitMessageOf(atLimit) });
     const more = refusals.length > 1 ? ` It also refused ${refusals.length - 1} other requests.` : "";
     this.#alert("modbus-read", refusals[0] && { code: "MODBUS_REFUSED", message: `${refusals[0]}${more}` });
   }
@@ -241,4 +243,11 @@ export class ModbusDevice {
         `Nothing is written until ${wrong.name} has its expected value.`,
       );
   }
+}
+
+function limitMessageOf({ name, type }: Register): string {
+  return (
+    `${name} is at the limit of its type ${type}, which many devices send when they have no value. ` +
+    "Set limitsMeanNoValue in the map to true to leave such numbers out, or to false if they are real."
+  );
 }

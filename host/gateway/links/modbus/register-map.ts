@@ -26,7 +26,7 @@ export interface Register extends Span {
   readonly entry: RegisterConfig;
   /** The numbers that have names. */
   readonly names: ReadonlyMap<string, number> | undefined;
-  readonly limitsMeanNoValue: boolean;
+  readonly limitsMeanNoValue: boolean | undefined;
   readonly exponentStart: number | undefined;
   /** What must be read in one request: the value, and its exponent. */
   readonly span: Span;
@@ -95,7 +95,7 @@ function registerOf(given: RegisterConfig, map: MapConfig): Register {
     throw new Mistake("exponentAt", "the exponent must be in the same table as the value");
   const first = Math.min(start, exponent?.start ?? start);
   const span = { table, start: first, count: Math.max(start + count, (exponent?.start ?? 0) + 1) - first };
-  const { readMax = READ_REGISTERS_MAX, limitsMeanNoValue = false } = map;
+  const { readMax = READ_REGISTERS_MAX, limitsMeanNoValue } = map;
   if (span.count > readMax)
     throw new Mistake(
       "address",

@@ -17,7 +17,7 @@ import {
 } from "./messages.ts";
 import type { Register } from "./register-map.ts";
 import { Turns } from "./turns.ts";
-import { decodeValue, encodeValue } from "./values.ts";
+import { decodeValue, encodeValue, isUnexplainedLimit } from "./values.ts";
 
 export interface UnitBinding extends Omit<DeviceConfig, "map"> {
   readonly mapName: string;
@@ -29,6 +29,7 @@ export interface Poll {
   /** The value is undefined where the device says that it has none. */
   readonly values: readonly {
     readonly register: Register;
+    readonly isAtLimit?: boolean;
     readonly value: Value | undefined;
     readonly timeMs: number;
   }[];
@@ -77,6 +78,7 @@ export class ModbusUnit {
               values.push({
                 register,
                 value: decodeValue(register, wordsOf(register, batch, answer.words)),
+                isAtLimit: isUnexplainedLimit(register, wordsOf(register, batch, answer.words)),
                 timeMs,
               });
           } else if (this.#divide(at, answer.exception)) continue;

@@ -20,7 +20,7 @@ export function decodeValue(register: Register, words: readonly number[]): Value
   const ordered = reordered(register, own);
   if (type === "string") return textOf(ordered);
   if (type === "bit") return (((ordered[0] as number) >> (entry.bit as number)) & 1) === 1;
-  const bits = ordered.reduce((sum, word) => (sum << 16n) | BigInt(word), 0n);
+  const bits = joined(ordered);
   const stored = numberOf(register, bits);
   if (meansNoValue(register, stored, bits)) return undefined;
   if (names !== undefined) return [...names].find(([, number]) => number === stored)?.[0] ?? stored;
@@ -106,7 +106,23 @@ function meansNoValue(
 ): boolean {
   if (!Number.isFinite(stored)) return true;
   if (entry.noValue?.some((marker) => marker === stored || marker === Number(bits))) return true;
-  if (!limitsMeanNoValue || !type.includes("int")) return false;
+  return limitsMeanNoValue === true && isLimit({ type, count }, bits);
+}
+
+/** Returns whether a wide integer is at its type's limit, and the map does not say what that means. */
+export function isUnexplainedLimit(register: Register, words: readonly number[]): boolean {
+  const { span, start, count, limitsMeanNoValue, names } = register;
+  if (limitsMeanNoValue !== undefined || count < 2 || names !== undefined) return false;
+  const own = reordered(register, words.slice(start - span.start, start - span.start + count));
+  return isLimit(register, joined(own)) && decodeValue(register, words) !== undefined;
+}
+
+function joined(words: readonly number[]): bigint {
+  return words.reduce((sum, word) => (sum << 16n) | BigInt(word), 0n);
+}
+
+function isLimit({ type, count }: Pick<Register, "type" | "count">, bits: bigint): boolean {
+  if (!type.includes("int")) return false;
   const width = BigInt(16 * count);
   return bits === (type.startsWith("u") ? (1n << width) - 1n : 1n << (width - 1n));
 }

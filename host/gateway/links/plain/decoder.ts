@@ -19,6 +19,8 @@ export interface DecodedReading extends Source, MetricMeaning {
   readonly metric: string;
   /** The UCUM code of the unit in which the value is sent. It is empty if nothing declares one. */
   readonly unit: string;
+  /** The unit is only the usual one, so the unit in which the metric was last sent overrides it. */
+  readonly isUnitAssumed?: boolean;
   readonly value: number;
   /** When it was measured, if the payload gives this reading a time of its own. */
   readonly timeMs?: number;
@@ -155,8 +157,8 @@ export interface DecoderContext {
   /** The device's description has changed, so its last messages are decoded again. */
   redeclared(family: string, device: { readonly name: string; readonly address?: string }): void;
   remove(family: string, device: { readonly name: string; readonly address?: string }): void;
-  /** A bridge is gone, and with it the devices whose names this accepts. */
-  bridgeGone(family: string, isBehind: (name: string) => boolean): void;
+  /** A bridge is gone or back, and with it the devices whose names this accepts. */
+  bridgeChanged(family: string, isUp: boolean, isBehind: (name: string) => boolean): void;
   /** Lists a topic among those that the gateway does not use. `reason` is a whole sentence. */
   skipped(topic: string, reason: string): void;
   /** Reports something in a device's description that the gateway cannot use. */

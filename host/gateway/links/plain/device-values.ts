@@ -200,7 +200,8 @@ export class DeviceValues {
 
   #placeIn(field: string, wanted: string, reading: DecodedReading): Placed | "other quantity" | undefined {
     const known = this.#metrics.of(field);
-    const sentUnit = reading.unit || (known?.sentUnit ?? known?.unit ?? "");
+    const sentUnit =
+      (reading.isUnitAssumed && known?.sentUnit) || reading.unit || (known?.sentUnit ?? known?.unit ?? "");
     // Readings without a unit were stored as they came, so that metric must never be converted.
     const unit = known === undefined ? preferredUnit(sentUnit) : known.unit || sentUnit;
     const value = converted(reading.value, sentUnit, unit);

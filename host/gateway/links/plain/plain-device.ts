@@ -1,7 +1,9 @@
 /** One third-party MQTT device: takes what its messages say, and passes it on to its adapter. */
+
 import type { Value } from "../../../../protocols/messages.generated.ts";
 import { MODEL_VALUES_MAX } from "../../device-model.ts";
 import { BACKFILL_DAYS, type ProxyHost, type ProxyPort } from "../proxy-port.ts";
+import { ClockBehind } from "./clock-behind.ts";
 import { type ControlledDevice, publishDesired, runCommand } from "./controls.ts";
 import type { Control, Decoded, DecodedReading, DecodedState, Decoder } from "./decoder.ts";
 import { DeviceValues } from "./device-values.ts";
@@ -49,6 +51,7 @@ export class PlainDevice implements ControlledDevice {
   readonly #host: ProxyHost;
   /** When each state was true. After a restart, the time of the newest reading stands in for that. */
   readonly #stateTimes = new Map<string, number>();
+  #clockBehind: ClockBehind | undefined;
   #version = "";
   #isReported = false;
   #hasOverflowed = false;
@@ -67,7 +70,10 @@ export class PlainDevice implements ControlledDevice {
       {
         onDesired: (entries) => publishDesired(host, this, entries, onError),
         onCommand: (command, args, withinMs) => runCommand(host, this, { command, args, withinMs }),
-        onReleased,
+        onReleased: () => {
+          this.#clockBehind?.end();
+          onReleased();
+        },
       },
       { isFree: true },
     );
@@ -224,6 +230,22 @@ export class PlainDevice implements ControlledDevice {
       return count === undefined || this.states[this.values.state(count)?.name ?? ""] !== count.value;
     });
     return { ...decoded, events };
+  }
+
+  /** Returns when the states of a live message were true. That is its arrival if its clock has fallen back. */
+  timeOfLiveStates({ states }: Decoded, statedMs: number, arrivedMs: number): number {
+    if (states.length === 0 || (statedMs === arrivedMs && this.#clockBehind === undefined)) return statedMs;
+    const outdated = states
+      .map((state) => ({ name: this.values.state(state)?.name ?? "", value: state.value }))
+      .filter(({ name }) => statedMs < Math.min(this.#stateTimes.get(name) ?? 0, arrivedMs));
+    if (outdated.length === 0) {
+      this.#clockBehind?.end();
+      this.#clockBehind = undefined;
+      return statedMs;
+    }
+    this.#clockBehind ??= new ClockBehind(this.id, this.#host.monitor);
+    const changesState = outdated.some(({ name, value }) => this.states[name] !== value);
+    return this.#clockBehind.isPresent(statedMs, arrivedMs, changesState) ? arrivedMs : statedMs;
   }
 
   /** `timeMs` is when the message's states were true. An older message does not replace a newer one's. */

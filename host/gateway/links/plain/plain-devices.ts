@@ -90,9 +90,9 @@ export class PlainDevices {
     if (id !== undefined) this.#host.remove(id);
   }
 
-  bridgeGone(family: string, isBehind: (name: string) => boolean): void {
+  bridgeChanged(family: string, isUp: boolean, isBehind: (name: string) => boolean): void {
     for (const { app, name, port } of this.#devices.values())
-      if (app === family && isBehind(name)) port.offline();
+      if (app === family && isBehind(name)) port.bridged(isUp);
   }
 
   redeclared(family: string, named: Named): void {
@@ -162,7 +162,10 @@ export class PlainDevices {
       device.store(decoded, { time, arrivedMs, isLate, defaultMs: waitedMs > 0 ? arrivedMs : undefined });
       device.port.setTrace?.(undefined);
     }
-    const statesMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
+    const statedMs = isRedelivered || time.isTooOld ? undefined : (time.timeMs ?? arrivedMs);
+    const isLive = isAttended && !retain && !isLate && freshness === "fresh";
+    const statesMs =
+      isLive && statedMs !== undefined ? device.timeOfLiveStates(decoded, statedMs, arrivedMs) : statedMs;
     if (isAttended && statesMs !== undefined) device.report(decoded, statesMs);
     const unstored = retain ? RETAINED : freshness === "repeated" ? REPEATED : undefined;
     this.#keep(device, decoded, received, { unstored, time, statesMs });
@@ -211,11 +214,13 @@ export class PlainDevices {
   ): void {
     const wasGone = this.#gone.delete(id) && retain && presence === undefined;
     if (presence !== undefined || wasGone) port.hasLastWill();
-    if (presence !== "offline" && !wasGone) return isAlive ? port.heard() : undefined;
-    port.offline();
+    const isUp = presence !== "offline" && !wasGone;
+    if (!isUp) port.offline();
+    else if (isAlive) port.heard();
+    if (isUp && presence === undefined) return;
     for (const child of this.#children.get(id) ?? []) {
       const device = this.#devices.get(child);
-      if (device?.via === id) device.port.offline();
+      if (device?.via === id) device.port.bridged(isUp);
     }
   }
 

@@ -149,7 +149,7 @@ export class PlainSource implements ProxySource {
         if (this.#life === "open") devices.redeclared(family, device);
       },
       remove: (family, device) => whenOpen(() => devices.remove(family, device)),
-      bridgeGone: (family, isBehind) => devices.bridgeGone(family, isBehind),
+      bridgeChanged: (family, isUp, isBehind) => devices.bridgeChanged(family, isUp, isBehind),
     };
   }
 

@@ -35,6 +35,7 @@ export interface Measuring extends Naming, MetricMeaning {
   readonly scale?: number;
   readonly timeMs?: number;
   readonly isUndeclared?: boolean;
+  readonly isUnitAssumed?: boolean;
 }
 
 export type Stating = Naming & StateMeaning;
@@ -85,6 +86,7 @@ export class Said {
     const reading: Writable<DecodedReading> = { field, metric: name, unit: code, value: scaled };
     if (path !== undefined) reading.path = path;
     if (isUndeclared !== undefined) reading.isUndeclared = isUndeclared;
+    if (measuring.isUnitAssumed) reading.isUnitAssumed = true;
     if (kind !== undefined) reading.kind = kind;
     if (named !== undefined) reading.class = named;
     if (wrapsAt !== undefined) reading.wrapsAt = wrapsAt;

@@ -292,3 +292,17 @@ describe("in a site", () => {
     expect(messages).toEqual([expect.stringContaining("No node polls unit-1")]);
   });
 });
+
+test.each([undefined, true, false])(
+  "the limit of a wide type raises an alert unless the map explains it (%s)",
+  async (limitsMeanNoValue) => {
+    const map = { wordOrder: "high-first", limitsMeanNoValue };
+    const { world } = await opened(
+      section([at(10, { type: "int32" })], { map }),
+      (bus) => void bus.written.set(10, 0x8000).set(11, 0),
+    );
+    await world.clock.advance(3000);
+    const alert = { code: "MODBUS_MAP", message: expect.stringContaining("limitsMeanNoValue") };
+    expect(world.gateway.alerts()).toMatchObject(limitsMeanNoValue === undefined ? [alert] : []);
+  },
+);

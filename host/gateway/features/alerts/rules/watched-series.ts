@@ -52,6 +52,8 @@ export class WatchedSeries implements SeriesName {
   #arrivedFromMs = NEVER;
   /** The last replay has read the log's records up to this offset. */
   #offset = -1;
+  /** The last replay has taken the recorded breaches before this time as given. */
+  #givenUntilMs = 0;
   #isMoved = false;
   /** The clock is behind the stored data, so only what has arrived since this time is the present. */
   #behindSinceMs: number | undefined;
@@ -81,7 +83,8 @@ export class WatchedSeries implements SeriesName {
   /** Takes a sample that the log's record at `offset` has stored. */
   add(sample: Sample, offset: number): void {
     const [{ timeMs, value }, { checks, eager, low, high }] = [sample, this.plan];
-    if (offset <= this.#offset || timeMs < (this.last?.timeMs ?? 0)) this.needsReplay = true;
+    if (offset <= this.#offset || timeMs < Math.max(this.last?.timeMs ?? 0, this.#givenUntilMs))
+      this.needsReplay = true;
     if (!this.needsReplay) {
       this.last = sample;
       for (const check of typeof value === "number" && value >= low && value <= high ? eager : checks) {
@@ -112,10 +115,9 @@ export class WatchedSeries implements SeriesName {
     const earliest = (timesMs: readonly number[]): number =>
       Math.max(Math.min(nowMs, this.#arrivedFromMs, ...timesMs), nowMs - REPORTED_MS);
     const endsMs = Array.from(open.values(), (breach) => breach?.endedMs ?? NEVER);
-    const replay = new Replay(
-      (fromMs) => this.#read(fromMs, nowMs),
-      earliest([...unjudged.map(({ fromMs }) => fromMs), ...endsMs]),
-    );
+    const startMs = earliest([...unjudged.map(({ fromMs }) => fromMs), ...endsMs]);
+    const replay = new Replay((fromMs) => this.#read(fromMs, nowMs), startMs);
+    this.#givenUntilMs = open.size > 0 ? startMs : 0;
     this.#tracks = undefined;
     for (const check of this.plan.checks) {
       if (!open.has(check) && replay.isSafeFor(check)) continue;

@@ -14,7 +14,7 @@ const AGAIN_MS = 30_000;
 /** A run of errors is over after so long without one. */
 const RUN_MS = 5 * MINUTE_MS;
 const PLUGIN_FAILURES = /^PLUGIN_(TRAP|TIMEOUT|MEMORY|OUTPUT|ISOLATED)$/;
-/** Conditions that name a device are about its port, except discarded readings and Modbus failures. */
+/** Conditions that name a device are about its port, except for discards, Modbus and clocks. */
 const OF_PORT = {
   cause: "The cable is unplugged, the board is off, or another program is using the port.",
   advice: "Check the cable; `tardi ports` lists what is plugged in.",
@@ -63,7 +63,7 @@ export function reportsWatch({ host, findings, alerting, settings, site }: Watch
       ...{ code: code as ErrorCode, severity, message, summary, sinceMs: raisedMs, foundMs: raisedMs },
       ...(advice && { advice }),
       ...(given && more && { cause: more }),
-      ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_)/.test(code) && OF_PORT) }),
+      ...(device && { device, ...(!/^(READINGS_DISCARDED|MODBUS_|CLOCK_)/.test(code) && OF_PORT) }),
       ...(row && weakSignalOf(row)),
       ...(causedBy !== undefined && { follows: [findings.own(causedBy)] }),
       ...(id.startsWith("rate ") ? { follows: [`rate ${code}`] } : { explains: [`rate ${code}`, id] }),

@@ -3,6 +3,7 @@
  * names the topics of one or more entities, and the gateway subscribes to those. An entity whose topic
  * another family or a rule reads is left to that one.
  */
+import { TardigradeError } from "../../../../../protocols/error.ts";
 import type { Value } from "../../../../../protocols/messages.generated.ts";
 import type { Templates } from "../../../../io/seams.ts";
 import type { Decode, DecodeResult, Decoder, DecoderContext, Publish, Target } from "../decoder.ts";
@@ -99,8 +100,16 @@ class Discovery implements Decoder {
         if (command === undefined) continue;
         const { topic, template, variables = {} } = command;
         if (!isFilter(topic) || /[#+]|^tardi\//.test(topic)) continue;
-        const payload = template === undefined ? command.payload : this.#templates.with(variables)(template);
-        if (payload instanceof Error) throw payload;
+        const render = this.#templates.with(
+          { value: null, name: entity.name, ...variables },
+          { isStrict: true },
+        );
+        const payload = template === undefined ? command.payload : render(template);
+        if (payload instanceof Error)
+          throw new TardigradeError(
+            "ARGUMENT",
+            `Nothing was sent, because the device's command template for ${state} failed: ${payload.message}. Its variables are ${Object.keys(variables).join(", ")}.`,
+          );
         return { topic, payload, ...(value.topic === undefined ? { isUnconfirmed: true } : {}) };
       }
     return undefined;

@@ -91,7 +91,11 @@ class Entity {
   /**
    * Returns a command that publishes what `payloadOf` gives, through the command's template if it has one.
    */
-  command(prefix: string, payloadOf: (value: Value) => Value | undefined): EntityValue["command"] {
+  command(
+    prefix: string,
+    payloadOf: (value: Value) => Value | undefined,
+    variablesOf: (value: Value) => Command["variables"] = () => ({}),
+  ): EntityValue["command"] {
     const topic = this.text(`${prefix}command_topic`);
     if (topic === undefined) return undefined;
     const template = this.text(`${prefix}command_template`);
@@ -99,7 +103,7 @@ class Entity {
       const value = payloadOf(wanted);
       return value === undefined
         ? undefined
-        : { topic, payload: String(value), template, variables: { value } };
+        : { topic, payload: String(value), template, variables: { value, ...variablesOf(value) } };
     };
   }
 
@@ -183,10 +187,14 @@ function lock(entity: Entity): EntityValue[] {
     entity.payload("state_locked", "LOCKED"),
     entity.payload("state_unlocked", "UNLOCKED"),
   ];
+  const value = entity.switched(["payload_lock", "payload_unlock"], ["LOCK", "UNLOCK"], reported);
+  // The gateway has no code to give, which is None to Home Assistant too.
+  const withCode = (wanted: Value): Command | undefined => {
+    const command = value.command?.(wanted);
+    return command && { ...command, variables: { ...command.variables, code: null } };
+  };
   // A lock that is moving or jammed keeps that word.
-  return [
-    { ...entity.switched(["payload_lock", "payload_unlock"], ["LOCK", "UNLOCK"], reported), sort: "word" },
-  ];
+  return [{ ...value, sort: "word", command: value.command && withCode }];
 }
 
 function light(entity: Entity): EntityValue[] {
@@ -232,7 +240,7 @@ function light(entity: Entity): EntityValue[] {
       entity.switched(ON_OFF_KEYS, ON_OFF),
       entity.part("brightness", "brightness", "setting"),
       entity.part("color-temp", "color_temp", "setting"),
-      entity.part("color", "rgb", "word"),
+      { ...entity.part("color", "rgb", "word"), command: entity.command("rgb_", asText, channelsOf) },
     ];
   const number = (key: string): EntityValue => ({
     ...{ part: key, sort: "setting", topic, key },
@@ -248,6 +256,14 @@ function light(entity: Entity): EntityValue[] {
   ];
 }
 
+/** Returns the variables of a color such as 255,0,9. */
+function channelsOf(color: Value): Command["variables"] {
+  const [red = 0, green = 0, blue] = /^\d+, *\d+, *\d+$/.test(String(color))
+    ? String(color).split(",").map(Number)
+    : [];
+  return blue === undefined ? {} : { red, green, blue };
+}
+
 function cover(entity: Entity): EntityValue[] {
   const states = ["open", "opening", "closed", "closing", "stopped"];
   const words = new Map(states.map((state) => [wordOf(entity.payload(`state_${state}`, state)), state]));
@@ -258,10 +274,14 @@ function cover(entity: Entity): EntityValue[] {
   ]);
   const topic = entity.text("set_position_topic");
   const template = entity.text("set_position_template");
+  const ends = { position_open: 100, position_closed: 0, tilt_min: 0, tilt_max: 100 };
+  const range = Object.fromEntries(
+    Object.entries(ends).map(([key, usual]) => [key, Number(entity.config[key] ?? usual)]),
+  );
   const moveTo = (position: Value): Command | undefined =>
     topic === undefined || typeof position !== "number"
       ? undefined
-      : { topic, payload: String(position), template, variables: { position } };
+      : { topic, payload: String(position), template, variables: { value: position, position, ...range } };
   return [
     {
       ...entity.state,
@@ -278,7 +298,7 @@ function cover(entity: Entity): EntityValue[] {
     {
       ...entity.shown("tilt", "tilt_status", "setting"),
       template: entity.text("tilt_status_template"),
-      command: entity.command("tilt_", asNumber),
+      command: entity.command("tilt_", asNumber, (value) => ({ tilt_position: value, ...range })),
     },
   ];
 }

@@ -2,7 +2,7 @@
 import { PERCENT } from "../accepted.ts";
 import type { Control } from "../decoder.ts";
 import { fieldsOf, isRecord, type Json } from "../payload.ts";
-import type { TopicNames, Topics } from "../reading.ts";
+import type { Read, TopicNames, Topics } from "../reading.ts";
 import { asJson, type Measuring, type Said, switched, written } from "../said.ts";
 
 const FROM_WATT_MINUTES = { unit: "kWh", scale: 1 / 60_000, kind: "counter" } as const;
@@ -27,7 +27,6 @@ const MEASURED: ReadonlyMap<string, Measuring> = new Map(
 /** The values of battery devices. */
 const SENSORS: ReadonlyMap<string, Measuring> = new Map(
   Object.entries({
-    temperature: { unit: "C" },
     humidity: { unit: "%", class: "humidity" },
     battery: { unit: "%", class: "battery" },
     lux: { unit: "lx" },
@@ -46,11 +45,34 @@ const ALARMS: ReadonlyMap<string, string> = new Map([
   ["overtemperature", "heat"],
 ]);
 
-export const SHELLY_GEN1: Topics = [
+const UNITS_MAX = 50_000;
+
+/** `sensor/temperature` is in the unit that the device is set to, which only its other topics name. */
+export function shellyGen1(): Topics {
+  const units = new Map<string, string>();
+  const learn = (device: string, unit: Json | undefined): void => {
+    if ((unit === "C" || unit === "F") && (units.size < UNITS_MAX || units.has(device)))
+      units.set(device, unit);
+  };
+  const temperature: Read = (said, payload, { device }) => {
+    const unit = units.get(device);
+    said.measure("sensor/temperature", payload, {
+      name: "temperature",
+      unit: unit ?? "C",
+      isUnitAssumed: unit === undefined,
+    });
+  };
+  const infoWithUnit: Read = (said, payload, { device }) => {
+    learn(device, fieldsOf(fieldsOf(payload).tmp).units);
+    info(said, payload);
+  };
+  return [["sensor/temperature", temperature], ["info", infoWithUnit], ...TOPICS];
+}
+
+const TOPICS: Topics = [
   ["online", (said, payload) => said.presence(payload, { online: "true", offline: "false" })],
   ["announce", (said, payload) => said.version("fw_ver", fieldsOf(payload).fw_ver)],
   ["status", status],
-  ["info", info],
   ["{what}", whole],
   ["{part}/{n}", part],
   ["{part}/{n}/{what}", detail],
@@ -164,22 +186,28 @@ function detail(said: Said, payload: Json, { base, part: kind = "", n = "", what
 
 /** A radiator valve or a motion sensor sends all its values in one payload. */
 function status(said: Said, payload: Json, { base }: TopicNames): void {
-  const { bat, thermostats, lux, motion, vibration } = fieldsOf(payload);
+  const { bat, thermostats, lux, motion, vibration, tmp: own } = fieldsOf(payload);
   const battery = { name: "battery", unit: "%", class: "battery" };
   if (isRecord(bat)) said.measure("bat.value", bat.value, battery);
   else said.measure("bat", bat, battery);
   said.measure("lux", lux, { unit: "lx" });
   said.state("motion", motion, { class: "motion", ...READ_ONLY });
   said.state("vibration", vibration, { class: "vibration", ...READ_ONLY });
+  thermometer(said, "tmp", own);
   for (const [at, one] of (Array.isArray(thermostats) ? (thermostats as Json[]) : []).entries()) {
     const { tmp, target_t: target, pos } = fieldsOf(one);
-    const [path, { value, units = "C", is_valid: isValid }] = [`thermostats.${at}`, fieldsOf(tmp)];
-    if (isValid === false) said.ignore(`${path}.tmp`, "The device says that this temperature is not valid.");
-    else said.measure(`${path}.tmp.value`, value, { name: "temperature", unit: String(units) });
+    const path = `thermostats.${at}`;
+    thermometer(said, `${path}.tmp`, tmp);
     said.measure(`${path}.pos`, pos, { name: "valve", unit: "%" });
     const control = written(`${base}/thermostat/${at}/command/target_t`);
     said.state(`${path}.target_t.value`, fieldsOf(target).value, { name: "target-temperature", control });
   }
+}
+
+function thermometer(said: Said, path: string, payload: Json | undefined): void {
+  const { value, units = "C", is_valid: isValid } = fieldsOf(payload);
+  if (isValid === false) said.ignore(path, "The device says that this temperature is not valid.");
+  else said.measure(`${path}.value`, value, { name: "temperature", unit: String(units) });
 }
 
 function truthOf(payload: Json): Json {

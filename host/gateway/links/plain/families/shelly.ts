@@ -5,7 +5,7 @@
 import type { Decoder, DecoderContext } from "../decoder.ts";
 import { fieldsOf } from "../payload.ts";
 import { familyDecoder, payloadOf } from "../reading.ts";
-import { SHELLY_GEN1 } from "./shelly-gen1.ts";
+import { shellyGen1 } from "./shelly-gen1.ts";
 import { SHELLY_GEN2 } from "./shelly-gen2.ts";
 
 const FAMILY = "shelly";
@@ -16,7 +16,7 @@ export function shelly(layouts: readonly string[]): Decoder {
   /** Devices whose prefix is not their id. Their notifications have shown that they are Shellies. */
   const renamed = new Set<string>();
   let context: DecoderContext | undefined;
-  const gen1 = familyDecoder(FAMILY, { layouts: ["shellies/{device}"], topics: SHELLY_GEN1 });
+  const gen1 = familyDecoder(FAMILY, { layouts: ["shellies/{device}"], topics: shellyGen1() });
   // Without a level of their own, the topics of other vendors' devices would look the same.
   const isBare = layouts.includes("{device}");
   const bare = familyDecoder(

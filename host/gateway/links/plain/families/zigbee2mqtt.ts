@@ -129,7 +129,8 @@ class Bridge implements Decoder {
   #bridgeState(payload: Json, options: DecodeOptions): void {
     const state = isRecord(payload) ? payload.state : payload;
     this.#started(state, options, CACHE_AFTER_START);
-    if (state === "offline") this.#context?.bridgeGone(FAMILY, this.#options.isOwn);
+    if (state === "offline" || state === "online")
+      this.#context?.bridgeChanged(FAMILY, state === "online", this.#options.isOwn);
   }
 
   #values(name: string, payload: Json, { isReplay }: DecodeOptions): DecodeResult {
