@@ -29,6 +29,11 @@ const SUITES: Readonly<Record<string, Suite>> = {
     rounds: 1,
     load: async () => (await import("./steady/steady.ts")).steadySuite,
   },
+  rules: {
+    about: "what 100 alert rules cost with 5,000 devices (5 minutes, as root; npm run build first)",
+    rounds: 1,
+    load: async () => (await import("./steady/rules.ts")).rulesSuite,
+  },
   virtual: {
     about:
       "2,000 virtual boards at 1 Hz in one process; the gateway from dist/ with ten boards (npm run build first)",

@@ -195,10 +195,13 @@ function schemaProblems(places: Places, value: unknown, root: TSchema = ConfigSc
     if (error.keyword === "boolean") continue;
     if (error.keyword === "additionalProperties") {
       for (const name of params.additionalProperties ?? []) {
+        // In braces, YAML reads `scale: 0,01` as the number 0 and a key without a value.
+        const isFraction = /^\d+$/.test(name) && valueAt(value, [...path, name]) === null;
+        const hint = isFraction ? ". If a number has a decimal comma, write it with a point, as in 0.01" : "";
         problems.push(
           problem(
             places.key([...path, name]),
-            unknownKey(path, keyToShow(valueAt(value, path), name), schema),
+            unknownKey(path, keyToShow(valueAt(value, path), name), schema) + hint,
           ),
         );
       }
@@ -240,10 +243,7 @@ function keyToShow(section: unknown, name: string): string {
 function unknownKey(path: Path, name: string, schema: SchemaNode): string {
   const allowed = Object.keys(schema.properties ?? {});
   const near = nearest(name, allowed);
-  const comma = /^\d+$/.test(name)
-    ? " If a number has a decimal comma, write it with a point, as in 0.01."
-    : "";
-  const hint = comma || (near === undefined ? "" : ` Did you mean "${near}"?`);
+  const hint = near === undefined ? "" : ` Did you mean "${near}"?`;
   const where = path.length === 0 ? "the file" : dotted(path);
   return `unknown key "${shown(name)}" in ${where}.${hint} Allowed: ${allowed.join(", ")}`;
 }

@@ -1,4 +1,6 @@
-/** Rewrites what Python's Jinja2 accepts and MiniJinja does not. Text and string literals stay as they are. */
+/**
+ * Rewrites what Python's Jinja2 accepts and MiniJinja does not. Text and string literals stay as they are.
+ */
 
 /** Each alternative matches wherever it begins, so the scan takes linear time. */
 const TOKEN = /'(?:[^'\\]|\\.?)*'?|"(?:[^"\\]|\\.?)*"?|\.?[a-z_]\w*|\d[\w.]*|\.\d+|%\}|./isy;

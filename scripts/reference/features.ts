@@ -300,6 +300,7 @@ export const FEATURES: Readonly<Record<string, readonly Feature[]>> = {
       tests: [
         "host/cli/drill.test.ts",
         "peers/alert-receivers.test.ts",
+        "host/gateway/alerts/same-verdicts.test.ts",
         "host/gateway/alerts/disk-forecast.test.ts",
         "host/gateway/alerts/battery-forecast.test.ts",
       ],

@@ -22,6 +22,7 @@ import { benchRow, formatRows } from "../../bench/rows.ts";
 import { catchUpRows } from "../../bench/site/catch-up.ts";
 import { siteFailoverSuite } from "../../bench/site/failover.ts";
 import { QUICK, takeoverRows } from "../../bench/site/takeover.ts";
+import { rulesSuite } from "../../bench/steady/rules.ts";
 import { steadySuite } from "../../bench/steady/steady.ts";
 import { thirdPartySuite } from "../../bench/third-party.ts";
 import { commitRows } from "../../bench/transactions/transactions.ts";
@@ -67,6 +68,10 @@ describe("suites, small", () => {
     },
     600_000,
   );
+
+  long("rules: both gateways store all messages", async () => {
+    expect(await rulesSuite(options)).toHaveLength(4);
+  });
 
   long("site-failover: the other nodes take over", async () => {
     expect(await siteFailoverSuite(options)).toHaveLength(2);

@@ -34,7 +34,8 @@ j.events.0.event ¦ j.grid.1.0 ¦ j.t1.0 + 0.5 ¦ j['a:0'].b ¦ value.split(';')
 'v1.0.x' ~ j.t1.0 ¦ "}} a.0" ¦ {'a': {'b': [5]}}.a.b.0 ¦ 1.5e3 ¦ j.on ¦ j.nil ¦ j.no ¦ j.no | default(3) ¦ j.no is defined
 j.get('no') ¦ j.get('no', 4) ¦ j.get('nil', 4) ¦ j.get('no', {}).get('b', 2) ¦ j.get('a:0', {}).b ¦ j.get(value, 1)
 j.get('t1', [0])[0] ¦ value[:4] | float * 2 ¦ value.lower() ¦ value.replace(';', ' ') ¦ value.startswith('12') ¦ 'ON' in value
-value | length ¦ j.grid.0 | join(',') ¦ j.grid.0 | sum ¦ j.grid.0 | max ¦ j.grid.1.0 | abs ¦ j.grid.1.0 // 2 ¦ j.grid.1.0 % 3
+value | length ¦ j.grid.0 | join(',') ¦ j.grid.0 | sum ¦ j.grid.0 | max ¦ j.grid.1.0 | abs
+j.grid.1.0 // 2 ¦ j.grid.1.0 % 3
 j.events | map(attribute='id') | first ¦ j.events | selectattr('id', 'eq', 3) | list | count ¦ 'a' if j.nil ¦ 2 ** 10
 '%02x%02x' | format(255, 9) ¦ '%.1f' | format(j.t1.0) ¦ '%5d|%-4s|%%' | format(3, 'a') ¦ '%04d %X' | format(-7, 171) ¦ j.on | int ¦ j.on | lower ¦ j.nil is none
 j.t1.0 is number ¦ j.events.0.event | title ¦ j.events.0.event | tojson ¦ j.on == 1 ¦ [j.t1.0, 30] | min ¦ j.events.0.keys() | list | length`;

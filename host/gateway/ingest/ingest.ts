@@ -155,7 +155,9 @@ export class Ingest {
   /** A board answers with a hello even if its app has nothing to send. */
   askForSignOfLife(device: string): void {
     const session = this.sessions.get(device);
-    if (session?.open && !this.#options.isProxied(device)) this.#askWanted(session);
+    // A hello that the log cannot take would cost the board its session.
+    if (session?.open && this.#options.appender.accepts && !this.#options.isProxied(device))
+      this.#askWanted(session);
   }
 
   /** Asks known devices for a hello; after a start none has a session. */

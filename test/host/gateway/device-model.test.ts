@@ -383,7 +383,7 @@ describe("time", () => {
     await say("zigbee2mqtt/a", { temperature: 4, linkquality: 90 });
     for (const state of ["offline", "online"]) await say("zigbee2mqtt/bridge/state", { state });
     await say("zigbee2mqtt/a", { temperature: 4 });
-    expect(world.gateway.device("zigbee2mqtt-a")?.state).toBe("offline");
+    expect(points("zigbee2mqtt-a", "temperature")).toHaveLength(1);
     await world.clock.advance(MINUTE_MS);
     await say("zigbee2mqtt/a", { temperature: 4 });
     expect(points("zigbee2mqtt-a", "temperature")).toHaveLength(2);

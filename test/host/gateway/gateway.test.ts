@@ -39,6 +39,8 @@ describe("gateway", () => {
       metrics: { temperature: { value: 21.5, unit: "Cel" } },
     });
     expect(world.text(`tardi/${SITE}/pot/availability`)).toBe("online");
+    // A board that has hung does not answer the gateway either.
+    world.devices.delete("pot");
     await world.clock.advance(UNKNOWN_MS + 30_000);
     expect(world.text(`tardi/${SITE}/pot/availability`)).toBe("offline");
     expect(world.json(`tardi/${SITE}/pot`)).toMatchObject({ state: "offline" });

@@ -20,7 +20,7 @@ test("a bridge that is back restores the devices that were offline only because 
 async function leakSensor() {
   const fields = [
     { path: "wet", state: "wet", class: "moisture" },
-    { path: "at", time: true },
+    { path: "at", time: true as const },
   ];
   const { say, world } = await openedPlain(() => [
     new PlainSource([ruleDecoder({ rules: [{ family: "s", topic: "s/{device}", fields }], controls: [] })]),

@@ -1,7 +1,8 @@
 /** Runs the life of alerts (lifecycle.ts) on one set of records, and has the notifier send what is stored. */
 
 import { isReported, REPORTED_MS, withReported } from "./closed-breaches.ts";
-import { type Changes, changedAlerts, type Facts } from "./lifecycle.ts";
+import type { Facts } from "./facts.ts";
+import { type Changes, changedAlerts } from "./lifecycle.ts";
 import { Notifier, type NotifierParts } from "./notifier.ts";
 import { isOpen, type KeptAlert, keyOf, type Records, type Table, viewOf } from "./records.ts";
 import type { AlertSettings } from "./settings.ts";

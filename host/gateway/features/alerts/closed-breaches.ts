@@ -1,10 +1,11 @@
 /**
  * What the leader does with a breach that has closed. The breach's alert gets its final times and values. If
- * the breach had no alert, or the alert was never sent, the receivers hear of it as a past breach. A record of
- * the reported spans keeps a later replay from reporting it again.
+ * the breach had no alert, or the alert was never sent, the receivers hear of it as a past breach. A record
+ * of the reported spans keeps a later replay from reporting it again.
  */
+
+import type { Facts } from "./facts.ts";
 import { beganWith, GROUP_ALERTS_MAX, isNamedIn } from "./grouping.ts";
-import type { Facts } from "./lifecycle.ts";
 import { matches, rankOf } from "./match.ts";
 import { type ClosedBreach, isOpen, type KeptAlert, keyOf, type Records, type Tables } from "./records.ts";
 import type { Breach } from "./rules/track.ts";
@@ -46,7 +47,7 @@ export function settleBreaches(facts: Facts, changed: Map<string, KeptAlert>): F
   for (const [key, one] of [...facts.closed].sort(([, a], [, b]) => a.sinceMs - b.sinceMs)) {
     const stored = alertOf(one, byGroup.get(one.group) ?? []);
     const alert = stored && (changed.get(keyOf(stored)) ?? stored);
-    // Either it is not known yet whether anybody will hear of it, or its own condition is still being removed.
+    // It waits until its own condition is removed, and until it is known whether anybody hears of it.
     const isStanding = facts.conditions.get(one.id)?.sinceMs === one.sinceMs;
     if (alert && isOpen(alert) && (alert.notifiedAs === undefined || isStanding)) continue;
     settled.set(key, one);

@@ -7,10 +7,10 @@
  *      └── silenced, maintenance: nothing is sent until that ends
  */
 import { settleBreaches } from "./closed-breaches.ts";
+import type { Facts } from "./facts.ts";
 import { type Incident, incidentsOf, lingering } from "./grouping.ts";
 import { matches, rankOf } from "./match.ts";
 import { type Condition, hasEnded, type KeptAlert, type KeptStep, keyOf, type Tables } from "./records.ts";
-import type { AlertSettings } from "./settings.ts";
 import { newsOf, notifiedOf, pauseMsAfter } from "./updates.ts";
 import { describe, labelsOf, spanOf } from "./wording.ts";
 
@@ -21,24 +21,6 @@ const RECHECK_MS = 45_000;
 /** A notification that is younger than this may still be on its way. */
 const DELIVERY_MS = 15_000;
 const EXPLAINS_MAX = 32;
-
-export interface Facts {
-  readonly alerts: ReadonlyMap<string, KeptAlert>;
-  readonly conditions: ReadonlyMap<string, Condition>;
-  readonly acknowledgements: ReadonlyMap<string, Tables["acknowledgements"]>;
-  readonly silences: ReadonlyMap<string, Tables["silences"]>;
-  /** Returns the silences with the occurrences that the recurring ones had at a time. */
-  readonly silencesAt: (timeMs: number) => Facts["silences"];
-  readonly closed: ReadonlyMap<string, Tables["closed"]>;
-  readonly sent: ReadonlyMap<string, Tables["sent"]>;
-  readonly settings: AlertSettings;
-  /** The highest that was given. */
-  readonly serial: number;
-  readonly nowMs: number;
-  readonly uptimeMs: number;
-  /** How long ago a step of an alert was, whatever the wall clock did since. */
-  readonly ageOf: (id: string, timeMs: number) => number;
-}
 
 export interface Changes {
   /** The alerts that change, in the order of their serials. */

@@ -3,38 +3,9 @@
 import type { ErrorCode, Severity } from "../../../../protocols/table.ts";
 import type { Coordination, Lock } from "../../../cluster/coordination/coordination.ts";
 import type { KINDS } from "./kinds.ts";
-import type { AlertLabels, AlertMatch, AlertUpdate, AlertView } from "./types.ts";
+import type { AlertLabels, AlertMatch, AlertUpdate, AlertView, DeviceMatch, Rule } from "./types.ts";
 
-export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
-
-/** An alert rule on one metric, state or event. It is violated when any of its limits is exceeded. */
-export interface Rule extends DeviceMatch {
-  readonly name: string;
-  readonly metric?: string;
-  readonly state?: string;
-  readonly event?: string;
-  /** The value of a state or an event that violates the rule, or the only one that does not. */
-  readonly equals?: boolean | number | string;
-  readonly notEquals?: boolean | number | string;
-  /** So many events within `withinSeconds` raise the alert. The default is 1. */
-  readonly count?: number;
-  readonly withinSeconds?: number;
-  /** The alert ends so long after the last event. */
-  readonly holdSeconds?: number;
-  readonly above?: number;
-  readonly below?: number;
-  readonly risesPerMinute?: number;
-  readonly fallsPerMinute?: number;
-  readonly staleSeconds?: number;
-  /**
-   * The percentage of the time for which the limits should hold. If it is set, the rule alerts on the burn
-   * rate, and not on each violation.
-   */
-  readonly objective?: number;
-  readonly forSeconds?: number;
-  readonly severity?: Severity;
-  readonly advice?: string;
-}
+export type { DeviceMatch, Rule };
 
 export const EVENT_HOLD_SECONDS = 300;
 

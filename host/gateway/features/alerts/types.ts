@@ -2,7 +2,6 @@
 
 import type { Severity } from "../../../../protocols/table.ts";
 import type { RulePreview } from "../rule-preview/types.ts";
-import type { Rule } from "./settings.ts";
 
 export const ALERT_STATES = ["raised", "acknowledged", "silenced", "maintenance", "resolved"] as const;
 export type AlertState = (typeof ALERT_STATES)[number];
@@ -94,6 +93,37 @@ export interface AlertMatch {
   readonly tag?: string;
   readonly place?: string;
   readonly gateway?: string;
+}
+
+export type DeviceMatch = Pick<AlertMatch, "device" | "tag" | "place">;
+
+/** An alert rule on one metric, state or event. It is violated when any of its limits is exceeded. */
+export interface Rule extends DeviceMatch {
+  readonly name: string;
+  readonly metric?: string;
+  readonly state?: string;
+  readonly event?: string;
+  /** The value of a state or an event that violates the rule, or the only one that does not. */
+  readonly equals?: boolean | number | string;
+  readonly notEquals?: boolean | number | string;
+  /** So many events within `withinSeconds` raise the alert. The default is 1. */
+  readonly count?: number;
+  readonly withinSeconds?: number;
+  /** The alert ends so long after the last event. */
+  readonly holdSeconds?: number;
+  readonly above?: number;
+  readonly below?: number;
+  readonly risesPerMinute?: number;
+  readonly fallsPerMinute?: number;
+  readonly staleSeconds?: number;
+  /**
+   * The percentage of the time for which the limits should hold. If it is set, the rule alerts on the burn
+   * rate, and not on each violation.
+   */
+  readonly objective?: number;
+  readonly forSeconds?: number;
+  readonly severity?: Severity;
+  readonly advice?: string;
 }
 
 export interface Remark {

@@ -232,7 +232,9 @@ export class PlainDevice implements ControlledDevice {
     return { ...decoded, events };
   }
 
-  /** Returns when the states of a live message were true. That is its arrival if its clock has fallen back. */
+  /**
+   * Returns when the states of a live message were true. That is its arrival if its clock has fallen back.
+   */
   timeOfLiveStates({ states }: Decoded, statedMs: number, arrivedMs: number): number {
     if (states.length === 0 || (statedMs === arrivedMs && this.#clockBehind === undefined)) return statedMs;
     const outdated = states

@@ -39,7 +39,9 @@ export class Replay {
     return this.#range[0] >= safe[0] && this.#range[1] <= safe[1];
   }
 
-  /** `open` is a breach that is known not to have closed before `fromMs`. It spares reading back to its start. */
+  /**
+   * `open` is a breach that is known not to have closed before `fromMs`. It spares reading back to its start.
+   */
   run(check: Check, open?: Breach): Replayed {
     for (let attempt = 0; ; attempt += 1) {
       const { samples, isCut } = this.#stored(attempt);

@@ -37,7 +37,9 @@ export function judgeLevel({ above, below }: Rule, value: number): Violation | "
   return below !== undefined && value < below ? { limit: "below", excess: below - value } : "good";
 }
 
-/** Compares each reading with one from at least a minute before, because noise is steep between neighbours. */
+/**
+ * Compares each reading with one from at least a minute before, because noise is steep between neighbours.
+ */
 export class SlopeSignal implements Signal {
   isPrimed = false;
   readonly #rule: Rule;

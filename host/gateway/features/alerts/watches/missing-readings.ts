@@ -1,6 +1,6 @@
 /**
- * Decides whether a metric has stopped although its device is alive. The evidence is stored: the metric's last
- * readings, and the errors that the board's drivers have reported since.
+ * Decides whether a metric has stopped although its device is alive. The evidence is stored: the metric's
+ * last readings, and the errors that the board's drivers have reported since.
  */
 import type { Severity } from "../../../../../protocols/table.ts";
 import type { LogEntry } from "../../../log-search.ts";
@@ -12,7 +12,9 @@ import type { Finding } from "./findings.ts";
 import { isNatural } from "./sensor-check.ts";
 import { MINUTE_MS, type WatchParts } from "./watch.ts";
 
-/** A metric is missing after so many pauses and so much time, and sooner if a driver has reported an error. */
+/**
+ * A metric is missing after so many pauses and so much time, and sooner if a driver has reported an error.
+ */
 const LIMIT = { pauses: 10, ms: 5 * MINUTE_MS };
 const LIMIT_AFTER_ERROR = { pauses: 3, ms: MINUTE_MS };
 /** These errors mean that the part is not there. The others may be a single disturbed transfer. */

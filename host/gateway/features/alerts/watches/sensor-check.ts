@@ -1,4 +1,6 @@
-/** Finds a sensor whose readings are impossible or stuck. It has no clock: the times are the readings' own. */
+/**
+ * Finds a sensor whose readings are impossible or stuck. It has no clock: the times are the readings' own.
+ */
 import { quantity } from "../wording.ts";
 import type { Finding } from "./findings.ts";
 
@@ -6,7 +8,9 @@ const HOUR_MS = 3_600_000;
 /** This many readings show how much a sensor usually varies. */
 const LEARNT = 60;
 
-/** Returns whether a metric is measured in nature. A power of 0 W all night or a fixed set point is no fault. */
+/**
+ * Returns whether a metric is measured in nature. A power of 0 W all night or a fixed set point is no fault.
+ */
 export function isNatural(metric: string, unit: string): boolean {
   const hasUnit = unit === "%" ? /humidity/i.test(metric) : /^(Cel|[hk]?Pa)$/.test(unit);
   return hasUnit && !/set_?point|target|offset|calibration/i.test(metric);

@@ -1,0 +1,103 @@
+/** Bugs in alert rules, and in what is concluded from missing data and from third-party input. */
+import type { Mutant } from "../table.ts";
+
+export const ROWS: readonly Mutant[] = [
+  {
+    name: "a replay does not look for the start of a breach",
+    file: "host/gateway/features/alerts/rules/replay.ts",
+    find: "of earlier) {",
+    replace: "of earlier.slice(-1)) {",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a reading that is out of order is not replayed",
+    file: "host/gateway/features/alerts/rules/watched-series.ts",
+    find: "this.last?.timeMs ?? 0, this.#givenUntilMs",
+    replace: "0",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a crash forgets a backlog that was not judged",
+    file: "host/gateway/state/late-data.ts",
+    find: "storedMs - fromMs < LATE_MS",
+    replace: "LATE_MS > 0",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a past breach is reported again after a restart",
+    file: "host/gateway/features/alerts/rules/verdicts.ts",
+    find: " && !isReported(this.#manager.records, id, breach)",
+    replace: "",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a new rule reports breaches from before it",
+    file: "host/gateway/features/alerts/rules/rule-ages.ts",
+    find: "return sinceMs;",
+    replace: "return 0;",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a breach that has ended is escalated",
+    file: "host/gateway/features/alerts/lifecycle.ts",
+    find: "isFresh || !hasEnded(one)",
+    replace: "isFresh || one",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "an alert keeps its first value",
+    file: "host/gateway/features/alerts/watches/findings.ts",
+    find: "least: 30_000, perCondition: 200, most: 600_000",
+    replace: "least: 3e9, perCondition: 200, most: 3e9",
+    test: "test/host/gateway/alerts/rules.test.ts",
+  },
+  {
+    name: "a rule fires after half of its duration",
+    file: "host/gateway/features/alerts/rules/tracks.ts",
+    find: "timeMs + this.#timing.forMs",
+    replace: "timeMs + this.#timing.forMs / 2",
+    test: "test/peers/promtool-rules.test.ts",
+  },
+  {
+    name: "a quiet board is not asked for a sign of life",
+    file: "host/gateway/layers.ts",
+    find: "ingest.askForSignOfLife(device)",
+    replace: "void device",
+    test: "test/host/gateway/alerts/sensors.test.ts",
+  },
+  {
+    name: "a dead probe's alert ends without a reading",
+    file: "host/gateway/features/alerts/watches/sensors.ts",
+    find: '"READING_STALE" && !isFresh',
+    replace: '"READING_STALE" && isFresh',
+    test: "test/host/gateway/alerts/sensors.test.ts",
+  },
+  {
+    name: "a bridge's return leaves its devices offline",
+    file: "host/gateway/links/plain/families/zigbee2mqtt.ts",
+    find: ' || state === "online")',
+    replace: ")",
+    test: "test/host/gateway/plain-faults.test.ts",
+  },
+  {
+    name: "a clock that has fallen back hides states",
+    file: "host/gateway/links/plain/clock-behind.ts",
+    find: "return isPresent;",
+    replace: "return false;",
+    test: "test/host/gateway/plain-faults.test.ts",
+  },
+  {
+    name: "a command with an undefined variable is sent",
+    file: "host/gateway/links/plain/discovery/discovery.ts",
+    find: "isStrict: true",
+    replace: "isStrict: false",
+    test: "test/host/gateway/discovery.test.ts",
+  },
+  {
+    name: "an inverted contact has the words of its class",
+    file: "host/gateway/value-words.ts",
+    find: "[pair[1], pair[0]]",
+    replace: "pair",
+    test: "test/host/gateway/value-words.test.ts",
+  },
+];
