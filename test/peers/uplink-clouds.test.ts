@@ -118,3 +118,36 @@ test("thingsboard", async () => {
   expect(await bodyOn(broker, "v1/devices/me/rpc/response/7")).toMatchObject({ data: { state: "offline" } });
   expect(broker.violations).toBe(0);
 });
+
+test.each([{}, { pointsPerSecond: 100 }])(
+  "a backlog passes ThingsBoard's quota of points, with the limits %j",
+  async (limits) => {
+    const numbersIn = (text: string) => [...text.matchAll(/"n":([^,}]+)/g)].map(([, number]) => number);
+    using broker = await ModelBroker.open({ exceedsQuota: (_topic, text) => numbersIn(text).length > 100 });
+    broker.setUp(false);
+    await using site = await startUplinkSite({
+      ...COMMON,
+      preset: "thingsboard",
+      url: broker.url,
+      token: "T",
+      limits,
+    });
+    for (let n = 1; n <= 120; n += 1) await site.publish(`s/d${n % 10}`, { n: Math.fround(n / 300) });
+    broker.setUp(true);
+    const arrived = () => new Set(broker.received.flatMap(({ text }) => numbersIn(text)));
+    await until("all readings", () => arrived().size === 120);
+    expect(broker.violations).toBe("pointsPerSecond" in limits ? 0 : 3);
+    // ThingsBoard would store these as strings.
+    expect([...arrived()].join()).not.toMatch(/\.\d{17}/);
+  },
+);
+
+test("a message that never fits into a quota does not hold up the others", async () => {
+  using broker = await ModelBroker.open({ exceedsQuota: (_topic, text) => text.includes('"value":0}') });
+  await using site = await startUplinkSite({ url: broker.url, qos: 1, kinds: ["telemetry"] });
+  await site.feed(20);
+  await until("the others have arrived", () => valuesOf(broker.messages("telemetry")).size === 19);
+  await until("an alert", () =>
+    site.gateway.alerts().some(({ message }) => /refuses messages.*quota/.test(message)),
+  );
+});

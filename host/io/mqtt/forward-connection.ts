@@ -23,6 +23,7 @@ import type {
 import { loginProblem } from "./connect-errors.ts";
 import type { BrokerLogin } from "./login.ts";
 import { Negotiation } from "./negotiation.ts";
+import { type CountPoints, PointQuota } from "./point-quota.ts";
 import type { MqttVersion } from "./publish-packets.ts";
 import type { Peer } from "./qos2-packet.ts";
 import { OutgoingFlows } from "./qos2-sender.ts";
@@ -54,6 +55,8 @@ export interface ForwardLinkOptions extends BrokerLogin {
   readonly qos?: 1 | 2 | undefined;
   readonly probe?: Probe;
   readonly limits?: LinkLimits;
+  /** Set if the broker limits data points. */
+  readonly countPoints?: CountPoints;
   /** At QoS 1, a message is complete only when the broker has outlived its acknowledgement by this time. */
   readonly holdMs?: number | undefined;
   /** Waits between connections; a second each without. */
@@ -103,11 +106,13 @@ class ForwardLink implements ExactlyOnceLink {
   #reason: string | undefined;
   /** The broker has left a publish unanswered, and has answered no stored message since. */
   #isUnanswered = false;
+  /** The last answer on this connection was "quota exceeded", which explains why the broker closes it. */
+  #isOverQuota = false;
   #losses: number[] = [];
   #steady: Dispose | undefined;
 
   constructor(options: ForwardLinkOptions, store: PacketStore, live: LiveTraffic | undefined) {
-    const { logger, limits = {}, qos, probe, holdMs } = options;
+    const { logger, limits = {}, qos, probe, holdMs, countPoints } = options;
     this.#options = options;
     this.#live = live;
     this.#version = new VersionChoice(options.version);
@@ -121,7 +126,9 @@ class ForwardLink implements ExactlyOnceLink {
       unusedTopic: `${DEFAULT_CLIENT_ID}/${store.unique}`,
       onWithoutQos2: () => this.#flows.acquit(),
     });
+    const quota = countPoints && new PointQuota(countPoints, this.#clock, limits.pointsPerSecond);
     this.#line = new SendLine({
+      quota,
       clock: this.#clock,
       logger,
       limits,
@@ -134,6 +141,7 @@ class ForwardLink implements ExactlyOnceLink {
     });
     this.#flows = new OutgoingFlows({
       line: this.#line,
+      quota,
       hold:
         live?.hold ??
         (holdMs === undefined ? undefined : (_payload, done) => this.#hold(holdMs, () => done("accepted"))),
@@ -236,7 +244,9 @@ class ForwardLink implements ExactlyOnceLink {
       protocolVersion: this.#version.next,
       ...(this.#version.next === 5 ? { properties: { sessionExpiryInterval: NEVER_EXPIRES } } : {}),
     });
+    this.#isOverQuota = false;
     this.#connection.onAnswer = (answer) => {
+      this.#isOverQuota = answer.reason === REASON.quotaExceeded;
       this.#negotiation.answered(answer);
       if (this.#line.answer(answer)) return;
       this.#isUnanswered = false;
@@ -347,6 +357,10 @@ class ForwardLink implements ExactlyOnceLink {
     const most = reason === REASON.takenOver ? TAKEOVERS_MAX : LOSSES_MAX;
     if (this.#losses.length < most) return;
     const said = reason === undefined ? "" : ` (${reasonText(reason)})`;
+    if (this.#isOverQuota)
+      return this.#reportUnsteady(
+        "The upstream broker keeps closing the connection because a quota is exceeded. Set its limits in forward.limits.",
+      );
     this.#reportUnsteady(
       `The connection was closed ${this.#losses.length} times within a minute${said}. Usually another ` +
         `client has the same client id, "${this.#held}": a gateway with the same forward.clientId, or a ` +

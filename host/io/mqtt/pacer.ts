@@ -33,9 +33,10 @@ export class Pacer {
     return Math.max(0, this.#freeMs - BURST_MS - nowMs);
   }
 
-  sent(bytes: number, nowMs: number): void {
+  /** `leastSeconds` is what the publish uses up of a further limit. */
+  sent(bytes: number, nowMs: number, leastSeconds = 0): void {
     const { bytesPerSecond = Number.POSITIVE_INFINITY } = this.#limits;
-    const seconds = Math.max(1 / this.#perSecond(nowMs), bytes / bytesPerSecond);
+    const seconds = Math.max(1 / this.#perSecond(nowMs), bytes / bytesPerSecond, leastSeconds);
     this.#freeMs = Math.max(this.#freeMs, nowMs) + (1000 * seconds) / RATE_SHARE;
   }
 

@@ -1,5 +1,5 @@
 /** One packet on its way through QoS 2, and those that a receiver refused. */
-import type { Clock, Dispose, OutgoingPacket } from "../seams.ts";
+import type { Clock, Dispose, OutgoingPacket, PacketRefusal } from "../seams.ts";
 import type { PublishShape } from "./publish-packets.ts";
 
 /** What was set aside is tried again so often, a packet a topic. */
@@ -8,6 +8,8 @@ export const ASIDE_RETRY_MS = 60_000;
 export const ENDS_MAX = 3;
 /** Connections that ended at a packet before it goes after others, and alone. */
 export const ENDS_SUSPECT = 2;
+/** A publish that gets "quota exceeded" this often may be too large for that quota. */
+export const QUOTA_TRIES = 3;
 
 /** What the receiver said when it took the connection. */
 export interface Peer extends PublishShape {
@@ -24,7 +26,7 @@ export interface SharedLine {
   /** Returns whether the rate limits allow a publish now. */
   mayPublish(): boolean;
   /** Notes a packet that needs an answer. A PUBREL has no `publishBytes`. */
-  sent(messageId: number, publishBytes?: number): void;
+  sent(messageId: number, publishBytes?: number, quotaSeconds?: number): void;
   /** Sends the live messages that fit into the window beside so many stored ones. */
   sendLive(storedCount: number): void;
 }
@@ -70,6 +72,10 @@ export function createFlow(messageId: number, topic: string, payload: Uint8Array
 /** It takes up the receiver's window. */
 export function isOpen({ phase }: Flow): boolean {
   return phase !== "storing" && phase !== "ready" && phase !== "held";
+}
+
+export function halfOf({ payload }: Flow): NonNullable<PacketRefusal["size"]> {
+  return { payloadBytesMax: Math.ceil(payload.length / 2), isKnown: false };
 }
 
 export function publishOf({ messageId, topic, payload }: Flow): OutgoingPacket {

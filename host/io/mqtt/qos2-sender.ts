@@ -22,15 +22,18 @@
 import { TardigradeError } from "../../../protocols/error.ts";
 import type { Clock, Dispose, Hold, PacketRefusal, PacketStore } from "../seams.ts";
 import type { Ack } from "./acknowledgements.ts";
+import type { PointQuota } from "./point-quota.ts";
 import { encodePublish, encodePubrel, publishBytes } from "./publish-packets.ts";
 import {
   createFlow,
   ENDS_MAX,
   ENDS_SUSPECT,
   type Flow,
+  halfOf,
   isOpen,
   type Peer,
   publishOf,
+  QUOTA_TRIES,
   SetAside,
   type SharedLine,
 } from "./qos2-packet.ts";
@@ -57,6 +60,7 @@ export interface FlowsOptions {
   /** The session's quota is used up, by nothing of ours; a new session is safe now. */
   readonly onStuck: () => void;
   readonly line?: SharedLine;
+  readonly quota?: PointQuota | undefined;
   /** Decides when a message that was acknowledged at QoS 1 is complete. Without it, that is at once. */
   readonly hold?: Hold | undefined;
 }
@@ -268,12 +272,23 @@ export class OutgoingFlows {
     flow.tries += 1;
     this.#reason = reasonText(reason);
     const why = this.#reason;
+    if (reason === REASON.quotaExceeded && this.#peer?.qos === 1) this.#overQuota(flow, why);
     if (isTemporary(reason)) this.#noRoom();
     else if (reason === REASON.idInUse) this.#replace(flow, [flow.payload]);
     else if (isSize(reason)) this.#refuse(flow, { why, size: this.#smallerThan(flow) });
     else if (isAboutPacket(reason)) this.#refuse(flow, { why });
     else if (flow.tries < VAGUE_TRIES) this.#wait();
     else this.#refuse(flow, { why, ...this.#perhapsSize(flow) });
+  }
+
+  /** A packet may be too large for the quota. It then makes way, and is set aside if the others pass. */
+  #overQuota(flow: Flow, why: string): void {
+    if (flow.tries % QUOTA_TRIES !== 0) return;
+    this.#options.quota?.learn(flow);
+    this.#flows.delete(flow.messageId);
+    this.#flows.set(flow.messageId, flow);
+    if (flow.tries === QUOTA_TRIES) flow.takenBefore = this.#taken;
+    else if (flow.takenBefore < this.#taken) this.#refuse(flow, { why, size: halfOf(flow) });
   }
 
   /** What did fit is the window. Where nothing is open it is time that helps, or a new session. */
@@ -422,6 +437,8 @@ export class OutgoingFlows {
       this.#refuse(flow, { why, size: { payloadBytesMax, isKnown: true } });
     } else if (payload.length >= this.#tooLargeBytes && !flow.isWhole) {
       this.#refuse(flow, { why: "its size", size: this.#smallerThan(flow), isDoubtful: true });
+    } else if (!flow.isWhole && this.#options.quota?.isTooLarge(flow)) {
+      this.#refuse(flow, { why: "its data points", size: halfOf(flow), isDoubtful: true });
     } else return true;
     return this.#flows.get(messageId) === flow && flow.phase === "ready" && this.#pause === undefined;
   }
@@ -436,7 +453,7 @@ export class OutgoingFlows {
       { ...peer, isRepeated },
     ];
     const bytes = encodePublish({ ...packet, traceparent }, shape);
-    this.#options.line?.sent(messageId, bytes.length);
+    this.#options.line?.sent(messageId, bytes.length, this.#options.quota?.secondsOf(flow));
     // No message is refused for its trace.
     this.#write(bytes.length <= peer.packetBytesMax ? bytes : encodePublish(packet, shape));
   }

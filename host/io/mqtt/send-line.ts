@@ -9,8 +9,9 @@ import type { Clock, Dispose, LiveMessage, LiveTraffic, Logger } from "../seams.
 import type { Ack } from "./acknowledgements.ts";
 import { AnswerWatch } from "./answer-watch.ts";
 import { Pacer, type RateLimits } from "./pacer.ts";
+import type { PointQuota } from "./point-quota.ts";
 import { encodePublish } from "./publish-packets.ts";
-import { ENDS_MAX, type Peer, type SharedLine } from "./qos2-packet.ts";
+import { ENDS_MAX, type Peer, QUOTA_TRIES, type SharedLine } from "./qos2-packet.ts";
 import { isTemporary, REASON, reasonText } from "./reason-codes.ts";
 
 export const ANSWER_MS = 10_000;
@@ -19,6 +20,7 @@ const BUSY_MS = 1000;
 const BLAMED_TOPICS_MAX = 64;
 
 export interface LinkLimits extends RateLimits {
+  readonly pointsPerSecond?: number | undefined;
   readonly packetBytes?: number | undefined;
   readonly inFlight?: number | undefined;
   readonly answerSeconds?: number | undefined;
@@ -33,6 +35,7 @@ export interface SendLineOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly limits: LinkLimits;
+  readonly quota?: PointQuota | undefined;
   /** Returns a packet id that no stored message has. */
   readonly allocate: () => number;
   /** Something may be sent now. */
@@ -57,6 +60,8 @@ export class SendLine implements SharedLine {
   readonly #open = new Map<number, LiveMessage>();
   /** How many connections ended while only a message on this topic was out. */
   readonly #ends = new Map<string, number>();
+  /** How often in a row a quota of points has refused a message, by its topic. */
+  readonly #overQuota = new Map<string, number>();
   #connected: Connected | undefined;
   /** The last connection ended with live messages open, so the first ones of the next go one by one. */
   #isCareful = false;
@@ -129,8 +134,9 @@ export class SendLine implements SharedLine {
     return waitMs === 0;
   }
 
-  sent(messageId: number, publishBytes?: number): void {
-    if (publishBytes !== undefined) this.#pacer.sent(publishBytes, this.#options.clock.monotonicMs());
+  sent(messageId: number, publishBytes?: number, quotaSeconds?: number): void {
+    if (publishBytes !== undefined)
+      this.#pacer.sent(publishBytes, this.#options.clock.monotonicMs(), quotaSeconds);
     this.#connected?.watch.sent(messageId);
   }
 
@@ -164,13 +170,25 @@ export class SendLine implements SharedLine {
     if (isAccepted) {
       connected.liveAccepted += 1;
       this.#ends.delete(message.topic);
+      this.#overQuota.delete(message.topic);
       message.done("accepted");
     } else if (isTemporary(reason) || reason === REASON.idInUse) {
       this.#pauseLive(connected);
-      message.done("again");
+      message.done(this.#isOverQuota(message) ? { refused: reasonText(reason) } : "again");
     } else message.done({ refused: reasonText(reason) });
     onRoom();
     return true;
+  }
+
+  /**
+   * Counts a refusal. Each one may cost the connection, so a message that never fits must not keep trying.
+   */
+  #isOverQuota({ topic }: LiveMessage): boolean {
+    if (this.#options.quota === undefined) return false;
+    const refusals = (this.#overQuota.get(topic) ?? 0) + 1;
+    if (this.#overQuota.size >= BLAMED_TOPICS_MAX) this.#overQuota.clear();
+    this.#overQuota.set(topic, refusals);
+    return refusals >= QUOTA_TRIES;
   }
 
   /** The opening ends, because it may be the stored messages that hold the broker's quota. */
@@ -195,7 +213,7 @@ export class SendLine implements SharedLine {
         refused: `it has ${bytes.length} bytes, but the limit is ${peer.packetBytesMax}`,
       });
     this.#open.set(messageId, message);
-    this.sent(messageId, bytes.length);
+    this.sent(messageId, bytes.length, this.#options.quota?.secondsOf(message));
     wire.write(bytes);
   }
 

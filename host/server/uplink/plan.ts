@@ -4,7 +4,7 @@ import type { BatchOptions } from "../../gateway/features/forwarding/batch.ts";
 import type { ForwardConfig } from "../../gateway/features/forwarding/config.ts";
 import { nativeFormat, type UplinkFormat } from "../../gateway/features/forwarding/format.ts";
 import { iotHubFormat } from "../../gateway/features/forwarding/presets/azure-iot-hub.ts";
-import { thingsboardFormat } from "../../gateway/features/forwarding/presets/thingsboard.ts";
+import { countPoints, thingsboardFormat } from "../../gateway/features/forwarding/presets/thingsboard.ts";
 import type { ForwardLinkOptions } from "../../io/mqtt/forward-connection.ts";
 import type { Probe } from "../../io/mqtt/raw-connection.ts";
 
@@ -52,7 +52,11 @@ const PRESETS: Readonly<
     version: 5,
     limits: { publishesPerSecond: 100, bytesPerSecond: 1_000_000, packetBytes: 16_000, inFlight: 4 },
   }),
-  thingsboard: (_forward, site) => ({ format: thingsboardFormat(site), limits: { packetBytes: 64 * KB } }),
+  thingsboard: (_forward, site) => ({
+    format: thingsboardFormat(site),
+    countPoints,
+    limits: { packetBytes: 64 * KB },
+  }),
 };
 
 export function planUplink(forward: ForwardConfig, site: string): UplinkPlan {

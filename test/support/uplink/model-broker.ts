@@ -12,6 +12,8 @@ export interface ModelRules {
   readonly admits?: (connect: IConnectPacket, socket: Socket) => boolean;
   /** The connection is closed at a publish that this refuses, and at any with QoS 2 or the retain flag. */
   readonly allows?: (publish: IPublishPacket) => boolean;
+  /** Such a publish gets "quota exceeded", and its connection is closed. */
+  readonly exceedsQuota?: (topic: string, text: string) => boolean;
   readonly allowsFilter?: (filter: string) => boolean;
   /** Publishes beyond these limits, in any second, are discarded without an answer. */
   readonly publishesPerSecond?: number;
@@ -108,6 +110,10 @@ export class ModelBroker {
         send({ cmd: "suback", messageId, granted: filters.map(() => 1) });
       } else if (packet.cmd === "publish") {
         if (packet.qos === 2 || packet.retain || allows?.(packet) === false) return violated();
+        if (this.#rules.exceedsQuota?.(packet.topic, String(packet.payload))) {
+          send({ cmd: "puback", messageId, reasonCode: 0x97 });
+          return violated();
+        }
         if (this.#take(packet)) send({ cmd: "puback", messageId, reasonCode: 0 });
       }
     });

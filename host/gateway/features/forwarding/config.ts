@@ -20,6 +20,7 @@ const Limits = Type.Object(
   {
     publishesPerSecond: optional("Publishes that the broker allows in a second", 1, 1_000_000),
     bytesPerSecond: optional("Bytes that the broker or the line allows in a second", 1024, 2 ** 30),
+    pointsPerSecond: optional("Data points that ThingsBoard allows in a second", 2, 10_000_000),
     packetBytes: optional("Size of the largest packet that the broker accepts", 1024, 2 ** 28),
     inFlight: optional("Publishes that may wait for their acknowledgement at once", 1, 64),
     answerSeconds: optional("Seconds after which an unanswered publish is sent again (default: 10)", 1, 600),
@@ -92,6 +93,11 @@ export function checkForward(forward: ForwardConfig, add: (path: Path, message: 
     add(
       ["forward", "batch", "holdSeconds"],
       "forward.batch.holdSeconds repeats messages, so it needs forward.qos 1",
+    );
+  if (forward.limits?.pointsPerSecond !== undefined && preset !== "thingsboard")
+    add(
+      ["forward", "limits", "pointsPerSecond"],
+      "forward.limits.pointsPerSecond needs forward.preset thingsboard",
     );
   const problem = preset && presetProblem(forward);
   if (problem !== undefined) add(["forward", "preset"], `forward.preset ${preset} ${problem}`);

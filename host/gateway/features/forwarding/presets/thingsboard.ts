@@ -10,6 +10,8 @@ import type { UplinkMessage } from "../forwarder-message.ts";
 const TELEMETRY = "v1/gateway/telemetry";
 const OWN_TELEMETRY = "v1/devices/me/telemetry";
 const RPC = "v1/devices/me/rpc/";
+/** ThingsBoard stores a number with more decimals as a string, which its averages leave out. */
+const DECIMALS_MAX = 16;
 
 /** Without a time, ThingsBoard uses the time of arrival. */
 type Point = readonly [device: string, ts: number | undefined, key: string, value: unknown];
@@ -51,6 +53,11 @@ export function thingsboardFormat(site: string): UplinkFormat {
     probe: () => publishOf("v1/gateway/attributes", { [`${site}/bridge`]: { probe: true } }),
     requests: { filter: `${RPC}request/+`, hasOneResponse: true, read: readRpc },
   };
+}
+
+/** Returns the data points that a publish of devices' telemetry has, and 1 for any other. */
+export function countPoints(topic: string, payload: Uint8Array): number {
+  return topic === TELEMETRY ? pointsIn(payload).length : 1;
 }
 
 function pointsOf(body: Body): readonly Point[] {
@@ -125,5 +132,9 @@ function readRpc(topic: string, payload: Uint8Array): IncomingRequest | undefine
 }
 
 function publishOf(topic: string, body: unknown): Publish {
-  return { topic, payload: new TextEncoder().encode(JSON.stringify(body)) };
+  return { topic, payload: new TextEncoder().encode(JSON.stringify(body, rounded)) };
+}
+
+function rounded(_key: string, value: unknown): unknown {
+  return typeof value === "number" && Math.abs(value) < 1 ? Number(value.toFixed(DECIMALS_MAX)) : value;
 }
