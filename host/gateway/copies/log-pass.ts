@@ -35,6 +35,8 @@ export class LogPass {
   /** Place of the last record sent, by run. */
   readonly #sent = new Map<number, number>();
   readonly #holes = new Set<number>();
+  /** The runs whose next record may have been in a damaged part of the log. That counts as a hole too. */
+  readonly #damaged = new Set<number>();
   /** The newest of each device, and the runs in which it was sent. */
   readonly #introductions = new Map<string, { readonly record: Uint8Array; readonly runs: Set<number> }>();
   #next = Number.POSITIVE_INFINITY;
@@ -67,27 +69,35 @@ export class LogPass {
     const { log, runs } = this.#parts;
     const hasMore = [...this.#sent.keys()].some((run) => (runs.get(run)?.end ?? -1) >= this.#next);
     if (!hasMore) return undefined;
-    const page = await log.read(this.#next, bytesMax);
-    if (page.records.length === 0) return undefined;
+    const damage: number[] = [];
+    const page = await log.read(this.#next, bytesMax, (offset) => damage.push(offset));
+    if (page.records.length === 0 && (damage.length === 0 || page.next <= this.#next)) return undefined;
+    const passDamage = (before: number): void => {
+      for (; (damage[0] ?? before) < before; damage.shift())
+        for (const run of this.#sent.keys()) this.#damaged.add(run);
+    };
     // Retention has overtaken this pass.
     if (this.#next < log.start) for (const run of this.#sent.keys()) this.#holes.add(run);
     this.#next = page.next;
     const parts = new Map<number, RunPart>();
     let bytes = 0;
     for (const { offset, payload } of page.records) {
+      passDamage(offset);
       bytes += payload.length + SENT_EXTRA_BYTES;
       const origin = runs.originAt(offset, payload);
       if (origin !== undefined) this.#take(payload, origin, parts);
     }
+    passDamage(page.next);
     return { parts: [...parts.values()], bytes };
   }
 
-  /** Runs that retention has taken to their end: the other gateway need not wait for them. */
+  /** Runs that retention or damage has taken to their end: the other gateway need not wait for them. */
   ends(): readonly RunPart[] {
     const { log, runs } = this.#parts;
     return [...this.#sent].flatMap(([run, after]) => {
       const known = runs.get(run);
-      if (known === undefined || known.end >= log.start || known.place <= after) return [];
+      const readFrom = this.#damaged.has(run) ? this.#next : log.start;
+      if (known === undefined || known.end >= readFrom || known.place <= after) return [];
       this.#sent.set(run, known.place);
       return [{ run, after, last: known.place, records: [runRecord(known, known.place, true)] }];
     });
@@ -103,8 +113,11 @@ export class LogPass {
       if (!isInRun) return;
     }
     const after = Math.max(this.#sent.get(run) ?? Number.POSITIVE_INFINITY, this.#parts.placeOf(run));
+    const isAfterDamage = this.#damaged.delete(run);
     if (place <= after) return;
-    const part = parts.get(run) ?? { run, after, last: after, records: this.#opening(origin, after) };
+    if (isAfterDamage) this.#holes.add(run);
+    const part: RunPart = parts.get(run) ?? { run, after, last: after, records: [] };
+    part.records.push(...this.#opening(origin, after));
     const introduction = this.#introductions.get(deviceOf(record));
     if (introduction !== undefined && !introduction.runs.has(run)) {
       // Runs are pulled one by one, so each needs the names and times of its devices.
