@@ -1,4 +1,4 @@
-/** The times that a site and those who talk to it through its uplink must agree on. */
+/** What a site and those who talk to it through its uplink must agree on. */
 
 /** A request that changes something must come back with its ticket within this time. */
 export const TICKET_MS = 10_000;
@@ -11,4 +11,8 @@ export interface Confirmation {
   readonly digests: readonly string[];
   /** The server wants the status of every device, and every alert, again. */
   readonly refresh?: boolean;
+  /** It changes whenever the database may have lost commits. A server of version 0.3.0 sends none. */
+  readonly epoch?: string;
+  /** The answer to the site's message of the type `compare` that has this `number`. */
+  readonly answer?: { readonly number: number; readonly body: unknown };
 }

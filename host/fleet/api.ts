@@ -24,6 +24,8 @@ const DAY_MS = 86_400_000;
 export interface FleetApiParts {
   readonly database: Database;
   readonly link: SiteLink;
+  /** The store at readings.url. */
+  readonly store: { readonly isFailing: boolean } | undefined;
   readonly access: FleetAccess;
   readonly retention: Retention;
   readonly clock: Clock;
@@ -73,8 +75,9 @@ export function fleetApi(parts: FleetApiParts): FastifyInstance {
         () => true,
         () => false,
       ),
+      ...(parts.store && { readings: !parts.store.isFailing }),
     };
-    return reply.code(state.broker && state.database ? 200 : 503).send(state);
+    return reply.code(Object.values(state).every(Boolean) ? 200 : 503).send(state);
   });
   return app;
 }

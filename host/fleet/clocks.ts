@@ -82,6 +82,11 @@ export async function applyCorrections(database: Database): Promise<boolean> {
         stepMs,
       ]);
     });
+    await database.query(REPAIRED, [
+      move.site,
+      move.fromMs,
+      move.toMs + move.newest.correctionMs - move.correctionMs,
+    ]);
     // If more has arrived meanwhile, the row stays for the next round.
     await database.query("delete from fleet.clocks where key = $1 and written = $2::text::timestamptz", [
       move.key,
@@ -89,6 +94,16 @@ export async function applyCorrections(database: Database): Promise<boolean> {
     ]);
   }
   return moves.length > 0;
+}
+
+/** Resolves with whether some of the site's readings still have to be moved. */
+export async function isCorrecting(query: Query, site: string): Promise<boolean> {
+  const rows = await query(
+    `select from fleet.clocks c join fleet.clocks n using (site, id)
+     where site = $1 and n.revision > c.revision and c.from_ms is not null limit 1`,
+    [site],
+  );
+  return rows.length > 0;
 }
 
 async function moveSeries(database: Database, move: Move, series: string): Promise<void> {
@@ -146,7 +161,8 @@ const READINGS = `with gone as (
     delete from fleet.readings where series = $1 and clock = $2 and ${between("$3", "$4")} returning *),
   added as (
     insert into fleet.readings
-    select series, time + make_interval(secs => $6::float8 / 1000), value, $5::bigint, is_time_estimated from gone
+    select series, time + make_interval(secs => $6::float8 / 1000), value, $5::bigint, is_time_estimated, is_repaired
+    from gone
     returning *),
   hours as (
     insert into fleet.hourly as h
@@ -171,6 +187,8 @@ const EXTREMES = `with hours as (
 const LATEST = `update fleet.latest l set time = newest.time, value = newest.value
   from (select time, value from fleet.readings where series = $1 order by time desc limit 1) newest
   where l.series = $1 and (l.time < newest.time or l.time = $2::text::timestamptz)`;
+const REPAIRED = `update fleet.sites set repaired_until = greatest(repaired_until, to_timestamp($3::float8 / 1000))
+  where site = $1 and repaired_until >= to_timestamp($2::float8 / 1000)`;
 const EVENTS = `update fleet.events set time = time + make_interval(secs => $6::float8 / 1000),
     message = message || jsonb_build_object('clock', $5::text::jsonb, 'timeMs', (message->>'timeMs')::float8 + $6)
   where site = $1 and ${between("$2", "$3")} and message->'clock' @> $4::text::jsonb

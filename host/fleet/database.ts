@@ -5,6 +5,9 @@ import { TardigradeError } from "../../protocols/error.ts";
 import { nodeDisk } from "../io/disk.ts";
 
 const TIMEOUT_MS = 120_000;
+/** With synchronous_commit off, a commit returns before it is on disk. Any stricter setting stays. */
+const BEGIN =
+  "begin; select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'";
 
 /** Runs one statement. The drivers differ on bigint, so cast such a column to float8 or text. */
 export type Query = <Row = Readonly<Record<string, unknown>>>(
@@ -14,7 +17,7 @@ export type Query = <Row = Readonly<Record<string, unknown>>>(
 
 export interface Database {
   readonly query: Query;
-  /** Resolves after the commit. */
+  /** Resolves when the commit is on disk. */
   transaction<T>(work: (query: Query) => Promise<T>): Promise<T>;
   close(): Promise<void>;
 }
@@ -53,7 +56,7 @@ export async function openPostgres(connectionString: string): Promise<Database> 
       const client = await pool.connect();
       let hasFailed = true;
       try {
-        await client.query("begin");
+        await client.query(BEGIN);
         const result = await work(queryOf(client));
         await client.query("commit");
         hasFailed = false;
@@ -89,6 +92,16 @@ export function storableJson(value: unknown): string {
   return JSON.stringify(value).replace(/\\(?:\\|u0000|ud[89a-f]..)/g, (found) =>
     found.length === 2 ? found : "\ufffd",
   );
+}
+
+/** Runs a statement that takes its rows as JSON, unless there are none. */
+export async function writeRows(query: Query, sql: string, rows: readonly object[]) {
+  return rows.length === 0 ? [] : query(sql, [storableJson(rows)]);
+}
+
+/** Only for numbers and hexadecimal digits, which need no quotes. */
+export function arrayOf<T>(items: readonly T[], valueOfItem: (item: T) => string | number): string {
+  return `{${items.map(valueOfItem).join()}}`;
 }
 
 function queryOf(driver: Driver): Query {

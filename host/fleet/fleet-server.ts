@@ -13,9 +13,9 @@ import type { FleetConfig } from "./config.ts";
 import { type Database, openEmbedded, openPostgres } from "./database.ts";
 import { Ingest } from "./ingest.ts";
 import { JobRunner, type JobRunnerParts } from "./job-runner.ts";
-import { lineProtocolSink } from "./line-protocol.ts";
+import { LineStore } from "./line-protocol.ts";
 import { migrate } from "./migrations.ts";
-import { deleteExpired, keepPartitions, type Retention } from "./retention.ts";
+import { deleteExpired, keepPartitions, keptSinceMs, type Retention } from "./retention.ts";
 import { SiteLink } from "./site-link.ts";
 import { judgeSites, probeSites, SILENT_MS } from "./site-watch.ts";
 
@@ -75,28 +75,39 @@ export async function openFleetServer(
         { cause },
       );
     });
+    if (config.database !== undefined && (await database.query("show fsync"))[0]?.fsync === "off")
+      logger.warn("PostgreSQL runs with fsync off, so a power cut can destroy the database; turn it on");
     await keepPartitions(database, retention, clock.wallMs()).catch(onError);
     const broker = mqtt.url === undefined ? await openPlainBroker(mqtt.port ?? DEFAULTS.mqttPort) : undefined;
     closers.push(() => broker?.close());
     const url = mqtt.url ?? `mqtt://127.0.0.1:${broker?.port}`;
-    const sink = config.readings && lineProtocolSink(config.readings);
+    const store = config.readings && new LineStore(config.readings, () => clock.wallMs());
     const link: SiteLink = new SiteLink(
       { ...mqtt, url },
       { onError: onDeaf, onBatch: (site, payload) => ingest.receive(site, payload) },
     );
     const ingest = new Ingest({
       database,
-      sink,
+      sink: store?.sink,
+      keptMs: () => keptSinceMs(retention, clock.wallMs()),
       onError: onDeaf,
       confirm: (site, what) => link.confirm(site, what),
     });
-    const app = fleetApi({ database, link, retention, clock, logger, access: new FleetAccess(users, clock) });
+    const app = fleetApi({
+      database,
+      link,
+      store,
+      retention,
+      clock,
+      logger,
+      access: new FleetAccess(users, clock),
+    });
     const hasListened = (): boolean => clock.monotonicMs() - failedMs > SILENT_MS;
     closers.push(
       () => ingest.close(),
       () => link.close(),
       () => app.close(),
-      ...startChores({ database, link, ingest, onError }, { clock, retention, hasListened }),
+      ...startChores({ database, link, store, ingest, onError }, { clock, retention, hasListened }),
     );
     const httpUrl = await app.listen({ host, port }).catch((error: unknown) => {
       throw listenError(error, { host, port });
@@ -109,7 +120,7 @@ export async function openFleetServer(
 }
 
 function startChores(
-  parts: JobRunnerParts & { readonly link: SiteLink },
+  parts: JobRunnerParts & { readonly link: SiteLink; readonly store: LineStore | undefined },
   {
     clock,
     retention,
@@ -140,6 +151,7 @@ function startChores(
   return [
     repeat(1000, () => jobs.look()),
     repeat(2000, () => applyCorrections(database)),
+    repeat(5000, async () => parts.store?.settle(database)),
     repeat(5000, () => probeSites(database, link)),
     repeat(10_000, () => judgeSites(database, hasListened())),
     repeat(600_000, tidy),

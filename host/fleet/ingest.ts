@@ -4,9 +4,11 @@
  */
 import type { Confirmation } from "../../protocols/uplink.ts";
 import { payloadDigest } from "../io/mqtt/payload-digest.ts";
+import { answer } from "./comparison.ts";
 import { type Database, isDataError } from "./database.ts";
-import { PAYLOAD_BYTES_MAX, readPublish, rejectedWhole, type Sorted } from "./messages.ts";
-import { type RawSink, writeMessages } from "./write-messages.ts";
+import { narrowDown, PAYLOAD_BYTES_MAX, readPublish, type Sorted, sortMessages } from "./messages.ts";
+import { type Written, writeMessages } from "./write-messages.ts";
+import type { RawSink } from "./write-readings.ts";
 
 const QUEUED_BYTES_MAX = 32 * 1024 * 1024;
 /** One site cannot fill the queue. This is more than a site leaves unconfirmed. */
@@ -15,6 +17,9 @@ const ENTRY_BYTES = 300;
 const GROUP_BYTES = 1024 * 1024;
 /** One group is parsed while the database works on the other. */
 const WRITERS = 2;
+/** The sites' questions take at most this many connections, so that they never hold up the writers. */
+const ANSWERERS = 2;
+const QUESTIONS_MAX = 1000;
 
 interface Received {
   readonly site: string;
@@ -25,6 +30,8 @@ interface Received {
 export interface IngestOptions {
   readonly database: Database;
   readonly sink: RawSink | undefined;
+  /** Returns the time before which retention may have deleted readings and ids. */
+  readonly keptMs: () => number;
   readonly confirm: (site: string, confirmation: Confirmation) => void;
   readonly onError: (error: unknown) => void;
 }
@@ -35,6 +42,9 @@ export class Ingest {
   readonly #queue = new Map<string, Received>();
   readonly #siteBytes = new Map<string, number>();
   readonly #writers = new Set<Promise<void>>();
+  /** Each site's newest question that waits. */
+  readonly #questions = new Map<string, () => Promise<void>>();
+  readonly #answerers = new Set<Promise<void>>();
   #bytes = 0;
 
   constructor(options: IngestOptions) {
@@ -54,14 +64,38 @@ export class Ingest {
     this.#wake();
   }
 
-  write(sorted: readonly Sorted[]): Promise<ReadonlySet<string>> {
-    const { database, sink } = this.#options;
-    return database.transaction((query) => writeMessages(query, sorted, sink));
+  get keptMs(): number {
+    return this.#options.keptMs();
   }
 
-  async close(): Promise<void> {
+  /** Commits the messages. If the database refuses one, it sets that one aside and commits the others. */
+  async write(all: readonly Sorted[]): Promise<Written> {
+    const { database, sink } = this.#options;
+    try {
+      return await database.transaction((query) => writeMessages(query, all, sink));
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      const parts = all.length > 1 ? all : all.flatMap((one) => narrowDown(one, String(error)));
+      if (parts.length === 0) throw error;
+      let written: Written = { epoch: "", unknown: new Set() };
+      for (const part of parts) {
+        const { epoch, unknown } = await this.write([part]);
+        written = { epoch, unknown: new Set([...written.unknown, ...unknown]) };
+      }
+      return written;
+    }
+  }
+
+  /** Resolves when everything that was received has been dealt with. */
+  async idle(): Promise<void> {
+    while (this.#writers.size + this.#answerers.size > 0)
+      await Promise.all([...this.#writers, ...this.#answerers]);
+  }
+
+  close(): Promise<void> {
     this.#queue.clear();
-    await Promise.all(this.#writers);
+    this.#questions.clear();
+    return this.idle();
   }
 
   #wake(): void {
@@ -83,25 +117,48 @@ export class Ingest {
   }
 
   async #commit(group: readonly Received[]): Promise<void> {
-    let unknown: ReadonlySet<string>;
-    try {
-      unknown = await this.write(group.map(({ site, payload }) => readPublish(site, payload)));
-    } catch (error) {
-      // JSON that is nested too deeply to be written again throws a RangeError.
-      if (!isDataError(error) && !(error instanceof RangeError)) throw error;
-      if (group.length > 1) {
-        for (const one of group) await this.#commit([one]);
-        return;
+    const read = group.map((one) => ({ ...one, sorted: readPublish(one.site, one.payload) }));
+    const { epoch, unknown } = await this.write(read.map(({ sorted }) => sorted));
+    for (const [site, own] of Map.groupBy(read, (one) => one.site)) {
+      const digests: string[] = [];
+      for (const { digest, sorted } of own) {
+        const question = sorted.compare.at(-1);
+        if (question === undefined) digests.push(digest);
+        else if (this.#questions.size < QUESTIONS_MAX)
+          this.#questions.set(site, () => this.#answer(site, question, digest));
       }
-      unknown = await this.write(
-        group.map(({ site, payload }) => rejectedWhole(site, payload, String(error))),
-      );
+      this.#options.confirm(site, { digests, epoch, ...(unknown.has(site) && { refresh: true }) });
     }
-    for (const [site, own] of Map.groupBy(group, (one) => one.site))
-      this.#options.confirm(site, {
-        digests: own.map(({ digest }) => digest),
-        ...(unknown.has(site) && { refresh: true }),
-      });
+    this.#wakeAnswerers();
+  }
+
+  #wakeAnswerers(): void {
+    for (const [site, work] of this.#questions) {
+      if (this.#answerers.size >= ANSWERERS) return;
+      this.#questions.delete(site);
+      const answerer = work()
+        .catch(this.#options.onError)
+        .finally(() => {
+          this.#answerers.delete(answerer);
+          this.#wakeAnswerers();
+        });
+      this.#answerers.add(answerer);
+    }
+  }
+
+  /** A batch with a question is confirmed together with its answer, so the site repeats it until then. */
+  async #answer(site: string, question: Sorted["compare"][number], digest: string): Promise<void> {
+    const { database, sink, confirm } = this.#options;
+    try {
+      const body = await database.transaction((query) =>
+        answer(question, { query, site, sink, keptMs: this.keptMs }),
+      );
+      confirm(site, { digests: [digest], answer: { number: question.number, body } });
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      await this.write(narrowDown(sortMessages(site, [question]), String(error)));
+      confirm(site, { digests: [digest] });
+    }
   }
 
   #count({ site, payload }: Received, sign: 1 | -1): void {
@@ -111,4 +168,11 @@ export class Ingest {
     if (bytes === 0) this.#siteBytes.delete(site);
     else this.#siteBytes.set(site, bytes);
   }
+}
+
+/**
+ * Returns whether a retry would fail again. JSON that is nested too deeply to be written throws a RangeError.
+ */
+function isRefusal(error: unknown): boolean {
+  return isDataError(error) || error instanceof RangeError;
 }

@@ -32,6 +32,8 @@ interface Claimed extends Pick<JobStep, "site" | "state"> {
   readonly by: string;
   readonly request: JobRequest;
   readonly cursor: string | null;
+  /** Where this site begins in a resend job that the server has started by itself. */
+  readonly fromMs: number | null;
 }
 
 /** Without `state`, the step keeps the one that it has. */
@@ -40,7 +42,7 @@ type Progress = Partial<JobStep> & { readonly cursor?: string | undefined };
 export interface JobRunnerParts {
   readonly database: Database;
   readonly link: Pick<SiteLink, "ask" | "confirm">;
-  readonly ingest: Pick<Ingest, "write">;
+  readonly ingest: Pick<Ingest, "write" | "keptMs">;
   readonly onError: (error: unknown) => void;
 }
 
@@ -64,7 +66,7 @@ export class JobRunner {
          order by due limit $1 for update of s skip locked)
        update fleet.job_sites s set due = now() + interval '${LEASE}' from due d join fleet.jobs j on j.id = d.job
        where s.job = d.job and s.site = d.site
-       returning s.job, s.site, state, cursor, request, left(key::text, 8) as key, created_by as by`,
+       returning s.job, s.site, state, cursor, from_ms as "fromMs", request, left(key::text, 8) as key, created_by as by`,
       [RUNNING_MAX - this.#running],
     );
     this.#running += steps.length;
@@ -108,7 +110,7 @@ export class JobRunner {
       if (!(await this.#takePlace(step))) return {};
     }
     if (rollout !== undefined) return this.#rollOut(step, rollout, client);
-    if (settings === undefined) return this.#resend(step, resend?.fromMs ?? 0, client);
+    if (settings === undefined) return this.#resend(step, step.fromMs ?? resend?.fromMs ?? 0, client);
     const { state, reason = "" } = await client.request(
       "config/apply",
       { ...settings, id: `job-${step.job}-${step.key}` },
@@ -161,8 +163,9 @@ export class JobRunner {
     };
   }
 
-  async #resend(step: Claimed, fromMs: number, client: BridgeClient): Promise<Progress> {
+  async #resend(step: Claimed, wantedMs: number, client: BridgeClient): Promise<Progress> {
     const { ingest, link } = this.#parts;
+    const fromMs = Math.max(wantedMs, ingest.keptMs);
     let cursor = step.cursor ?? undefined;
     for (let pages = 0; pages < PAGES_MAX; pages += 1) {
       const { messages, next } = await client.request("uplink/resend", { fromMs, cursor }, PATIENT);

@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { type Static, type TProperties, Type } from "typebox";
 import { Compile } from "typebox/compile";
+import { ClockRevision, QUESTIONS, type Step } from "../gateway/features/forwarding/comparison/questions.ts";
 import { problemsOf } from "../gateway/operations/problems.ts";
 
 export const PAYLOAD_BYTES_MAX = 1024 * 1024;
@@ -15,17 +16,13 @@ const timeMs = Type.Number({ minimum: -1e13, maximum: 1e14 });
 /** JSON writes NaN as null. */
 const value = Type.Union([Type.Number(), Type.Null()]);
 const Count = Type.Number({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const Clock = Type.Object({
-  id: Type.Integer({ minimum: 0, maximum: 2 ** 32 }),
-  revision: Type.Integer({ minimum: 0, maximum: 2 ** 30 }),
-  correctionMs: Type.Number({ minimum: -9e13, maximum: 9e13 }),
-});
-const clock = Type.Optional(Clock);
+const clock = Type.Optional(ClockRevision);
 const object = <P extends TProperties>(properties: P) => Type.Object({ type: Name, ...properties });
 
 const SCHEMAS = {
   telemetry: object({
     id: Name,
+    otherId: Type.Optional(Name),
     device,
     clock,
     isTimeEstimated: Type.Optional(Type.Boolean()),
@@ -63,12 +60,15 @@ const SCHEMAS = {
     requests: Name,
     problems: Texts,
   }),
-  clock: object({ clocks: Type.Array(Clock, { maxItems: 256 }) }),
+  clock: object({ clocks: Type.Array(ClockRevision, { maxItems: 256 }) }),
+  /** The further fields depend on the step. */
+  compare: object({ number: Count, step: Type.Enum(Object.keys(QUESTIONS) as Step[]) }),
   /** Every other type, also one of a later version. */
-  event: object({ id: Name, device, clock, timeMs: Type.Optional(timeMs) }),
+  event: object({ id: Name, otherId: Type.Optional(Name), device, clock, timeMs: Type.Optional(timeMs) }),
 };
 type Kind = keyof typeof SCHEMAS;
 const CHECKS = new Map(Object.entries(SCHEMAS).map(([kind, schema]) => [kind, Compile(schema)]));
+const STEP_CHECKS = new Map(Object.entries(QUESTIONS).map(([step, schema]) => [step, Compile(schema)]));
 
 /** A site's messages, by what becomes of them. */
 export type Sorted = { readonly [K in Kind]: Static<(typeof SCHEMAS)[K]>[] } & {
@@ -90,7 +90,7 @@ export function readPublish(from: string, payload: Buffer): Sorted {
   return rejectedWhole(from, payload, "It is not a batch in JSON.");
 }
 
-export function rejectedWhole(from: string, payload: Buffer, reason: string): Sorted {
+function rejectedWhole(from: string, payload: Buffer, reason: string): Sorted {
   return {
     ...sortMessages(from, []),
     rejected: [{ reason, beginning: payload.toString("utf8", 0, BEGINNING_CHARS) }],
@@ -105,21 +105,45 @@ export function sortMessages(from: string, messages: readonly unknown[]): Sorted
     alert: [],
     site: [],
     clock: [],
+    compare: [],
     event: [],
     rejected: [],
   };
   for (const message of messages) {
-    const { type } = Object(message);
+    const { type, step } = Object(message);
     const kind: Kind = CHECKS.has(type) ? type : "event";
-    if (CHECKS.get(kind)?.Check(message)) (sorted[kind] as unknown[]).push(message);
+    const checks = [CHECKS.get(kind), kind === "compare" ? STEP_CHECKS.get(step) : undefined];
+    const failed = checks.find((check) => check?.Check(message) === false);
+    if (failed === undefined) (sorted[kind] as unknown[]).push(message);
     else {
       // Explaining is slow, and a publish may hold a great many.
       const reason =
-        sorted.rejected.length < 10 ? problemsOf(SCHEMAS[kind], message, "message") : "It is not valid.";
-      sorted.rejected.push({ reason, beginning: JSON.stringify(message).slice(0, BEGINNING_CHARS) });
+        sorted.rejected.length < 10 ? problemsOf(failed.Type(), message, "message") : "It is not valid.";
+      sorted.rejected.push({ reason, beginning: beginningOf(message) });
     }
   }
   return sorted;
+}
+
+/** Divides messages that the database has refused into two halves, or rejects the only one. */
+export function narrowDown(sorted: Sorted, reason: string): Sorted[] {
+  const { from, rejected } = sorted;
+  const messages = (Object.keys(SCHEMAS) as Kind[]).flatMap((kind): unknown[] => sorted[kind]);
+  if (messages.length === 0) return [];
+  if (messages.length === 1)
+    return [
+      { ...sortMessages(from, []), rejected: [...rejected, { reason, beginning: beginningOf(messages[0]) }] },
+    ];
+  const second = messages.splice(Math.ceil(messages.length / 2));
+  return [{ ...sortMessages(from, messages), rejected }, sortMessages(from, second)];
+}
+
+function beginningOf(message: unknown): string {
+  try {
+    return JSON.stringify(message).slice(0, BEGINNING_CHARS);
+  } catch {
+    return "It is nested too deeply to be shown.";
+  }
 }
 
 /** A series' number follows from its name, so no instance has a cache that a restore could outdate. */

@@ -76,6 +76,16 @@ export const MIGRATIONS: readonly string[] = [
    end $body$;
    alter table fleet.sites add column epoch uuid not null default fleet.epoch();
    create unique index on fleet.jobs (key);`,
+  `alter table fleet.readings add column is_repaired boolean;
+   alter table fleet.job_sites add column from_ms float8;
+   alter table fleet.sites add column resend_from text, add column comparable_since timestamptz,
+     add column compared_until timestamptz, add column repaired_until timestamptz;
+   alter table fleet.sites alter column resend_from set default '';
+   update fleet.sites set comparable_since = last_seen;
+   create table fleet.gaps (series bigint, hour timestamptz, readings int not null, primary key (series, hour));
+   create table fleet.unsaved_lines (
+     number bigint generated always as identity primary key, written timestamptz not null default now(),
+     lines text not null);`,
 ];
 
 /** Several instances may call it at once. Throws FORMAT_VERSION. */

@@ -14,6 +14,11 @@ export interface Retention {
   readonly hourDays: number;
 }
 
+/** Returns the time since which the database has all readings, their roll-ups and their ids. */
+export function keptSinceMs({ rawDays, hourDays }: Retention, nowMs: number): number {
+  return Math.max(0, Math.round(nowMs - Math.min(rawDays, hourDays) * DAY_MS));
+}
+
 export function keepPartitions(database: Database, { rawDays }: Retention, nowMs: number): Promise<void> {
   const dayAt = (days: number): string => new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
   const nameAt = (days: number): string => `readings_${dayAt(days).replaceAll("-", "")}`;
@@ -54,6 +59,7 @@ export async function deleteExpired(
     // An id outlives its readings, so that sending them again cannot count them twice.
     ["message_ids", "received", rawDays + 2],
     ["hourly", "hour", hourDays],
+    ["gaps", "hour", hourDays],
     ["alerts", "cleared", hourDays],
   ] as const) {
     const sql = `with gone as (delete from fleet.${table} where ctid = any(array(

@@ -69,7 +69,7 @@ export function judgeSites(database: Database, mayRaise: boolean): Promise<void>
         [id, JSON.stringify(alert)],
       );
     }
-    // A site forgets old alerts, so after a long outage it may never report that one has ended.
+    // A site of version 0.3.0 does not compare its alerts, and may never report that one has ended.
     await query(`update fleet.alerts a set cleared = now() from fleet.sites s
       where a.site = s.site and cleared is null and id not like 'fleet %' and health->'openAlerts' = '0'
         and health->'timeMs' > to_jsonb(extract(epoch from raised) * 1000 + ${SILENT_MS})`);

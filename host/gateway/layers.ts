@@ -191,6 +191,7 @@ export function layersOf(
     },
     reported: (device) => (row(device)?.isReportStale ? undefined : row(device)?.reported),
     copied: copiedDevice,
+    lastStepMs: () => projection.interpreter.moves.lastLarge?.stepMs ?? 0,
     stored: (device, life) => storedDevice(row(device), life),
     whenMirrored: (call) => (copies === undefined ? call(false) : copies.whenMirrored(() => call(true))),
   });
@@ -260,6 +261,7 @@ export function layersOf(
     discards,
     appender,
     rows: projection.rows,
+    lastMove: () => projection.interpreter.moves.last,
     history: (query) => history.raw(state, query).points,
     slot: () => options.copies?.slot?.() ?? 0,
     devicesMax: () => limits.devicesMax * (1 + (copies?.peers.length ?? 0)),

@@ -4,54 +4,16 @@
  * A site that runs earlier versions is upgraded one process after the other while its devices talk, and taken
  * back: nothing is lost and nothing comes twice. The versions are built from the repository's history.
  */
-import { mkdtemp, rm, symlink } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { expectCleanRun } from "../chaos/expect-clean-run.ts";
 import { ROOT, run } from "../support/processes.ts";
 import { IS_DEEP } from "../support/tier.ts";
-import { V8_FLAGS } from "../support/v8-flags.ts";
+import { lacks, programOf, quickProgramOf, removePrograms } from "./programs.ts";
 import { FIRST_REPLICATING_COMMIT, RELEASED_COMMITS, releasedSince } from "./versions.ts";
 
 const OPTIONS = { timeout: 600_000 };
-const folders: string[] = [];
-afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true }))));
-
-async function must(command: string, args: readonly string[], cwd: string): Promise<void> {
-  const { code, stderr } = await run(command, args, { cwd });
-  expect([command, code, code === 0 ? "" : stderr]).toEqual([command, 0, ""]);
-}
-
-async function lacks(commit: string): Promise<string | undefined> {
-  const { code } = await run("git", ["cat-file", "-e", commit], { cwd: ROOT });
-  return code === 0 ? undefined : `This clone lacks the commit ${commit}. Run: git fetch --unshallow`;
-}
-
-async function checkOut(commit: string): Promise<string> {
-  expect(await lacks(commit)).toBeUndefined();
-  const folder = await mkdtemp(join(tmpdir(), "tardi-released-"));
-  folders.push(folder);
-  await must("git", ["clone", "--quiet", "--shared", "--no-checkout", ROOT, "."], folder);
-  await must("git", ["checkout", "--quiet", commit], folder);
-  return folder;
-}
-
-/** Builds a commit with its own dependencies, and returns its command line program. */
-async function programOf(commit: string): Promise<string> {
-  const folder = await checkOut(commit);
-  await must("npm", ["run", "build"], folder);
-  return join(folder, "dist/cli.js");
-}
-
-/** Builds only what that commit's own tests run, and with this checkout's dependencies. */
-async function quickProgramOf(commit: string): Promise<string> {
-  const folder = await checkOut(commit);
-  await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  const build = 'import("./test/support/global-setup.ts").then((setup) => setup.default())';
-  await must(process.execPath, [...V8_FLAGS, "--eval", build], folder);
-  return join(folder, "build/programs/cli.js");
-}
+afterAll(removePrograms);
 
 async function upgrade(from: string, how: readonly string[]): Promise<unknown> {
   const program = join(ROOT, "test/support/site/upgrade.ts");

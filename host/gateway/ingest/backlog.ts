@@ -20,6 +20,11 @@ import { isAfter, type Numbered, type Session, speaksKnownProtocol } from "./ses
 
 /** How often to look whether the state has caught up with a hello. */
 const STATE_LOOK_MS = 20;
+/**
+ * A board reports TIME_ESTIMATED before the messages that it concerns, unless they are the first of its
+ * backlog. So a backlog that begins with an unknown boot waits this long for the report.
+ */
+const REPORT_MS = 500;
 
 /** The backlog of one session. */
 interface Transfer {
@@ -70,7 +75,12 @@ export class Backlogs {
   receive(session: Session, part: Backlog): void {
     const transfer = this.#transfers.get(session);
     if (transfer?.number !== part.session || transfer.early.length >= LIMITS.MESSAGE_WINDOW_MAX) return;
-    if (transfer.early.push(part) === 1) this.#drain(session, transfer);
+    if (transfer.early.push(part) > 1) return;
+    const first = transfer.index === 0 && part.message ? numberedIn(part.message) : undefined;
+    if (first === undefined || this.#boots.knows(session, first.boot)) return this.#drain(session, transfer);
+    // This confirms nothing, but it wakes the board, which then sends its report.
+    this.#acknowledge(session, transfer);
+    this.#options.clock.alarm(REPORT_MS, () => this.#drain(session, transfer), { background: true });
   }
 
   close(): void {

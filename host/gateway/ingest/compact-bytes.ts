@@ -22,11 +22,14 @@ export class CompactWriter {
   #view = new DataView(this.#bytes.buffer);
   #end = 0;
 
-  /** Returns what was written, and starts again. The next write overwrites the result. */
-  take(): Uint8Array {
-    const written = this.#bytes.subarray(0, this.#end);
+  /** Discards what was written before, also by a caller that threw in the middle. */
+  start(): void {
     this.#end = 0;
-    return written;
+  }
+
+  /** Returns what was written since start(). The next write overwrites the result. */
+  take(): Uint8Array {
+    return this.#bytes.subarray(0, this.#end);
   }
 
   count(value: number): void {

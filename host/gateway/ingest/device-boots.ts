@@ -4,6 +4,7 @@
  * here.
  */
 import type { Hello } from "../../../protocols/messages.generated.ts";
+import { ERRORS } from "../../../protocols/table.ts";
 import type { Clock } from "../../io/seams.ts";
 import { SAME_ORIGIN_MS } from "./boot-origins.ts";
 import type { IngestOptions } from "./ingest-options.ts";
@@ -36,6 +37,8 @@ interface Device {
   readonly earlier: Boot[];
   /** The last boot that a power cut has ended, or 0. */
   readonly cutBoot: number;
+  /** In its present boot, the board has reported that it estimates the starts of boots in its flash. */
+  isEstimating: boolean;
 }
 
 /** What a board says about a message from its flash. `originMs` is 0 if it does not know the time. */
@@ -47,11 +50,13 @@ export interface FromFlash {
 export class DeviceBoots {
   readonly #clock: Clock;
   readonly #stored: IngestOptions["stored"];
+  readonly #lastStepMs: () => number;
   readonly #devices = new Map<string, Device>();
   /** What must be added to a time that this gateway has told a board, for each setting of its clock. */
   #correctionsMs: readonly number[] = [0];
 
-  constructor({ clock, stored }: Pick<IngestOptions, "clock" | "stored">) {
+  constructor({ clock, stored, lastStepMs }: Pick<IngestOptions, "clock" | "stored" | "lastStepMs">) {
+    this.#lastStepMs = lastStepMs;
     this.#clock = clock;
     this.#stored = stored;
   }
@@ -72,7 +77,14 @@ export class DeviceBoots {
     const earlier =
       before === undefined ? [] : [...before.earlier, before.present].filter(isKept).slice(-BOOTS_MAX);
     const present = { boot, originMs, metrics, lastUs, isOwnClock: true, isEstimated: false };
-    this.#devices.set(device, { life, present, earlier, cutBoot: Math.max(lostBoot, before?.cutBoot ?? 0) });
+    const isEstimating = before?.present.boot === boot && before.isEstimating;
+    this.#devices.set(device, {
+      life,
+      present,
+      earlier,
+      isEstimating,
+      cutBoot: Math.max(lostBoot, before?.cutBoot ?? 0),
+    });
     // The hello will replace the uptime that the state has of the last boot.
     const last = stored && this.#find(session, stored.newest.boot);
     if (stored && last) last.lastUs = Math.max(last.lastUs, stored.newest.uptimeUs);
@@ -92,6 +104,8 @@ export class DeviceBoots {
   contextOf(session: Session, message: Numbered, clock: number, statedMs?: number): RecordContext {
     const boot = this.#find(session, message.boot) ?? this.estimate(session, message.boot, [message]);
     boot.lastUs = Math.max(boot.lastUs, endOf(message));
+    if (message.kind === "error" && message.code === ERRORS.TIME_ESTIMATED.number)
+      this.#deviceOf(session).isEstimating = true;
     const start = statedMs === undefined ? boot : statedStart(statedMs - message.uptimeUs / 1000);
     return this.#context(session, message, { start, clock, metrics: boot.metrics, isBacklog: false });
   }
@@ -100,7 +114,9 @@ export class DeviceBoots {
   backlogContextOf(session: Session, message: Numbered, clock: number, stated: FromFlash): RecordContext {
     const known = this.#find(session, message.boot);
     if (known !== undefined) known.lastUs = Math.max(known.lastUs, endOf(message));
-    const start = this.#judge(stated.originMs, known) ?? this.estimate(session, message.boot, [message]);
+    const judged = this.#judge(stated.originMs, known) ?? this.estimate(session, message.boot, [message]);
+    const isGuess = known?.isEstimated ?? this.#deviceOf(session).isEstimating;
+    const start = isGuess ? { ...judged, isEstimated: true } : judged;
     const metrics = stated.metrics ?? (known ?? this.#deviceOf(session).present).metrics;
     return this.#context(session, message, { start, clock, metrics, isBacklog: true });
   }
@@ -142,7 +158,8 @@ export class DeviceBoots {
     // A board has its time from a gateway, and may have missed the later corrections.
     const agrees = (ms: number): boolean =>
       Math.abs(statedMs + ms - (known?.originMs ?? Number.NaN)) <= SAME_ORIGIN_MS;
-    if (statedMs >= UNSET_MS_MAX) return this.#correctionsMs.some(agrees) ? known : statedStart(statedMs);
+    if (statedMs >= UNSET_MS_MAX)
+      return [...this.#correctionsMs, this.#lastStepMs()].some(agrees) ? known : statedStart(statedMs);
     if (known !== undefined || statedMs === 0) return known;
     const [firstMs = 0] = this.#correctionsMs;
     const wasUnset = this.#clock.wallMs() - firstMs < UNSET_MS_MAX;

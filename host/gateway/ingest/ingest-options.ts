@@ -8,15 +8,15 @@ import type { MetricNames } from "./record-context.ts";
 import type { Session, Watermark } from "./session.ts";
 import type { UnsequencedParts } from "./unsequenced.ts";
 
-/** What the gateways of the site have of a device, where they copy each other's logs. */
+/** What the nodes of a site have stored of a device. */
 export interface CopiedDevice {
   readonly session: Session;
   readonly storedThrough: (before: Watermark) => Watermark;
-  /** Last message up to which each is stored here, or stated as lost. */
+  /** Every message up to this one is stored here, or reported as lost. */
   readonly accounted: Watermark;
-  /** Since something of it came here last. */
+  /** The time since this node last received a record of the device. */
   readonly silentMs: number;
-  /** Of older boots. */
+  /** The starts of its earlier boots. */
   readonly origins: readonly BootOrigin[];
 }
 
@@ -41,22 +41,22 @@ export interface IngestOptions extends UnsequencedParts {
   readonly isShared: () => boolean;
   /** Whether this node owns the device. */
   readonly serves: (device: string) => boolean;
-  /** To the device's `down` topic. */
+  /** Sends a message to the device's `down` topic. */
   readonly send: (device: string, message: Message) => void;
-  /** Any valid message came from it. */
+  /** Is called for each valid message of a device. */
   readonly heard: (device: string) => void;
   /** The system of a board has sent something by itself. */
   readonly alive?: (device: string) => void;
-  /** We speak for it: then what comes is no word of its own. */
+  /** Returns whether an adapter in the gateway makes the device's messages. */
   readonly isProxied: (device: string) => boolean;
+  /** Returns the last large step that has moved this node's readings, also before its start, or 0. */
+  readonly lastStepMs: () => number;
   readonly stored: (device: string, life: number) => StoredDevice | undefined;
-  /** Undefined where nothing is copied, or of this device. */
+  /** Returns undefined without replication, or if no node knows the device. */
   readonly copied: (device: string) => CopiedDevice | undefined;
-  /**
-   * Calls when all that is in the log now is on two disks; at once, and with false, where nothing is copied.
-   */
+  /** Calls back when the present log is on two disks. Without replication, it passes false at once. */
   readonly whenMirrored: (call: (isMirrored: boolean) => void) => void;
-  /** Which of its batches a device is to time; undefined where nothing is traced. */
+  /** Returns which batches the device should time, or undefined if tracing is off. */
   readonly sampling: (device: string) => Pick<Welcome, "traceSeed" | "traceShare"> | undefined;
   /** A session was opened. */
   readonly opened: (device: string, hello: Hello) => void;

@@ -1,10 +1,9 @@
 /**
- * From a device's payload to an acknowledgement that means "on disk".
+ * Stores the messages of devices, and acknowledges them when they are on disk.
  *
- * receive() decodes, lets the session judge, appends to the log and returns; when a sync covers the records,
- * every device in it gets one cumulative acknowledgement. Nothing is awaited for a message.
- * Whatever is wrong with a payload becomes a code in the error monitor; nothing is thrown at the
- * broker.
+ * receive() decodes a payload, checks it against the session, appends it to the log, and returns without
+ * waiting. After a sync, each device gets one cumulative acknowledgement. A bad payload is reported to the
+ * error monitor, and never throws.
  */
 
 import { decodeLater, decodeMessage, type LaterMessage } from "../../../protocols/message.ts";
@@ -28,9 +27,7 @@ import { mayWaitForSync } from "./sync-urgency.ts";
 import { UnheardBoots } from "./unheard-boots.ts";
 import { crcOfReport, takeUnsequenced } from "./unsequenced.ts";
 
-/**
- * Accepted and not yet on disk, of one device: twice its window. Beyond it the device is asked to send again.
- */
+/** The limit for a device's messages that are not on disk yet. Beyond it, the device must send again. */
 export const DEVICE_PENDING_MAX = 2 * LIMITS.MESSAGE_WINDOW_MAX;
 
 /** What the adapter of a third-party device knows about a message. */
@@ -102,7 +99,7 @@ export class Ingest {
     options.appender.onSafe((entries) => this.#acknowledge(entries));
   }
 
-  /** In this gateway's life. */
+  /** Returns the number of the device's duplicates since this process started. */
   duplicatesOf(device: string): number {
     return this.#duplicates.get(device) ?? 0;
   }
@@ -140,10 +137,7 @@ export class Ingest {
     }
   }
 
-  /**
-   * Boards on this machine may have slept with it, others did not: a new hello tells how an uptime maps to
-   * the time of day.
-   */
+  /** Asks for hellos after the machine has slept, because only its own boards have slept with it. */
   #lookAtSleep(): void {
     const { clock } = this.#options;
     const sleptMs = clock.sleptMs?.() ?? 0;
@@ -167,10 +161,7 @@ export class Ingest {
     }
   }
 
-  /**
-   * Another gateway serves it from now on: it greets until that one answers. Should it come back, its hello
-   * says what happened meanwhile.
-   */
+  /** Ends the session of a device that another node serves now. If it returns, it sends a new hello. */
   release(device: string): void {
     const session = this.sessions.get(device);
     if (session === undefined || !session.open) return;
@@ -256,7 +247,7 @@ export class Ingest {
     if (boot === session.helloBoot) session.uptime.hear(uptimeUs, this.#options.clock.monotonicMs());
   }
 
-  /** Stored as it came and acknowledged like any other: to refuse it would hold up all that follows. */
+  /** Stores a message of an unknown kind unchanged, because refusing it would block all later ones. */
   #later(session: Session, message: LaterMessage, payload: Uint8Array): void {
     const isNumbered = message.seq > 0;
     try {
@@ -279,7 +270,7 @@ export class Ingest {
     );
   }
 
-  /** The message is taken all the same: under our stamp alone. */
+  /** Reports a timestamp that is too far ahead. The message is stored with the gateway's timestamp. */
   #drifted(device: string, stamp: bigint): void {
     if (this.#options.appender.isFromRestart(stamp)) return;
     const aheadMs = Math.ceil(Number(stamp >> 16n) - this.#options.clock.wallMs());
@@ -340,15 +331,12 @@ export class Ingest {
     });
   }
 
-  /**
-   * Asked when the acknowledgement of all that precedes is out, so that the answer can say that nothing older
-   * is left.
-   */
+  /** Asks for a hello once all earlier messages are acknowledged, so that it can state that none is left. */
   #askWanted(session: Session): void {
     if (session.pendingCount === 0) this.#requests.hello(session);
   }
 
-  /** A device that never said hello to this gateway. */
+  /** Handles a device that has never sent a hello to this gateway. */
   #stranger(device: string): void {
     this.#report("SESSION_UNKNOWN", device, `${device} sent a message before its hello.`);
     this.#requests.helloOfStranger(device);
@@ -376,7 +364,7 @@ export class Ingest {
   #unsequenced(device: string, message: MessageOf<NewestKind>, raw?: Uint8Array): void {
     const session = this.sessions.get(device);
     if (session === undefined) return this.#stranger(device);
-    // The base sends them at a pace of its own, which is not the rhythm of the app.
+    // The resident firmware sends these on its own schedule, so they say nothing about the app's.
     if (message.kind !== "resources" && message.kind !== "updateStatus") this.#heard(device);
     else this.#options.alive?.(device);
     if (message.kind === "pinStatus") this.#hearUptime(session, message);

@@ -1,9 +1,9 @@
 /**
- * The gateway's side of the segment log: writes records, and hands them on when they are on disk, decoded as
- * they were written, so that nothing is read back or decoded twice in a running gateway.
+ * Writes records to the segment log, and passes them on when they are on disk. They stay decoded in memory
+ * until then, so a running gateway does not read them back.
  *
- * Memory is bounded by the log's own bound on unsynced bytes, by ENTRIES_MAX, and by `hold`: while a reader
- * behind the log is too far back, append() refuses with QUEUE_FULL and the device keeps its message.
+ * That memory is limited by the log's limit for unsynced bytes, by ENTRIES_MAX, and by `hold`. At a limit,
+ * append() throws QUEUE_FULL, and the device keeps its message.
  */
 
 import { crc32 } from "../../../protocols/crc.ts";
@@ -24,7 +24,7 @@ export const ENTRIES_MAX = 50_000;
 
 export interface Entry extends LogRecord {
   readonly offset: number;
-  /** Whose watermark a sequenced message moves. */
+  /** The session whose watermark the message moves. */
   readonly session: Session | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface AppendOptions {
   readonly mayWait?: boolean;
 }
 
-/** What a segment needs to know before a record of a device: state/introductions.ts. */
+/** Describes a device before its first record in a segment (state/introductions.ts). */
 export interface Introducer {
   recordFor(device: string, base: number, stamp: bigint): Uint8Array | undefined;
 }
@@ -61,7 +61,7 @@ export interface Cover {
   appended(offset: number, record: Uint8Array, body: RecordBody): void;
   /** The records so far are being synced, and the other disks should get them now. */
   committed(): void;
-  /** These are on this disk, and nobody else has heard of it yet. */
+  /** Reports entries that are on this disk, before any listener gets them. */
   synced(entries: readonly Entry[]): void;
 }
 
@@ -75,7 +75,7 @@ export class LogAppender {
   readonly #waiting: { offset: number; resolve: () => void; reject: (error: Error) => void }[] = [];
   /** Set by a reader that is too far behind. */
   hold = false;
-  /** The log refused; until its next sync it will again. */
+  /** The log has refused a record, and will do so until its next sync. */
   #refused = false;
 
   readonly syncs: SharedSyncs;
@@ -85,9 +85,9 @@ export class LogAppender {
   #clockId: number | undefined;
   #setMs: number;
   readonly #onStep: (stepMs: number) => void;
-  /** How far the clock was set, and the log does not know. */
+  /** The sum of the clock's steps that are not in the log yet. */
   #stepMs = 0;
-  /** Offset of the last record that told of a step. */
+  /** The offset of the last step's record. */
   #stepOffset = -1;
   readonly #introductions: Introducer;
   readonly #floors: Floors | undefined;
@@ -131,7 +131,10 @@ export class LogAppender {
     return this.#tail.length;
   }
 
-  /** False while a record would be refused, or could not be acknowledged: who can stop its sender should. */
+  /**
+   * It is false while records would be refused or stay unacknowledged. Callers should then pause their
+   * senders.
+   */
   get accepts(): boolean {
     return !this.hold && !this.#refused && this.#tail.length < ENTRIES_MAX && this.log.state === "ok";
   }
@@ -163,21 +166,18 @@ export class LogAppender {
     return this.#append(body, options);
   }
 
-  /**
-   * Notes that the clock was set also where nobody says anything. Whether who has applied the log so far
-   * knows of all that.
-   */
+  /** Logs any step of the clock, and returns whether the records up to `applied` include every step. */
   clockIsKnown(applied: number): boolean {
     this.noticeStep();
     return this.#stepMs === 0 && this.#stepOffset <= applied;
   }
 
-  /** Before anything is told by the wall clock that was noted by it earlier. */
+  /** Logs any step of the clock. Call it before you use a wall time that was noted earlier. */
   noticeStep(): void {
     try {
       this.#lookAtClock();
     } catch {
-      // What the log refuses now is noted the next time; a log that has ended says so itself.
+      // The next call tries again. A log that has failed reports that itself.
     }
   }
 
@@ -264,15 +264,12 @@ export class LogAppender {
     return offset;
   }
 
-  /**
-   * Called with what a sync has covered, in the log's order. Listeners are called in the order of their
-   * coming.
-   */
+  /** Calls the listener with the entries of each sync, in the log's order. Earlier listeners go first. */
   onDurable(listener: (entries: readonly Entry[]) => void): void {
     this.#listeners.push(listener);
   }
 
-  /** The same, when it may be called durable: it is covered, too. */
+  /** Calls the listener with the entries that are also on another node's disk, where that is required. */
   onSafe(listener: (entries: readonly Entry[]) => void): void {
     this.#safeListeners.push(listener);
   }
@@ -303,7 +300,10 @@ export class LogAppender {
     this.#safeListeners.length = 0;
   }
 
-  /** What the log asks before it writes a record: it gets the record's stamp, and the record the next. */
+  /**
+   * Returns the introduction that must precede a record. It takes that record's stamp, and gives it a new
+   * one.
+   */
   introduce(device: string, base: number): Uint8Array | undefined {
     const first = this.#introductions.recordFor(device, base, this.#stamps.last());
     if (first !== undefined && this.#record !== undefined) restamp(this.#record, this.#stamps.next());
@@ -328,7 +328,7 @@ export class LogAppender {
     if (count === 0) return;
     const entries = count === tail.length ? tail : tail.slice(0, count);
     this.#tail = count === tail.length ? [] : tail.slice(count);
-    // Devices and other gateways wait for this: they are told before the state is made of it.
+    // Devices and other nodes are waiting, so they are notified before the state is updated.
     let end = syncedOffset;
     if (this.#cover === undefined) this.#safe(entries);
     else end = this.#coverOf(this.#cover, entries);
@@ -363,7 +363,7 @@ export class LogAppender {
   }
 
   #resolve(end: number): void {
-    // In the order of their offsets, since appends are.
+    // The waiters are sorted by offset, because the appends are.
     while ((this.#waiting[0]?.offset ?? Number.POSITIVE_INFINITY) < end) this.#waiting.shift()?.resolve();
   }
 }

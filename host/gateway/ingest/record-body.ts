@@ -2,22 +2,25 @@
  * The types of log records, and the bytes of their bodies. record.ts has the head that stands before each.
  *
  * ```
- *   message, desired, command, commandEnd   body = CBOR message of protocols/
- *   hello   body = boot u32, seq u32 (the watermark after it), flags u8, gaps u8, gaps x gap, CBOR
- *           flags: 1 replaced; 2 before the CBOR stand origins: count u8, then boot u32 and f64 of each
- *   gap     body = boot, from, toBoot, to u32, reason u8
- *   alert   body = JSON
- *   clock   body = f64: milliseconds by which the wall clock was set, or nothing at a start
- *   device  body = JSON: what was known of the device when a segment of the log began (introductions.ts)
- *   edit    body = JSON: what people changed of the device: label, tags, place, or that it is none of theirs
- *   commandKey   body = JSON: a command asked under an idempotency key (kept-commands.ts)
- *   forward  body = JSON: what the site's forwarder has begun and ended (state/forwarded.ts)
- *   line    body = JSON: a line of the gateway's own log (features/own-log.ts)
- *   model   body = JSON: what a third-party device's values mean; it follows each hello of its adapter
- *   reported  body = JSON: a shadow message of a third-party device that is too large for the protocol
- *   joined  this log has had all that the site's other gateways had
- *   run     body = run f64, then the gateway's name: what it writes from here on is of that run
- *           flags: 1 records of the run are missing before this one (copies/log-pass.ts)
+ *   type        body
+ *   message     A CBOR message of protocols/. So are desired, command and commandEnd.
+ *   hello       boot u32 and seq u32 of the new watermark, flags u8, count u8, the gaps, [origins], CBOR.
+ *               Flag 1 marks a replaced board. Flag 2 adds the origins: count u8, then boot u32 and time f64.
+ *   gap         boot, from, toBoot and to as u32, reason u8.
+ *   clock       The step of the wall clock in milliseconds, as f64. It is empty at a start.
+ *   run         The number of the run that begins, as f64, and the node's name. Flag 1 in the head says that
+ *               earlier records of the run are missing (copies/log-pass.ts).
+ *   joined      It is empty, and says that this log has caught up with the other nodes once.
+ *
+ *   type        what its JSON holds
+ *   alert       An alert of this gateway.
+ *   device      A device's row, before its first record in a segment (state/introductions.ts).
+ *   edit        A user's change to a device's label, tags or place, or its removal.
+ *   commandKey  A command with its idempotency key (state/kept-commands.ts).
+ *   forward     The packets that the site's forwarder has begun and completed (state/forwarded.ts).
+ *   line        A line of the gateway's own log (features/own-log.ts).
+ *   model       The meaning of a third-party device's values. It follows each hello of the adapter.
+ *   reported    A third-party device's states, if they are too large for a message of the protocol.
  * ```
  */
 import { decodeLater, decodeMessage, encodeMessage, type LaterMessage } from "../../../protocols/message.ts";
@@ -34,9 +37,9 @@ import type { GatewayLine } from "../log-search.ts";
 import type { AlertView } from "../service.ts";
 import { type BootOrigin, GAP_BYTES, type Gap, helloBytes, readGap, readHello } from "./hello-bytes.ts";
 
-/** What is absent stays as it is. */
+/** A user's change to a device. Absent fields stay as they are. */
 export interface DeviceEdit {
-  /** Empty: the device's own again. */
+  /** An empty label restores the device's own. */
   readonly label?: string;
   readonly tags?: readonly string[];
   readonly place?: string;
@@ -51,10 +54,10 @@ interface ModelRecord {
   readonly model: DeviceModel;
 }
 
-/** What a record says beside whom and when. */
+/** The content of a record, without its device and its time. */
 export type RecordBody =
   | { readonly type: "message"; readonly message: Message }
-  /** Kept as it came, for a version that understands it. */
+  /** A message of newer firmware. It is stored unchanged, for a version that understands it. */
   | { readonly type: "later"; readonly message: LaterMessage }
   | {
       readonly type: "hello";
@@ -69,8 +72,8 @@ export type RecordBody =
       readonly replaced: boolean;
       readonly gaps: readonly Gap[];
       /**
-       * When boots began whose messages may follow, where several gateways keep the device's history: all
-       * must give its readings the same times. Absent: when the hello came, less its uptime.
+       * The starts of the boots whose messages may follow, so that all nodes give them the same times.
+       * Without it, the boot began at the hello's arrival minus its uptime.
        */
       readonly origins?: readonly BootOrigin[];
     }
@@ -122,7 +125,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true });
 export function typeNumber(body: RecordBody): number {
   if (body.type === "unknown") return body.number;
   if (body.type === "message" && isLargeShadow(body.message)) return REPORTED_TYPE;
-  // Whether a message is understood is the reader's matter, not the log's.
+  // A later version may understand the message, so it gets the ordinary type.
   return body.type === "later" ? MESSAGE_TYPE : TYPES.indexOf(body.type);
 }
 

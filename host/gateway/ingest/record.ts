@@ -39,7 +39,7 @@ const ORIGIN_BYTES = 16;
 
 /** Where a record was written first. */
 export interface Origin {
-  /** Drawn at each start of a gateway: what it wrote and lost in a crash is another run's. */
+  /** A random number for each start of a gateway, because a crash can make it reuse offsets. */
   readonly run: number;
   /** Offset in that gateway's log. */
   readonly place: number;
@@ -59,19 +59,15 @@ export interface LogRecord {
   readonly context?: RecordContext | undefined;
 }
 
-/**
- * Whose hybrid logical clock says when something was, for people and programs: as decimal text, since JSON
- * has no 64 bits.
- */
+/** A hybrid logical timestamp and its source. It is a decimal string, because JSON has no 64-bit integers. */
 export interface ShownStamp {
   readonly hlc: string;
   readonly hlcFrom: "device" | "gateway";
 }
 
 /**
- * A device's own stamp where it counts, which orders what several devices did while they were cut off; else
- * the one of the record. One that was refused as too far ahead is above the record's, and only such a one is:
- * the record's is given after the device's was taken in.
+ * Returns the device's own timestamp if the gateway has accepted it, and otherwise the record's. An accepted
+ * one is always lower than the record's, which is taken after it.
  */
 export function shownStamp(own: bigint | undefined, ofRecord: bigint): ShownStamp {
   return own !== undefined && own < ofRecord
@@ -81,7 +77,7 @@ export function shownStamp(own: bigint | undefined, ofRecord: bigint): ShownStam
 
 const HEAD_BYTES = 20;
 const COMPACT_HEAD_BYTES = 12;
-/** Gaps one hello can tell of: what a power cut took, and what is missing before the oldest message. */
+/** A hello can report two gaps: what a power cut took, and what is missing before the oldest message. */
 export const HELLO_GAPS_MAX = 2;
 
 const NOTHING = new Uint8Array(0);
@@ -94,6 +90,7 @@ export function encodeRecord(record: LogRecord, raw?: Uint8Array): Uint8Array<Ar
   const mayPack = context !== undefined && raw === undefined && body.type === "message";
   const packed = mayPack && isPackable(body.message) ? body.message : undefined;
   const tail = packed === undefined ? (raw ?? tailOf(body)) : NOTHING;
+  writer.start();
   const flags = context === undefined ? 0 : writeContext(writer, { wallMs, context, packed });
   const contextBytes = writer.take();
   const head = context === undefined ? HEAD_BYTES : COMPACT_HEAD_BYTES;

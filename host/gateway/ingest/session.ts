@@ -1,13 +1,10 @@
 /**
- * A device's session as a state machine: what came, and what becomes of it. No clock, no IO; `now` and the
- * bytes' fate are the caller's. Judging changes nothing, so a message that the log refuses leaves no trace;
- * advance() and applyHello() are called when the log has taken the record.
+ * A device's session, as a state machine without clock or I/O. Judging a message changes nothing, so one that
+ * the log refuses leaves no trace. Call advance() or applyHello() once the log has taken the record.
  *
- * The watermark (boot, seq) is the last message accepted. Only the next in order is accepted: a hole would be
- * forgotten by the device as soon as a cumulative acknowledgement passed it. A newer boot is never entered by
- * a message, only by a hello that states it as the oldest one held: between the last message of the old boot
- * and the first of the new one nothing in the numbers tells whether something is missing, only the device
- * knows.
+ * The watermark (boot, seq) is the last accepted message. Only the next one is accepted, because a cumulative
+ * acknowledgement would make the device delete a skipped one. Only a hello can move the watermark to a newer
+ * boot, because only the device knows whether the old boot has further messages.
  */
 
 import type { LaterMessage } from "../../../protocols/message.ts";
@@ -38,7 +35,7 @@ export interface Session {
   durableSeq: number;
   /** Accepted, not yet on disk. */
   pendingCount: number;
-  /** The hello of this gateway's life; undefined until it came. */
+  /** Whether this process has received a hello. */
   open: boolean;
   /** Boot of the newest hello, and the highest uptime heard in it. */
   helloBoot: number;
@@ -46,7 +43,7 @@ export interface Session {
   /** When that boot began, by the wall clock at its newest hello. */
   originMs: number;
   readonly recentSessions: number[];
-  /** The chip that said the newest hello; empty where it told none. */
+  /** The chip id in the newest hello, or an empty string if it had none. */
   chipId: string;
   /** The journal id in the newest hello, or 0 if it had none. */
   journalId: number;
@@ -57,7 +54,7 @@ export interface Session {
   resendAskedMs: number;
   resendAskedSeq: number;
   helloAskedMs: number;
-  /** Until then it was asked to send nothing. */
+  /** The device was asked to send nothing until this time. */
   heldUntilMs: number;
   /** Minor version of the protocol that it speaks. */
   minor: number;
@@ -67,9 +64,9 @@ export interface Session {
   acknowledgedMs: number;
   /** A message of a newer boot came: a hello is asked for as soon as what precedes it is on disk. */
   helloWanted: boolean;
-  /** Session of a hello that is answered as soon as all that is known of the device is on two disks. */
+  /** The session number of a hello whose welcome waits until the log is on two disks. */
   greeting: number | undefined;
-  /** Number of the boot that said the newest hello. */
+  /** Tracks the uptime of the newest hello's boot. */
   readonly uptime: DeviceUptime;
 }
 
@@ -109,7 +106,7 @@ export function speaksKnownProtocol({ minor }: Session): boolean {
 }
 
 export type Sequenced = Extract<Message, { readonly seq: number; readonly uptimeUs: number }>;
-/** Whatever has a number: also what this version does not understand. */
+/** A message with a sequence number, including one of a kind that this version does not know. */
 export type Numbered = Sequenced | LaterMessage;
 
 /**
@@ -163,7 +160,7 @@ export function synced(session: Session, message: { readonly boot: number; reado
   return true;
 }
 
-/** A hello is on disk, and with it the watermark it set and the gaps it told of. */
+/** Notes that a hello is on disk, with its watermark and its gaps. */
 export function syncedHello(
   session: Session,
   watermark: { readonly boot: number; readonly seq: number },
@@ -195,7 +192,7 @@ export interface Watermark {
 /** What a hello means, before anything is written. */
 export type HelloVerdict =
   | { readonly kind: "refuse" }
-  /** Heard already: answered again, nothing changes. */
+  /** The hello is a repetition. It is answered again, and changes nothing. */
   | { readonly kind: "repeat" }
   | {
       readonly kind: "accept";
@@ -211,18 +208,18 @@ export type HelloVerdict =
  */
 export interface Sharing {
   readonly wallMs: number;
-  /** Last message up to which nothing is missing here behind another; where gateways copy their logs. */
+  /** Returns the last message of the unbroken sequence that this node has after `before`. */
   readonly storedThrough?: (before: Watermark) => Watermark;
-  /** Last message up to which each is stored here, or stated as lost. */
+  /** Every message up to this one is stored here, or reported as lost. */
   readonly accounted?: Watermark;
-  /** Since something of the device came here last, by a clock that nobody sets. */
+  /** The monotonic time since this node last received a record of the device. */
   readonly silentMs?: number;
 }
 
 export function judgeHello(session: Session, hello: Hello, shared?: Sharing): HelloVerdict {
   if (hello.major !== PROTOCOL_MAJOR) return { kind: "refuse" };
   const isOther = isOtherBoard(session, hello) || isOtherJournal(session, hello);
-  // A board's dice may fall as they did before: a newer boot is no repetition, whatever its session's number.
+  // A board may draw the same session number again, so a newer boot is never a repetition.
   const isHeard =
     session.recentSessions.includes(hello.session) && hello.boot <= session.helloBoot && !isOther;
   if (session.open && isHeard) return { kind: "repeat" };
@@ -231,7 +228,7 @@ export function judgeHello(session: Session, hello: Hello, shared?: Sharing): He
   const replaced = isOther || isReplaced(session, hello) || isAnotherLife(session, hello, shared);
   if (!session.known || replaced) {
     const gaps: Gap[] = [];
-    // Nothing of this device is here, so its first message is as lost as its last.
+    // This node has no message of the device, so the loss begins with its first.
     const lost = lostGap({ boot: 1, seq: 0 }, hello);
     if (lost !== undefined) gaps.push(lost);
     if (before.seq > 0 && !hasBacklog(hello))
@@ -266,7 +263,7 @@ export function chipIdOf({ chipId = 0n }: Pick<Hello, "chipId">): string {
 }
 const NO_CHIP_ID = 2n ** 64n - 1n;
 
-/** Another one took the name, whose numbers say nothing of the first. */
+/** Returns whether another board has taken over the device id. */
 export function isOtherBoard(session: Session, hello: Hello): boolean {
   const chipId = chipIdOf(hello);
   return session.known && session.chipId !== "" && chipId !== "" && chipId !== session.chipId;
@@ -283,9 +280,8 @@ export function isOtherJournal(
 }
 
 /**
- * Boot counters rise and uptime only grows within a boot. Where either went back, the device's journal was
- * erased (or another device took the name); its numbers start anew, and to compare them with the old
- * watermark would drop what it sends.
+ * Returns whether the board was erased or replaced, which shows in a boot counter or an uptime that has gone
+ * back. Its numbers then start again, so the old watermark would drop its messages.
  */
 function isReplaced(session: Session, hello: Hello): boolean {
   if (!session.known || session.recentSessions.includes(hello.session)) return false;
@@ -293,16 +289,13 @@ function isReplaced(session: Session, hello: Hello): boolean {
   return hello.boot === session.helloBoot && hello.uptimeUs < session.uptimeUs;
 }
 
-/**
- * Clocks of gateways and crystals of devices are not further apart than that, and no device boots twice as
- * fast.
- */
+/** Two estimates of the same boot's start differ by at most this much. */
 const ORIGIN_MS = 60_000;
 
 /**
- * A boot of the same number that began at another time: the journal was erased while another gateway served
- * the device. Where gateways copy their logs, machines may disagree about the time by hours, and only that
- * counts by which the device must be older now.
+ * Returns whether a boot with the same number began at another time, because the board was erased while
+ * another node served it. The clocks of nodes may differ by hours, so a site with replication only checks
+ * that the uptime has grown as much as it must have.
  */
 function isAnotherLife(session: Session, hello: Hello, shared: Sharing | undefined): boolean {
   if (shared === undefined || !session.known || session.originMs === 0) return false;
@@ -320,9 +313,8 @@ export function originOf(hello: Hello, wallMs: number): number {
 }
 
 /**
- * What a power cut may have taken and this gateway has not stored: everything after the watermark, the boots
- * between included, for a ring that held messages of several boots is lost as a whole, and only the last cut
- * is stated.
+ * Returns the messages after the watermark that a power cut may have taken. The gap can span several boots,
+ * because the board loses its whole buffer, and reports only the last cut.
  */
 function lostGap(session: Pick<Session, "boot" | "seq">, hello: Hello): Gap | undefined {
   const { lostBoot, lostTo } = hello;

@@ -1,10 +1,7 @@
-/**
- * Whether somebody has set the wall clock: between two looks it goes as far as the monotonic one, else it was
- * set.
- */
+/** Detects that the wall clock was set, by comparing it with the monotonic clock. */
 import type { Clock } from "../../io/seams.ts";
 
-/** Less is taken for the slewing of NTP, and for the time between two readings of clocks. */
+/** The smallest step. A smaller difference can come from NTP's slewing, or from reading the two clocks. */
 export const STEP_MS_MIN = 1000;
 
 /** A wall clock that shows less than this has not been set since its machine started. */
@@ -29,7 +26,7 @@ export class WallSteps {
     this.#offsetMs = offsetOf(clock);
   }
 
-  /** How far the wall clock was set since the last look, 0 mostly. */
+  /** Returns how far the wall clock was set since the last call, which is usually 0. */
   look(): number {
     const offsetMs = offsetOf(this.#clock);
     const stepMs = offsetMs - this.#offsetMs;
@@ -42,7 +39,7 @@ function offsetOf(clock: Clock): number {
   return clock.wallMs() - passedMs(clock);
 }
 
-/** What monotonicMs() says, and the time in which the machine slept: the devices around it did not. */
+/** Returns the monotonic time plus the time in which the machine slept, because its devices kept running. */
 export function passedMs(clock: Clock): number {
   return clock.monotonicMs() + (clock.sleptMs?.() ?? 0);
 }

@@ -54,6 +54,7 @@ export interface ProxiesOptions {
   readonly storing: Storing;
   readonly discards: ProxyHost["discards"];
   readonly history: ProxyHost["history"];
+  readonly lastMove: ProxyHost["lastMove"];
   /** This node's part of every boot number that it gives (ingest/adapter-boots.ts). */
   readonly slot: () => number;
   /** Returns the limit. It grows with a site, because all devices may connect to one of its nodes. */
@@ -193,7 +194,7 @@ export class Proxies {
   #host(): ProxyHost {
     const { site, broker, clock, random, monitor, meter, logger, links, ingest, presence, ownership } =
       this.#options;
-    const { storing, discards, history } = this.#options;
+    const { storing, discards, history, lastMove } = this.#options;
     const guarded = (call: () => void): void => {
       try {
         call();
@@ -205,6 +206,7 @@ export class Proxies {
       storing,
       discards,
       history,
+      lastMove,
       ...{ site, broker, clock, random, monitor, meter, logger },
       supervisor: this.#options.supervisor,
       serves: (id) => ownership.serves(id),

@@ -109,6 +109,8 @@ export interface ProxyHost {
   readonly discards: Pick<Discards, "add">;
   /** Returns the stored readings of a short span. */
   history(query: HistoryQuery): readonly RawPoint[];
+  /** Returns the last step of any node's clock that has moved stored readings. */
+  lastMove(): { readonly stepMs: number } | undefined;
   /**
    * What is stored of a device: the label is empty where its hello had none. Undefined for one that never
    * said hello.

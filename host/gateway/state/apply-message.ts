@@ -1,4 +1,4 @@
-/** What one message of the log does to its device's row, and how it is told. */
+/** Applies a stored message to its device's row, and describes the change for the features. */
 
 import { errorCodeOf } from "../../../protocols/error.ts";
 import type { Message } from "../../../protocols/messages.generated.ts";
@@ -35,7 +35,7 @@ export type Positioned = LogRecord & {
   readonly source?: string | undefined;
 };
 
-/** The record with who wrote it. Field by field, since a spread costs as much as to apply it. */
+/** Returns the record with its writer. It copies each field, because a spread is as slow as applying it. */
 export function signed(
   record: Positioned,
   gateway: string | undefined,
@@ -45,7 +45,7 @@ export function signed(
   return { device, stamp, wallMs, body, origin, context, offset, gateway, source };
 }
 
-/** What a record did, told after its transaction is committed. */
+/** A change that a record has made. The features get it after the transaction. */
 export type Applied =
   | {
       readonly type: "hello" | "model" | "desired" | "replica" | "pins" | "resources" | "firmware";
@@ -84,10 +84,10 @@ export type Applied =
       readonly error?: DeviceError;
       readonly isBacklog?: boolean;
     })
-  /** Another label, removed, or back again after that. */
+  /** The device was edited or removed, or has returned after its removal. */
   | { readonly type: "edited"; readonly offset: number; readonly row: DeviceRow }
   | { readonly type: "drop"; readonly offset: number; readonly row: DeviceRow; readonly count: number }
-  /** The message is stored, its histogram counts nowhere. */
+  /** The message is stored, but its histogram is ignored. */
   | {
       readonly type: "invalidHistogram";
       readonly offset: number;

@@ -24,7 +24,7 @@ import {
 import { enterLife, hasEnded, lifeOf } from "./lives.ts";
 import { noteLoss } from "./stated-losses.ts";
 
-/** Of what a site's gateways tell in another order than it was said, the newest counts. */
+/** Applies a record. A site's records can arrive out of order, so the newest timestamp of each kind wins. */
 export function applyRecord(row: DeviceRow, record: Positioned, effects: Effects): void {
   const { body, offset, stamp, source } = record;
   const isNews = (kind: Stamped): boolean => source === undefined || isNewest(row, kind, stamp);

@@ -8,7 +8,7 @@ import { namesInBacklog } from "../ingest/record-context.ts";
 
 /** Boots whose clock is remembered, for messages that a warm reset left in the ring. */
 const BOOTS_MAX = 8;
-/** Of the newest runs: nothing comes of older ones any more. */
+/** A boot keeps the origins of this many runs. Older runs write no further records. */
 const RUNS_TOLD_MAX = 16;
 
 /** How a boot's uptime maps to the wall clock, and which names its metric numbers had. */
@@ -16,9 +16,9 @@ export interface BootClock {
   readonly boot: number;
   /** Wall clock at uptime 0. */
   originMs: number;
-  /** When the wall clock said so; absent in rows of older versions. */
+  /** When the origin was determined. Rows of older versions do not have it. */
   mappedMs?: number;
-  /** The same by the gateway that heard the device, where several of a site keep its history. */
+  /** In a site, the origin according to each run that has served the device. */
   origins?: Record<string, number>;
   metrics: readonly { readonly name: string; readonly unit: string }[];
   /** What ran in that boot; absent in rows of older versions. */
@@ -35,7 +35,7 @@ export interface Timed {
   readonly metricNames?: Uint8Array;
 }
 
-/** As a device's row has them. */
+/** This part of a device's row. */
 interface Boots {
   readonly boots: BootClock[];
   readonly lastSeenMs: number;
@@ -53,7 +53,7 @@ export function addBoot({ boots }: Boots, added: BootClock): void {
   );
 }
 
-/** What a run takes for the beginning of a boot; `begun` is the boot where nobody else told of it. */
+/** Notes a run's origin for a boot, and adds the boot if it is new. */
 export function originBy(row: Boots, begun: BootClock, source: string): BootClock {
   let known = row.boots.find(({ boot }) => boot === begun.boot);
   if (known === undefined) {
@@ -64,7 +64,7 @@ export function originBy(row: Boots, begun: BootClock, source: string): BootCloc
   return { ...known, originMs: begun.originMs };
 }
 
-/** The wall clock of a run was set. False where it has mapped none of the boots. */
+/** Moves a run's origins after a step of its clock. Returns whether it had any. */
 export function moveOrigins({ boots }: Boots, source: string, stepMs: number): boolean {
   let hasMoved = false;
   for (const { origins } of boots) {
@@ -127,7 +127,7 @@ function rememberedClock(row: Boots, { boot, uptimeUs }: Timed, source: string |
     ...(names?.app === undefined ? {} : { app: names.app }),
     ...(names?.version === undefined ? {} : { version: names.version }),
   };
-  // Kept, so that the boot's other messages stand in their right distance to the first.
+  // The guess is kept, so that the boot's other messages have the right distances from this one.
   if (source !== undefined) return originBy(row, guess, source);
   addBoot(row, guess);
   return guess;

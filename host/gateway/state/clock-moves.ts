@@ -9,6 +9,8 @@ import { LARGE_STEP_MS } from "../ingest/wall-steps.ts";
 import { decodeJson, encodeJson } from "./checkpoint.ts";
 
 const PREFIX = "gateway/moved-clocks/";
+/** So many moves outlive their records, for a fleet server that has missed them. */
+const KEPT_MAX = 8;
 
 export interface ClockCorrection {
   readonly id: number;
@@ -30,6 +32,8 @@ export interface ClockMove {
 export class ClockMoves {
   /** The last move of this gateway's readings that deserves an alert. */
   lastLarge: ClockMove | undefined;
+  /** The last move of any node's readings. */
+  last: ClockMove | undefined;
   readonly #state: StateReader;
   readonly #logStart: () => number;
   readonly #corrections = new Map<number, ClockCorrection>();
@@ -44,6 +48,10 @@ export class ClockMoves {
       this.#note(decodeJson(value) as ClockMove);
   }
 
+  get corrections(): readonly ClockCorrection[] {
+    return [...this.#corrections.values()];
+  }
+
   correctionOf(id: number): ClockCorrection {
     return this.#corrections.get(id) ?? { id, correctionMs: 0, revision: 0 };
   }
@@ -52,14 +60,14 @@ export class ClockMoves {
     return decodeJson(this.#state.get(keyOf(offset))) as ClockMove | undefined;
   }
 
-  /**
-   * Adds a move, and forgets those before the log's start, because all records of their clocks are gone too.
-   */
+  /** Adds a move, and forgets the oldest of those whose records retention has deleted. */
   add(transaction: StateTransaction, offset: number, move: ClockMove): void {
     if (move.clocks.length === 0) return;
-    for (const [key, value] of [...transaction.range({ from: PREFIX, to: keyOf(this.#logStart()) })]) {
+    const old = [...transaction.range({ from: PREFIX, to: keyOf(this.#logStart()) })];
+    for (const [key, value] of old.slice(0, -KEPT_MAX)) {
       transaction.delete(key);
-      for (const { id } of (decodeJson(value) as ClockMove).clocks) this.#corrections.delete(id);
+      for (const { id, revision } of (decodeJson(value) as ClockMove).clocks)
+        if (this.correctionOf(id).revision === revision) this.#corrections.delete(id);
     }
     transaction.put(keyOf(offset), encodeJson(move));
     this.#note(move);
@@ -67,6 +75,7 @@ export class ClockMoves {
 
   #note(move: ClockMove): void {
     for (const clock of move.clocks) this.#corrections.set(clock.id, clock);
+    this.last = move;
     if (move.isOwn && Math.abs(move.stepMs) >= LARGE_STEP_MS) this.lastLarge = move;
   }
 }

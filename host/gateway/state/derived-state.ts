@@ -59,7 +59,7 @@ export interface Outcome {
 export type Amendment = (transaction: StateTransaction, rowOf: (device: string) => DeviceRow) => void;
 
 interface SiteEffects extends Effects {
-  /** Of the gateway that wrote the record. */
+  /** The clocks of the node that wrote the record. */
   readonly clocks: RunClocks;
   readonly isCopy: boolean;
   readonly run: number;
@@ -89,7 +89,7 @@ export class DerivedState {
   readonly #savedRows = new SavedRows();
   readonly #unsavedRows = new Set<DeviceRow>();
   readonly #touchedMs = new Map<DeviceRow, number>();
-  /** Counted in this life and not in the row that was read at the start. */
+  /** Each device's count of duplicates when this process started. */
   readonly #duplicatesBefore = new Map<string, number>();
 
   constructor(options: DerivedStateOptions) {
@@ -128,7 +128,7 @@ export class DerivedState {
     return (this.#duplicatesBefore.get(row.id) ?? 0) + this.#options.duplicatesOf(row.id);
   }
 
-  /** When this process last applied something of the device, by a clock that nobody sets; now before that. */
+  /** Returns the monotonic time of the device's last applied record, or the present time if there is none. */
   touchedMs(row: DeviceRow): number {
     return this.#touchedMs.get(row) ?? this.#options.clock.monotonicMs();
   }
@@ -196,7 +196,7 @@ export class DerivedState {
         if (record.offset <= this.applied) continue;
         const run = this.runs.apply(record, this.applied);
         const effects = byRun.get(run) ?? effectsOf(transaction, record, run);
-        // What came before was timed by the clock as it was.
+        // The earlier readings belong to the clock from before this record.
         if (record.body.type === "clock") storeReadings(transaction);
         this.#apply(transaction, signed(record, run?.gateway, effects.source), effects);
         indexLogs(transaction, record, effects);
@@ -240,7 +240,7 @@ export class DerivedState {
         this.#touch(device, effects.touched),
       );
     if (body.type === "alert") {
-      // Each gateway tells its own.
+      // Each node keeps only its own alerts.
       if (effects.isCopy) return;
       this.alerts = [body.alert, ...this.alerts.filter((alert) => !isSame(alert, body.alert))].slice(
         0,
@@ -305,8 +305,8 @@ export class DerivedState {
 }
 
 /**
- * Whether the device itself said it, not we to it. Of one that we speak for (it has a label), hellos are
- * ours, and so is a report that repeats what was reported.
+ * Returns whether a record shows that the device is alive. For a third-party device, which has a label,
+ * hellos and unchanged reports come from its adapter.
  */
 function isItsWord(row: DeviceRow, body: RecordBody): boolean {
   if (body.type === "later" || body.type === "device") return true;

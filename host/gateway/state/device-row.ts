@@ -1,7 +1,6 @@
 /**
- * Everything the gateway knows of a device, as its records told it: what the projection keeps in memory,
- * saves in the state store and rebuilds from the log. apply*() functions are the one place where a record
- * becomes state; they know no clock, so a rebuilt row equals the one that was lost.
+ * A device's row has everything that the log says about it. The projection keeps it in memory, and saves it
+ * in the state store. The apply functions read no clock, so a rebuilt row equals the one that was lost.
  */
 
 import type { Command, Hello, Telemetry, Value } from "../../../protocols/messages.generated.ts";
@@ -26,7 +25,7 @@ import { expectNumbers, isStored, storeNumbers } from "./stored-numbers.ts";
 /** A device's clock may be ahead of the gateway's by so much. */
 export const AHEAD_MS_MAX = 60_000;
 
-/** What an app's commands take, in the order of the app; without what no number could satisfy. */
+/** Returns the arguments of an app's commands in their order, except those that no number could satisfy. */
 export function declaredArguments(hello: Hello): readonly DeclaredArgument[] {
   return (hello.arguments ?? []).flatMap(({ command, name, low, high }, index) => {
     const kind = ((hello.textArguments ?? 0) >> index) & 1 ? { text: true } : {};
@@ -50,23 +49,23 @@ export interface DeviceRow extends Lives {
   uptimeUs: number;
   reason: number;
   commands: readonly string[];
-  /** Absent where a command takes whatever is sent, and in a row of before they were told. */
+  /** It is absent if the commands declare no arguments, and in rows of older versions. */
   arguments?: readonly DeclaredArgument[];
   /**
    * Number of the code for which the device leaves its app stopped, 0 while it runs; absent in rows of older
    * versions.
    */
   stopped?: number;
-  /** Its own word of what people call it; absent in rows of older versions. */
+  /** The label that the device itself reports. Rows of older versions do not have it. */
   label?: string;
   /** What the values of a third-party device mean. */
   model?: DeviceModel;
-  /** What people call it here, instead. */
+  /** The label that a user has given it, which overrides its own. */
   givenLabel?: string;
-  /** Those that people gave it, and where they say that it is; absent until they do. */
+  /** The tags and the place that a user has given it. */
   tags?: readonly string[];
   place?: string;
-  /** Until it speaks again. */
+  /** A removed device returns when it sends a message. */
   isRemoved?: boolean;
   /** As chipIdOf() has it; absent in rows of older versions. */
   chipId?: string;
@@ -82,7 +81,7 @@ export interface DeviceRow extends Lives {
   lastSeenMs: number;
   /** The site's other gateway that heard it last; absent where it was this one. */
   heardBy?: string;
-  /** When what a site's gateways may tell in another order was said: stamps in hexadecimal. */
+  /** The newest timestamp of each kind of record that can arrive out of order, in hexadecimal. */
   stamps?: Partial<Record<Stamped, string>>;
   /** Newest reading by metric. The entries are changed in place, which spares the garbage collector. */
   values: Record<string, { value: number; timeMs: number; unit: string }>;
@@ -91,7 +90,7 @@ export interface DeviceRow extends Lives {
   estimated?: readonly EstimatedSpan[];
   late?: readonly LateData[];
   desired: Reported;
-  /** Who wrote which key of it, where a site's gateways merge them. */
+  /** The writer of each desired key, with which a site's nodes merge their changes. */
   replica?: DesiredReplica;
   /** Highest version of a desired shadow that lost to one whose version was not above it. */
   rivalVersion?: number;
@@ -127,7 +126,7 @@ export type Stamped =
   | "tags"
   | "place";
 
-/** Notes the stamp. False when something newer of its kind was told before. */
+/** Notes the timestamp, and returns false if a newer record of its kind has been applied. */
 export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean {
   const text = stampText(stamp);
   if ((row.stamps?.[kind] ?? "") > text) return false;
@@ -135,7 +134,7 @@ export function isNewest(row: DeviceRow, kind: Stamped, stamp: bigint): boolean 
   return true;
 }
 
-/** Texts compare as their stamps do. */
+/** Returns a string that sorts as the timestamp does. */
 export function stampText(stamp: bigint): string {
   return stamp.toString(16).padStart(16, "0");
 }
@@ -186,14 +185,14 @@ export function internedModel(model: DeviceModel): DeviceModel {
   return { ...model, metrics: interned(metrics), ...(states && { states: interned(states) }) };
 }
 
-/** Rows of older versions know their last number alone. */
+/** Parses a saved row. One of an older version has only its last sequence number. */
 export function parseRow(json: string): DeviceRow {
   const { numbers, ...row } = JSON.parse(json) as DeviceRow;
   if ((row.lifeJournalId ?? 0) !== (row.journalId ?? 0)) delete row.life;
   return { ...row, numbers: numbers ?? (row.seq > 0 ? [{ boot: row.boot, to: row.seq }] : []) };
 }
 
-/** The session that a gateway begins with after a start: all of it durable, none of it open. */
+/** Returns the session with which a gateway starts. It is closed, and has nothing pending. */
 export function sessionOf(row: DeviceRow): Session {
   const session = newSession(row.id);
   session.known = row.helloBoot > 0 || row.boot > 0;
@@ -222,7 +221,7 @@ export function storedDevice(row: DeviceRow | undefined, life: number): StoredDe
   };
 }
 
-/** How a record came to be known. */
+/** When and by whom a record was stored. */
 export interface Heard {
   readonly wallMs: number;
   /** The run of a site's gateway that wrote it. */
@@ -241,7 +240,7 @@ export function applyHelloRecord(
   row.reason = hello.reason;
   row.commands = hello.commands.map((command) => command.name);
   row.arguments = declaredArguments(hello);
-  // A board that greets on its way into an update has no fault.
+  // An app that is stopped for an update has no fault.
   row.stopped = hello.stopped === ERRORS.UPDATE_BUSY.number ? 0 : (hello.stopped ?? 0);
   row.chipId = chipIdOf(hello);
   row.journalId = hello.journalId ?? 0;
@@ -259,7 +258,7 @@ export function applyHelloRecord(
   mapBoot(row, record, { wallMs, source });
 }
 
-/** What a hello says of its boot and of what came before it, also where a newer hello is known. */
+/** Applies what a hello says about its boot and the earlier ones, even if a newer hello is known. */
 export function mapBoot(
   row: DeviceRow,
   record: Extract<RecordBody, { type: "hello" }>,
@@ -330,7 +329,7 @@ export interface TimedReading {
   readonly value: number;
 }
 
-/** A batch with names and times. A metric that the hello did not list is named by its number. */
+/** Returns a message's readings with their names and times. An unlisted metric is named by its number. */
 export function readingsOf(clock: BootClock, message: Telemetry): TimedReading[] {
   return message.readings.map((reading) => {
     const metric = clock.metrics[reading.metric];
@@ -343,7 +342,7 @@ export function readingsOf(clock: BootClock, message: Telemetry): TimedReading[]
   });
 }
 
-/** Whose and when a histogram is that a device reported. */
+/** The metric, the firmware and the time of a histogram that a device has reported. */
 export interface ReportOrigin {
   readonly metric: string;
   readonly unit: string;
@@ -406,7 +405,7 @@ export function entriesOf(
   return entries;
 }
 
-/** Each part is as new as the last edit that had it. */
+/** Applies those parts of an edit that no newer edit has changed. */
 export function applyEdit(row: DeviceRow, edit: DeviceEdit, isNews: (kind: Stamped) => boolean): void {
   const { label, tags, place, isRemoved } = edit;
   if ((label !== undefined || isRemoved !== undefined) && isNews("edit")) {

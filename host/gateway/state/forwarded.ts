@@ -1,11 +1,10 @@
 /**
- * What a site's forwarder has begun to send to the other broker, as its records in the log tell it. They are
- * copied like all others, so another gateway goes on where the last one stopped: with the same packet ids,
- * and with nothing twice.
+ * The state of a site's forwarder, derived from its records in the log. Those are replicated, so another node
+ * can continue with the same packet ids, and sends nothing twice.
  *
- * A packet goes out when its record is on two disks. Who takes over knows all such records; its own first one
- * says which were the last. What its predecessor wrote beyond that was never sent, wherever it turns up
- * later.
+ * A packet is sent only when its record is on two disks, so the next forwarder knows every such record. Its
+ * first record has a *cut*, which names the last record that it knows. Later records of its predecessor are
+ * void, because their packets were never sent.
  *
  *   term 4, run 7   ● ● ● ● ○ ○        ○ not copied in time: void
  *   term 5, run 9           ▲ cut: run 7 up to the fourth
@@ -14,19 +13,22 @@
  * whichever term, and the newest term's cuts say which of them count.
  */
 
+import { crc32 } from "../../../protocols/crc.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
 import type { Positioned } from "./apply-message.ts";
 import type { DeviceRow } from "./device-row.ts";
 import { ensureLife, lifeAt } from "./lives.ts";
 import { storeNumbers } from "./stored-numbers.ts";
 
-/** A packet of an open flow. Its content comes from the log, where it is not here. */
+/** An open packet. If it has no `text`, its content is rebuilt from the log. */
 export interface SharedFlow {
   readonly id: number;
   readonly state: "publish" | "pubrel" | "refused";
   readonly run: number;
   readonly place: number;
-  /** Where that record is gone with its disk, the device says the same to another gateway. */
+  /**
+   * Identifies the message in case its record is lost with a disk, and the device sends it to another node.
+   */
   readonly message?: Begun;
   /** All records of a batch. The fields above name the last of them. */
   readonly batch?: readonly Member[];
@@ -40,7 +42,7 @@ export type Member = readonly [run: number, place: number, ...message: Begun];
 /** Identifies a message. Version 0.3.0 wrote no life, and ignores it. */
 export type Begun = readonly [device: string, boot: number, seq: number, life?: number];
 
-/** Where the last record of a term stands that counts. */
+/** The position of a term's last valid record. */
 export type Cut = readonly [term: number, run: number, place: number];
 
 export interface TermCut {
@@ -49,13 +51,13 @@ export interface TermCut {
 }
 
 export interface ForwardRecord {
-  /** Token of the forwarder's office: a later one has a higher. */
+  /** Each later forwarder has a higher term. */
   readonly term: number;
-  /** Of a term's first record: the newest that it knows. */
+  /** In a term's first record: the newest earlier record that the new forwarder knows. */
   readonly cut?: Cut;
-  /** With it, the cuts of the terms before: runs are copied in any order, so those may not have come yet. */
+  /** The cuts of the earlier terms, which a reader may lack because runs are copied in any order. */
   readonly cuts?: readonly TermCut[];
-  /** Of a term's first record: all that is on its way. */
+  /** In a term's first record: all open packets. */
   readonly flows?: readonly SharedFlow[];
   readonly changed?: readonly SharedFlow[];
   readonly removed?: readonly number[];
@@ -63,9 +65,19 @@ export interface ForwardRecord {
   readonly begun?: readonly Begun[];
   /** Places of runs up to which all has become packets. */
   readonly seen?: readonly (readonly [run: number, place: number])[];
-  /** Client id of the flows, and the end of it that is the site's own. */
+  /** The client id of the open packets, and the random end of the site's own id. */
   readonly session?: string;
   readonly unique?: string;
+  /**
+   * A piece of a record that is too large for the log. That record counts when its last piece has come. The
+   * term of a piece is 0, so that version 0.3.0 ignores it.
+   */
+  readonly piece?: {
+    readonly index: number;
+    readonly of: number;
+    readonly checksum: number;
+    readonly text: string;
+  };
 }
 
 interface Recent extends Pick<ForwardRecord, "term" | "begun" | "seen"> {
@@ -79,10 +91,12 @@ interface Head {
   session?: string;
   unique?: string;
   seen: Record<string, number>;
-  /** Of each term, oldest first: what came before it and counts. */
+  /** The cut of each term, oldest first. */
   cuts: TermCut[];
   /** The newest record. */
   last: Cut | null;
+  /** The pieces so far of the records that are not complete. */
+  unfinished?: { readonly run: number; readonly texts: string[] }[];
 }
 
 const KEY = "gateway/forward";
@@ -90,16 +104,18 @@ const FLOW_PREFIX = "gateway/forward/";
 const FLOW_END = "gateway/forward0";
 const RECENT_PREFIX = "gateway/forward-recent/";
 const RECENT_END = "gateway/forward-recent0";
-/** Longer than a forwarder goes on that nobody hears any more. */
+/** After this time a record's validity is final, because a forwarder that is cut off has stopped by then. */
 const SETTLED_MS = 600_000;
-/** More than the records of all flows in flight: a wall clock that leaps settles none of those. */
+/** So many records always stay recent, so that a step of the clock cannot settle those of open packets. */
 const RECENT_MIN = 256;
 const RECENT_MAX = 1_000;
 const CUTS_MAX = 32;
+/** A crash can leave a record unfinished for good. Beyond this many, the oldest is forgotten. */
+const UNFINISHED_MAX = 3;
 
 export class Forwarded {
   #head: Head = { term: 0, seen: {}, cuts: [], last: null };
-  /** By term and place; whether they count is not for certain yet. */
+  /** The records whose validity is not final yet, sorted by term and place. */
   readonly #recent: Recent[] = [];
   /** Those that came and went since the state was written, by their keys. */
   readonly #recentChanged = new Map<string, Recent | undefined>();
@@ -149,9 +165,10 @@ export class Forwarded {
     rowOf: (device: string) => DeviceRow,
   ): void {
     const head = this.#head;
-    const record = JSON.parse(json) as ForwardRecord;
-    const { term, flows, changed = [], removed = [], begun, seen, session, unique } = record;
     this.#isChanged = true;
+    const record = this.#completed(JSON.parse(json) as ForwardRecord, run);
+    if (record === undefined) return;
+    const { term, flows, changed = [], removed = [], begun, seen, session, unique } = record;
     if (term > head.term) this.#begin(record, rowOf);
     const recent: Recent = {
       ...{ term, run, place, wallMs },
@@ -163,7 +180,7 @@ export class Forwarded {
     const { length } = this.#recent;
     const old = this.#recent.findIndex(({ wallMs: atMs }) => atMs >= wallMs - SETTLED_MS);
     this.#settleOldest(Math.max(Math.min(old, length - RECENT_MIN), length - RECENT_MAX), rowOf);
-    // It comes late.
+    // A record of an earlier term does not change the open packets.
     if (term < head.term) return;
     head.last = [term, run, place];
     if (session !== undefined) head.session = session;
@@ -178,9 +195,26 @@ export class Forwarded {
     }
   }
 
-  /** Records of the run are missing: if it forwards, they have ended the flows that were open. */
+  /** Notes a gap in a run. If that run forwards, the missing records have completed its open packets. */
   hole(run: number): void {
     if (this.#head.last?.[1] === run) this.#endFlows();
+  }
+
+  /** Returns the whole record, or undefined if pieces of it are still to come. */
+  #completed(record: ForwardRecord, run: number): ForwardRecord | undefined {
+    const { piece } = record;
+    if (piece === undefined) return record;
+    const { own = [], others = [] } = Object.groupBy(this.#head.unfinished ?? [], (one) =>
+      one.run === run ? "own" : "others",
+    );
+    const texts = [...(piece.index === 0 ? [] : (own[0]?.texts ?? [])), piece.text];
+    this.#head.unfinished = others.slice(1 - UNFINISHED_MAX);
+    // Damage or retention has taken a piece.
+    if (texts.length !== piece.index + 1) return undefined;
+    if (texts.length === piece.of)
+      return checksumOf(texts.join("")) === piece.checksum ? JSON.parse(texts.join("")) : undefined;
+    this.#head.unfinished.push({ run, texts });
+    return undefined;
   }
 
   #endFlows(): void {
@@ -192,7 +226,7 @@ export class Forwarded {
   #begin({ term, cut, cuts }: ForwardRecord, rowOf: (device: string) => DeviceRow): void {
     const head = this.#head;
     const next = [...(cuts ?? head.cuts), { term, before: cut ?? null }].slice(-CUTS_MAX);
-    // The new cuts no longer tell of these.
+    // The new list of cuts no longer covers these records.
     const first = next[0]?.before?.[0] ?? 0;
     this.#settleOldest(this.#recent.findLastIndex((one) => one.term < first) + 1, rowOf);
     head.term = term;
@@ -211,7 +245,9 @@ export class Forwarded {
     return this.#recent.filter((recent) => this.#counts(recent));
   }
 
-  /** Whether the next forwarder knew a record of a term that is over; else it was never sent. */
+  /**
+   * Returns whether a record is valid. If the next forwarder did not know it, its packets were never sent.
+   */
   #counts({ term, run, place }: Pick<Recent, "term" | "run" | "place">): boolean {
     if (term === this.#head.term) return true;
     const next = this.#head.cuts.find((cut) => cut.term > term);
@@ -262,9 +298,13 @@ export class Forwarded {
   }
 }
 
-/** Where a record stands, as all gateways of the site name it. */
+/** Returns a record's position in the form that is the same at every node. */
 export function standsAt(record: Positioned, run: number): Pick<Recent, "run" | "place" | "wallMs"> {
   return { run, place: record.origin?.place ?? record.offset, wallMs: record.wallMs };
+}
+
+export function checksumOf(json: string): number {
+  return crc32(new TextEncoder().encode(json));
 }
 
 function keyOf({ term, place }: Recent): string {

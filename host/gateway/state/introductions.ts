@@ -1,7 +1,6 @@
 /**
- * Each segment of the log introduces the devices that speak in it: before a device's first record there
- * stands what was known of it then. So a state that is lost is built anew from the segments that are left,
- * with names, times and shadows, whatever the log's retention has taken.
+ * Writes a device's row before its first record in each segment of the log. So a lost state can be rebuilt
+ * with names, times and shadows from the segments that retention has left.
  */
 
 import { liveAdapterBoots } from "../ingest/adapter-boots.ts";
@@ -11,7 +10,7 @@ import { type DeviceRow, parseRow } from "./device-row.ts";
 import { enterLife, lifeOf } from "./lives.ts";
 import { missingOf } from "./stored-numbers.ts";
 
-/** Boots whose clock and names come along: the newest, and the one whose last messages may still come. */
+/** An introduction has the newest boot, and the one before it, whose last messages may still come. */
 const BOOTS_TOLD = 2;
 
 export interface IntroductionSource {
@@ -44,7 +43,9 @@ export class Introductions {
   }
 }
 
-/** To a device of which nothing is known: the log before it is gone. `isCopy`: another gateway says it. */
+/**
+ * Fills the row of a device whose earlier records are gone. `isCopy`: another node wrote the introduction.
+ */
 export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
   const { values, lastSeenMs, counts, replica, desired, stamps } = row;
   const { otherLives, ...told } = parseRow(json);
@@ -59,8 +60,8 @@ export function introduce(row: DeviceRow, json: string, isCopy: boolean): void {
 }
 
 /**
- * What people say of a known device, repeated by another gateway: this one may have heard it in a version
- * that did not know it. False when nothing is new.
+ * Takes a user's notes from another node's introduction, because an older version here may have ignored them.
+ * Returns whether anything has changed.
  */
 export function takeNotes(row: DeviceRow, json: string): boolean {
   const told = parseRow(json);

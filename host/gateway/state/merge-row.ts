@@ -1,6 +1,6 @@
 /**
- * Adds what another gateway knows of a device to this one's row, where the records that told it are in no
- * log any more. Of each part the newer one counts, so the order of merges and records does not matter.
+ * Merges another node's row of a device into this node's, when no log has the records any more. The newer
+ * version of each part wins, so the order of merges and records does not matter.
  */
 
 import { isAdapterBoot } from "../ingest/adapter-boots.ts";
@@ -38,7 +38,7 @@ const FIELDS: Readonly<Record<Stamped, readonly (keyof DeviceRow)[]>> = {
   place: ["place"],
 };
 
-/** Before the first record of the device behind a hole in the run `source`. */
+/** Prepares the row for the device's first record after a gap in the run `source`. */
 export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void {
   takeNewer(row, told);
   if (lifeOf(told) !== lifeOf(row)) return;
@@ -49,7 +49,7 @@ export function resumeRow(row: DeviceRow, told: DeviceRow, source: string): void
   }
 }
 
-/** Only when this log has all that the other has: what is stored there counts as stored here. */
+/** Merges the rows. The other node's messages then count as stored, so this log must have caught up first. */
 export function mergeRow(row: DeviceRow, told: DeviceRow): void {
   const isOutdated = isErasedSince(told, row) && !isNewer(row, told, "hello");
   takeNewer(row, told);

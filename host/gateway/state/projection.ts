@@ -101,6 +101,10 @@ export class Projection {
     return Math.min(this.#derived.clocks.first, this.#derived.recent.firstClock(this.state));
   }
 
+  get namedClocks(): DerivedState["clocks"]["named"] {
+    return this.#derived.clocks.named;
+  }
+
   get failed(): boolean {
     return this.#failed;
   }

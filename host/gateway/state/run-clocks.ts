@@ -11,12 +11,14 @@
 
 import type { History } from "../../store/history/history.ts";
 import type { StateReader, StateTransaction } from "../../store/state-store.ts";
-import { UNSET_MS_MAX } from "../ingest/wall-steps.ts";
+import { LARGE_STEP_MS, UNSET_MS_MAX } from "../ingest/wall-steps.ts";
 import type { ClockCorrection, ClockMove } from "./clock-moves.ts";
 import { AHEAD_MS_MAX, type DeviceRow } from "./device-row.ts";
 
-/** Clocks of one run that are corrected one by one; what is older moves no more. */
+/** A step corrects at most this many clocks of a run. The times of older ones are final. */
 const CLOCKS_MAX = 64;
+/** A restart can undo a step ahead of at least this size, if the clock returns to within these limits. */
+const UNDONE = { stepMsMin: 600_000, share: 0.1, pauseMsMax: 3_600_000 };
 const KEY = "gateway/clock";
 /** Clocks of the site's other gateways, whose readings were copied. */
 const OTHERS = "gateway/clock/";
@@ -36,7 +38,7 @@ interface RunClock {
 
 export type Moved = Pick<ClockMove, "stepMs" | "clocks">;
 
-/** The run that the log is in, as its records told. */
+/** The run of the records that are being applied. */
 interface Run {
   /**
    * Its number in a site (site-runs.ts); absent where the gateway ran alone, and in data of version 0.2.0.
@@ -46,6 +48,8 @@ interface Run {
   beganMs: number;
   /** The oldest is first, and the last one gives the present times. */
   readonly clocks: RunClock[];
+  /** Its last large step, and the time just after that. */
+  lastStep?: { readonly stepMs: number; readonly wallMs: number };
 }
 
 interface Now {
@@ -57,7 +61,7 @@ interface Now {
 export class RunClocks {
   #key: string;
   readonly #draw: () => number;
-  /** A log may begin in the midst of a run. Clock 0 is never off: what has its true time is of that one. */
+  /** It has a default, because a log may begin within a run. Clock 0 is reserved for final times. */
   #run: Run;
 
   /** `draw` gives numbers that no clock has had. */
@@ -67,12 +71,12 @@ export class RunClocks {
     this.#draw = draw;
   }
 
-  /** Names the clock that gives the times of now. */
+  /** The number of the clock that gives the present times. */
   get current(): number {
     return this.#run.clocks.at(-1)?.number ?? 0;
   }
 
-  /** Names the first clock of this run: what those before it gave is not corrected any more. */
+  /** The number of this run's first clock. The times of earlier clocks are final. */
   get first(): number {
     return this.#run.clocks[0]?.number ?? 0;
   }
@@ -88,6 +92,10 @@ export class RunClocks {
     if (clock === undefined || clock.named?.id === id) return;
     clock.named = { id, correctionMs: 0, revision: 0 };
     this.#save(transaction);
+  }
+
+  get named(): (readonly [number, ClockCorrection])[] {
+    return this.#run.clocks.flatMap(({ number, named }) => (named ? [[number, named] as const] : []));
   }
 
   get runNumber(): number | undefined {
@@ -116,6 +124,8 @@ export class RunClocks {
    * there is one.
    */
   begin(transaction: StateTransaction, now: Now): Moved | undefined {
+    const undone = this.#undoneStepMs(now);
+    if (undone !== undefined) return this.step(transaction, -undone, now);
     const { beganMs, number } = this.#run;
     const lastMs = Math.max(
       ...now.rows.map(({ lastSeenMs }) => lastSeenMs).filter((ms) => ms >= beganMs && ms < UNSET_MS_MAX),
@@ -136,8 +146,24 @@ export class RunClocks {
   step(transaction: StateTransaction, stepMs: number, now: Now): Moved {
     const moved = this.#move(transaction, stepMs, now.wallMs - stepMs, now);
     this.#run.clocks.push(this.#next(transaction, now));
+    if (Math.abs(stepMs) >= LARGE_STEP_MS) this.#run.lastStep = { stepMs, wallMs: now.wallMs };
     this.#save(transaction);
     return moved;
+  }
+
+  /**
+   * Returns the last step ahead if the clock now goes on as if it had never made it. The restart then counts
+   * as a step back within the same run. So if the step was right after all, its repetition moves everything
+   * again. A site's nodes could not agree on that, because they copy runs in any order.
+   */
+  #undoneStepMs({ wallMs, rows }: Now): number | undefined {
+    const { lastStep, number } = this.#run;
+    if (lastStep === undefined || number !== undefined || wallMs < UNSET_MS_MAX) return undefined;
+    const { stepMs } = lastStep;
+    const lastMs = rows.reduce((latest, { lastSeenMs }) => Math.max(latest, lastSeenMs), lastStep.wallMs);
+    const pauseMs = wallMs - (lastMs - stepMs);
+    const pauseMsMax = Math.min(stepMs * UNDONE.share, UNDONE.pauseMsMax);
+    return stepMs >= UNDONE.stepMsMin && pauseMs >= 0 && pauseMs < pauseMsMax ? stepMs : undefined;
   }
 
   /** `nowMs` is the time before the step. */
@@ -211,7 +237,12 @@ export class SiteClocks {
     return next.claim(transaction, run);
   }
 
-  /** What clocks before this one gave is not corrected any more. */
+  /** The clocks that can still be corrected, by their numbers in the history. */
+  get named(): ReadonlyMap<number, ClockCorrection> {
+    return new Map([...this.#former.values(), ...this.#newest.values()].flatMap(({ named }) => named));
+  }
+
+  /** The times of the clocks before this one are final. */
   get first(): number {
     return Math.min(...[...this.#newest.values(), ...this.#former.values()].map(({ first }) => first));
   }

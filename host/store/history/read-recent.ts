@@ -12,7 +12,12 @@ export interface Points extends Span {
 }
 
 /** Returns the lists that may have readings of the series, in the order of their arrival. */
-export function recentPoints(reader: StateReader, series: string, corrections: Corrections): Points[] {
+export function recentPoints(
+  reader: StateReader,
+  series: string,
+  corrections: Corrections,
+  onlyClock?: number,
+): Points[] {
   const slash = series.lastIndexOf("/");
   const [device, metric] = [series.slice(0, slash), series.slice(slash + 1)];
   const read = (key: string): BlockSeries["points"] => {
@@ -20,6 +25,7 @@ export function recentPoints(reader: StateReader, series: string, corrections: C
     if (block === undefined) return [];
     return seriesOfBlocks([block], metric)
       .flatMap(({ clock, points }) => {
+        if (clock !== (onlyClock ?? clock)) return [];
         const offMs = corrections.of(clock);
         return offMs === 0 ? points : points.map(({ timeMs, value }) => ({ timeMs: timeMs + offMs, value }));
       })

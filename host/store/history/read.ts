@@ -53,12 +53,15 @@ export class SeriesReader {
   readonly #corrections: Corrections;
   readonly #growing = new Map<Stream, Found[]>();
   readonly #recent: readonly Points[];
+  readonly #onlyClock: number | undefined;
 
-  constructor(reader: StateReader, series: string) {
+  /** With `onlyClock`, raw() yields only the readings that this clock has timed. */
+  constructor(reader: StateReader, series: string, onlyClock?: number) {
+    this.#onlyClock = onlyClock;
     this.#reader = reader;
     this.#series = series;
     this.#corrections = new Corrections(reader);
-    this.#recent = recentPoints(reader, series, this.#corrections);
+    this.#recent = recentPoints(reader, series, this.#corrections, onlyClock);
   }
 
   /** The spans of a range that may hold something, oldest first, cut to it. */
@@ -77,7 +80,7 @@ export class SeriesReader {
   /** Readings of a span, oldest first; of equal times the first that came. */
   *raw(span: Span): Generator<RawPoint> {
     const found = this.#readings("raw", span).sort((a, b) => a.fromMs - b.fromMs);
-    let held: RawPoint[] = oldReadings(this.#reader, this.#series, span);
+    let held: RawPoint[] = this.#onlyClock ? [] : oldReadings(this.#reader, this.#series, span);
     for (let number = -1; number < found.length; number += 1) {
       const one = found[number];
       if (one !== undefined) {
@@ -145,9 +148,8 @@ export class SeriesReader {
   /** Returns the readings that answer for the resolution, because no roll-up counts them. */
   #readings(resolution: Resolution, span: Span): Points[] {
     const full = READINGS_OF[resolution].flatMap((stream) => this.#full(stream, span));
-    return [...[...full, ...this.#open(RAW)].map(pointsOf), ...this.#recent].filter((one) =>
-      isWithin(one, span),
-    );
+    const chunks = [...full, ...this.#open(RAW)].filter(({ clock }) => clock === (this.#onlyClock ?? clock));
+    return [...chunks.map(pointsOf), ...this.#recent].filter((one) => isWithin(one, span));
   }
 
   #find(stream: Stream, span: Span): Found[] {

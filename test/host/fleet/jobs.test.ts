@@ -61,7 +61,7 @@ async function fleetOf<Name extends string>(...names: Name[]) {
   const runner = new JobRunner({
     database,
     onError: (error) => errors.push(error),
-    ingest: { write: () => expect.unreachable() },
+    ingest: { keptMs: 0, write: () => expect.unreachable() },
     link: {
       confirm: () => expect.unreachable(),
       ask: (name, by, work) =>

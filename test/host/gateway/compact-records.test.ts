@@ -121,3 +121,9 @@ test("names and corrections are kept while the log needs them, and do not pile u
   }
   expect([...state.range({ from: "gateway/", to: "gateway0" })].length).toBeLessThan(25);
 });
+
+test("a record that cannot be encoded does not spoil the next one", () => {
+  const expected = encodeRecord(recordOf(TEN, CONTEXT));
+  expect(() => encodeRecord(recordOf({ ...TEN, hlc: 1 as never }, CONTEXT))).toThrow(TypeError);
+  expect(encodeRecord(recordOf(TEN, CONTEXT))).toEqual(expected);
+});

@@ -17,7 +17,7 @@ function begin(term: number, forwarded: Forwarded, refusals = 0) {
   let left = refusals;
   const append = ({ json }: { readonly json: string }): number => {
     left -= 1;
-    if (left >= 0) throw new Error("The log is full.");
+    if (left >= 0 || Buffer.byteLength(json) > 4096) throw new Error("The log is full.");
     return written.push(json);
   };
   const done = async (): Promise<void> => undefined;
@@ -26,7 +26,7 @@ function begin(term: number, forwarded: Forwarded, refusals = 0) {
     term,
     forwarded,
     runs: new SiteRuns(),
-    log: { start: 0, syncedEnd: 0 },
+    log: { start: 0, syncedEnd: 0, recordBytesMax: 4096 },
     appender: { append, durable: done },
     confirm: done,
     row: newRow,
@@ -82,4 +82,22 @@ test("what was void stays so when its term's cut is forgotten", () => {
   apply(1, 20, JSON.stringify({ term: 1, begun: [["one", 1, 2]] }));
   for (let term = 3; term < 50; term += 1) apply(term, 10, begin(term, box).written[0]);
   expect([row.forwarded, box.recent(() => row)]).toEqual([[{ boot: 1, to: 1 }], []]);
+});
+
+test("a record that is too large for the log is written in pieces, and counts with the last one", async () => {
+  const { clock, written, journal } = begin(1, new Forwarded());
+  const [session, state] = ['€"😀'.repeat(2000), memoryState()];
+  let calls = 0;
+  journal.setSession(session, () => calls++);
+  await clock.advance(1_000);
+  const sessions: unknown[] = [];
+  // The reader restarts after each piece.
+  for (const [place, json] of written.entries()) {
+    const forwarded = new Forwarded();
+    forwarded.load(state);
+    forwarded.apply(json, { run: 1, place, wallMs: 0 }, newRow);
+    await state.transaction((transaction) => forwarded.save(transaction));
+    sessions.push(forwarded.session);
+  }
+  expect([calls, sessions.indexOf(session)]).toEqual([1, written.length - 1]);
 });

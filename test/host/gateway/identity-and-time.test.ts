@@ -1,7 +1,10 @@
 // @module-tag slow
 /** A reading keeps its identity, name and time, in the history and on the uplink. */
 import { describe, expect, test } from "vitest";
+import type { GatewayHost } from "../../../host/gateway/features/feature.ts";
 import { UNSET_WAIT_MS } from "../../../host/gateway/features/forwarding/unset-clock-wait.ts";
+import { decodePayload } from "../../../host/gateway/features/sparkplug/payload.ts";
+import { sparkplug } from "../../../host/gateway/features/sparkplug/sparkplug.ts";
 import { TEXT_FORMATS } from "../../../host/observe/history-text.ts";
 import { SimulatedState } from "../../../host/world/state.ts";
 import { BOARD } from "../../support/boards/flash-world.ts";
@@ -107,6 +110,26 @@ describe("a clock that is not set", () => {
     expect(site.alerts()).not.toMatch(/CLOCK_SET/);
   });
 
+  test("holds Sparkplug back too", async () => {
+    const { site, offMs } = await restartedIn1970();
+    const timesMs: number[] = [];
+    const publish = async ({ topic, payload }: { topic: string; payload: Uint8Array }): Promise<void> => {
+      if (!topic.includes("/DDATA/")) return;
+      for (const { timestamp } of decodePayload(payload).metrics) timesMs.push(Number(timestamp));
+    };
+    const connect = async () => ({ isOpen: true, publish, subscribe: async () => {}, end: async () => {} });
+    await sparkplug(
+      { servers: [connect], group: "g", node: "n" },
+      undefined,
+    )(site.node(0).running?.host as GatewayHost);
+    await site.pass(20_000);
+    expect(timesMs).toEqual([]);
+    site.stepClocks(-offMs);
+    await site.finish();
+    expect(timesMs.length).toBeGreaterThanOrEqual(20);
+    expect(Math.min(...timesMs)).toBeGreaterThan(-offMs);
+  });
+
   test("holds it back only for a limited time", async () => {
     const { site } = await restartedIn1970();
     const { length } = site.ledger.entries;
@@ -184,5 +207,66 @@ test.each([9, 45])(
     const points = host?.history.query(host.state, query).points ?? [];
     const lines = TEXT_FORMATS.csv.lines({ ...query, estimated: host?.row(BOARD)?.estimated }, "raw", points);
     expect(lines.map((line) => line.trim().split(",n,")[1])).toEqual(expected.map(String));
+  },
+);
+
+test("a wrong step ahead leaves no trace if a restart puts the clock right", async () => {
+  const site = await new Installation(1, 1).open();
+  site.uplink.setUp(false);
+  site.stepClocks(24 * HOUR_MS);
+  await site.pass(15_000);
+  await happen(site, "the power fails");
+  await site.finish();
+  expect(problemsOf(site)).toEqual([]);
+});
+
+test.each([
+  ["has a slow clock chip", () => -24 * HOUR_MS],
+  ["starts from the same saved time", (site: Installation) => Date.UTC(2025, 11) - site.world.clock.wallMs()],
+])("a machine that %s keeps its corrections across restarts", async (_how, offMsOf) => {
+  const site = await new Installation(1, 1).open();
+  site.uplink.setUp(false);
+  for (const _start of [1, 2]) {
+    await site.drain();
+    await site.kill(site.node(0));
+    const offMs = offMsOf(site);
+    await site.start(site.node(0), offMs);
+    await site.pass(5000);
+    site.stepClocks(-offMs);
+    await site.pass(30_000);
+  }
+  await site.finish();
+  expect(problemsOf(site)).toEqual([]);
+});
+
+test.each([0, 6000])(
+  "the times that a board has estimated are marked, after %i ms of true ones",
+  async (ms) => {
+    const site = await new Installation(1, 1).open();
+    const { board, ledger } = site;
+    await site.drain();
+    board.setLink(false);
+    const ends: number[] = [];
+    for (const runMs of [ms, 6500, 6500]) {
+      await site.pass(runMs);
+      ends.push(ledger.entries.length);
+      board.powerCut();
+      await site.pass(5000);
+      board.powerOn();
+    }
+    await site.pass(4000);
+    await site.finish();
+    const query = {
+      device: BOARD,
+      metric: "count",
+      fromMs: 0,
+      toMs: 8e15,
+      limit: 100,
+      resolution: "raw",
+    } as const;
+    const points = site.node(0).running?.gateway?.history(query) ?? [];
+    const between = points.filter(({ value }) => value > Math.min(...ends) && value <= Math.max(...ends));
+    expect(between.length).toBeGreaterThan(5);
+    expect(points.filter(({ isTimeEstimated }) => isTimeEstimated)).toEqual(between);
   },
 );

@@ -92,7 +92,7 @@ export const ROWS: readonly Mutant[] = [
   {
     name: "readings: damage is skipped in silence",
     file: "host/gateway/features/forwarding/forwarder.ts",
-    find: "this.#alerts.damaged(damagedBytes)",
+    find: "this.alerts.damaged(damagedBytes)",
     replace: "damagedBytes = 0",
     test: "test/host/gateway/uplink/losses.test.ts",
   },

@@ -1,9 +1,9 @@
 /** The ordinary events of an installation's life. None of them may lose, repeat, rename or move a reading. */
 import type { App, Installation, Node } from "./installation.ts";
 
-type LifeEvent = (site: Installation) => Promise<void>;
+export type LifeEvent = (site: Installation) => Promise<void>;
 
-function pick<T>({ world }: Installation, choices: readonly T[]): T {
+export function pick<T>({ world }: Installation, choices: readonly T[]): T {
   return choices[world.random.below(choices.length)] as T;
 }
 
@@ -96,25 +96,34 @@ export const EVENTS = {
     await site.publish();
     await setClocks(site, -86_400_000);
   },
+  "the clocks drift, and are put right": async (site) => {
+    // A real crystal needs hours for this. The direction alternates, so that the errors do not add up.
+    site.drift = -site.drift;
+    for (const { running } of site.nodes) running?.clock.setRate(1 + site.drift);
+    for (let seconds = 0; seconds < 16; seconds += 1) {
+      site.stepClocks(1000 * site.drift);
+      await site.pass(1000);
+    }
+    for (const { running } of site.nodes) running?.clock.setRate(1);
+    await setClocks(site, -16_000 * site.drift);
+  },
+  "the power fails in the middle of a write": async (site) => {
+    const node = pick(site, site.nodes);
+    await site.serveAt(node);
+    const { promise: killed, resolve } = Promise.withResolvers<void>();
+    node.disk.onCrash = () => resolve(site.kill(node));
+    node.disk.crashAfter(1 + site.world.random.below(8), "power");
+    while (node.running !== undefined) await site.pass(250);
+    await killed;
+    await site.start(node);
+    await site.serveAt(node);
+  },
 } satisfies Readonly<Record<string, LifeEvent>>;
 
 export async function happen(site: Installation, name: keyof typeof EVENTS): Promise<void> {
   await EVENTS[name](site);
   await site.drain();
   await site.publish();
-}
-
-/** Lets random events happen, while the uplink comes and goes. Returns their names. */
-export async function live(site: Installation, events: number): Promise<string[]> {
-  const story: string[] = [];
-  while (story.length < events) {
-    const name = pick(site, Object.keys(EVENTS) as (keyof typeof EVENTS)[]);
-    story.push(`${name} after reading ${site.ledger.entries.length}`);
-    site.uplink.setUp(site.world.random.chance(0.5));
-    await happen(site, name);
-  }
-  await site.finish();
-  return story;
 }
 
 /** Flips a bit in the first record after an offset of the node's first segment that has the text. */

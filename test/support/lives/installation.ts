@@ -5,10 +5,15 @@
  */
 import type { VirtualBoard } from "../../../boards/simulators/virtual/board.ts";
 import { DataFlash } from "../../../boards/simulators/virtual/data-flash.ts";
+import type { Database } from "../../../host/fleet/database.ts";
+import type { RawSink } from "../../../host/fleet/write-readings.ts";
 import type { GatewayHost } from "../../../host/gateway/features/feature.ts";
+import { nativeFormat } from "../../../host/gateway/features/forwarding/format.ts";
+import { UplinkLive } from "../../../host/gateway/features/forwarding/live/live-side.ts";
 import { type Gateway, type GatewayOptions, openGatewayWith } from "../../../host/gateway/gateway.ts";
 import { PlainSource } from "../../../host/gateway/links/plain/plain-source.ts";
 import { ruleDecoder } from "../../../host/gateway/links/plain/rule.ts";
+import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
 import type { Broker } from "../../../host/io/seams.ts";
 import { SimulatedDisk } from "../../../host/world/disk.ts";
 import { PeerNetwork } from "../../../host/world/peer-network.ts";
@@ -19,14 +24,27 @@ import { SimulatedState } from "../../../host/world/state.ts";
 import { BOARD, type Script, scriptedBoard } from "../boards/flash-world.ts";
 import { GatewayWorld, SITE } from "../gateway-world.ts";
 import { quietLogger } from "../quiet.ts";
+import { HeadOffice } from "./head-office.ts";
 import { Ledger, type StoredReading } from "./ledger.ts";
-import { Uplink } from "./uplink.ts";
+import { CONFIRM_TOPIC, Uplink } from "./uplink.ts";
 
 export const METER = "meter-a";
 const FIELDS = [
   { path: "n", metric: "n" },
   { path: "at", time: true as const },
 ];
+const UPLINK = { target: "the fleet server", batch: { bytes: 4096, waitMs: 1000 } };
+/** The site takes no requests, so every repair has to work without them. */
+const LIVE = {
+  ...UPLINK,
+  format: nativeFormat(SITE),
+  kinds: undefined,
+  role: undefined,
+  audit: undefined,
+  confirm: { topic: CONFIRM_TOPIC, digestOf: payloadDigest },
+};
+/** The fleet server answers after at most this long. */
+const SERVE_MS = 250;
 
 export interface Node {
   readonly name: string;
@@ -47,12 +65,17 @@ export class Installation {
   readonly uplink: Uplink;
   readonly network: PeerNetwork;
   readonly nodes: readonly Node[];
+  fleet: HeadOffice | undefined;
   board!: VirtualBoard;
   app: App = { metric: "count", keepsOffline: true };
   /** The board receives nothing while this is true. */
   isBoardDeaf = false;
+  /** The logs no longer have everything, so the nodes must not lose their states too. */
+  needsStates = false;
+  /** The share by which the clocks ran fast when they last drifted. */
+  drift = 0.07;
   /** For the nodes that start from now on. */
-  options: Pick<GatewayOptions, "limits"> & { readonly version?: number } = {};
+  options: Pick<GatewayOptions, "limits" | "retentionMs"> & { readonly version?: number } = {};
   readonly #table = new ShareTable();
   readonly #office = new Office();
   readonly #devices: Broker;
@@ -73,6 +96,15 @@ export class Installation {
     }));
   }
 
+  /** Opens it with a fleet server behind the uplink, whose database it empties first. */
+  async openWith(database: Database, sink?: RawSink): Promise<this & { readonly fleet: HeadOffice }> {
+    const fleet = new HeadOffice(database, this.uplink, sink);
+    await fleet.restore();
+    const site = Object.assign(this, { fleet });
+    await site.open();
+    return site;
+  }
+
   async open(): Promise<this> {
     await this.#devices.subscribe(`tardi/${SITE}/${BOARD}/down`, ({ payload }) => {
       if (!this.isBoardDeaf) this.board?.receive(payload);
@@ -88,8 +120,12 @@ export class Installation {
     return this.nodes[index % this.nodes.length] as Node;
   }
 
-  pass(ms: number): Promise<void> {
-    return this.world.clock.advance(ms);
+  async pass(ms: number, serveMs = SERVE_MS): Promise<void> {
+    if (this.fleet === undefined) return this.world.clock.advance(ms);
+    for (let left = ms; left > 0; left -= serveMs) {
+      await this.world.clock.advance(Math.min(left, serveMs));
+      await this.fleet.serve();
+    }
   }
 
   /** Starts a node with a clock that is `offMs` ahead. */
@@ -114,6 +150,7 @@ export class Installation {
       logger: quietLogger,
       log: { segmentBytes: 64 * 1024 },
       limits: { checkpointMs: 5000, ...this.options.limits },
+      retentionMs: { ...this.options.retentionMs },
       sources: [
         new PlainSource([
           ruleDecoder({
@@ -124,11 +161,11 @@ export class Installation {
       ],
       onFatal: (error) => isAlive() && world.fatal.push(error),
       forwarder: {
-        target: "the fleet server",
+        ...UPLINK,
         takesCorrections: true,
         inFlightMax: 8,
-        batch: { bytes: 4096, waitMs: 1000 },
-        link: (store) => this.uplink.link(store, isAlive),
+        link: (store, live) => this.uplink.link(store, isAlive, live),
+        ...(this.fleet && { openLive: (host) => new UplinkLive(host, LIVE) }),
         ...(isSite && {
           elect: (signal) =>
             isAlive() ? this.#office.elect(node.name, signal) : new Promise(() => undefined),
@@ -157,11 +194,12 @@ export class Installation {
     const { running } = node;
     delete node.running;
     running?.clock.end();
+    this.uplink.dropDead();
     this.#table.forget(node.name);
     this.#office.end(node.name, { isDead: true });
     node.disk.powerCut();
     node.state.crash(false);
-    if (losesState) node.state = new SimulatedState(this.world);
+    if (losesState && !this.needsStates) node.state = new SimulatedState(this.world);
     await running?.broker.close();
     await this.network.transport(node.number, () => undefined).close();
   }
@@ -248,7 +286,17 @@ export class Installation {
       () => (this.forwarder?.running?.gateway?.info().forwarder?.backlogBytes ?? 1e9) < 100,
     );
     await this.pass(2000);
+    if (this.fleet !== undefined) await this.compared();
     if (this.world.fatal.length > 0) throw this.world.fatal[0];
+  }
+
+  /** Waits until the site has ended a comparison with the fleet server, and begins no further one. */
+  async compared(): Promise<void> {
+    const last = () => this.uplink.messages.findLast(({ type }) => type === "compare");
+    for (let seen: unknown = null; seen !== last(); await this.pass(4000)) {
+      await this.#until("the comparison has ended", () => Object(last()).step === "done");
+      seen = last();
+    }
   }
 
   get forwarder(): Node | undefined {

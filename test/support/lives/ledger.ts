@@ -12,6 +12,11 @@ export interface StoredReading {
 
 export class Ledger {
   readonly entries: StoredReading[] = [];
+  readonly #offMsMax: number;
+
+  constructor(offMsMax = OFF_MS_MAX) {
+    this.#offMsMax = offMsMax;
+  }
 
   /** Returns the reading's value, which no other reading has. */
   note(device: string, metric: string, timeMs: number): number {
@@ -27,7 +32,7 @@ export class Ledger {
       if (found === undefined) return `${reading} is lost`;
       if (again !== undefined) return `${reading} is there twice`;
       if (found.device !== device || found.metric !== metric) return `${reading} is called ${found.metric}`;
-      return Math.abs(found.timeMs - timeMs) > OFF_MS_MAX
+      return Math.abs(found.timeMs - timeMs) > this.#offMsMax
         ? `${reading} is ${found.timeMs - timeMs} ms late`
         : [];
     });

@@ -33,8 +33,8 @@ export class ServerProcess {
     return this;
   }
 
-  async kill(): Promise<void> {
-    this.#child?.kill("SIGKILL");
+  async kill(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
+    this.#child?.kill(signal);
     if (this.#child !== undefined) await ended(this.#child);
   }
 

@@ -1,6 +1,6 @@
 /**
- * What the forwarder has on its way: packets of open QoS 2 flows by their ids, and those that the receiver
- * refused. Whoever extends it keeps the changes where a successor finds them.
+ * The forwarder's open packets by their ids, and those that the receiver has refused. A subclass saves the
+ * changes, so that the next forwarder finds them.
  */
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Instead, OutgoingPacket, PacketRefusal, PacketStore } from "../../../io/seams.ts";
@@ -15,15 +15,15 @@ export interface FlowChange {
   readonly flow: Flow;
 }
 
-/** Of the others the id says all. */
+/** Returns whether a change needs the packet's topic and payload. The others need only its id. */
 export function hasContent(type: FlowChange["type"]): boolean {
   return type === "publish" || type === "part";
 }
 
 export interface FlowEvents {
-  /** All packets of the log record at this offset were taken. */
+  /** The receiver has accepted all packets of the record at this offset. */
   readonly onRemoved: (offset: number) => void;
-  /** What becomes of a packet that was refused; it is set aside without this. */
+  /** Decides what to do with a refused packet. By default it is set aside. */
   readonly onRefused?: (packet: Flow, refusal: PacketRefusal) => Instead;
   /** A packet was set aside; there is room for another. */
   readonly onAside?: () => void;
@@ -32,7 +32,7 @@ export interface FlowEvents {
 export abstract class FlowBook implements PacketStore {
   readonly #events: FlowEvents;
   protected readonly flows = new Map<number, Flow>();
-  /** How many flows there are of a log record, where there is more than one. */
+  /** The number of open packets of each record, by its offset. */
   readonly #pieces = new Map<number, number>();
   #asideCount = 0;
   #asideBytes = 0;
@@ -44,11 +44,11 @@ export abstract class FlowBook implements PacketStore {
     for (const flow of flows) this.#add(flow);
   }
 
-  /** Whether a record has been begun already, or is none of this forwarder's, as copies are. */
+  /** Returns whether a record needs no forwarding, because it was sent already or is another node's. */
   isDone({ record }: StoredRecord): boolean {
     return record.origin !== undefined;
   }
-  /** A record became no packet. */
+  /** Notes a record that is not forwarded. */
   passed(_offset: number): void {}
   /** These records become one packet, which is put under the offset of the last. */
   batched(_offsets: readonly number[]): void {}
@@ -66,14 +66,14 @@ export abstract class FlowBook implements PacketStore {
     return this.#lastOffset;
   }
 
-  /** Packets on their way; without those that are set aside. */
+  /** The number of open packets, without those that are set aside. */
   get outstandingCount(): number {
     return this.flows.size - this.#asideCount;
   }
 
-  /** The offsets of the records whose packets are not complete. A batch has that of its last record. */
+  /** The offsets of the records whose packets are on their way. A batch has that of its last record. */
   get openOffsets(): readonly number[] {
-    return [...this.#pieces.keys()];
+    return [...this.flows.values()].flatMap(({ state, offset }) => (state === "refused" ? [] : offset));
   }
 
   get aside(): { readonly count: number; readonly bytes: number } {
@@ -94,7 +94,7 @@ export abstract class FlowBook implements PacketStore {
       offset: offset < 0 ? (before?.offset ?? -1) : offset,
     };
     if (before !== undefined) this.#count(before, -1);
-    // Published anew, it keeps its place; a new message under a used id goes to the end.
+    // A packet that is published again keeps its place. A new message under a used id goes to the end.
     if (before?.offset !== flow.offset) this.flows.delete(flow.messageId);
     this.#add(flow);
     if (flow.offset > this.#lastOffset) this.#lastOffset = flow.offset;
@@ -130,7 +130,7 @@ export abstract class FlowBook implements PacketStore {
     return instead;
   }
 
-  /** Gives up the oldest that is set aside. Returns its offset, or -1 if there is none. */
+  /** Drops the oldest packet that is set aside. Returns its offset, or -1 if there is none. */
   dropAside(): number {
     for (const flow of this.flows.values()) {
       if (flow.state !== "refused") continue;
@@ -162,8 +162,7 @@ export abstract class FlowBook implements PacketStore {
 
   #end(flow: Flow): void {
     this.#delete(flow);
-    // Nobody waits for it: were it lost, the release would be sent once more, which the receiver answers and
-    // forgets.
+    // Nobody waits for this write. If it is lost, the release is repeated, which does no harm.
     this.write([{ type: "removed", flow }]);
   }
 

@@ -1,7 +1,4 @@
-/**
- * What is forwarded of a log record, as JSON; and a telemetry message in pieces, for a receiver that takes no
- * larger ones.
- */
+/** Turns a log record into a JSON message for the uplink, and splits messages that are too large. */
 
 import { crc32 } from "../../../../protocols/crc.ts";
 import type { Telemetry } from "../../../../protocols/messages.generated.ts";
@@ -14,10 +11,11 @@ import { eventOf } from "../../state/apply-message.ts";
 import { type BootClock, timeOf } from "../../state/boot-clocks.ts";
 import { type DeviceRow, entriesOf, readingsOf, reportOriginOf } from "../../state/device-row.ts";
 import type { Interpreter } from "../../state/interpreter.ts";
+import { lifeAt } from "../../state/lives.ts";
 
 const writer = new CompactWriter();
 
-/** A record of the log, read and as it is there. */
+/** A record of the log, both decoded and as bytes. */
 export interface StoredRecord {
   readonly offset: number;
   readonly record: LogRecord;
@@ -32,6 +30,8 @@ export interface MessageParts {
   readonly interpreter: Interpreter;
   /** The receiver moves times that it has stored, so messages name their clock, and corrections are sent. */
   readonly takesCorrections?: boolean;
+  /** The receiver may have the message from a record in the log's other format, so it gets that id too. */
+  readonly isResent?: boolean;
 }
 
 /** A message for the upstream broker, before a format puts it on a topic. */
@@ -74,8 +74,12 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
   }
   if (message.kind !== "later" && !isTaken(message, "numbered")) return undefined;
   const { kind: type, boot, seq } = message;
+  const id = idOf(stored, message, context?.life);
+  const otherId = parts.isResent
+    ? idOf(stored, message, context ? undefined : lifeAt(row, wallMs))
+    : undefined;
   const numbered = (fields: object): UplinkMessage =>
-    uplinkMessage({ type, device, boot, seq, ...fields, offset, id: idOf(stored, message) });
+    uplinkMessage({ type, device, boot, seq, ...fields, offset, id, otherId });
   if (message.kind === "later") return numbered({ kind: message.number, cbor: hexOf(rawMessage(bytes)) });
   if (message.kind === "drop") return numbered({ from: message.from, readings: message.readings });
   const start = interpreter.bootOf(row, message, { context, source });
@@ -87,19 +91,24 @@ export function forwardedMessage(parts: MessageParts, stored: StoredRecord): Upl
 
 /**
  * Returns an id that is the same however the message was carried. The checksum keeps messages apart even if a
- * board was erased unnoticed. A record in the format of 0.3.0 keeps the id that that version gave it, so that
- * a receiver recognises it after an upgrade.
+ * board was erased unnoticed. A record in the format of 0.3.0 has no life. It keeps the id that that version
+ * gave it, so that a receiver recognises it after an upgrade.
  */
-function idOf({ record: { device, context }, bytes }: StoredRecord, message: Numbered): string {
-  const hasReadings = context !== undefined && message.kind === "telemetry" && message.readings.length > 0;
+function idOf(
+  { record: { device }, bytes }: StoredRecord,
+  message: Numbered,
+  life: number | undefined,
+): string {
+  const hasReadings = life !== undefined && message.kind === "telemetry" && message.readings.length > 0;
   const checksum = crc32(hasReadings ? readingBytes(message) : rawMessage(bytes)).toString(36);
-  return `${device}/${message.boot}/${message.seq}/${checksum}${context?.life ? `.${context.life.toString(36)}` : ""}`;
+  return `${device}/${message.boot}/${message.seq}/${checksum}${life ? `.${life.toString(36)}` : ""}`;
 }
 
 /**
  * Returns only what a board's flash keeps of a message: the metric, the uptime and the value of each reading.
  */
 function readingBytes({ uptimeUs, readings }: Telemetry): Uint8Array {
+  writer.start();
   for (const { metric, offsetUs, value } of readings) {
     writer.count(metric);
     writer.count(uptimeUs + offsetUs);
@@ -109,10 +118,7 @@ function readingBytes({ uptimeUs, readings }: Telemetry): Uint8Array {
   return writer.take();
 }
 
-/**
- * A device's histogram as it came, for a program with tardigrade/stats: histogramFromBytes(Buffer.from(bytes,
- * "hex")).
- */
+/** Returns a device's histogram in hexadecimal, for histogramFromBytes() from tardigrade/stats. */
 function forwardedHistogram(
   row: DeviceRow,
   message: Telemetry,
@@ -139,9 +145,9 @@ interface Forwarded {
 }
 
 /**
- * Telemetry in pieces of at most so many bytes, each a message of its own with `part`; a histogram is a piece
- * apart. Undefined where nothing is gained: it is no telemetry, has one reading, or no piece would fit. By
- * guess it is halved in that case.
+ * Splits telemetry into messages that have the field `part`. A histogram becomes a piece of its own. It
+ * returns undefined if splitting cannot help. If no piece fits but the limit is only a guess, it halves the
+ * message.
  */
 export function splitMessage(
   payload: Uint8Array,
@@ -165,7 +171,7 @@ export function splitMessage(
   return readings.length < 2 ? pieces : [piece(0, half), piece(half, readings.length), ...last];
 }
 
-/** As few as fit. */
+/** Returns the fewest pieces that fit into the limit. */
 function piecesOf(
   readings: readonly unknown[],
   piece: (from: number, to: number) => Uint8Array,

@@ -1,15 +1,12 @@
 /**
- * Forwards what is stored to another MQTT broker, each message exactly once across crashes of this process:
- * QoS 2 with the packets and the cursor in a journal (forwarder-journal.ts). It follows the log behind the
- * projection, which knows the names and times of readings; while the other side takes nothing, the backlog is
- * the log itself and nothing is buffered.
+ * Forwards stored messages to another MQTT broker. With QoS 2, each arrives exactly once even if this process
+ * crashes, because a journal has the open packets and the cursor (forwarder-journal.ts). The forwarder reads
+ * the log behind the projection. During an outage, the log itself is the backlog.
  *
- * What the other side refuses is made smaller where that may help, else set aside in the journal and tried
- * again now and then. When there is no room left beside: if it took others meanwhile, the oldest is given up;
- * if it refuses everything, all waits.
+ * A refused packet is split if that may help. Otherwise it is set aside in the journal, and retried
+ * regularly. When that space is full, the oldest packet is dropped, unless the broker refuses everything.
  *
- * Exactly once ends where the receiving broker forgets its side of a flow (a restart without persistence):
- * what was in flight then may arrive twice. MQTT has no means against that.
+ * If the broker forgets its session, the packets in flight may arrive twice. MQTT cannot prevent that.
  */
 
 import type {
@@ -36,9 +33,9 @@ import type { Flow } from "./forwarder-records.ts";
 import { UNSET_WAIT_MS, UnsetClockWait } from "./unset-clock-wait.ts";
 
 export const IN_FLIGHT_MAX = 64;
-/** Nothing completed for so long, with something to send: blocked. */
+/** The uplink counts as blocked when messages wait, and none has been delivered for this long. */
 export const BLOCKED_MS = 10_000;
-/** Refused packets that are kept. */
+/** The limits for refused packets that are set aside. */
 export const ASIDE_MAX = { count: 5000, bytes: 1024 * 1024 } as const;
 const READ_BYTES = 256 * 1024;
 
@@ -55,7 +52,7 @@ export interface ForwarderOptions extends MessageParts, AlertParts {
   readonly live?: (LiveTraffic & { readonly sendsStates: boolean | undefined }) | undefined;
   readonly folder?: string;
   readonly inFlightMax?: number;
-  /** Put before each topic. */
+  /** The prefix of each topic. */
   readonly topicPrefix?: string;
   readonly site: string;
   readonly disk: Disk;
@@ -64,7 +61,7 @@ export interface ForwarderOptions extends MessageParts, AlertParts {
    * Is called at damage in the log. It returns true if another node takes over, and false to skip the damage.
    */
   readonly handOver?: () => boolean;
-  /** Offset up to which rows are up to date. */
+  /** Returns the offset of the last record that the state has applied. */
   readonly applied: () => number;
   /** The run that wrote a record, where several gateways of a site keep the history. */
   readonly sourceAt?: (offset: number, origin: Origin | undefined) => string | undefined;
@@ -104,7 +101,7 @@ export async function openForwarder(options: ForwarderOptions): Promise<Forwarde
   return forwarder;
 }
 
-/** `open` gives the forwarder as soon as there is one. */
+/** Passes a journal's events to the forwarder, which `open` returns once it exists. */
 export function flowEvents(open: () => Forwarder | undefined): FlowEvents {
   return {
     onRemoved: (offset) => open()?.completed(offset),
@@ -135,10 +132,10 @@ export class Forwarder {
   #reading = false;
   #closed = false;
   #forwarded = 0;
-  /** Set aside since a message was taken; what was before this life, nobody knows. */
+  /** The packets that were set aside since the last delivery. It is infinite before the first delivery. */
   #refusedInARow = Number.POSITIVE_INFINITY;
   #progressMs: number;
-  readonly #alerts: ForwarderAlerts;
+  readonly alerts: ForwarderAlerts;
   #stop: Dispose;
   readonly #stopLink: readonly (Dispose | undefined)[];
 
@@ -161,7 +158,7 @@ export class Forwarder {
     }
     this.#next = Math.max(this.#seen, 0);
     if (this.#seen < 0) this.#next = log.start;
-    this.#alerts = new ForwarderAlerts(options);
+    this.alerts = new ForwarderAlerts(options);
     this.#passRemoved();
     this.#progressMs = clock.monotonicMs();
     this.#link = options.link(journal, options.live);
@@ -170,12 +167,12 @@ export class Forwarder {
         this.#up = up;
         if (up) this.wake();
       }),
-      this.#link.onUnsteady?.((message) => this.#alerts.set(ALERT.unsteady, message)),
+      this.#link.onUnsteady?.((message) => this.alerts.set(ALERT.unsteady, message)),
     ];
     this.#stop = this.#watch();
   }
 
-  /** The log is needed from here on; what is below has become packets, which the journal keeps. */
+  /** The offset from which the log is still needed. The journal has the open packets of earlier records. */
   get cursor(): number {
     return (this.#batch?.records[0] ?? this.#page[0])?.offset ?? this.#next;
   }
@@ -186,7 +183,7 @@ export class Forwarder {
     return firsts.includes(-1) ? undefined : Math.min(this.cursor, ...firsts);
   }
 
-  /** All that it was to forward has arrived. */
+  /** Whether everything has been delivered. */
   get isDone(): boolean {
     const isRead = !this.#reading && this.#page.length === 0 && this.#next > this.#options.applied();
     return isRead && this.#batch === undefined && this.outstandingCount === 0;
@@ -213,14 +210,14 @@ export class Forwarder {
     };
   }
 
-  /** There may be something to send. */
+  /** Sends what is waiting, as far as the link has room. */
   wake(): void {
     if (this.#closed || !this.#up) return;
     this.#send();
     if (this.#page.length === 0 && !this.#reading && this.#next <= this.#options.applied()) this.#read();
   }
 
-  /** The journal's call: a flow is complete. */
+  /** The journal calls this when a packet has been delivered. */
   completed(offset: number): void {
     const offsets = this.#takeOffsets(offset);
     for (const one of offsets) this.#options.tracer?.forwarded(one);
@@ -228,19 +225,19 @@ export class Forwarder {
     this.#progressMs = this.#options.clock.monotonicMs();
     this.#options.meter.count("tardigrade_forwarded_total", undefined, offsets.length);
     this.#refusedInARow = 0;
-    this.#alerts.set(ALERT.blocked, undefined);
-    if (this.#journal.aside.count === 0) this.#alerts.set(ALERT.refused, undefined);
+    this.alerts.set(ALERT.blocked, undefined);
+    if (this.#journal.aside.count === 0) this.alerts.set(ALERT.refused, undefined);
     this.wake();
   }
 
-  /** The journal's question: what becomes of a packet that the other side did not take. */
+  /** Decides what to do with a packet that the broker has refused. */
   refused(packet: Flow, { why, size, isDoubtful }: PacketRefusal): Instead {
     const pieces = size === undefined ? undefined : this.#format.split(packet.payload, size);
     if (pieces !== undefined) return pieces;
     if (isDoubtful === true) return "wait";
     for (const offset of this.#batched.get(packet.offset) ?? [packet.offset])
       this.#options.tracer?.forwarded(offset, why);
-    this.#alerts.set(
+    this.alerts.set(
       ALERT.refused,
       `${this.#options.target} refuses messages, such as one of ${packet.payload.length} bytes on ` +
         `${packet.topic}: ${why}. They are saved and retried every minute. Allow the forwarder to publish ` +
@@ -268,7 +265,7 @@ export class Forwarder {
       await this.#link.close();
       await this.#journal.close();
     } finally {
-      this.#alerts.close();
+      this.alerts.close();
     }
   }
 
@@ -276,7 +273,7 @@ export class Forwarder {
   #passRemoved(): void {
     const { start } = this.#options.log;
     if (start <= this.#next) return;
-    this.#alerts.missed(start - this.#next);
+    this.alerts.missed(this.#next, start);
     this.#next = start;
   }
 
@@ -292,10 +289,10 @@ export class Forwarder {
       .then(({ records, next }) => {
         if (damagedBytes > 0 && this.#options.handOver?.() === true) this.#closed = true;
         if (this.#closed) return;
-        if (damagedBytes > 0) this.#alerts.damaged(damagedBytes);
+        if (damagedBytes > 0) this.alerts.damaged(damagedBytes);
         const applied = this.#options.applied();
         for (const { offset, payload } of records) {
-          // Rows are not there yet for what follows; it is read again.
+          // The state does not have the following records yet, so they are read again later.
           if (offset > applied) {
             this.#next = offset;
             return;
@@ -306,7 +303,7 @@ export class Forwarder {
           const stored = { offset, record, bytes: payload, source };
           if (this.#journal.isDone(stored)) continue;
           if (record.body.type === "run" && record.body.isAfterHole)
-            this.#alerts.uncopied(record.body.gateway);
+            this.alerts.uncopied(record.body.gateway);
           this.#page.push(stored);
         }
         this.#next = next;
@@ -316,7 +313,7 @@ export class Forwarder {
           this.#reading = false;
           this.wake();
         },
-        // Tried again with the next look: a disk that cannot be read would fail at once each time.
+        // The next regular check retries, because an immediate retry would fail in a tight loop.
         (error: unknown) => {
           this.#reading = false;
           const message = error instanceof Error ? error.message : String(error);
@@ -391,12 +388,12 @@ export class Forwarder {
         const waits = this.#journal.outstandingCount > 0 || isUnsent || this.#unset.isHolding;
         if (!waits || (this.#link.terms?.()?.isLiveFirst && !this.#options.monitor.isRaised(ALERT.blocked))) {
           this.#progressMs = clock.monotonicMs();
-          this.#alerts.set(ALERT.blocked, undefined);
+          this.alerts.set(ALERT.blocked, undefined);
         } else if (clock.monotonicMs() - this.#progressMs >= BLOCKED_MS) {
-          this.#alerts.set(ALERT.blocked, this.#blockedText());
+          this.alerts.set(ALERT.blocked, this.#blockedText());
         }
         if (!this.#reading) this.#passRemoved();
-        this.#alerts.look(this.#next);
+        this.alerts.look(this.#next);
         this.wake();
         this.#stop = this.#watch();
       },

@@ -1,4 +1,4 @@
-/** Stored readings go on to another MQTT broker, where one is configured. */
+/** Runs the forwarder, either for a single gateway or as an elected role in a site. */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
 import type { Lock } from "../../../cluster/coordination/coordination.ts";
@@ -11,7 +11,7 @@ import { type Forwarder, type ForwarderOptions, openForwarder } from "./forwarde
 import { journalOffset } from "./forwarder-journal.ts";
 import { openSharedForwarder } from "./shared-forwarder.ts";
 
-/** What the configuration says of it. */
+/** The options that come from the configuration. */
 export interface ForwardingOptions
   extends Pick<
     ForwarderOptions,
@@ -28,11 +28,11 @@ export interface ForwardingOptions
   /** Opens what shares the connection with the stored messages: status, alerts and requests. */
   readonly openLive?: (host: GatewayHost) => LiveSide;
   /**
-   * Resolves when this gateway is the one that forwards for the site; each gateway for itself without.
-   * Rejects with the signal's reason, or when it has to be asked again.
+   * Resolves when this node is elected as the site's forwarder. It rejects if the signal aborts or the
+   * election must be repeated. Without it, each gateway forwards its own log.
    */
   readonly elect?: (signal: AbortSignal) => Promise<Lock>;
-  /** Resolves when the store that elects can be reached now; rejects when not. */
+  /** Resolves if the store that holds the election is reachable, and rejects otherwise. */
   readonly reach?: () => Promise<unknown>;
 }
 
@@ -143,9 +143,9 @@ function answersOf(now: Forwarding, { monitor }: GatewayHost): OpenFeature {
 const TOKENS = 2 ** 40;
 const AGAIN_MS = 1_000;
 const LOOK_MS = 250;
-/** In the journal's folder: all of the time before the site has arrived. */
+/** This file in the journal's folder says that everything from before the site has been delivered. */
 const PAST_DONE = "past-done";
-/** Without a word of the others for so long, messages go out that may have gone out before. */
+/** A new forwarder waits this long for the other nodes. After that it risks sending messages twice. */
 const LEVEL_MS = 60_000;
 /** A node whose log is damaged leaves the role to the others for this long. */
 const HAND_OVER_MS = 30_000;
@@ -154,12 +154,12 @@ const SKIP_DAMAGE_MS = 600_000;
 
 type ElectingOptions = ForwardingOptions & Required<Pick<ForwardingOptions, "elect">>;
 
-/** Stands for the office for as long as the gateway lives. */
+/** Takes part in the elections of the site's forwarder, and forwards while this node has the role. */
 class SharedForwarding {
   readonly #options: ElectingOptions;
   readonly #host: GatewayHost;
   readonly #closing = new AbortController();
-  /** While this gateway has the office. */
+  /** It is set while this node has the role. */
   forwarder: Forwarder | undefined;
   live: LiveSide | undefined;
   readonly #singleton: Singleton;
@@ -195,8 +195,8 @@ class SharedForwarding {
   }
 
   /**
-   * Goes to the end of the line when another gateway has joined. Otherwise the office always passes to the
-   * gateway that has run longest, which in a series of restarts is the next to go.
+   * Goes to the end of the queue when another node has joined. Otherwise the role would always pass to the
+   * node that has run longest, which is the next to stop in a rolling restart.
    */
   makeWay(): void {
     const before = this.#gateways;
@@ -205,8 +205,8 @@ class SharedForwarding {
   }
 
   /**
-   * What this gateway took while it was alone is for the forwarder of then, whose journal knows what has
-   * arrived. Nothing later goes out before.
+   * Forwards what this gateway stored before it joined the site, with the journal that it had then. The node
+   * takes part in elections only afterwards.
    */
   async #finishPast(): Promise<void> {
     const { disk, clock, projection } = this.#host;
@@ -214,7 +214,7 @@ class SharedForwarding {
     const { folder = "forwarder" } = this.#options;
     const look = (): Promise<void> =>
       new Promise((resolve) => clock.alarm(LOOK_MS, resolve, { background: true }));
-    // It is known when the record that begins the first run is in the state.
+    // The end of that part is known once the state has the first run's record.
     while (projection.runs.isNew && !signal.aborted) await look();
     const end = projection.runs.pastEnd;
     const files = await disk.list(folder).catch((): readonly string[] => []);
@@ -238,8 +238,8 @@ class SharedForwarding {
   }
 
   /**
-   * Where no other gateway keeps copies, nobody would know what was sent if this one had been replaced: the
-   * store must say that it has not. Waits for as long as the forwarder lives.
+   * Resolves when this node is sure to still have the role. While no other node copies its log, a successor
+   * would not know what it sends, so the store has to confirm that there is none.
    */
   async #confirm(office: Lock): Promise<void> {
     const { copies, clock } = this.#host;
@@ -255,8 +255,8 @@ class SharedForwarding {
   }
 
   /**
-   * A term builds on the last one's records, which may be on this disk alone: whoever gets its first record
-   * must be able to get those. Waits ALONE_MS at most for them, since a box may be the only one left.
+   * Waits until another disk has the last term's records, because the new term refers to them. It waits at
+   * most ALONE_MS, since this node may be the only one left.
    */
   async #predecessorMirrored(): Promise<void> {
     const { projection, clock } = this.#host;
@@ -292,7 +292,7 @@ class SharedForwarding {
     return true;
   }
 
-  /** Until the office is lost or the gateway closes. */
+  /** Forwards until the role is lost or the gateway closes. */
   async #serve(office: Lock, signal: AbortSignal): Promise<void> {
     const { copies, projection, appender, clock } = this.#host;
     const { promise: over, resolve: end } = Promise.withResolvers<void>();
@@ -302,14 +302,14 @@ class SharedForwarding {
       if (this.#host.storing.isShedding) end();
     });
     try {
-      // A box that still catches up would send days again: it leaves the office to the next in line.
+      // A node that is catching up would send old messages again, so it leaves the role to the next.
       if ((await copies?.level(LEVEL_MS))?.isBehind === true) return;
       await Promise.race([this.#predecessorMirrored(), over]);
       if (!office.isHeld || signal.aborted || this.#host.storing.isShedding) return;
       const { runs, forwarded } = projection;
       const term = termOf(office.token, forwarded.term);
       const parts = { ...partsOf(this.#options, this.#host), handOver: () => this.#handOver(end) };
-      // Where that took too long, at least nothing goes out before.
+      // If that wait has timed out, the first packet still waits for the copy.
       const mirrored = this.#mirrored();
       const confirm = (): Promise<void> => mirrored.then(() => this.#confirm(office));
       const live = this.#options.openLive?.(this.#host);

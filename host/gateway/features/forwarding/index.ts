@@ -38,6 +38,12 @@ export const forwarding = declareFeature({
       "tardigrade_forward_given_up_total",
       "Saved rejected packets that were deleted to make space for newer ones.",
     ),
+    counter("tardigrade_forward_comparisons_total", "Completed comparisons with the fleet server."),
+    counter(
+      "tardigrade_forward_repaired_total",
+      "Readings that the fleet server lacked, and got from the history.",
+    ),
+    counter("tardigrade_forward_unrepaired_total", "Readings that the fleet server lacks, and cannot get."),
     gauge("tardigrade_forwarder_connected", "1 while the upstream broker is connected."),
     gauge("tardigrade_forwarder_backlog_bytes", "Bytes of the log that are not forwarded yet."),
   ],

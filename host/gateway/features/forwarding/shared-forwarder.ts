@@ -1,9 +1,9 @@
 /**
- * One forwarder for a site whose gateways copy each other's logs. Whoever holds the office goes on where the
- * last one stopped: what was on its way goes out under the packet ids that it had.
+ * Opens the forwarder of a site whose nodes replicate their logs. It continues where the last one stopped,
+ * and repeats the open packets under their old ids.
  *
- * A flow may be known before the record that it was made of, which is in another run. It waits until that
- * record is here, or the same message in another; then a new term takes it up.
+ * A packet's record may be in a run that has not been copied yet. The packet then waits until this log has
+ * that message, and a new term sends it.
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -27,7 +27,7 @@ import {
 } from "./shared-journal.ts";
 
 const READ_BYTES = 1024 * 1024;
-/** Beyond it the oldest are given up: their messages were lost with a disk and the device's power. */
+/** At most this many packets wait. The oldest are dropped, because their records were lost with a disk. */
 const WAITING_MAX = 256;
 /** The link takes its own packet ids from the blocks below the highest. */
 const SPARE_ID_MAX = 65_534;
@@ -37,19 +37,19 @@ export interface SharedForwarderOptions extends ForwarderOptions {
   readonly appender: LogAppender;
   readonly runs: SiteRuns;
   readonly forwarded: Forwarded;
-  /** Resolves when this gateway has the office for certain. */
+  /** Resolves when this node is sure to still have the role. */
   readonly confirm: () => Promise<void>;
-  /** Of the office: a later forwarder has a higher one. */
+  /** Each later forwarder has a higher term. */
   readonly term: number;
 }
 
 export interface SharedForwarder {
   readonly forwarder: Forwarder;
-  /** The content of a flow that waits has come. */
+  /** Returns whether the record of a waiting packet has arrived. */
   readonly needsNewTerm: () => boolean;
 }
 
-/** To be called when the state has all that the other gateways know. */
+/** Call it only when this node has caught up with the others. */
 export async function openSharedForwarder(options: SharedForwarderOptions): Promise<SharedForwarder> {
   const { random, forwarded } = options;
   let forwarder: Forwarder | undefined;
@@ -107,7 +107,7 @@ function hasMessage({ row }: SharedForwarderOptions, source: Source): boolean {
   return source.seq > 0 && isStored(findLife(row(source.device), source.life)?.numbers ?? [], source);
 }
 
-/** What was on its way, with the contents made again. What the log has no more goes nowhere. */
+/** Rebuilds the open packets from their records. It leaves out those that the log no longer has. */
 async function restored(
   options: SharedForwarderOptions,
   open: readonly SharedFlow[],

@@ -1,7 +1,6 @@
 /**
- * The forwarder's flows where the gateways of a site copy each other's logs: its journal is records of the
- * log (state/forwarded.ts), durable when two disks have them. Packets are told by the record that they were
- * made of, not by their content, which the next forwarder makes again.
+ * The forwarder's journal in a site. It consists of log records (state/forwarded.ts), which are durable when
+ * two disks have them. They name each packet's records, from which the next forwarder rebuilds it.
  */
 
 import { TardigradeError } from "../../../../protocols/error.ts";
@@ -10,21 +9,33 @@ import type { SegmentLog } from "../../../store/segment-log.ts";
 import type { LogAppender } from "../../ingest/log-appender.ts";
 import type { LogRecord, Origin } from "../../ingest/record.ts";
 import type { DeviceRow } from "../../state/device-row.ts";
-import type { Begun, Forwarded, ForwardRecord, Member, SharedFlow } from "../../state/forwarded.ts";
+import {
+  type Begun,
+  checksumOf,
+  type Forwarded,
+  type ForwardRecord,
+  type Member,
+  type SharedFlow,
+} from "../../state/forwarded.ts";
 import { findLife, lifeAt } from "../../state/lives.ts";
 import { isPast, type SiteRuns } from "../../state/site-runs.ts";
 import { isStored, type StoredNumbers, storeNumbers } from "../../state/stored-numbers.ts";
 import { type Done, FlowBook, type FlowChange, type FlowEvents } from "./flow-book.ts";
+import { bytesOf } from "./format.ts";
 import type { StoredRecord } from "./forwarder-message.ts";
 import type { Flow } from "./forwarder-records.ts";
 
 const AGAIN_MS = 100;
+/** The room for a record's head, for its origin in another node's log, and for the frame of a piece. */
+const HEAD_BYTES = 1024;
+/** Another node's segments may be smaller than this one's, down to a megabyte. */
+const RECORD_BYTES_MAX = 1_000_000;
 
-/** What a packet was made of. */
+/** A record from which a packet was made. */
 export interface Source extends Origin {
   readonly device: string;
   readonly boot: number;
-  /** 0 for what has no number. */
+  /** It is 0 for a record without a sequence number. */
   readonly seq: number;
   /** It is absent in a flow that version 0.3.0 has begun. */
   readonly life?: number | undefined;
@@ -33,7 +44,7 @@ export interface Source extends Origin {
 export interface RestoredFlow extends Flow {
   readonly sources: readonly Source[];
   readonly isBatch: boolean;
-  /** Told with its content. */
+  /** The journal has the packet's content, and not only the names of its records. */
   readonly isWhole: boolean;
 }
 
@@ -44,13 +55,13 @@ export interface SharedJournalParts extends FlowEvents {
   readonly runs: SiteRuns;
   readonly forwarded: Forwarded;
   readonly row: (device: string) => DeviceRow | undefined;
-  /** Resolves when this gateway has the office for certain, also where it hears no other gateway. */
+  /** Resolves when this node is sure to still have the role, even if it reaches no other node. */
   readonly confirm: () => Promise<void>;
-  /** Of the forwarder's office. */
+  /** The term of this forwarder. */
   readonly term: number;
-  /** Drawn for a site that has forwarded nothing yet. */
+  /** A random end for the client id, in case the site has none yet. */
   readonly unique: string;
-  /** Flows whose content this log lacks so far: they keep their ids, and are handed on. */
+  /** The packets whose records this log lacks so far. They keep their ids, and pass to the next term. */
   readonly waiting?: readonly SharedFlow[];
 }
 
@@ -62,7 +73,7 @@ interface Pending {
 export class SharedJournal extends FlowBook {
   readonly #parts: SharedJournalParts;
   readonly unique: string;
-  /** Under ONE_COPY a forwarder sends what its own disk alone knows of. */
+  /** While a site has only one copy, a forwarder sends packets that its successor may never learn of. */
   readonly mayLackFlows = true;
   #session: string | undefined;
   /** By their offsets in this log. Those of a batch are all under the offset of its last record. */
@@ -71,10 +82,10 @@ export class SharedJournal extends FlowBook {
   /** Reported states. A node of an earlier version could not make their packets again. */
   readonly #states = new WeakSet<readonly Source[]>();
   readonly #numbers = new Map<string, StoredNumbers>();
-  /** Places that are looked at, and those up to which all has been begun, by run. */
+  /** For each run, the last place that was read, and the last up to which everything has been begun. */
   readonly #looked: Map<number, number>;
   readonly #seen = new Map<number, number>();
-  /** Packets whose content no record gives again. */
+  /** The packets that cannot be rebuilt from their records. */
   readonly #whole = new Set<number>();
   #pending: Pending[] = [];
   /** Records that the log has not taken yet, in their order. */
@@ -84,13 +95,13 @@ export class SharedJournal extends FlowBook {
   #again: Dispose | undefined;
   #isClosed = false;
 
-  /** `flows` with their contents, as the last forwarder left them. */
+  /** `flows` are the packets that the last forwarder has left open. */
   constructor(parts: SharedJournalParts, flows: readonly RestoredFlow[]) {
     super(parts, flows, startOf(parts) - 1);
     const { forwarded, waiting = [] } = parts;
     this.#parts = parts;
     this.#looked = new Map(forwarded.seen);
-    // Said again: another gateway may lack the record that began them, or take it as void.
+    // They are listed again, because another node may lack the record that began them, or consider it void.
     const begun = numbered([...flows.flatMap(({ sources }) => sources), ...waiting.flatMap(sourcesOf)]);
     for (const [device, boot, seq, life = lifeAt(parts.row(device), parts.clock.wallMs())] of [
       ...forwarded.recent(parts.row),
@@ -125,10 +136,10 @@ export class SharedJournal extends FlowBook {
     this.#append({ session: clientId }, done);
   }
 
-  /** Whether a record is nothing that this forwarder has to begin. */
+  /** Returns whether the record's message has been begun already, or belongs to another forwarder. */
   override isDone({ offset, record, bytes }: StoredRecord): boolean {
     const origin = this.#parts.runs.originAt(offset, bytes);
-    // From before the site kept copies: its gateway had a forwarder of its own.
+    // Its gateway stored it before joining the site, and forwards it with its own journal.
     if (origin === undefined || isPast(origin.run)) return true;
     const { run, place } = origin;
     if (place <= (this.#looked.get(run) ?? -1)) return true;
@@ -147,7 +158,7 @@ export class SharedJournal extends FlowBook {
     return false;
   }
 
-  /** It became no packet. */
+  /** Notes a record that is not forwarded. */
   override passed(offset: number): void {
     this.#begin(offset);
     this.#sources.delete(offset);
@@ -187,7 +198,7 @@ export class SharedJournal extends FlowBook {
     if (this.#pending.length === 1) queueMicrotask(() => this.#flush());
   }
 
-  /** One record for everything that came in a turn. */
+  /** Writes all changes of this turn of the event loop as one record. */
   #flush(): void {
     const pending = this.#pending;
     if (pending.length === 0 || this.#isClosed) return;
@@ -218,11 +229,16 @@ export class SharedJournal extends FlowBook {
     const { term } = this.#parts;
     const seen = [...this.#seen];
     const json = JSON.stringify({ term, ...record, ...(seen.length === 0 ? {} : { seen }) });
-    this.#writing += 1;
-    if (this.#queue.push({ json, done }) === 1) this.#drain();
+    const texts = piecesOf(json, Math.min(this.#parts.log.recordBytesMax, RECORD_BYTES_MAX) - HEAD_BYTES);
+    const wasEmpty = this.#queue.length === 0;
+    this.#writing += texts.length;
+    this.#queue.push(
+      ...texts.map((text, at) => ({ json: text, done: at === texts.length - 1 ? done : undefined })),
+    );
+    if (wasEmpty) this.#drain();
   }
 
-  /** None may overtake another: a term that begins without its cut makes all before it void. */
+  /** Appends the records in order. A term that began without its cut would make the earlier terms void. */
   #drain(): void {
     const { appender, clock } = this.#parts;
     for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
@@ -276,6 +292,18 @@ export class SharedJournal extends FlowBook {
   }
 }
 
+/** Returns the record itself if it fits into the log, and otherwise its pieces. */
+function piecesOf(json: string, bytesMax: number): string[] {
+  if (bytesOf(json) <= bytesMax) return [json];
+  // Inside a JSON string, a character of JSON takes at most three bytes.
+  const chars = Math.floor(bytesMax / 3);
+  const [of, checksum] = [Math.ceil(json.length / chars), checksumOf(json)];
+  return Array.from({ length: of }, (_, index) => {
+    const piece = { index, of, checksum, text: json.slice(index * chars, (index + 1) * chars) };
+    return JSON.stringify({ term: 0, piece } satisfies ForwardRecord);
+  });
+}
+
 /** Returns the fields with which a flow names its records. */
 export function namesOf(sources: readonly Source[], isBatch: boolean): Omit<SharedFlow, "id" | "state"> {
   const last = sources.at(-1) ?? { run: 0, place: 0, device: "", boot: 0, seq: 0 };
@@ -302,7 +330,7 @@ function identityOf({ device, boot, seq, life }: Source): Begun {
   return life === undefined ? [device, boot, seq] : [device, boot, seq, life];
 }
 
-/** Offset in this log from which on there may be something to begin. Retention may have deleted it. */
+/** Returns the first offset that may have an unsent message. Retention may have deleted it. */
 function startOf({ log, runs, forwarded }: Pick<SharedJournalParts, "log" | "runs" | "forwarded">): number {
   let start = log.syncedEnd;
   const { seen } = forwarded;

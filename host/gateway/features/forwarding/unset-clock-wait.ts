@@ -31,7 +31,12 @@ export class UnsetClockWait {
   /** Returns whether the record, which is the next to be sent, must wait. */
   holds(record: LogRecord): boolean {
     const correction = this.#interpreter.correctionOf(record);
-    if (correction === undefined || record.wallMs + correction.correctionMs >= UNSET_MS_MAX) {
+    return this.holdsTime(correction === undefined ? UNSET_MS_MAX : record.wallMs + correction.correctionMs);
+  }
+
+  /** Returns whether something that has this time must wait. */
+  holdsTime(wallMs: number): boolean {
+    if (wallMs >= UNSET_MS_MAX) {
       // The wait has helped, so the next unset clock gets a whole one.
       if (this.#isHolding) this.#lastMs = Number.NEGATIVE_INFINITY;
       this.#isHolding = false;

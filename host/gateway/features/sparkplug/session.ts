@@ -3,6 +3,7 @@ import type { ConnectOnce, MqttSession } from "../../../io/seams.ts";
 import { decodeRecord } from "../../ingest/record.ts";
 import { entriesOf, readingsOf } from "../../state/device-row.ts";
 import type { GatewayHost } from "../feature.ts";
+import type { UnsetClockWait } from "../forwarding/unset-clock-wait.ts";
 import { type Device, EdgeNode, type NodeMessage, nodeDeath, REBIRTH } from "./edge-node.ts";
 import { decodePayload, encodePayload } from "./payload.ts";
 
@@ -27,6 +28,7 @@ export class NodeSession {
   readonly #options: SparkplugOptions;
   readonly #node = new EdgeNode();
   readonly #bdSeq: number;
+  readonly #unset: UnsetClockWait;
   #next: number;
   #state: "waiting" | "due" | "born" | "over";
   #hostTimestamp = 0;
@@ -37,7 +39,9 @@ export class NodeSession {
     host: GatewayHost,
     options: SparkplugOptions,
     from: { readonly offset: number; readonly bdSeq: number },
+    unset: UnsetClockWait,
   ) {
+    this.#unset = unset;
     this.#host = host;
     this.#options = options;
     this.#bdSeq = from.bdSeq;
@@ -106,10 +110,15 @@ export class NodeSession {
       monitor.report("FORWARD_BLOCKED", { component: "sparkplug", message });
     }
     const end = log.syncedEnd;
-    const page = await log.read(this.#next, READ_BYTES);
+    const page = await log.read(this.#next, READ_BYTES, (_offset, bytes) => {
+      const message = `${bytes} bytes of the log are damaged, so the Sparkplug host does not get their readings. Check the disk.`;
+      monitor.report("LOG_DAMAGED", { component: "sparkplug", message });
+    });
     for (const { offset, payload } of page.records) {
       if (offset > projection.applied) return { messages, next: offset, hasMore: false };
-      const { device: id, body, origin, wallMs, context } = decodeRecord(payload);
+      const record = decodeRecord(payload);
+      if (this.#unset.holds(record)) return { messages, next: offset, hasMore: false };
+      const { device: id, body, origin, wallMs, context } = record;
       const message = body.type === "message" ? body.message : undefined;
       if (message?.kind !== "telemetry" && message?.kind !== "shadow") continue;
       const [row, summary] = [this.#host.row(id), queries.device(id)];

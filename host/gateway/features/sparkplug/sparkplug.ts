@@ -5,6 +5,7 @@
 import type { Store } from "../../../cluster/records/store.ts";
 import type { ConnectOnce } from "../../../io/seams.ts";
 import type { Feature } from "../feature.ts";
+import { UnsetClockWait } from "../forwarding/unset-clock-wait.ts";
 import { Cursor } from "./cursor.ts";
 import { NodeSession, type SparkplugOptions } from "./session.ts";
 
@@ -16,6 +17,7 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
   return (host) => {
     const { clock, monitor, ownership } = host;
     const cursor = new Cursor(host, site);
+    const unset = new UnsetClockWait(clock, host.projection.interpreter);
     const closing = new AbortController();
     let session: NodeSession | undefined;
     let running: Promise<void> | undefined;
@@ -24,7 +26,11 @@ export function sparkplug(options: SparkplugOptions, site: Store | undefined): F
     let wellMs = clock.monotonicMs();
     const attempt = async (): Promise<void> => {
       if (!ownership.isSpokesman) return;
-      session = new NodeSession(host, options, await cursor.beginSession());
+      // A birth has the time and the newest values.
+      if (unset.holdsTime(clock.wallMs()))
+        throw new Error("The gateway's clock is not set. Check its time server with `timedatectl`.");
+      if (!host.appender.clockIsKnown(host.projection.applied)) return;
+      session = new NodeSession(host, options, await cursor.beginSession(), unset);
       const connect = options.servers[attempts++ % options.servers.length] as ConnectOnce;
       await session.run(
         (given) => connect({ ...given, onUnreached: () => cursor.unreached() }),

@@ -296,7 +296,7 @@ export class PlainDevices {
         ? []
         : [{ metric: placed.metric.name, value: placed.value, timeMs, reading }];
     });
-    const store = (missing: readonly TimedValue[]): void => {
+    const store = (missing: readonly TimedValue[], stepMs: number): void => {
       // The history cannot tell whether an event is stored, unless readings came with it.
       if (missing.length === 0 && readings.length > 0) return;
       const lost = readings.filter((one) => missing.includes(one)).map(({ reading }) => reading);
@@ -305,7 +305,8 @@ export class PlainDevices {
         const described = device.withNewEvents(this.#describe(device, decoded));
         // Many messages leave the reserve at once, and none may be dropped for that.
         device.port.reserve();
-        device.store({ ...described, readings: lost }, { time, arrivedMs, isLate, defaultMs: arrivedMs });
+        const defaultMs = arrivedMs + stepMs;
+        device.store({ ...described, readings: lost }, { time, arrivedMs: defaultMs, isLate, defaultMs });
         device.port.stored().catch(() => undefined);
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);

@@ -8,6 +8,7 @@
  */
 import type { Dispose } from "../../../io/seams.ts";
 import { every } from "../../every.ts";
+import { WallSteps } from "../../ingest/wall-steps.ts";
 import type { ProxyHost } from "../proxy-port.ts";
 
 /** Beyond either limit the oldest message leaves the reserve, and an alert reports it. */
@@ -27,13 +28,17 @@ export interface Reserved {
   readonly device: string;
   readonly isLate: boolean;
   readonly readings: readonly TimedValue[];
-  /** Stores those of the readings that no other node has stored. */
-  readonly store: (readings: readonly TimedValue[]) => void;
+  /** Stores those of the readings that no other node has stored. The clock was set by `stepMs` meanwhile. */
+  readonly store: (readings: readonly TimedValue[], stepMs: number) => void;
 }
 
 export class Reserve {
   readonly #host: ProxyHost;
-  #messages: (Reserved & { readonly arrivedMs: number })[] = [];
+  #messages: (Reserved & {
+    readonly arrivedMs: number;
+    readonly steps: WallSteps;
+    readonly move: unknown;
+  })[] = [];
   #stop: Dispose | undefined;
 
   constructor(host: ProxyHost) {
@@ -44,7 +49,12 @@ export class Reserve {
     const { clock } = this.#host;
     if (this.#messages.length >= RESERVE_MESSAGES_MAX)
       for (const oldest of this.#messages.splice(0, RESERVE_MESSAGES_MAX / 10)) this.#giveUp(oldest);
-    this.#messages.push({ ...message, arrivedMs: clock.monotonicMs() });
+    this.#messages.push({
+      ...message,
+      arrivedMs: clock.monotonicMs(),
+      steps: new WallSteps(clock),
+      move: this.#host.lastMove(),
+    });
     this.#stop ??= every(TICK_MS, clock, () => this.#tick());
   }
 
@@ -59,7 +69,20 @@ export class Reserve {
     this.#messages = this.#messages.filter((message) => {
       const { device, arrivedMs, isLate, readings, store } = message;
       const fate = storing.fateOf(device, arrivedMs, isLate);
-      if (fate === "store") store(readings.filter((one) => isLate || !this.#isStored(device, one, matched)));
+      if (fate === "store") {
+        const stepMs = message.steps.look();
+        // A step of the other node's clock has moved what that node has stored.
+        const move = this.#host.lastMove();
+        const movedMs = move === message.move ? 0 : (move?.stepMs ?? 0);
+        const isStored = (one: TimedValue): boolean =>
+          [...new Set([movedMs, stepMs, 0])].some((ms) =>
+            this.#isStored(device, { ...one, timeMs: one.timeMs + ms }, matched),
+          );
+        store(
+          readings.filter((one) => isLate || !isStored(one)),
+          stepMs,
+        );
+      }
       if (fate !== "keep") return false;
       if (nowMs - arrivedMs < RESERVE_MS) return true;
       this.#giveUp(message);

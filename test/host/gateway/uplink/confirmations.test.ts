@@ -29,6 +29,6 @@ test.for([confirmationOf("another"), '{"digests":[],"refresh":true}', '{"digests
   "the message %s releases no batch",
   (text) => {
     const { outcomes, receive } = holding("first");
-    expect([receive(text), outcomes]).toEqual([text.includes("refresh"), []]);
+    expect([receive(text).refresh === true, outcomes]).toEqual([text.includes("refresh"), []]);
   },
 );

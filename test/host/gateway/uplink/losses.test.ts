@@ -54,7 +54,12 @@ test("during an outage, an alert warns of the retention, and another reports wha
   expect(before).toMatch(/; \d{5} bytes of the log are waiting/);
   expect(before).not.toMatch(/were deleted/);
   await site.pass(10_000);
-  expect(site.alerts()).toMatch(/Up to 6\d{4} bytes of the log were deleted/);
+  const [, reported] =
+    /Up to (\d+) readings of 0\.\d hours \(2026-01-01 00:00 to .{16} UTC\) were deleted/.exec(
+      site.alerts(),
+    ) ?? [];
+  await site.finish();
+  expect(site.ledger.problemsOf(site.uplink.readings), site.alerts()).toHaveLength(Number(reported));
 });
 
 test("an alert reports what a node's retention has deleted while it was cut off from the forwarder", async () => {
@@ -70,4 +75,21 @@ test("an alert reports what a node's retention has deleted while it was cut off 
   await site.serveAt(other);
   await site.finish();
   expect(site.alerts()).toContain(`Messages of node ${other.name} were deleted by retention`);
+});
+
+test("damage in a node's log does not keep its later records from the other nodes", async () => {
+  const site = await new Installation(1, 2).open();
+  const node = site.node(0);
+  site.cutOff(node);
+  await site.pass(12_000);
+  const offset = node.running?.host?.log.end ?? 0;
+  await site.pass(15_000);
+  // After the restart, its memory no longer has those records.
+  await site.kill(node);
+  await site.start(node);
+  flipBit(node, BOARD, offset);
+  site.network.heal();
+  await site.serveAt(node);
+  await site.finish();
+  expect(site.ledger.problemsOf(site.historyAt(site.node(1)))).toEqual([]);
 });

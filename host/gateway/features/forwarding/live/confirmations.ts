@@ -30,13 +30,13 @@ export class Confirmations {
     if (this.#stop === undefined) this.#watch();
   };
 
-  /** Returns whether the server asks for a refresh. Anything that is no confirmation is ignored. */
-  received(payload: Uint8Array): boolean {
+  /** Returns the confirmation. Anything that is none counts as an empty one. */
+  received(payload: Uint8Array): Partial<Confirmation> {
     let body: Partial<Confirmation>;
     try {
       body = parseObject(payload, "A confirmation");
     } catch {
-      return false;
+      return {};
     }
     const digests = new Set(Array.isArray(body.digests) ? body.digests : []);
     for (const one of [...this.#waiting])
@@ -45,7 +45,7 @@ export class Confirmations {
       this.#waitMs = WAIT_MS.first;
       this.#watch();
     }
-    return body.refresh === true;
+    return body;
   }
 
   /** Gives up waiting for what was sent until then. By default that is everything. */

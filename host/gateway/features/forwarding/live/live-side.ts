@@ -1,6 +1,7 @@
 /**
- * What overtakes the stored messages on the uplink, in this order: responses, alerts, the site's health, and
- * the status of devices. None of it is journaled, because a new forwarder sends the whole present again.
+ * What overtakes the stored messages on the uplink, in this order: responses, alerts, the site's health, the
+ * status of devices, and the comparison with a fleet server. None of it is journaled, because a new forwarder
+ * sends the whole present again.
  */
 
 import { HEARTBEAT_MS } from "../../../../../protocols/uplink.ts";
@@ -12,12 +13,12 @@ import { keyOf } from "../../alerts/records.ts";
 import type { AlertView } from "../../alerts/types.ts";
 import type { GatewayHost } from "../../feature.ts";
 import type { BatchOptions } from "../batch.ts";
+import { FleetComparison } from "../comparison/comparison.ts";
 import { KINDS, type Kind } from "../config.ts";
 import { FRAME_BYTES, type UplinkFormat } from "../format.ts";
 import type { Forwarder } from "../forwarder.ts";
 import type { UplinkMessage } from "../forwarder-message.ts";
 import type { LiveSide } from "../forwarding.ts";
-import { positionIn } from "../resend.ts";
 import { Confirmations } from "./confirmations.ts";
 import { Lane, type LaneOptions } from "./lane.ts";
 import { type RequestOptions, UplinkRequests } from "./requests.ts";
@@ -70,6 +71,7 @@ export class UplinkLive implements LiveSide {
   /** The limit of the present connection, or of the last one. */
   #packetBytesMax = Number.POSITIVE_INFINITY;
   #forwarder: Forwarder | undefined;
+  #comparison: FleetComparison | undefined;
   #stop: Dispose | undefined;
 
   constructor(host: GatewayHost, options: LiveOptions) {
@@ -123,18 +125,29 @@ export class UplinkLive implements LiveSide {
   }
 
   start(forwarder: Forwarder): void {
+    const { format, batch, confirm, kinds = KINDS } = this.#options;
     this.#forwarder = forwarder;
+    if (confirm !== undefined && batch !== undefined && this.#isOnlyUplink)
+      this.#comparison = new FleetComparison({
+        host: this.#host,
+        forwarder,
+        format,
+        roomBytes: () => this.#roomWithin(batch.bytes),
+        sends: (kind) => kinds.includes(kind),
+      });
     this.#refresh();
     this.#stop = every(LOOK_MS, this.#host.clock, () => this.#look());
   }
 
   close(): void {
     this.#stop?.();
+    this.#comparison?.close();
     this.#forwarder = undefined;
     this.#host.monitor.clear("forward live");
   }
 
   applied(applied: readonly Applied[]): void {
+    this.#comparison?.applied(applied);
     for (const { type, row } of applied)
       if (DESCRIBING.has(type)) this.#lanes.status.add(row.id);
       else if (type === "readings" || type === "reported") this.#outdated.add(row.id);
@@ -161,7 +174,7 @@ export class UplinkLive implements LiveSide {
     for (const lane of this.#sending) message ??= this.#held(lane.next());
     if (this.#round.isRunning && this.#lanes.status.isEmpty)
       this.#round = { ...this.#round, endedMs: this.#host.clock.monotonicMs(), isRunning: false };
-    return message;
+    return message ?? this.#held(this.#comparison?.next());
   }
 
   subscribed(problem: string | undefined): void {
@@ -172,7 +185,11 @@ export class UplinkLive implements LiveSide {
   }
 
   received(topic: string, payload: Uint8Array): void {
-    if (topic === this.#options.confirm?.topic && this.#confirmations?.received(payload)) this.#refresh();
+    const confirmation = topic === this.#options.confirm?.topic && this.#confirmations?.received(payload);
+    if (confirmation) {
+      this.#comparison?.confirmed(confirmation);
+      if (confirmation.refresh === true) this.#refresh();
+    }
     const { requests } = this.#options.format;
     const request = requests.read(topic, payload);
     if (request === undefined || !this.#isReady || !this.#speaksForSite) return;
@@ -217,6 +234,7 @@ export class UplinkLive implements LiveSide {
     const earlyMs = this.#host.projection.rows.size === this.#devicesTold ? 0 : HEARTBEAT_MS - NEW_DEVICES_MS;
     if (this.#host.clock.monotonicMs() >= this.#heartbeatMs - earlyMs) this.#lanes.health.add("");
     if (backlogBytes > BEHIND_BYTES) this.#beginRound(ROUND_PAUSE.leastMs);
+    this.#comparison?.look();
     this.#forwarder?.wake();
     this.#forwarder?.link.wake?.();
   }
@@ -257,9 +275,8 @@ export class UplinkLive implements LiveSide {
     if (!this.#speaksForSite) return undefined;
     const { backlogBytes = 0, delivery } = this.#forwarder?.info() ?? {};
     const hasFailed = this.#problems.has("requests") || this.#problems.has("responses");
-    const end = this.#confirmations && this.#forwarder?.confirmedEnd;
     return siteHealth(this.#host, {
-      ...(end !== undefined && { position: positionIn(this.#host.log, end) }),
+      ...(this.#comparison && { compares: true, position: this.#comparison.position }),
       backlogBytes,
       delivery,
       requests: hasFailed ? "failed" : (this.#options.role ?? "off"),

@@ -34,8 +34,10 @@ export function alertMessage(
 }
 
 export interface UplinkState extends Pick<NonNullable<GatewayInfo["forwarder"]>, "backlogBytes"> {
-  /** The cursor from which a fleet server asks again, if its database loses what came after this message. */
-  readonly position?: string;
+  /** Set if the site compares its data with the fleet server's by itself. */
+  readonly compares?: true;
+  /** Where the site must begin again if the server's database loses what came after this message. */
+  readonly position?: string | undefined;
   readonly delivery: string | undefined;
   /** "failed" means that requests are turned on, but that the broker does not let them through. */
   readonly requests: "off" | "viewer" | "operator" | "failed";

@@ -1,0 +1,52 @@
+// @module-tag debian
+/** A site and a fleet server of a release are upgraded in either order, each with a backlog. */
+import { afterAll, beforeAll, describe, test } from "vitest";
+import { openRealChain } from "../support/lives/real-chain.ts";
+import { IS_DEEP } from "../support/tier.ts";
+import { quickProgramOf, removePrograms } from "./programs.ts";
+import { RELEASED_COMMITS, releasedSince } from "./versions.ts";
+
+const TIMEOUT_MS = 600_000;
+afterAll(removePrograms);
+
+describe.runIf(IS_DEEP).each(releasedSince("0.3.0"))("version %s", (version) => {
+  let released = "";
+  beforeAll(async () => {
+    released = await quickProgramOf(RELEASED_COMMITS[version]);
+  }, TIMEOUT_MS);
+
+  test.each([
+    ["site", "server"],
+    ["server", "site"],
+  ])(
+    "stores nothing twice if the %s is upgraded before the %s",
+    { timeout: TIMEOUT_MS },
+    async (...order) => {
+      await using stack = new AsyncDisposableStack();
+      const chain = await openRealChain(stack, { requests: "viewer" });
+      let [fleet, gateway] = await Promise.all([chain.startFleet(released), chain.startGateway(released)]);
+      let program: string | undefined = released;
+      await chain.measure("before");
+      await chain.expectAllAtFleet("before the upgrade");
+      for (const part of order) {
+        await fleet.kill();
+        await chain.measure(`backlog-${part}`);
+        if (part === "site") gateway = await gateway.kill().then(() => chain.startGateway());
+        else program = undefined;
+        fleet = await chain.startFleet(program);
+        await chain.expectAllAtFleet(`after the upgrade of the ${part}`);
+        const restore = chain.backUpDatabase();
+        await chain.measure(`after-${part}`);
+        await chain.expectAllAtFleet(`with new readings after the upgrade of the ${part}`);
+        if (program === released) continue;
+        await fleet.kill();
+        restore();
+        const restoredMs = Date.now();
+        await fleet.start();
+        await chain.measure(`restored-${part}`);
+        if (part === order[1]) await chain.comparedSince(restoredMs);
+        await chain.expectAllAtFleet(`after a restore that follows the upgrade of the ${part}`);
+      }
+    },
+  );
+});

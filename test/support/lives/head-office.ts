@@ -1,0 +1,98 @@
+/**
+ * The fleet server's ingest on a real PostgreSQL, behind a simulated uplink. Its work takes no simulated
+ * time.
+ */
+import { applyCorrections } from "../../../host/fleet/clocks.ts";
+import type { Database } from "../../../host/fleet/database.ts";
+import { Ingest } from "../../../host/fleet/ingest.ts";
+import { readPublish } from "../../../host/fleet/messages.ts";
+import type { RawSink } from "../../../host/fleet/write-readings.ts";
+import { payloadDigest } from "../../../host/io/mqtt/payload-digest.ts";
+import { SITE } from "../gateway-world.ts";
+import type { StoredReading } from "./ledger.ts";
+import type { Uplink } from "./uplink.ts";
+
+const TABLES = "sites devices latest readings hourly events alerts message_ids rejected clocks gaps".split(
+  " ",
+);
+
+export type DatabaseBackup = Readonly<Record<string, string | null>>;
+
+export class HeadOffice {
+  readonly #database: Database;
+  readonly #uplink: Uplink;
+  readonly #ingest: Ingest;
+  readonly #errors: unknown[] = [];
+  /** To save time, these confirmed batches are written together, just before anybody looks at the tables. */
+  readonly #unwritten: Buffer[] = [];
+  #epoch: string | undefined;
+
+  constructor(database: Database, uplink: Uplink, sink?: RawSink) {
+    this.#database = database;
+    this.#uplink = uplink;
+    this.#ingest = new Ingest({
+      database,
+      sink,
+      keptMs: () => Date.UTC(2025, 0),
+      onError: (error) => this.#errors.push(error),
+      confirm: (_site, confirmation) => {
+        this.#epoch = confirmation.epoch ?? this.#epoch;
+        uplink.confirm(confirmation);
+      },
+    });
+  }
+
+  /** Takes what the uplink has brought, and confirms it. */
+  async serve(): Promise<void> {
+    for (const payload of this.#uplink.arrived.splice(0).map((bytes) => Buffer.from(bytes))) {
+      if (this.#epoch !== undefined && !payload.includes('"type":"compare"')) {
+        this.#unwritten.push(payload);
+        this.#uplink.confirm({ digests: [payloadDigest(payload)], epoch: this.#epoch });
+        continue;
+      }
+      await this.#write();
+      this.#ingest.receive(SITE, payload);
+      await this.#ingest.idle();
+      if (this.#errors.length > 0) throw this.#errors[0];
+      if (payload.includes('"step":"totals"')) await applyCorrections(this.#database);
+    }
+  }
+
+  async query<Row>(sql: string): Promise<Row[]> {
+    await this.#write();
+    return this.#database.query<Row>(sql);
+  }
+
+  async readings(): Promise<StoredReading[]> {
+    await this.#write();
+    while (await applyCorrections(this.#database));
+    return this.query(`select device, metric, r.value, (extract(epoch from r.time) * 1000)::float8 as "timeMs"
+      from fleet.readings r join fleet.latest using (series)`);
+  }
+
+  async backUp(): Promise<DatabaseBackup> {
+    const columns = TABLES.map((table) => `(select json_agg(t)::text from fleet.${table} t) as ${table}`);
+    return (await this.query<DatabaseBackup>(`select ${columns}`))[0] ?? {};
+  }
+
+  /** Without a backup, it empties the database. */
+  async restore(backup: DatabaseBackup = {}): Promise<void> {
+    const { query } = this.#database;
+    this.#unwritten.length = 0;
+    this.#epoch = undefined;
+    await query(
+      `do $$ begin ${[...TABLES, "epochs"].map((table) => `delete from fleet.${table};`).join("")} end $$`,
+    );
+    for (const [table, rows] of Object.entries(backup))
+      if (rows !== null)
+        await query(
+          `insert into fleet.${table} select * from json_populate_recordset(null::fleet.${table}, $1)`,
+          [rows],
+        );
+  }
+
+  async #write(): Promise<void> {
+    const sorted = this.#unwritten.splice(0).map((payload) => readPublish(SITE, payload));
+    if (sorted.length > 0) await this.#ingest.write(sorted);
+  }
+}
