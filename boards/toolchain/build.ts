@@ -8,6 +8,7 @@ import { ALL_PINS_SECTION } from "../simulators/virtual/image.ts";
 import { allocationPath, lastOwnPlace, lateDeclarationPath } from "./call-graph.ts";
 import { type Compiled, type CompileOptions, compile, type EditOptions, packageRoot } from "./compile.ts";
 import { type Explained, explain, formatExplained, outsideAdvice, withoutEchoes } from "./explain.ts";
+import { smallerHeap } from "./heap-fit.ts";
 import { capabilityBits, type Manifest, readManifest } from "./manifest.ts";
 import { type OwnModule, prebuiltModule } from "./prebuilt.ts";
 import { checkDeclarations } from "./rehearsal/older-apps.ts";
@@ -90,6 +91,8 @@ export async function buildApp(
     readonly board: string;
     /** Gives an app in TypeScript a heap even if it does not allocate after setup(). */
     readonly wantsHeap?: boolean;
+    /** Takes the place of the size in app.json. */
+    readonly heapBytes?: number;
     /** Makes every allocation collect and move all objects, to test the collector. */
     readonly collectsAlways?: boolean;
     /** The pins that the app's declarations are checked against, in place of the board's. */
@@ -137,6 +140,17 @@ export async function buildApp(
   // What setup() allocates can depend on what it reads. A heap has room for that.
   if (compiled.heapBytes === 0 && rehearsed.allocationWarning)
     return buildApp({ ...options, wantsHeap: true });
+  const heapBytes = smallerHeap({
+    board,
+    wasm,
+    arenaBytes: rehearsed.arenaBytes,
+    heapBytes: compiled.heapBytes ?? 0,
+  });
+  if (heapBytes !== undefined) {
+    const smaller = await buildApp({ ...options, heapBytes });
+    const warning = `The board ${board} has room for a heap of only ${heapBytes} bytes, so the app gets that. Set "heapBytes" in app.json to it, so that your tests use the same.`;
+    return { ...smaller, warnings: [warning, ...smaller.warnings] };
+  }
   checkWear(rehearsed.stored, options.path);
   const used = usedCapabilities(module);
   const undeclared = used.filter((capability) => !manifest.capabilities.includes(capability));

@@ -48,7 +48,8 @@ export async function buildImage(
 ): Promise<BuiltImage> {
   const app = await buildApp({ path, board: definition.name });
   const native = await nativeBuild(definition, app, key);
-  return { path, key, app, native, program: await hostedBuild(definition, app) };
+  const warnings = [...app.warnings, ...(native?.app.warnings ?? [])];
+  return { path, key, app: { ...app, warnings }, native, program: await hostedBuild(definition, app) };
 }
 
 /** Returns the path of a hosted board's executable in the folder. */

@@ -55,6 +55,7 @@ const BUILD: Kinds<Parameters<typeof build>[0]> = {
   isDebug: "boolean",
   beforeRead: "function",
   wantsHeap: "boolean",
+  heapBytes: "number",
   collectsAlways: "boolean",
   pins: "object",
 };

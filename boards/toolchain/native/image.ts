@@ -19,6 +19,7 @@ import { baseAddresses, type FlashPart, type NativeImage, placeOf, sealApp } fro
 import type { SymbolSize } from "./stats.ts";
 
 export interface AppImage extends NativeImage {
+  readonly warnings: readonly string[];
   /** Where a trap was, from the detail of its APP_TRAP; innermost first. */
   readonly framesOf: (detail: number) => readonly SourceFrame[];
 }
@@ -37,6 +38,9 @@ const TEXT_BYTES = 24;
 const HEADER_BYTES = 116;
 /** What a trap keeps of a return address (compiler/thumb/stubs.ts), less the bit that says Thumb. */
 const KEPT_BITS = 0xfffe;
+
+const SHORTENED =
+  "The app fits its slot only in a smaller form. That form runs more slowly, and reports an access outside the app's memory without its line. Use --stats to see what takes the space.";
 
 export type Compilable = Pick<
   BuiltApp,
@@ -78,6 +82,7 @@ export async function machineCodeOf(
     module,
     runtime: (await buildOwn("runtime")).wasm,
     flashAddress: symbols.SLOT_ADDRESS + HEADER_BYTES,
+    bytesMax: symbols.SLOT_BYTES - HEADER_BYTES,
     ramAddress: symbols.RAM_ADDRESS,
     arenaBytes: app.arenaBytes,
     stackLimit: symbols.app_stack_limit,
@@ -145,6 +150,7 @@ function appImage(board: NativeDefinition, app: Compilable, code: MachineCode, e
     flashBytes: bytes.length,
     ramBytes: ram.bytes,
     sizes: sizes.sort((a, b) => b.bytes - a.bytes),
+    warnings: code.isShortened ? [SHORTENED] : [],
     framesOf: (detail) => [detail, detail >>> 16].flatMap((half) => sites.get(half & KEPT_BITS) ?? []),
   };
 }

@@ -27,6 +27,7 @@ export interface TypeScriptOptions extends Omit<CompileOptions, "virtual"> {
   readonly manifest: Manifest;
   /** Gives the app a heap even if it does not allocate after setup(). */
   readonly wantsHeap?: boolean;
+  readonly heapBytes?: number;
   readonly collectsAlways?: boolean;
 }
 
@@ -88,13 +89,14 @@ function translated({
   root,
   manifest,
   wantsHeap = false,
+  heapBytes = manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
   collectsAlways = false,
   isDraft,
   beforeRead,
 }: TypeScriptOptions): Promise<Translation> {
   const supportFolder = join(packageRoot(), "firmware/typescript");
   const settings = {
-    heapBytes: manifest.heapBytes ?? DEFAULT_HEAP_BYTES,
+    heapBytes,
     wantsHeap,
     collectsAlways,
     hasLog: manifest.capabilities.includes("log"),

@@ -23,7 +23,13 @@ import type { World } from "./world.ts";
 /** A key of these kinds, such as "1", can stand for an index. */
 const TEXTUAL = { kinds: STRING, shapes: ALL_SHAPES };
 
-export function readIndexed(body: Body, object: Value, key: Value): Value {
+/** `keysOf` returns the only members of a shape that the key can name. */
+export function readIndexed(
+  body: Body,
+  object: Value,
+  key: Value,
+  keysOf?: (shape: Shape) => readonly string[],
+): Value {
   const name = nameIn(key);
   if (name !== undefined) return readMember(body, object, name);
   return dispatch(body, object, (variant): Plan => {
@@ -46,6 +52,7 @@ export function readIndexed(body: Body, object: Value, key: Value): Value {
     if (variant === dictionaryShape(body.world))
       return { key: variant, run: (one) => body.library("readEntry", one, toText(body, key)) };
     return byName(body, variant, key, {
+      names: keysOf?.(variant),
       found: (one, known) => readMember(body, one, known),
       missing: (one, text) => readAdded(body, extensionOf(body, variant, one), text, () => UNDEFINED_VALUE),
     });
@@ -161,14 +168,18 @@ function byName(
   body: Body,
   shape: Shape,
   key: Value,
-  ways: { found(object: Value, name: string): Value; missing(object: Value, key: Value): Value },
+  ways: {
+    names?: readonly string[] | undefined;
+    found(object: Value, name: string): Value;
+    missing(object: Value, key: Value): Value;
+  },
 ): Plan {
   if (shape.kind !== "literal" && !isExtensible(body.world, shape))
     return {
       key: "opaque",
       run: () => throwUnsupported(body, "A computed key is not supported for this kind of value"),
     };
-  const names = namesOf(body.world, shape);
+  const names = ways.names ?? namesOf(body.world, shape);
   const from = (index: number, object: Value, text: Value): Value => {
     const name = names[index];
     if (name === undefined) return ways.missing(object, text);

@@ -13,6 +13,7 @@ import { dispatch, isOf } from "./dispatch.ts";
 import { arrayOf, hasElement, newArray, newTypedArray } from "./elements.ts";
 import { throwError, thrownValue, throwUnsupported } from "./exceptions.ts";
 import { extensionOf, isError, isExtended } from "./extensions.ts";
+import { readIndexed } from "./indexing.ts";
 import { LENGTH_MAX, ofRange, ofShapes, representationOf } from "./inferred.ts";
 import { hasFixedKeys, ownKeysOf } from "./literals.ts";
 import { bindCallback } from "./sdk-callbacks.ts";
@@ -69,6 +70,13 @@ const IN_PLACE: Readonly<Record<string, Primitive>> = {
         throwUnsupported(body, "The properties of an object of the SDK cannot be listed");
       return { key: JSON.stringify(keys), run: keys ? () => arrayOf(body, keys.map(stringValue)) : refuse };
     }),
+  listedValue: (body, object, key) =>
+    readIndexed(body, object, key, (shape) => [
+      ...new Set([
+        ...(fixedKeysOf(body, shape) ?? []),
+        ...(isError(body.world, shape) ? ["name", "cause"] : []),
+      ]),
+    ]),
   extensionOf: (body, object) =>
     dispatch(body, object, (variant) => ({
       key: isExtended(body, variant) && variant,

@@ -65,7 +65,9 @@ class Writer {
   }
   private writeItem(level: Level): void {
     const { key } = level;
-    const value = jsonValueOf(level.holder, key, level.take(), this.replacer);
+    // A replacer's list can also name properties that are inherited or not enumerable.
+    const given = isArray(this.replacer) ? (level.holder as never)[key] : level.take();
+    const value = jsonValueOf(level.holder, key, given, this.replacer);
     if (value === undefined && typeof key === "string") return;
     if (level.hasItem) this.parts.push(",");
     level.hasItem = true;

@@ -2,7 +2,15 @@
 
 import { checkedEntry } from "./collections.ts";
 import { ErrorObject, hasCause } from "./errors.ts";
-import { extensionOf, fixedKeys, isArray, isTypedArray, standardNameOf, unsupported } from "./primitives";
+import {
+  extensionOf,
+  fixedKeys,
+  isArray,
+  isTypedArray,
+  listedValue,
+  standardNameOf,
+  unsupported,
+} from "./primitives";
 import { hasAtKey, indexKeysOf, rankOf } from "./sequence-keys.ts";
 
 type Entries = Record<string, unknown>;
@@ -84,7 +92,7 @@ export function keysOf(source: unknown): string[] {
 
 /** Reads a property that `keysOf` has listed. */
 export function entryOf(source: unknown, key: string): unknown {
-  return (source as never)[key];
+  return listedValue(source, key);
 }
 
 export class ObjectObject {

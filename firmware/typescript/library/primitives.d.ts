@@ -20,6 +20,8 @@ export declare function byteOffsetOf(array: unknown): number;
 export declare function bytesPerElement(array: unknown): number;
 /** Returns the keys of an object that is not a dictionary. */
 export declare function fixedKeys(object: unknown): string[];
+/** Reads an enumerable property. Unlike `object[key]`, it does not make every method a possible result. */
+export declare function listedValue(object: unknown, key: string): unknown;
 /** Returns the dictionary of the properties that were added to an object of a class, or undefined. */
 export declare function extensionOf(object: unknown): unknown;
 /** Returns the name of the standard class that an error's class extends, or is. */

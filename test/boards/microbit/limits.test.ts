@@ -215,6 +215,13 @@ describe("the command line refuses", () => {
     await prints(`build ${appWith(body, { heapBytes })}`, `heap: ${heapBytes}`);
   });
 
+  test("no heap that fitted with version 0.3.0, but warns that it is now smaller", async () => {
+    const app = appWith("let all: number[] = []; every(9, () => { all = [all.length]; });", {
+      heapBytes: 1976,
+    });
+    await prints(`build ${app}`, "has room for a heap of only");
+  });
+
   test("no Analog, but warns that QEMU cannot read it", async () => {
     await prints(`build ${appWith("new Analog(2);")}`, "QEMU's micro:bit has no ADC");
   });

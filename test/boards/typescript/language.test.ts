@@ -3,6 +3,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { boardNamed, type NativeDefinition } from "../../../boards/definitions/definition.ts";
+import { buildNative } from "../../../boards/toolchain/native/image.ts";
 import { IS_DEEP } from "../../support/tier.ts";
 import { Comparison, FIXTURES } from "../../support/typescript/compare.ts";
 import { unusedBy } from "../../support/typescript/coverage.ts";
@@ -54,3 +56,15 @@ test.each(ON_PICO)(
     expect(await comparison.onBoard("pico")).toEqual(expected);
   },
 );
+
+test("an app that fits the Pico only in its smaller form shows what Node shows", {
+  timeout: 240_000,
+}, async () => {
+  using comparison = new Comparison(
+    sourceOf("promises.ts") +
+      sourceOf("objects.ts").replace(/^import .*/m, 'import { outcome } from "./show.ts";'),
+  );
+  const { app } = await buildNative(boardNamed("pico") as NativeDefinition, await comparison.built());
+  expect(app.warnings).toEqual([expect.stringContaining("smaller form")]);
+  expect(await comparison.onBoard("pico")).toEqual(await comparison.inNode());
+});

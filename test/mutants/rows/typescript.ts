@@ -3,6 +3,20 @@ import type { Mutant } from "../table.ts";
 
 export const ROWS: readonly Mutant[] = [
   {
+    name: "an app that has outgrown its slot with the collector is refused",
+    file: "boards/toolchain/native/image.ts",
+    find: "bytesMax: symbols.SLOT_BYTES - HEADER_BYTES,",
+    replace: "",
+    test: "test/boards/typescript/language.test.ts",
+  },
+  {
+    name: "shortened code loses its bounds checks",
+    file: "boards/toolchain/compiler/thumb/shorten.ts",
+    find: '{ is: "branch", condition: item.condition, to: outOfBounds }',
+    replace: "[]",
+    test: "test/boards/compiler/thumb.test.ts",
+  },
+  {
     name: "the collector does not see local variables",
     file: "firmware/runtime/collector.ts",
     find: "for (let at = frame + 4; at < boxes; at += 4) visitAt(at);",

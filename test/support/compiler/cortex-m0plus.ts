@@ -55,9 +55,10 @@ const runMany = createThumb({ chip, flash, xip, clock });
 export function loadModule(
   wasm: Uint8Array<ArrayBuffer>,
   arenaBytes: number,
+  bytesMax = Number.POSITIVE_INFINITY,
 ): Loaded & { readonly arena: Uint8Array } {
   const code = compileThumb({
-    ...{ wasm, runtime, base, arenaBytes, entries: [], names: [], locate: () => [] },
+    ...{ wasm, runtime, base, arenaBytes, bytesMax, entries: [], names: [], locate: () => [] },
     flashAddress: symbols.SLOT_ADDRESS,
     // A whole page fills the RAM for apps, so the globals lie before it.
     ramAddress:

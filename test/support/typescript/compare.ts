@@ -128,12 +128,16 @@ export { lines } from "./show.ts"; export ${ATTEMPT}`;
     return { shown, durationsMs };
   }
 
+  /** Both boards have the same pins, and run the same WebAssembly. */
+  built(): Promise<BuiltApp> {
+    this.#built ??= buildApp({ ...this.#options, path: join(this.folder, "app.ts"), board: "pico" });
+    return this.#built;
+  }
+
   async onBoard(board: "virtual" | "pico"): Promise<Shown> {
     const { durationsMs } = await this.#nodeRun();
     const path = join(this.folder, "app.ts");
-    // Both boards have the same pins, and run the same WebAssembly.
-    this.#built ??= buildApp({ ...this.#options, path, board });
-    const firmware = await firmwareOf({ ...(await this.#built), board }, path);
+    const firmware = await firmwareOf({ ...(await this.built()), board }, path);
     const { gateway, clock } = await firmware.start({ allowTraps: true });
     const shown: Shown = {};
     for (const [index, name] of this.names.entries()) {

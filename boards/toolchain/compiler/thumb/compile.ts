@@ -21,8 +21,9 @@ import {
   withConstants,
 } from "../units.ts";
 import { encode, type Surroundings } from "./encode.ts";
-import { type Item, link } from "./link.ts";
+import { type Item, type Linked, link } from "./link.ts";
 import { pinHighRegisters } from "./select.ts";
+import { shorten } from "./shorten.ts";
 import { entryStubs, type TrapHandler, trapStubs } from "./stubs.ts";
 import { THUMB } from "./target.ts";
 
@@ -33,6 +34,8 @@ export interface ThumbOptions {
   /** firmware/port/wasm/runtime.ts, compiled. */
   readonly runtime: Uint8Array<ArrayBuffer>;
   readonly flashAddress: number;
+  /** Code that would be larger than this is made smaller, at the cost of speed (shorten.ts). */
+  readonly bytesMax?: number;
   readonly ramAddress: number;
   readonly arenaBytes: number;
   /** The lowest address of the stack that the app may use. */
@@ -47,6 +50,7 @@ export interface ThumbOptions {
 
 export interface MachineCode {
   readonly bytes: Uint8Array;
+  readonly isShortened: boolean;
   readonly arena: Arena;
   readonly ram: Arena;
   /** Function pointers for C, in the order asked for. */
@@ -91,17 +95,18 @@ export function compileThumb(options: ThumbOptions): MachineCode {
   const entries = options.entries.map((name) => ({ label: {}, target: exports.get(name) as Label }));
   const routines = units.map((unit) => routineOf(unit, around, options.stackLimit));
   const { constants, arena, ram } = layout;
-  const { halfwords, addressOf, sites } = link(
-    [
-      ...trapStubs(handlers.values(), around.baseAddress("app_trap")),
-      ...entryStubs(entries, pinned),
-      ...routines.flatMap(({ items }) => items),
-    ],
-    options.flashAddress + constants.length,
-  );
+  const appTrap = around.baseAddress("app_trap");
+  const stubs = [...trapStubs(handlers.values(), appTrap), ...entryStubs(entries, pinned)];
+  const linked = (items: readonly Item[]): Linked =>
+    link([...stubs, ...items], options.flashAddress + constants.length);
+  const fast = linked(routines.flatMap(({ items }) => items));
+  const isShortened =
+    constants.length + 2 * fast.halfwords.length > (options.bytesMax ?? Number.POSITIVE_INFINITY);
+  const { halfwords, addressOf, sites } = isShortened ? shorten(routines, { appTrap, link: linked }) : fast;
   const bytes = withConstants(layout, units, halfwords, (entry) => addressOf(entry) + 1);
   return {
     bytes,
+    isShortened,
     arena,
     ram,
     pinned,

@@ -52,6 +52,10 @@ export const twoRegisters = (op: TwoRegisters, first: number, second: number) =>
 /** Add and mov leave the flags alone. */
 export const anyRegisters = (op: keyof typeof ANY_REGISTERS, first: number, second: number) =>
   ANY_REGISTERS[op] | field(first >> 3, 1, 7) | field(second, 4, 3) | (first & 7);
+export const decodeMove = (halfword: number): { to: number; from: number } | undefined =>
+  (halfword & 0xff00) === ANY_REGISTERS.mov
+    ? { to: (halfword & 7) | ((halfword >> 4) & 8), from: (halfword >> 3) & 15 }
+    : undefined;
 export const immediate = (op: keyof typeof IMMEDIATE, register: number, value: number) =>
   IMMEDIATE[op] | field(register, 3, 8) | field(value, 8, 0);
 export const shift = (op: keyof typeof SHIFT, to: number, from: number, count: number) =>

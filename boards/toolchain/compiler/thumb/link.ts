@@ -25,6 +25,8 @@ export type Item =
   | number
   | TrapCall
   | Word
+  /** Finished halfwords that must stay together, because they branch among themselves. */
+  | { readonly is: "choice"; readonly halfwords: readonly number[] }
   | { readonly is: "label"; readonly label: Label }
   | { readonly is: "branch"; readonly condition?: Condition; readonly to: Label }
   | { readonly is: "trap-if"; readonly condition: Condition; readonly trap: TrapCall }
@@ -54,7 +56,8 @@ const BYTES_MAX = {
   branch: 6,
   "trap-if": 6,
 };
-const bytesMax = (item: Item) => (typeof item === "number" ? 2 : BYTES_MAX[item.is]);
+export const bytesMax = (item: Item): number =>
+  typeof item === "number" ? 2 : item.is === "choice" ? 2 * item.halfwords.length : BYTES_MAX[item.is];
 /** Less one more item, the jump around a pool, and its alignment. */
 const POOL_DISTANCE_MAX = thumb.REACH_BYTES - 16;
 const NEAR_BYTES = 256;
@@ -78,6 +81,8 @@ export function link(program: readonly Item[], start: number): Linked {
       case "call":
       case "trap-call":
         return call(thumb.bl(distance(item.to)), item.site);
+      case "choice":
+        return halfwords.push(...item.halfwords);
       case "call-register":
         return call([thumb.blx(item.register)], item.site);
       case "literal":

@@ -6,6 +6,7 @@ import type { Pinned } from "../select.ts";
 import * as thumb from "./instructions.ts";
 import type { Item } from "./link.ts";
 
+const R0 = 0b0000_0001;
 const R3_TO_R7 = 0b1111_1000;
 
 /**
@@ -63,5 +64,26 @@ export function trapStubs(handlers: Iterable<TrapHandler>, appTrap: number): Ite
     thumb.twoRegisters("or", 1, 2),
     { is: "call", to: appTrap, site: [] },
     { is: "gap" },
+  ];
+}
+
+/** Reports a trap without its place, so any branch may lead here. */
+export function unlocatedTrap(label: Label, kind: TrapKind, appTrap: number): Item[] {
+  return [
+    { is: "label", label },
+    thumb.immediate("mov", 0, TRAP_KINDS.indexOf(kind)),
+    thumb.immediate("mov", 1, 0),
+    { is: "call", to: appTrap, site: [] },
+    { is: "gap" },
+  ];
+}
+
+/** Jumps to a function at any distance, and changes no register. */
+export function farJump(to: Label | number): Item[] {
+  return [
+    thumb.pushWithLr(R0),
+    { is: "literal", register: 0, value: typeof to === "number" ? to + 1 : to },
+    thumb.accessStack("store", 0, 4),
+    thumb.popWithPc(R0),
   ];
 }
